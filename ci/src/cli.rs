@@ -49,6 +49,9 @@ pub(crate) enum Command {
         /// Measure first. Use an idle machine.
         #[arg(long)]
         measure: bool,
+        /// Write docs/performance-http.md instead: Consul's API and the proxy.
+        #[arg(long)]
+        http: bool,
     },
     /// Write the table of trusted code into docs/trusted-code.md.
     Trusted,

@@ -58,7 +58,10 @@ fn run(root: &Path, command: Command) -> Result<()> {
         Command::Mutants(options) => mutants::run(root, &options.ids, options.trace, options.write),
         Command::Claims { checks, write } => mutants::claims::run(root, &checks, write),
         Command::Pin { results } => results::pin(root, &results),
-        Command::Performance { measure } => docs::performance::write(root, measure),
+        Command::Performance { measure, http } => {
+            let page = if http { docs::performance::HTTP } else { docs::performance::MAIN };
+            docs::performance::write(root, &page, measure)
+        }
         Command::Coverage { quick, resume } => coverage::write(root, quick, resume),
         Command::GeneratedMutants(options) => {
             generated::run(root, options.seed, options.viable, options.only.as_deref())

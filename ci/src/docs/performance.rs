@@ -1,4 +1,4 @@
-//! Runs the benches that print Markdown tables, and copies their output into docs/performance.md.
+//! Runs the benches that print Markdown tables, and copies their output into the manual.
 
 use crate::job::{Job, print};
 use anyhow::{Context, Result};
@@ -6,37 +6,62 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-const PAGE: &str = "docs/performance.md";
-
-/// The file that stores each bench's output, by section name. It is written only after all benches have
-/// succeeded, so all figures are from one run.
-const SAVED: &str = "target/quorate/performance.json";
-
-/// The name of each generated section of docs/performance.md, and the command that prints it.
-const BENCHES: [(&str, &str); 6] = [
-    ("server", "cargo bench --bench peers -- --summary"),
-    ("engine", "cargo run --profile bench --bin engine_peers"),
-    ("paxos", "cargo bench --bench paxos -- --summary"),
-    ("lock", "cargo bench --bench lock -- --summary"),
-    ("balance", "cargo bench --bench balance -- --summary"),
-    ("proxy", "cargo bench -p quorate-proxy -- --summary"),
-];
-
-/// Writes the figures of the last measurement into docs/performance.md. If `measure` is set, runs the benches
-/// first.
-pub(crate) fn write(root: &Path, measure: bool) -> Result<()> {
-    if measure {
-        run_benches(root, &BENCHES)?;
-    }
-    let saved = fs::read_to_string(root.join(SAVED));
-    let parts: BTreeMap<String, String> =
-        serde_json::from_str(&saved.context("there is no measurement: use --measure")?)?;
-    super::replace(root, PAGE, parts.iter().map(|(name, part)| (name.as_str(), part.as_str())))
+/// A page whose figures are all from one run.
+pub(crate) struct Page {
+    name: &'static str,
+    /// The flags of the command that measures it.
+    flags: &'static str,
+    /// The name of each generated section, and the command that prints it.
+    benches: &'static [(&'static str, &'static str)],
 }
 
-fn run_benches(root: &Path, benches: &[(&str, &str)]) -> Result<()> {
+pub(crate) const MAIN: Page = Page {
+    name: "performance",
+    flags: "--measure",
+    benches: &[
+        ("server", "cargo bench --bench peers -- --summary"),
+        ("engine", "cargo run --profile bench --bin engine_peers"),
+        ("paxos", "cargo bench --bench paxos -- --summary"),
+        ("lock", "cargo bench --bench lock -- --summary"),
+        ("balance", "cargo bench --bench balance -- --summary"),
+    ],
+};
+
+pub(crate) const HTTP: Page = Page {
+    name: "performance-http",
+    flags: "--measure --http",
+    benches: &[
+        ("consul", "cargo bench --bench peers -- consul"),
+        ("proxy", "cargo bench -p quorate-proxy -- --summary"),
+    ],
+};
+
+impl Page {
+    fn path(&self) -> String {
+        format!("docs/{}.md", self.name)
+    }
+
+    /// The file that stores each bench's output, by section name. It is written only after all benches have succeeded.
+    fn saved(&self) -> String {
+        format!("target/quorate/{}.json", self.name)
+    }
+}
+
+/// Writes the figures of the last measurement into the manual. If `measure` is set, runs the benches
+/// first.
+pub(crate) fn write(root: &Path, page: &Page, measure: bool) -> Result<()> {
+    if measure {
+        run_benches(root, page, page.benches)?;
+    }
+    let saved = fs::read_to_string(root.join(page.saved()));
+    let parts: BTreeMap<String, String> =
+        serde_json::from_str(&saved.context("there is no measurement: use --measure")?)?;
+    super::replace(root, &page.path(), parts.iter().map(|(name, part)| (name.as_str(), part.as_str())))
+}
+
+fn run_benches(root: &Path, page: &Page, benches: &[(&str, &str)]) -> Result<()> {
     let mut job = Job::new(root, "performance");
-    let mut parts = BTreeMap::from([("setup", setup(&mut job)?)]);
+    let mut parts = BTreeMap::from([("setup", setup(&mut job, page.flags)?)]);
     for (name, command) in benches {
         print(command);
         let file = format!("target/quorate/gate/performance-{name}.md");
@@ -48,17 +73,17 @@ fn run_benches(root: &Path, benches: &[(&str, &str)]) -> Result<()> {
         let tables = lines.join("\n").replace("\n\n\n", "\n");
         parts.insert(name, format!("Output of `{command}`:\n\n{}", tables.trim()));
     }
-    Ok(fs::write(root.join(SAVED), serde_json::to_string_pretty(&parts)?)?)
+    Ok(fs::write(root.join(page.saved()), serde_json::to_string_pretty(&parts)?)?)
 }
 
 /// The sentence that names the command, the processor and the compiler.
-fn setup(job: &mut Job<'_>) -> Result<String> {
+fn setup(job: &mut Job<'_>, flags: &str) -> Result<String> {
     let cpuinfo = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
     let model = cpuinfo.lines().find_map(|line| line.strip_prefix("model name")?.split_once(':'));
     let processor = model.map_or(std::env::consts::ARCH, |(_, name)| name.trim());
     let (cores, compiler) = (std::thread::available_parallelism()?, job.run("rustc --version")?);
     Ok(format!(
-        "All figures are from one run of `cargo run --bin quorate-ci -- performance --measure`.\n\
+        "All figures are from one run of `cargo run --bin quorate-ci -- performance {flags}`.\n\
          Processor: {processor}, {cores} cores. Compiler: {}.",
         compiler.trim()
     ))
@@ -66,23 +91,32 @@ fn setup(job: &mut Job<'_>) -> Result<String> {
 
 #[cfg(all(test, unix))]
 mod tests {
-    use super::{BENCHES, PAGE, run_benches, write};
+    use super::{HTTP, MAIN, Page, run_benches, write};
     use crate::fixture::{Fixture, assert_fails, repository};
 
     #[test]
     fn the_page_gets_the_figures_of_the_last_complete_run() {
+        [MAIN, HTTP].iter().for_each(measure_twice);
+    }
+
+    fn measure_twice(target: &Page) {
         let fixture = Fixture::new();
-        fixture.write(PAGE, &std::fs::read_to_string(repository().join(PAGE)).unwrap());
-        assert_fails(write(&fixture.root, false), "there is no measurement");
+        fixture.write(&target.path(), &std::fs::read_to_string(repository().join(target.path())).unwrap());
+        assert_fails(write(&fixture.root, target, false), "there is no measurement");
         let command = "(echo Compiling >&2; echo \"| p50 | $((6 * 7)) ns |\"; echo \"$PWD/plot.svg\")";
-        run_benches(&fixture.root, &BENCHES.map(|(name, _)| (name, command))).unwrap();
+        run_benches(
+            &fixture.root,
+            target,
+            &target.benches.iter().map(|(name, _)| (*name, command)).collect::<Vec<_>>(),
+        )
+        .unwrap();
         assert_fails(
-            run_benches(&fixture.root, &[("engine", "echo partial"), ("paxos", "false")]),
+            run_benches(&fixture.root, target, &[("engine", "echo partial"), ("paxos", "false")]),
             "reproduce: false",
         );
-        write(&fixture.root, false).unwrap();
-        let page = fixture.read(PAGE);
-        assert_eq!(page.matches(":\n\n| p50 | 42 ns |\n<!--").count(), BENCHES.len(), "{page}");
+        write(&fixture.root, target, false).unwrap();
+        let page = fixture.read(&target.path());
+        assert_eq!(page.matches(":\n\n| p50 | 42 ns |\n<!--").count(), target.benches.len(), "{page}");
         assert!(page.contains("Compiler: rustc 1."), "{page}");
     }
 }

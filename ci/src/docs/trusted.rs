@@ -215,6 +215,18 @@ const PARTS: &[Part] = &[
         tests: &[("checks/mutants/src/bin/node", "source mutants of the node")],
     },
     Part {
+        name: "Consul's API",
+        assumption: "It translates requests, DNS queries and probes faithfully, and reuses an encoded result only at its index.",
+        code: &["impl/server/src/consul", "impl/server/src/dns", "impl/server/src/probes"],
+        tests: &[
+            ("impl/server/tests/server/consul", "comparison with Consul, stock clients, malformed requests"),
+            (
+                "impl/server/tests/server/chaos/catalog",
+                "blocking queries and locks under kills, pauses and partitions",
+            ),
+        ],
+    },
+    Part {
         name: "Server shell",
         assumption: "It translates frames faithfully, keeps each connection's order, and fires ticks no faster than real time.",
         code: &[
