@@ -40,6 +40,9 @@ pub(crate) struct CommandLine {
     /// The number of threads [default: one for each core]
     #[arg(long, value_name = "N")]
     threads: Option<usize>,
+    /// Only verify the configuration and the files that it names
+    #[arg(long)]
+    pub(crate) check: bool,
 }
 
 #[derive(Deserialize)]
@@ -209,6 +212,10 @@ impl Route {
             "`host` must be like example.com or *.example.com, without a port",
         )?;
         ensure(self.prefix.is_empty() || self.prefix.starts_with('/'), "`prefix` must begin with /")?;
+        ensure(
+            !self.prefix.contains(['*', '?']),
+            "`prefix` has no wildcards or query: /api also matches /api/x",
+        )?;
         ensure(
             self.service.is_some() == self.instances.is_empty(),
             "expected either `service` or `instances`",

@@ -59,6 +59,10 @@ fn run(command_line: &CommandLine) -> Result<(), (u8, BoxError)> {
     let table = runtime
         .block_on(Table::build(config, None, &log, &mut watches))
         .map_err(|error| (BAD_CONFIG, error))?;
+    if command_line.check {
+        info!("the configuration is valid");
+        return Ok(());
+    }
     let proxy = Arc::new(Proxy { table: table.into(), log, is_draining: false.into(), unrouted: 0.into() });
     let result = runtime.block_on(serve(&proxy, command_line, watches));
     // A DNS lookup may hang, and must not delay the exit for long.

@@ -7,9 +7,10 @@ use crate::{
     tls,
     upstream::Upstream,
 };
-use quorate_tower::{Hosts, HttpBalance, consul::Watch};
+use quorate_tower::{Hosts, HttpBalance, consul::Watch, core::SkipReason};
 use std::{
     cmp::Reverse,
+    collections::BTreeSet,
     sync::{
         Arc, Mutex, RwLock,
         atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
@@ -81,13 +82,39 @@ impl Backend {
         self.total_us.fetch_add(us, Relaxed);
     }
 
+    /// Logs the instances that are ejected, and those that are no longer.
+    async fn log_ejections(self: Arc<Self>) {
+        let mut known = BTreeSet::new();
+        loop {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            let hosts = self.hosts.status().into_iter();
+            let ejected: BTreeSet<String> = hosts
+                .filter(|it| matches!(it.skipped, Some(SkipReason::Ejected { .. })))
+                .map(|it| it.name)
+                .collect();
+            ejected.difference(&known).for_each(|instance| warn!(route = self.name, instance, "ejected"));
+            known
+                .difference(&ejected)
+                .for_each(|instance| info!(route = self.name, instance, "no longer ejected"));
+            known = ejected;
+        }
+    }
+
     async fn follow(self: Arc<Self>, mut watch: Watch) {
         loop {
-            let listed = watch.next().await.map(|instances| self.hosts.replace(instances, Upstream::new));
+            let listed = watch.next().await.map(|instances| {
+                if instances.is_empty() {
+                    warn!(route = self.name, "the registry lists no instance of the service");
+                }
+                self.hosts.replace(instances, Upstream::new)
+            });
             let (error, mut last) =
                 (listed.err().map(|it| it.to_string()), self.registry_error.lock().expect(UNPOISONED));
             match (&*last, &error) {
-                (None, Some(error)) => warn!(route = self.name, error, "keeping the last list of instances"),
+                (None, Some(error)) => warn!(
+                    route = self.name,
+                    error, "the registry gives no list; keeping the last list of instances, if any"
+                ),
                 (Some(_), None) => info!(route = self.name, "the registry answers again"),
                 _ => {}
             }
@@ -116,6 +143,7 @@ impl Table {
             let backend =
                 known.map_or_else(|| Backend::new(route), |(_, backend)| Ok(Arc::clone(backend)))?;
             backend.hosts.reload(route.balancing())?;
+            watches.spawn(Arc::clone(&backend).log_ejections());
             if let Some(watch) = watch(route, &config.registry, connector.clone()) {
                 watches.spawn(Arc::clone(&backend).follow(watch));
             } else {

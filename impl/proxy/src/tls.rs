@@ -22,8 +22,8 @@ fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
 
 pub(crate) fn acceptor(Tls { cert_file, key_file }: &Tls) -> Result<TlsAcceptor, BoxError> {
     let chain = certificates(cert_file)?;
-    let key =
-        PrivateKeyDer::from_pem_file(key_file).map_err(|error| format!("{}: {error}", key_file.display()))?;
+    let key = PrivateKeyDer::from_pem_file(key_file)
+        .map_err(|error| format!("{}: cannot read a private key: {error}", key_file.display()))?;
     let config = rustls::ServerConfig::builder_with_provider(provider())
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()

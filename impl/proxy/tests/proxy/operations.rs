@@ -15,12 +15,23 @@ fn an_invalid_configuration_exits_with_2_and_names_the_cause() {
         (format!("{valid}service = 'web'"), "either `service` or `instances`"),
         (format!("{valid}polcy = 'hash'"), "unknown field `polcy`"),
         (format!("{valid}host = 'a:80'"), "without a port"),
+        (format!("{valid}prefix = '/api/*'"), "no wildcards"),
         (format!("{valid}panic_threshold = 101"), "at most 100"),
         (format!("{valid}[tls]\ncert_file = 'config'\nkey_file = 'config'"), "expected a certificate"),
     ] {
         let mut proxy = Process::proxy(&config);
         assert!(proxy.read("log").contains(cause), "{cause}");
         assert_eq!(proxy.exit_code(), Some(2));
+    }
+}
+
+#[test]
+fn a_check_of_the_configuration_exits_without_listening() {
+    for (config, code) in [(route(&["localhost:1"]), 0), (route(&["localhost"]), 2)] {
+        let program = env!("CARGO_BIN_EXE_quorate-proxy");
+        let mut check =
+            Process::spawn(program, "--config config --check", &config, String::new(), String::new());
+        assert_eq!(check.exit_code(), Some(code));
     }
 }
 
@@ -34,6 +45,7 @@ fn a_reload_keeps_requests_connections_and_ejections() {
     proxy.reload(&route(&[&b, &dead]), "reloaded");
     proxy.reload("nonsense", "keeping the old configuration");
     assert_eq!(proxy.metric("instance_serving", &dead), 0);
+    wait_for(|| proxy.read("log").lines().any(|line| line.contains("WARN ejected") && line.contains(&dead)));
     backend.message();
     backend.answer("old");
     assert_eq!(outcome(&client.message()), "old");

@@ -58,7 +58,7 @@ impl Drop for Process {
 }
 
 impl Process {
-    fn spawn(program: &str, flags: &str, config: &str, address: String, admin: String) -> Process {
+    pub(crate) fn spawn(program: &str, flags: &str, config: &str, address: String, admin: String) -> Process {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("config"), config).unwrap();
         let log = File::create(folder.path().join("log")).unwrap();
