@@ -19,7 +19,7 @@
 //! | [`paxos::quorum`] | quorum sizes and vote counting |
 //! | [`paxos::log`] | a growing sequence of numbered slots with holes |
 //!
-//! The three protocols depend on the first four modules, and not on each other. Only `node` joins two of them.
+//! The three protocols depend on the first four modules, and not on each other. Only `node` joins them.
 //!
 //! # A server and its clients
 //!

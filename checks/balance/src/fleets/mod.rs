@@ -42,7 +42,7 @@ pub fn register(registry: &mut Registry) {
 /// The scope of this name, as `quorate list` shows it.
 ///
 /// # Panics
-/// If there is none.
+/// If no scope has that name.
 pub fn scope(name: &str) -> Fleets {
     let (up, base) = (Profile::IDLE, Config { panic_threshold: 0, ..Config::default() });
     let down = Profile { is_healthy: false, ..up };

@@ -28,7 +28,7 @@ pub(crate) struct Settings {
     pub(crate) peers: peers::Settings,
 }
 
-/// Who may use the API.
+/// The access control of the API.
 #[derive(Debug)]
 pub(crate) enum Access {
     Open,
