@@ -10,6 +10,8 @@
 #![cfg(unix)]
 
 mod address;
+mod admin;
+mod commands;
 mod config;
 mod consul;
 mod dns;
@@ -20,6 +22,8 @@ mod peers;
 mod probes;
 mod server;
 mod storage;
+mod text;
+mod tls;
 mod zookeeper;
 
 #[doc(hidden)]

@@ -1,11 +1,12 @@
 //! The process: it reads the configuration, opens ports and storage, starts the tasks, and handles signals.
 
 use crate::address::Address;
-use crate::config::{CommandLine, Config};
+use crate::commands::Arguments;
+use crate::config::Config;
 use crate::engine::{Engine, Handle};
 use crate::peers::{self, Links, Terms};
 use crate::storage::Storage;
-use crate::{consul, dns, files::Files, http, probes, zookeeper};
+use crate::{admin, consul, dns, files::Files, http, probes, tls, zookeeper};
 use clap::Parser;
 use quorate_core::node::Durable;
 use std::io::{self, Write};
@@ -27,7 +28,7 @@ type Error = Box<dyn std::error::Error>;
 ///
 /// The exit code is 0 after SIGTERM or SIGINT, 2 for an invalid configuration, and 1 for any other failure.
 pub fn main() -> ExitCode {
-    let command_line = CommandLine::parse();
+    let Arguments { command, server: command_line } = Arguments::parse();
     tracing_subscriber::fmt()
         .with_max_level(command_line.log_level.parse().unwrap_or(Level::INFO))
         .with_target(false)
@@ -40,15 +41,19 @@ pub fn main() -> ExitCode {
         let _ = writeln!(io::stderr(), "error: {error}");
         ExitCode::from(code)
     };
-    match Config::load(command_line) {
-        Ok(config) => run(config).map_or_else(|error| fail(&error, 1), |()| ExitCode::SUCCESS),
-        Err(error) => fail(&error, BAD_CONFIG),
-    }
+    let result = match command {
+        Some(command) => run(command.run()),
+        None => match Config::load(command_line) {
+            Ok(config) => run(serve(config)),
+            Err(error) => return fail(&error, BAD_CONFIG),
+        },
+    };
+    result.map_or_else(|error| fail(&error, 1), |()| ExitCode::SUCCESS)
 }
 
-fn run(config: Config) -> Result<(), Error> {
+fn run(task: impl Future<Output = Result<(), Error>>) -> Result<(), Error> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let result = runtime.block_on(serve(config));
+    let result = runtime.block_on(task);
     // A DNS lookup may hang, and must not delay the exit.
     runtime.shutdown_background();
     result
@@ -56,6 +61,10 @@ fn run(config: Config) -> Result<(), Error> {
 
 async fn serve(config: Config) -> Result<(), Error> {
     let listeners = Listeners::open(&config).await?;
+    let mut services = JoinSet::new();
+    if !config.security.credentials.is_empty() {
+        services.spawn(tls::reloader(config.security.credentials.clone())?);
+    }
     let (storage, durable) = open_storage(&config)?;
     let (cluster, links) = (storage.identity().cluster, Links::new(config.peers));
     let (events, receiver) = tokio::sync::mpsc::channel(PEER_EVENTS);
@@ -67,7 +76,6 @@ async fn serve(config: Config) -> Result<(), Error> {
     info!(version = %env!("CARGO_PKG_VERSION"), id = status.id, %data_dir, "started");
     listeners.announce()?;
 
-    let mut services = JoinSet::new();
     if let Some(listener) = listeners.peers {
         let terms = Terms::new(cluster, engine.configuration(), links.settings(), &config.node);
         peers::spawn(&mut services, listener, terms, &links, &events);
@@ -77,24 +85,18 @@ async fn serve(config: Config) -> Result<(), Error> {
     if let Some(sockets) = listeners.dns {
         services.spawn(dns::serve(sockets, config.consul.datacenter.clone(), handle.clone(), files.clone()));
     }
-    if let Some(listener) = listeners.zookeeper {
-        services.spawn(zookeeper::serve(
-            listener,
-            config.zookeeper,
-            handle.clone(),
-            clients.clone(),
-            files.clone(),
-        ));
-    }
-    if let Some(listener) = listeners.http {
-        let limit = config.consul.max_connections;
-        let api = consul::routes(config.consul, member, handle.clone());
-        services.spawn(http::serve(
-            listener,
-            http::monitoring(handle.clone(), clients).merge(api),
-            limit,
-            files,
-        ));
+    let (security, limit) = (config.security, config.consul.max_connections);
+    let ports = [(listeners.zookeeper, security.zk), (listeners.zookeeper_tls, security.zk_tls)];
+    services.spawn(zookeeper::serve(ports, config.zookeeper, handle.clone(), clients.clone(), files.clone()));
+    let routes = http::monitoring(handle.clone(), clients, security.credentials).merge(consul::routes(
+        config.consul,
+        member,
+        handle.clone(),
+    ));
+    for (listener, acceptor) in [(listeners.http, tls::Acceptor::Plain), (listeners.https, security.https)] {
+        let Some(listener) = listener else { continue };
+        let admin = admin::routes(security.admin, listener.local_addr()?, handle.clone());
+        services.spawn(http::serve(listener, acceptor, admin.merge(routes.clone()), limit, files.clone()));
     }
     // As a task, the engine queues up behind the tasks that have input for it, and waking it takes no system call.
     let engine = tokio::spawn(engine.run());
@@ -114,7 +116,9 @@ fn open_storage(config: &Config) -> Result<(Storage, Durable), Error> {
 
 struct Listeners {
     zookeeper: Option<TcpListener>,
+    zookeeper_tls: Option<TcpListener>,
     http: Option<TcpListener>,
+    https: Option<TcpListener>,
     peers: Option<TcpListener>,
     dns: Option<dns::Sockets>,
 }
@@ -125,6 +129,9 @@ impl Listeners {
         let purpose =
             format!("the peers of server {} (--peer-addr; is that id right?)", config.peers.own_id());
         let peers = listen(config.peers.listen.as_ref(), &purpose).await?;
+        let zookeeper_tls =
+            listen(config.security.zk_tls_addr.as_ref(), "ZooKeeper clients (--zk-tls-addr)").await?;
+        let https = listen(config.security.https_addr.as_ref(), "HTTPS (--https-addr)").await?;
         let http = match listen(config.http_addr.as_ref(), "HTTP (--http-addr)").await {
             Err(error) if config.is_http_optional => {
                 warn!("{error}; running without HTTP");
@@ -132,7 +139,7 @@ impl Listeners {
             }
             result => result?,
         };
-        if zookeeper.is_none() {
+        if zookeeper.is_none() && zookeeper_tls.is_none() {
             warn!("no port for ZooKeeper clients is configured; name one with --zk-addr");
         }
         let dns = match &config.dns_addr {
@@ -142,14 +149,19 @@ impl Listeners {
             }
             None => None,
         };
-        Ok(Listeners { zookeeper, http, peers, dns })
+        Ok(Listeners { zookeeper, zookeeper_tls, http, https, peers, dns })
     }
 
     /// Prints the one line of standard output, such as `listening zookeeper=127.0.0.1:2181 http=127.0.0.1:8500`.
     fn announce(&self) -> io::Result<()> {
         let mut line = "listening".to_owned();
-        for (name, listener) in [("zookeeper", &self.zookeeper), ("http", &self.http), ("peers", &self.peers)]
-        {
+        for (name, listener) in [
+            ("zookeeper", &self.zookeeper),
+            ("http", &self.http),
+            ("peers", &self.peers),
+            ("zookeeper-tls", &self.zookeeper_tls),
+            ("https", &self.https),
+        ] {
             if let Some(listener) = listener {
                 line += &format!(" {name}={}", listener.local_addr()?);
             }

@@ -1,12 +1,10 @@
 //! The settings for Consul's clients.
 
-use super::{options::Options, text};
+use super::options::Options;
 use crate::address::Address;
 use crate::consul::{Access, Settings};
-use crate::peers;
-use std::path::Path;
+use crate::{peers, text};
 
-const MIN_TOKEN_BYTES: usize = 16;
 /// A leader that is cut off notices that within 2 s, and must not report the others as failed before.
 const MIN_SERVER_TIMEOUT_MS: u32 = 3_000;
 
@@ -17,7 +15,7 @@ pub(super) fn settings(
 ) -> Result<Settings, String> {
     let mut peers = peers.clone();
     let own = &mut peers.members[usize::from(peers.node.0)];
-    let known = [Some(&own.address).filter(|address| address.port != 0), http];
+    let known = [Some(&own.address).filter(|address| address.port != 0), http, options.https_addr.as_ref()];
     let host =
         known.into_iter().flatten().find(|address| !address.is_wildcard()).map(|address| &*address.host);
     let host = options.advertise_addr.as_deref().or(host).unwrap_or("127.0.0.1");
@@ -37,11 +35,7 @@ pub(super) fn settings(
             options.datacenter.as_deref().unwrap_or("dc1").to_ascii_lowercase(),
             "-_",
         )?,
-        access: match &options.http_token_file {
-            Some(path) => read_token(path).map_err(|error| format!("http_token_file: {error}"))?,
-            None if options.insecure_http || http.is_none_or(Address::is_loopback) => Access::Open,
-            None => Access::Closed,
-        },
+        access: access(options, http)?,
         max_connections: at_least("max_http_connections", options.max_http_connections.unwrap_or(32_768), 1)?,
         server_timeout_ms: at_least(
             "server_timeout_ms",
@@ -63,13 +57,13 @@ fn dns_name(setting: &str, name: String, signs: &str) -> Result<String, String> 
     Err(format!("{setting} must have 1 to 63 letters, digits or any of {signs:?}, got {name:?}"))
 }
 
-fn read_token(path: &Path) -> Result<Access, String> {
-    let token = text::read_trimmed(path)?;
-    if token.len() < MIN_TOKEN_BYTES || !token.iter().all(u8::is_ascii_graphic) {
-        let path = path.display();
-        return Err(format!(
-            "{path}: expected a token of at least {MIN_TOKEN_BYTES} ASCII characters, without spaces"
-        ));
+fn access(options: &Options, http: Option<&Address>) -> Result<Access, String> {
+    let anonymous_https = options.https_addr.as_ref().filter(|_| options.https_client_ca_file.is_none());
+    let is_local = http.into_iter().chain(anonymous_https).all(Address::is_loopback);
+    match options.http_token_file.as_deref().map(text::read_token) {
+        Some(Ok(token)) => Ok(Access::Token(blake3::hash(&token))),
+        Some(Err(error)) => Err(format!("http_token_file: {error}")),
+        None if options.insecure_http || is_local => Ok(Access::Open),
+        None => Ok(Access::Closed),
     }
-    Ok(Access::Token(blake3::hash(&token)))
 }

@@ -1,8 +1,9 @@
 //! The members of the cluster, and this server's place among them.
 
 use super::options::{MemberOptions, Options};
-use super::text;
+use super::security;
 use crate::peers::{self, Member, Secret};
+use crate::text;
 use quorate_machine::NodeId;
 use std::path::Path;
 
@@ -59,6 +60,7 @@ pub(super) fn peer_settings(
     id: u64,
 ) -> Result<peers::Settings, String> {
     let mut settings = peers::Settings::alone(id);
+    settings.tls = security::peer_tls(options)?;
     if members.is_empty() {
         return Ok(settings);
     }
@@ -84,10 +86,15 @@ pub(super) fn peer_settings(
     settings.secret = options.peer_secret_file.as_deref().map(read_secret).transpose()?;
     let mut addresses = settings.members.iter().map(|member| &member.address).chain(&settings.listen);
     match addresses.find(|address| !address.is_loopback()) {
-        Some(address) if settings.secret.is_none() && !options.insecure_peers => Err(format!(
-            "the peer address {address} is not on loopback, so the servers must prove a shared secret. Give each the same \
-             --peer-secret-file (make one with `head -c 32 /dev/urandom | base64`), or pass --insecure-peers on a trusted network"
-        )),
+        Some(address)
+            if settings.secret.is_none() && !settings.tls.is_required() && !options.insecure_peers =>
+        {
+            Err(format!(
+                "the peer address {address} is not on loopback, so the servers must prove a shared secret. Give each the same \
+             --peer-secret-file (make one with `head -c 32 /dev/urandom | base64`), require TLS with --peer-cert-file, or pass \
+             --insecure-peers on a trusted network"
+            ))
+        }
         _ => Ok(settings),
     }
 }

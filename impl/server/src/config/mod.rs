@@ -4,15 +4,16 @@ mod agent;
 mod members;
 mod options;
 mod properties;
-mod text;
+mod security;
 mod zoo_cfg;
 
 pub(crate) use options::CommandLine;
 
 use crate::address::Address;
-use crate::{consul, peers, storage, zookeeper};
+use crate::{consul, peers, storage, text, zookeeper};
 use options::{MemberOptions, Options};
 use quorate_core::node;
+use security::Security;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -38,6 +39,7 @@ pub(crate) struct Config {
     pub(crate) consul: consul::Settings,
     pub(crate) node: node::Config,
     pub(crate) peers: peers::Settings,
+    pub(crate) security: Security,
     pub(crate) zookeeper: zookeeper::Settings,
 }
 
@@ -85,6 +87,7 @@ impl Config {
             http_addr,
             dns_addr: options.dns_addr.clone().or_else(|| own?.dns_addr.clone()),
             is_http_optional,
+            security: Security::new(options, &peers.tls)?,
             node,
             zookeeper,
             peers,

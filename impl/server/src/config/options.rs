@@ -1,20 +1,13 @@
 //! The settings as the user gives them. Each is both a flag and a key of the TOML file.
 
 use crate::address::Address;
+use crate::tls::PeerMode;
 use clap::Parser;
 use serde::Deserialize;
 use std::path::PathBuf;
 
-/// A coordination server for ZooKeeper and Consul clients.
-///
-/// Without a configuration file it runs one server on loopback. Flags override the file. Each setting is also a key of the TOML file,
-/// with underscores for hyphens.
+/// The flags that configure a server.
 #[derive(Parser, Debug)]
-#[command(
-    name = "quorated",
-    version,
-    after_help = "`quorated proxy --help` describes the HTTP reverse proxy."
-)]
 pub(crate) struct CommandLine {
     /// A TOML configuration file
     #[arg(long, value_name = "FILE")]
@@ -48,7 +41,7 @@ pub(super) struct Options {
     /// The address on which to listen for other servers [default: this server's address among the members]
     #[arg(long, value_name = "HOST:PORT")]
     pub(super) peer_addr: Option<Address>,
-    /// A file with the secret that the servers prove to each other; required unless all are on loopback
+    /// A file with the secret that the servers prove to each other; required unless all are on loopback or use TLS
     #[arg(long, value_name = "FILE")]
     pub(super) peer_secret_file: Option<PathBuf>,
     /// Let servers on other addresses than loopback connect without a secret
@@ -140,6 +133,46 @@ pub(super) struct Options {
     /// The shortest DeregisterCriticalServiceAfter of a check [default: 60000]
     #[arg(long, value_name = "MS")]
     pub(super) min_deregister_ms: Option<u32>,
+    /// The address for ZooKeeper clients that use TLS
+    #[arg(long, value_name = "HOST:PORT", help_heading = "Security")]
+    pub(super) zk_tls_addr: Option<Address>,
+    /// The address that serves the same as --http-addr over TLS
+    #[arg(long, value_name = "HOST:PORT", help_heading = "Security")]
+    pub(super) https_addr: Option<Address>,
+    /// The certificate chain for clients, in PEM format
+    #[arg(long, value_name = "FILE", help_heading = "Security")]
+    pub(super) tls_cert_file: Option<PathBuf>,
+    /// The private key of that certificate
+    #[arg(long, value_name = "FILE", help_heading = "Security")]
+    pub(super) tls_key_file: Option<PathBuf>,
+    /// Require a certificate of one of these authorities from ZooKeeper clients that use TLS
+    #[arg(long, value_name = "FILE", help_heading = "Security")]
+    pub(super) zk_client_ca_file: Option<PathBuf>,
+    /// Require a certificate of one of these authorities on --https-addr
+    #[arg(long, value_name = "FILE", help_heading = "Security")]
+    pub(super) https_client_ca_file: Option<PathBuf>,
+    /// The certificate chain for mutual TLS between servers, in PEM format
+    #[arg(long, value_name = "FILE", help_heading = "Security")]
+    pub(super) peer_cert_file: Option<PathBuf>,
+    /// The private key of that certificate
+    #[arg(long, value_name = "FILE", help_heading = "Security")]
+    pub(super) peer_key_file: Option<PathBuf>,
+    /// The authorities of the servers' certificates
+    #[arg(long, value_name = "FILE", help_heading = "Security")]
+    pub(super) peer_ca_file: Option<PathBuf>,
+    /// The stage of TLS between servers; a running cluster passes through them in order [default: require]
+    #[arg(long, value_name = "STAGE", help_heading = "Security")]
+    pub(super) peer_tls: Option<PeerMode>,
+    /// A DNS name that every server's certificate must have, in place of its host
+    #[arg(long, value_name = "NAME", help_heading = "Security")]
+    pub(super) peer_tls_name: Option<String>,
+    /// A file with the token that admin commands must send; without one they work only on loopback
+    #[arg(long, value_name = "FILE", help_heading = "Security")]
+    pub(super) admin_token_file: Option<PathBuf>,
+    /// Accept TLS on --zk-addr too
+    #[arg(long, help_heading = "Security")]
+    #[serde(default)]
+    pub(super) zk_port_unification: bool,
     /// The servers of the cluster. Only a file can name them.
     #[arg(skip)]
     #[serde(default, rename = "member")]
@@ -201,6 +234,19 @@ impl Options {
             server_timeout_ms: self.server_timeout_ms.or(file.server_timeout_ms),
             min_session_ttl_ms: self.min_session_ttl_ms.or(file.min_session_ttl_ms),
             min_deregister_ms: self.min_deregister_ms.or(file.min_deregister_ms),
+            zk_tls_addr: self.zk_tls_addr.or(file.zk_tls_addr),
+            https_addr: self.https_addr.or(file.https_addr),
+            tls_cert_file: self.tls_cert_file.or(file.tls_cert_file),
+            tls_key_file: self.tls_key_file.or(file.tls_key_file),
+            zk_client_ca_file: self.zk_client_ca_file.or(file.zk_client_ca_file),
+            https_client_ca_file: self.https_client_ca_file.or(file.https_client_ca_file),
+            peer_cert_file: self.peer_cert_file.or(file.peer_cert_file),
+            peer_key_file: self.peer_key_file.or(file.peer_key_file),
+            peer_ca_file: self.peer_ca_file.or(file.peer_ca_file),
+            peer_tls: self.peer_tls.or(file.peer_tls),
+            peer_tls_name: self.peer_tls_name.or(file.peer_tls_name),
+            admin_token_file: self.admin_token_file.or(file.admin_token_file),
+            zk_port_unification: self.zk_port_unification || file.zk_port_unification,
             members: file.members,
         }
     }

@@ -1,9 +1,12 @@
 //! Translates ZooKeeper's `zoo.cfg` into settings.
 
+mod tls;
+
+use super::members;
 use super::options::{MemberOptions, Options};
 use super::properties::{self, Property};
-use super::{members, text};
 use crate::address::{Address, parse_port};
+use crate::text;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -29,6 +32,8 @@ const SECURITY_KEYS: &str = "secureClientPort ssl. authProvider. requireClientAu
 pub(super) fn read(path: &Path, flags: &Options) -> Result<Options, String> {
     let mut file = File::read(path)?;
     let mut options = Options { members: file.take_members()?, ..Options::default() };
+    file.take_tls(&mut options, flags)?;
+    file.refuse_unsupported()?;
     if let Some(dynamic) = file.take::<PathBuf>("dynamicConfigFile")? {
         if !options.members.is_empty() {
             return Err(format!(
@@ -37,6 +42,7 @@ pub(super) fn read(path: &Path, flags: &Options) -> Result<Options, String> {
             ));
         }
         let mut dynamic = File::read(&dynamic)?;
+        dynamic.refuse_unsupported()?;
         options.members = dynamic.take_members()?;
         dynamic.take::<String>("version")?;
         dynamic.report_the_rest();
@@ -64,7 +70,6 @@ struct File {
 }
 
 impl File {
-    /// Fails if the file asks for something that must not be ignored.
     fn read(path: &Path) -> Result<File, String> {
         let mut file = File { path: path.to_owned(), properties: BTreeMap::new() };
         let parsed = properties::parse(&text::read(path)?);
@@ -76,10 +81,15 @@ impl File {
                 warn!("{place}: overrides the value in line {}", old.line);
             }
         }
-        let refusals = file.properties.values().filter_map(|property| Some((property, refusal(property)?)));
+        Ok(file)
+    }
+
+    /// Fails if a remaining property asks for something that must not be ignored.
+    fn refuse_unsupported(&self) -> Result<(), String> {
+        let refusals = self.properties.values().filter_map(|property| Some((property, refusal(property)?)));
         match refusals.min_by_key(|(property, _)| property.line) {
-            Some((property, reason)) => Err(format!("{}: {reason}", file.place(property))),
-            None => Ok(file),
+            Some((property, reason)) => Err(format!("{}: {reason}", self.place(property))),
+            None => Ok(()),
         }
     }
 
@@ -207,7 +217,7 @@ fn refusal(Property { key, value, .. }: &Property) -> Option<&'static str> {
         || (begins_with_any(key, SECURITY_KEYS) && !value.is_empty() && !is_built_in)
     {
         Some(
-            "this asks for TLS, SASL or mandatory authentication, which quorated lacks. Remove the key to run without it",
+            "this asks for SASL, mandatory authentication or a TLS option that quorated lacks. Remove the key to run without it",
         )
     } else if (key == "DigestAuthenticationProvider.enabled" && value.eq_ignore_ascii_case("false"))
         || (key == "DigestAuthenticationProvider.digestAlg"
@@ -242,7 +252,7 @@ fn is_observer(role: &str) -> Result<bool, String> {
 fn parse_member(id: u64, value: &str) -> Result<MemberOptions, String> {
     let (server, client) = value.split_once(';').unwrap_or((value, ""));
     if client.contains(';') {
-        return Err("a second client port is for TLS, which quorated lacks".to_owned());
+        return Err("a second client port is for TLS; name it in secureClientPort instead".to_owned());
     }
     let addresses =
         server.split('|').map(|address| parse_server(address.trim())).collect::<Result<Vec<_>, _>>()?;

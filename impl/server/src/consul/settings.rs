@@ -11,7 +11,7 @@ pub(super) const VERSION: &str = "1.7.3";
 /// The service that every server registers.
 pub(super) const SERVER_SERVICE: &str = "consul";
 
-pub(super) const CLOSED: &str = "Consul's API and /ui are off, because --http-addr is not on loopback. Give the server a token with \
+pub(super) const CLOSED: &str = "Consul's API and /ui are off, because --https-addr or --http-addr is not on loopback. Give the server a token with \
                                  --http-token-file, or pass --insecure-http on a trusted network";
 
 #[derive(Debug)]

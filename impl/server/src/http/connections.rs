@@ -1,6 +1,7 @@
 //! Accepts HTTP connections. At the limit an old one is closed, so that idle and slow clients lock nobody out.
 
 use crate::files::{File, Files};
+use crate::tls::Acceptor;
 use axum::Router;
 use hyper::server::conn::http1;
 use hyper::service::{Service, service_fn};
@@ -23,7 +24,13 @@ struct Open {
     file: Option<File>,
 }
 
-pub(crate) async fn serve(mut listener: TcpListener, routes: Router, limit: u32, files: Files) {
+pub(crate) async fn serve(
+    mut listener: TcpListener,
+    acceptor: Acceptor,
+    routes: Router,
+    limit: u32,
+    files: Files,
+) {
     let (mut tasks, mut open) = (JoinSet::new(), BTreeMap::<u64, Open>::new());
     for number in 0.. {
         tokio::select! {
@@ -39,7 +46,8 @@ pub(crate) async fn serve(mut listener: TcpListener, routes: Router, limit: u32,
                 }
                 let user = Arc::new(());
                 let users = Arc::downgrade(&user);
-                open.insert(number, Open { task: tasks.spawn(run(number, stream, routes.clone(), user)), users, file });
+                let task = tasks.spawn(run(number, stream, acceptor.clone(), routes.clone(), user));
+                open.insert(number, Open { task, users, file });
             }
         }
     }
@@ -53,8 +61,11 @@ fn evict(open: &mut BTreeMap<u64, Open>) -> Option<File> {
     evicted.file
 }
 
-async fn run(number: u64, stream: TcpStream, routes: Router, user: Arc<()>) -> u64 {
-    let _ = stream.set_nodelay(true);
+async fn run(number: u64, stream: TcpStream, acceptor: Acceptor, routes: Router, user: Arc<()>) -> u64 {
+    let stream = acceptor.accept(stream).await;
+    let Ok(stream) = stream.inspect_err(|error| tracing::debug!("refused an HTTPS client: {error}")) else {
+        return number;
+    };
     let routes = TowerToHyperService::new(routes);
     let service = service_fn(|request| {
         let (response, user) = (routes.call(request), Arc::clone(&user));

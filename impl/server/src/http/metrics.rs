@@ -2,6 +2,7 @@
 
 use crate::engine::{Histogram, Role, Status};
 use crate::peers::PeerStatus;
+use crate::tls::Credentials;
 use crate::zookeeper::Table;
 
 pub(super) const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
@@ -19,7 +20,7 @@ const PER_PEER: [PeerMetric; 4] = [
     ),
 ];
 
-pub(super) fn render(status: &Status, peers: &[PeerStatus], clients: &Table) -> String {
+pub(super) fn render(status: &Status, peers: &[PeerStatus], clients: &Table, tls: &[Credentials]) -> String {
     let mut page = Page::default();
     page.scalar("build_info", "The version of the server.");
     page.sample("", &[("version", env!("CARGO_PKG_VERSION"))], 1);
@@ -54,6 +55,7 @@ pub(super) fn render(status: &Status, peers: &[PeerStatus], clients: &Table) -> 
         page.scalar(name, help);
         peers.iter().for_each(|peer| page.sample("", &[("peer", &peer.id.to_string())], value(peer)));
     }
+    page.certificates(tls);
     page.text
 }
 
@@ -80,6 +82,20 @@ impl Page {
             labels.iter().map(|(label, value)| format!("{label}=\"{value}\"")).collect();
         let labels = if labels.is_empty() { String::new() } else { format!("{{{}}}", labels.join(",")) };
         self.text += &format!("quorate_{}{suffix}{labels} {value}\n", self.name);
+    }
+
+    fn certificates(&mut self, tls: &[Credentials]) {
+        self.scalar(
+            "tls_expiry_timestamp_seconds",
+            "The Unix time at which the first certificate of a loaded file expires.",
+        );
+        for credentials in tls {
+            for (file, time) in credentials.expiries() {
+                self.sample("", &[("port", credentials.port()), ("file", file)], time);
+            }
+        }
+        self.scalar("tls_reload_failed", "Whether the files are invalid, so that earlier ones are in use.");
+        tls.iter().for_each(|it| self.sample("", &[("port", it.port())], u8::from(it.has_reload_failed())));
     }
 
     fn histogram(&mut self, labels: &[(&str, &str)], histogram: &Histogram) {

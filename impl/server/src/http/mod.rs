@@ -6,25 +6,26 @@ mod metrics;
 pub(crate) use connections::serve;
 
 use crate::engine::Handle;
+use crate::tls::Credentials;
 use crate::zookeeper::Table;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::{Router, routing::get};
 
-pub(crate) fn monitoring(engine: Handle, clients: Table) -> Router {
+pub(crate) fn monitoring(engine: Handle, clients: Table, tls: Vec<Credentials>) -> Router {
     Router::new()
-        .route("/metrics", get(move |engine| metrics(engine, clients)))
+        .route("/metrics", get(move |engine| metrics(engine, clients, tls)))
         // The engine runs on this thread, and the process ends with it. So any answer shows that it lives.
         .route("/healthz", get(async || "ok\n"))
         .route("/readyz", get(readiness))
         .with_state(engine)
 }
 
-async fn metrics(State(engine): State<Handle>, clients: Table) -> impl IntoResponse {
+async fn metrics(State(engine): State<Handle>, clients: Table, tls: Vec<Credentials>) -> impl IntoResponse {
     (
         [(header::CONTENT_TYPE, metrics::CONTENT_TYPE)],
-        metrics::render(&engine.status(), &engine.peers(), &clients),
+        metrics::render(&engine.status(), &engine.peers(), &clients, &tls),
     )
 }
 

@@ -6,9 +6,11 @@ use super::handshake;
 use super::hello::Terms;
 use super::links::{Event, Lane, Links};
 use super::throttle::Throttle;
+use crate::tls::Stream;
 use quorate_machine::NodeId;
 use std::collections::{BTreeMap, VecDeque};
 use std::convert::Infallible;
+use std::io::ErrorKind;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,7 +30,7 @@ struct Inbound {
     from: NodeId,
     id: u64,
     lane: Lane,
-    stream: TcpStream,
+    stream: Stream,
     inbox: Inbox,
 }
 
@@ -63,7 +65,8 @@ pub(super) async fn run(listener: TcpListener, terms: Arc<Terms>, links: Links, 
                     continue;
                 }
                 // A connection that ends without a handshake, such as a port check, is not logged.
-                Ok((_, Err(LinkError::Closed | LinkError::Io(_)))) | Err(_) => continue,
+                Ok((_, Err(LinkError::Closed))) | Err(_) => continue,
+                Ok((_, Err(LinkError::Io(error)))) if error.kind() != ErrorKind::InvalidData => continue,
                 Ok((ip, Err(error))) => format!("rejected a connection from {ip} on the peer port: {error}"),
             },
         };
@@ -73,9 +76,9 @@ pub(super) async fn run(listener: TcpListener, terms: Arc<Terms>, links: Links, 
     }
 }
 
-async fn admit(mut stream: TcpStream, terms: Arc<Terms>, links: Links) -> Result<Inbound, LinkError> {
+async fn admit(stream: TcpStream, terms: Arc<Terms>, links: Links) -> Result<Inbound, LinkError> {
     let settings = links.settings();
-    stream.set_nodelay(true)?;
+    let mut stream = settings.tls.accept(stream).await?;
     let (hello, inbox) =
         handshake::accept(&mut stream, settings.secret.as_ref(), settings.own_id(), &terms).await?;
     match settings.peers().find(|(_, member)| member.id == hello.from) {

@@ -8,6 +8,7 @@ use super::links::{Event, Lane, Links, Outbox};
 use super::settings::Member;
 use super::throttle::Throttle;
 use crate::address::Address;
+use crate::tls::Stream;
 use quorate_machine::NodeId;
 use std::convert::Infallible;
 use std::io;
@@ -72,10 +73,10 @@ impl Dialer {
         &self.links.settings().members[usize::from(self.node.0)]
     }
 
-    async fn connect(&self) -> Result<(TcpStream, Hello, Inbox), LinkError> {
+    async fn connect(&self) -> Result<(Stream, Hello, Inbox), LinkError> {
         let settings = self.links.settings();
-        let mut stream = connect_to(&self.member().address).await?;
-        stream.set_nodelay(true)?;
+        let address = &self.member().address;
+        let mut stream = settings.tls.dial(connect_to(address).await?, &address.host).await?;
         let (from, to) = (settings.own_id(), self.member().id);
         let hello = Hello { from, to, lane: self.lane, terms: Terms::clone(&self.terms) };
         let (theirs, inbox) = handshake::dial(&mut stream, settings.secret.as_ref(), &hello).await?;
@@ -97,7 +98,7 @@ async fn connect_to(address: &Address) -> io::Result<TcpStream> {
 }
 
 /// Writes the queue to the connection until that fails.
-async fn pump(mut stream: TcpStream, mut inbox: Inbox, outbox: &Outbox) -> Result<Infallible, LinkError> {
+async fn pump(mut stream: Stream, mut inbox: Inbox, outbox: &Outbox) -> Result<Infallible, LinkError> {
     let ((mut reader, mut writer), silence) = (stream.split(), Silence::new());
     let write = async {
         let mut frames = Vec::new();

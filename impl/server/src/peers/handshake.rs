@@ -7,7 +7,7 @@
 //! ```
 //!
 //! The acceptor shows neither its settings nor a hash to somebody without the secret. A hash names its side, so it cannot be reflected,
-//! and covers both nonces, so it cannot be replayed. Later frames are neither encrypted nor authenticated.
+//! and covers both nonces, so it cannot be replayed. Only TLS encrypts and authenticates later frames.
 
 use super::connection::{Inbox, LinkError};
 use super::hello::{Hello, Terms};

@@ -1,6 +1,7 @@
 //! The settings of the peer transport.
 
 use crate::address::Address;
+use crate::tls;
 use quorate_machine::NodeId;
 use std::fmt;
 
@@ -14,6 +15,7 @@ pub(crate) struct Settings {
     /// The address on which the other servers connect; `None` if there are none.
     pub(crate) listen: Option<Address>,
     pub(crate) secret: Option<Secret>,
+    pub(crate) tls: tls::Peers,
 }
 
 #[derive(Clone, Debug)]
@@ -27,7 +29,14 @@ impl Settings {
     /// The settings of a server without peers.
     pub(crate) fn alone(id: u64) -> Settings {
         let members = vec![Member { id, address: Address::loopback(0) }];
-        Settings { node: NodeId(0), members, voters: 1, listen: None, secret: None }
+        Settings {
+            node: NodeId(0),
+            members,
+            voters: 1,
+            listen: None,
+            secret: None,
+            tls: tls::Peers::default(),
+        }
     }
 
     pub(crate) fn own_id(&self) -> u64 {

@@ -3,8 +3,10 @@
 use super::inbox::Inbox;
 use super::table::{Fault, Row};
 use super::{Port, request, session, words};
+use crate::tls::{Acceptor, Stream};
 use quorate_core::lock::Password;
 use quorate_core::node::ConnectRequest;
+use std::io::ErrorKind;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,9 +27,13 @@ enum Opening {
     Word(&'static str),
 }
 
-pub(super) async fn run(mut stream: TcpStream, row: Row, port: Arc<Port>) {
-    // Without this option the connection still works.
-    let _ = stream.set_nodelay(true);
+pub(super) async fn run(stream: TcpStream, acceptor: Acceptor, row: Row, port: Arc<Port>) {
+    let mut stream = match acceptor.accept(stream).await {
+        Ok(stream) => stream,
+        // A port check is no fault.
+        Err(error) if matches!(error.kind(), ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset) => return,
+        Err(error) => return row.report(Fault::Tls, format_args!("refused a client: {error}")),
+    };
     let (mut inbox, patience) = (Inbox::default(), port.settings.frame_timeout);
     match timeout(patience, read_opening(&mut stream, &mut inbox, &row)).await {
         Ok(Some(Opening::Session(request, has_flag))) => {
@@ -45,12 +51,12 @@ pub(super) async fn run(mut stream: TcpStream, row: Row, port: Arc<Port>) {
         }
     }
     // Closing a socket with unread input resets the connection, and the client may then lose the last replies.
-    if stream.shutdown().await.is_ok() {
+    if let Ok(Ok(())) = timeout(LINGER, stream.shutdown()).await {
         let _ = timeout(LINGER, tokio::io::copy(&mut stream, &mut tokio::io::sink())).await;
     }
 }
 
-async fn read_opening(stream: &mut TcpStream, inbox: &mut Inbox, row: &Row) -> Option<Opening> {
+async fn read_opening(stream: &mut Stream, inbox: &mut Inbox, row: &Row) -> Option<Opening> {
     while inbox.fill(stream).await {
         if let Some(word) = inbox.prefix().and_then(words::known) {
             return Some(Opening::Word(word));

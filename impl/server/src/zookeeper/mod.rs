@@ -29,7 +29,7 @@ mod words;
 pub(crate) use settings::Settings;
 pub(crate) use table::Table;
 
-use crate::{engine, files::Files};
+use crate::{engine, files::Files, tls::Acceptor};
 use quorate_core::node::{ClientRequest, ConnectRequest};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -45,21 +45,29 @@ struct Port {
     settings: Settings,
     engine: engine::Handle,
     table: Table,
-    number: u16,
+    /// The ports without and with TLS; -1 for none.
+    numbers: [i32; 2],
     started: Instant,
 }
 
-/// Serves clients until the task is dropped.
+/// Serves clients on `zk_addr` and `zk_tls_addr`, until the task is dropped.
 pub(crate) async fn serve(
-    listener: TcpListener,
+    listeners: [(Option<TcpListener>, Acceptor); 2],
     mut settings: Settings,
     engine: engine::Handle,
     table: Table,
     files: Files,
 ) {
     settings.max_connections = connection_limit(settings.max_connections, files.total());
-    let number = listener.local_addr().map_or(0, |address| address.port());
-    let port = Arc::new(Port { settings, engine, table, number, started: Instant::now() });
+    let number = |listener: &Option<TcpListener>| Some(listener.as_ref()?.local_addr().ok()?.port().into());
+    let numbers = listeners.each_ref().map(|(listener, _)| number(listener).unwrap_or(-1));
+    let port = Arc::new(Port { settings, engine, table, numbers, started: Instant::now() });
+    let [plain, secure] = listeners.map(|(listener, acceptor)| accept(listener, acceptor, &port, &files));
+    tokio::join!(plain, secure);
+}
+
+async fn accept(listener: Option<TcpListener>, acceptor: Acceptor, port: &Arc<Port>, files: &Files) {
+    let Some(listener) = listener else { return std::future::pending().await };
     loop {
         match listener.accept().await {
             Ok((stream, peer)) => {
@@ -69,9 +77,9 @@ pub(crate) async fn serve(
                     port.table.report(Fault::ConnectionLimit, Some(peer), why);
                     continue;
                 };
-                let port = Arc::clone(&port);
+                let (port, acceptor) = (Arc::clone(port), acceptor.clone());
                 tokio::spawn(async move {
-                    connection::run(stream, row, port).await;
+                    connection::run(stream, acceptor, row, port).await;
                     drop(file);
                 });
             }

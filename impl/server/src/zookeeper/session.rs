@@ -7,12 +7,12 @@ use super::inbox::Inbox;
 use super::outbox::{Outbox, xid};
 use super::table::{Activity, Fault, Load, Row};
 use super::{Port, request};
+use crate::tls::Stream;
 use quorate_core::node::{ClientRequest, ConnectRequest, Message};
 use quorate_machine::Connection;
 use std::fmt;
 use std::time::Instant;
 use tokio::io::AsyncWriteExt;
-use tokio::net::TcpStream;
 
 /// The most messages that are taken from the engine's queue in one call.
 const BATCH: usize = 64;
@@ -49,7 +49,7 @@ struct Session<'a> {
 
 /// Returns when the connection has nothing more to send.
 pub(super) async fn serve(
-    stream: &mut TcpStream,
+    stream: &mut Stream,
     inbox: Inbox,
     (request, has_flag): (ConnectRequest, bool),
     row: &Row,

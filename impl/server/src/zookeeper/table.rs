@@ -22,6 +22,7 @@ pub(super) enum Fault {
     EventBacklog,
     Authentication,
     Sasl,
+    Tls,
     UnknownOpcode,
 }
 
@@ -35,6 +36,7 @@ const LABELS: [&str; Fault::UnknownOpcode as usize + 1] = [
     "event_backlog",
     "authentication",
     "sasl",
+    "tls",
     "unknown_opcode",
 ];
 

@@ -98,9 +98,9 @@ fn monitor(port: &Port, status: &Status) -> String {
 }
 
 fn configuration(port: &Port, status: &Status) -> String {
-    let (number, per_ip, id) = (port.number, port.settings.max_connections_per_ip, status.id);
+    let ([plain, secure], per_ip, id) = (port.numbers, port.settings.max_connections_per_ip, status.id);
     let shown: String = port.settings.shown.iter().map(|(key, value)| line(key, value)).collect();
-    format!("clientPort={number}\nsecureClientPort=-1\nmaxClientCnxns={per_ip}\nserverId={id}\n{shown}")
+    format!("clientPort={plain}\nsecureClientPort={secure}\nmaxClientCnxns={per_ip}\nserverId={id}\n{shown}")
 }
 
 fn environment() -> String {

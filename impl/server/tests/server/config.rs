@@ -19,10 +19,10 @@ fn assert_refused(files: &[(&str, &str)], args: &str, expected: &str) {
 #[test]
 fn a_zoo_cfg_that_asks_for_security_or_other_quorums_is_refused() {
     let security = [
-        "secureClientPort=0",
-        "sslQuorum=true",
-        "ssl.keyStore.location=keys",
-        "client.portUnification=true",
+        "zookeeper.sslQuorum=true",
+        "ssl.crl=true",
+        "ssl.quorum.ciphersuites=TLS_AES_256_GCM_SHA384",
+        "ssl.enabledProtocols=TLSv1.3",
         "quorum.auth.enableSasl=TRUE",
         "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
         "requireClientAuthScheme=sasl",
@@ -34,7 +34,7 @@ fn a_zoo_cfg_that_asks_for_security_or_other_quorums_is_refused() {
         ("group.1=1:2:3", "quorated has only majority quorums"),
         ("weight.1=2", "quorated has only majority quorums"),
     ];
-    for (line, reason) in security.map(|line| (line, "this asks for TLS, SASL")).into_iter().chain(others) {
+    for (line, reason) in security.map(|line| (line, "this asks for SASL")).into_iter().chain(others) {
         let expected = format!("zoo.cfg:2: {}: {reason}", line.split_once('=').unwrap().0);
         assert_refused(&[("zoo.cfg", &format!("dataDir=data\n{line}\n"))], "--zoo-cfg zoo.cfg", &expected);
     }
@@ -64,6 +64,9 @@ fn an_invalid_zoo_cfg_is_refused_with_its_cause() {
             "this server's id is unknown: cannot read blank/myid",
         ),
         ("dataDir=odd\nserver.1=OWN:1", "odd/myid: expected a server id such as 1, got \"server.1\""),
+        ("sslQuorum=true", "TLS needs ssl.quorum.keyStore.location"),
+        ("secureClientPort=0\nssl.keyStore.location=odd/myid", "TLS needs ssl.trustStore.location"),
+        ("secureClientPort=0\nssl.keyStore.location=odd/myid\nssl.clientAuth=none", "convert a JKS"),
         ("dynamicConfigFile=absent", "cannot read absent"),
         ("dynamicConfigFile=absent\nserver.1=OWN:1", "the `server.` lines belong in that file"),
         ("dataDir=old", "old/version-2 holds ZooKeeper's data"),
@@ -111,6 +114,10 @@ fn invalid_flags_are_refused_with_their_cause() {
         ("--config a.toml --zk-addr localhost", "expected HOST:PORT"),
         ("--config a.toml --peer-addr 0.0.0.0:0", "0.0.0.0:0 is not on loopback"),
         ("--config a.toml --peer-secret-file short", "expected a peer secret of at least 16 bytes, got 3"),
+        ("--config a.toml --peer-tls dial", "needs peer_cert_file, peer_key_file and peer_ca_file"),
+        ("--config a.toml --https-addr 127.0.0.1:0", "needs tls_cert_file and tls_key_file"),
+        ("--config a.toml --tls-cert-file short", "tls_cert_file is set, but no port uses it"),
+        ("--config a.toml --admin-token-file short", "expected a token of at least 16"),
         ("--config a.toml --super-digest secret", "super_digest must have the form NAME:DIGEST"),
     ];
     for (args, expected) in cases {

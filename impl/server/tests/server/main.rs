@@ -1,11 +1,13 @@
 //! Tests of `quorated` as real processes on loopback. They reserve ports and observe processes in ways that only Linux has.
 #![cfg(target_os = "linux")]
 
+mod admin;
 mod chaos;
 mod client;
 mod cluster;
 mod config;
 mod consul;
+mod operator;
 mod peers;
 mod proxy;
 mod reference;
@@ -13,4 +15,5 @@ mod replication;
 mod rest;
 mod single;
 mod storage;
+mod tls;
 mod zookeeper;

@@ -9,10 +9,10 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 use tempfile::TempDir;
 
-pub(super) const ZOOKEEPER_JAR: &str = "/usr/share/java/zookeeper.jar";
+pub(crate) const ZOOKEEPER_JAR: &str = "/usr/share/java/zookeeper.jar";
 
 /// The credentials of the super user in these tests, and their digest.
-pub(super) const SUPER: (&str, &str) = ("super:test", "super:D/InIHSb7yEEbrWz8b9l71RjZJU=");
+pub(crate) const SUPER: (&str, &str) = ("super:test", "super:D/InIHSb7yEEbrWz8b9l71RjZJU=");
 
 /// Whether the test can run. Prints the reason if not.
 ///
@@ -34,7 +34,7 @@ pub(crate) fn succeeds(program: &str, args: &[&str]) -> bool {
 }
 
 /// Options for a JVM that lives for seconds.
-pub(super) const QUICK_JVM: [&str; 2] = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
+pub(crate) const QUICK_JVM: [&str; 2] = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 
 /// A process that is killed when it is dropped.
 pub(crate) struct Process(pub(crate) Child);
@@ -47,14 +47,14 @@ impl Drop for Process {
 }
 
 /// A real ZooKeeper, alone and on loopback. It expires no session and removes no container within an hour.
-pub(super) struct ZooKeeper {
+pub(crate) struct ZooKeeper {
     _process: Process,
     port: Port,
     _dir: TempDir,
 }
 
 impl ZooKeeper {
-    pub(super) fn start() -> Option<ZooKeeper> {
+    pub(crate) fn start() -> Option<ZooKeeper> {
         require(Path::new(ZOOKEEPER_JAR).exists() && succeeds("java", &["-version"]), "zookeeper")
             .then_some(())?;
         let (dir, port) = (TempDir::new().unwrap(), Port::reserve());
@@ -92,7 +92,7 @@ impl ZooKeeper {
         stream.read_exact(&mut mode).map(|()| &mode == b"rw")
     }
 
-    pub(super) fn addr(&self) -> SocketAddr {
+    pub(crate) fn addr(&self) -> SocketAddr {
         self.port.addr()
     }
 }

@@ -6,13 +6,14 @@ use std::path::Path;
 
 /// No configuration is this large, and a path may name a device without end.
 const MAX_BYTES: u64 = 1 << 20;
+const MIN_TOKEN_BYTES: usize = 16;
 
 /// The text of a file in UTF-8, in UTF-16 with a byte order mark, or else in Latin-1, which is what Java assumes.
-pub(super) fn read(path: &Path) -> Result<String, String> {
+pub(crate) fn read(path: &Path) -> Result<String, String> {
     read_bytes(path).map(|bytes| decode(&bytes))
 }
 
-pub(super) fn read_bytes(path: &Path) -> Result<Vec<u8>, String> {
+pub(crate) fn read_bytes(path: &Path) -> Result<Vec<u8>, String> {
     let read = || {
         let mut bytes = Vec::new();
         let count = File::open(path)?.take(MAX_BYTES + 1).read_to_end(&mut bytes)?;
@@ -34,7 +35,19 @@ fn decode(bytes: &[u8]) -> String {
 }
 
 /// Reads a secret, without the byte order mark and the white space that editors add.
-pub(super) fn read_trimmed(path: &Path) -> Result<Vec<u8>, String> {
+pub(crate) fn read_trimmed(path: &Path) -> Result<Vec<u8>, String> {
     let bytes = read_bytes(path)?;
     Ok(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes).trim_ascii().to_vec())
+}
+
+/// Reads a token for an HTTP header.
+pub(crate) fn read_token(path: &Path) -> Result<Vec<u8>, String> {
+    let token = read_trimmed(path)?;
+    if token.len() < MIN_TOKEN_BYTES || !token.iter().all(u8::is_ascii_graphic) {
+        let path = path.display();
+        return Err(format!(
+            "{path}: expected a token of at least {MIN_TOKEN_BYTES} ASCII characters, without spaces"
+        ));
+    }
+    Ok(token)
 }

@@ -1,0 +1,42 @@
+//! `quorated status`: whether one server is ready, and its role.
+
+use super::client::Remote;
+use super::reply::{Answer, json};
+use crate::engine::Handle;
+use axum::{Router, extract::State, http::Method, routing::get};
+use serde::{Deserialize, Serialize};
+
+#[derive(Serialize, Deserialize)]
+struct Report {
+    id: u64,
+    version: String,
+    role: String,
+    leader: Option<u64>,
+    zxid: u64,
+    /// The reason why the server is not ready.
+    problem: Option<String>,
+}
+
+pub(super) fn routes() -> Router<Handle> {
+    Router::new().route("/status", get(report))
+}
+
+async fn report(State(engine): State<Handle>) -> Answer {
+    let status = engine.status();
+    json(&Report {
+        id: status.id,
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        role: status.role.name().to_owned(),
+        leader: status.leader,
+        zxid: status.zxid,
+        problem: engine.obstacle(),
+    })
+}
+
+pub(crate) async fn run(remote: &Remote) -> Result<String, String> {
+    let Report { id, version, role, zxid, problem, .. } = remote.call(Method::GET, "/status", None).await?;
+    match problem {
+        None => Ok(format!("server {id} is ready: {role}, zxid {zxid:#x}, version {version}\n")),
+        Some(problem) => Err(format!("server {id} is not ready: {problem}")),
+    }
+}

@@ -1,0 +1,20 @@
+//! TLS for peers, clients and admin commands.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `pem.rs` | reading certificates and keys |
+//! | `credentials.rs` | the certificates of one port, and their reloading |
+//! | `stream.rs` | a connection with or without TLS |
+//! | `handshake.rs`, `peers.rs` | accepting and opening connections; the policy between servers |
+
+mod credentials;
+mod handshake;
+mod peers;
+mod pem;
+mod stream;
+
+pub(crate) use credentials::{Credentials, Paths, Purpose, reloader};
+pub(crate) use handshake::{Acceptor, connect};
+pub(crate) use peers::{PeerMode, Peers};
+pub(crate) use pem::{Pem, client_config};
+pub(crate) use stream::Stream;

@@ -1,0 +1,64 @@
+//! Mutual TLS between servers.
+
+use super::credentials::Credentials;
+use super::handshake::{Acceptor, connect, refusal};
+use super::stream::Stream;
+use rustls::client::verify_server_name;
+use rustls::pki_types::ServerName;
+use serde::Deserialize;
+use std::io;
+use tokio::net::TcpStream;
+
+/// The stages by which a running cluster adopts TLS. A server can talk to servers in the stages next to its own.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum PeerMode {
+    /// Accept connections with or without TLS, and dial without it
+    Accept,
+    /// Accept connections with or without TLS, and dial with it
+    Dial,
+    /// Use only TLS
+    Require,
+}
+
+/// The default has no TLS.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Peers {
+    acceptor: Acceptor,
+    dials_tls: bool,
+    /// The name that every server's certificate has. Without it, the side that dials expects the host that it has dialed.
+    name: Option<ServerName<'static>>,
+}
+
+impl Peers {
+    pub(crate) fn new(credentials: Credentials, mode: PeerMode, name: Option<ServerName<'static>>) -> Peers {
+        let acceptor = if mode == PeerMode::Require { Acceptor::Tls } else { Acceptor::Either };
+        Peers { acceptor: acceptor(credentials), dials_tls: mode != PeerMode::Accept, name }
+    }
+
+    /// Whether every peer must show a certificate.
+    pub(crate) fn is_required(&self) -> bool {
+        matches!(self.acceptor, Acceptor::Tls(_))
+    }
+
+    pub(crate) fn credentials(&self) -> Option<&Credentials> {
+        self.acceptor.credentials()
+    }
+
+    pub(crate) async fn dial(&self, stream: TcpStream, host: &str) -> io::Result<Stream> {
+        stream.set_nodelay(true)?;
+        let name = self.name.as_ref().map_or(host.into(), ServerName::to_str);
+        match self.credentials().filter(|_| self.dials_tls) {
+            Some(credentials) => connect(credentials.client(), &name, stream).await,
+            None => Ok(Stream::Plain(stream)),
+        }
+    }
+
+    pub(crate) async fn accept(&self, stream: TcpStream) -> io::Result<Stream> {
+        let stream = self.acceptor.accept(stream).await?;
+        if let Some((name, certificate)) = self.name.as_ref().zip(stream.peer_certificate()) {
+            verify_server_name(&certificate.try_into().map_err(refusal)?, name).map_err(refusal)?;
+        }
+        Ok(stream)
+    }
+}

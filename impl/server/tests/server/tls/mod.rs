@@ -1,0 +1,5 @@
+//! TLS, with certificates that OpenSSL issues.
+
+mod authority;
+mod clients;
+mod peers;
