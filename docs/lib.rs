@@ -6,7 +6,7 @@
 #[cfg(doctest)]
 use {
     http as _, http_body_util as _, hyper as _, hyper_util as _, quorate as _, quorate_core as _,
-    quorate_machine as _, quorate_tower as _, serde as _, tokio as _, tower as _,
+    quorate_distributed as _, quorate_machine as _, quorate_tower as _, serde as _, tokio as _, tower as _,
 };
 
 #[cfg(doctest)]
@@ -20,6 +20,10 @@ struct Balancing;
 #[cfg(doctest)]
 #[doc = include_str!("concepts.md")]
 struct Concepts;
+
+#[cfg(doctest)]
+#[doc = include_str!("distributed.md")]
+struct Distributed;
 
 #[cfg(doctest)]
 #[doc = include_str!("liveness.md")]

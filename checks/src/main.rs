@@ -5,5 +5,6 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     let mut registry = quorate_checks::registry();
     quorate_foreign::register(&mut registry);
+    quorate_distributed::enable(&mut registry);
     quorate::cli::main(registry)
 }

@@ -66,6 +66,7 @@ pub use {quorate_machine as machine, quorate_spec as spec, stateright};
 
 pub mod adapter;
 pub mod cli;
+pub mod distributed;
 pub mod engine;
 pub mod escape;
 pub mod explorer;

@@ -104,6 +104,12 @@ const PARTS: &[Part] = &[
         )],
     },
     Part {
+        name: "Distributed search",
+        assumption: "With `--processes` or `--hosts`, every new state is assigned to one process.",
+        code: &["checks/distributed/src"],
+        tests: &[("checks/distributed-tests/tests/distributed", "real processes, compared with one process")],
+    },
+    Part {
         name: "World",
         assumption: "The simulated network and disks can do everything that real ones do.",
         code: &["checks/harness/src/world"],

@@ -25,6 +25,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("checks/loom", "impl/flat impl/machine"),
     ("checks/harness", "checks/harness-tests checks/spec impl/flat impl/machine impl/wire"),
     ("checks/harness-tests", "checks/harness checks/spec impl/flat impl/machine impl/wire"),
+    ("checks/distributed", "checks/harness"),
     ("checks/foreign", "checks/harness checks/spec"),
     ("checks/models", "checks/harness checks/spec impl/flat impl/machine model"),
     ("checks/faults", "checks/harness impl/core impl/machine"),
@@ -60,12 +61,12 @@ const NEVER: &[(&str, &str, &str)] = &[
     ("impl/machine", "getrandom mio rand rand_core tokio", "a core has no runtime and no randomness"),
     (
         "checks/harness",
-        "loom omnipaxos raft tokio",
+        "loom omnipaxos raft timely tokio",
         "users of the harness get no runtime and no third-party core with it",
     ),
     (
         "checks/tour",
-        "foca omnipaxos quorate-benches quorate-ci quorate-foreign raft",
+        "foca omnipaxos quorate-benches quorate-ci quorate-foreign raft timely",
         "the first build must stay small",
     ),
 ];

@@ -69,6 +69,7 @@ where
             self.assumed.iter().filter(|(own, is_seen)| !is_seen.load(Relaxed) && *own == kind)
         {
             is_seen.store(true, Relaxed);
+            crate::distributed::note_evidence();
         }
         kind
     }

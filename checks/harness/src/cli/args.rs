@@ -1,5 +1,6 @@
 //! Command-line arguments and help text.
 
+use crate::distributed::{ClusterArgs, WorkerArgs};
 use crate::linear::recorded::Specification;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use quorate_spec::Tier;
@@ -63,6 +64,8 @@ pub(super) enum Command {
     /// Check whether a recorded history of client operations is linearizable
     #[command(visible_alias = "linearise", after_help = LINEARIZE_HELP)]
     Linearize(LinearizeArgs),
+    /// Take part in one `check --hosts` that another machine runs, then exit
+    Worker(WorkerArgs),
 }
 
 #[derive(Args, Debug)]
@@ -93,6 +96,8 @@ pub(super) struct CheckArgs {
     /// Total number of worker threads [default: all cores]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     pub(super) threads: Option<u16>,
+    #[command(flatten)]
+    pub(super) cluster: ClusterArgs,
     /// Compare whole states instead of their hashes: slow, but detects a faulty `Hash`
     #[arg(long)]
     pub(super) audit: bool,

@@ -25,6 +25,7 @@ pub(super) fn check(
     paint: Paint,
 ) -> Result<u8, Failure> {
     let (selected, left_out) = select(registry, args)?;
+    let _connected = super::distributed::connect(registry, &args.cluster)?;
     let to_stdout = args.json.as_deref() == Some(Path::new("-"));
     let json = json_sink(args)?;
     std::fs::create_dir_all(&args.traces).map_err(|error| {

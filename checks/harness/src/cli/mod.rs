@@ -26,6 +26,7 @@ mod args;
 mod brief;
 mod check;
 mod defects;
+mod distributed;
 mod explore;
 mod linearize;
 mod list;
@@ -157,6 +158,7 @@ fn execute(
         }
         Command::Defects(args) => defects::defects(registry, args, crate::engine::on_ctrl_c(), out, paint),
         Command::Explore(args) => explore::explore(registry, args, out),
+        Command::Worker(args) => distributed::worker(registry, args),
         Command::Linearize(args) => linearize::linearize(registry.program(), args, out, paint),
     }
 }

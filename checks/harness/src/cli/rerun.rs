@@ -8,7 +8,10 @@ use std::path::PathBuf;
 /// Runs `check`. The names of the files that it writes begin with `stem`.
 pub(super) fn run(check: &Check, context: &Context, stem: &str) -> Outcome {
     let before = set_aside(check, context, stem);
-    let mut outcome = check.run(context, stem);
+    let mut outcome = match super::distributed::cluster() {
+        Some(cluster) => cluster.run(check, context, stem),
+        None => check.run(context, stem),
+    };
     for (file, old) in before {
         // If the check was interrupted before it wrote a new trace, restore the old trace: its finding may
         // still be valid. I/O errors are ignored; the old file then keeps the suffix `.before`, and the

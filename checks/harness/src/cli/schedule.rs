@@ -33,6 +33,15 @@ pub(super) fn run<'c>(
     context: &Context,
     mut take: impl FnMut(&'c Check, Outcome) -> Result<(), Failure>,
 ) -> Result<usize, Failure> {
+    if super::distributed::cluster().is_some() {
+        // Each check occupies all processes.
+        let mut not_run = checks.len();
+        for check in checks.iter().take_while(|_| !context.is_interrupted()) {
+            take(check, rerun::run(check, context, &registry.stem(check)))?;
+            not_run -= 1;
+        }
+        return Ok(not_run);
+    }
     let (large, small): (Vec<usize>, _) = (0..checks.len()).partition(|at| checks[*at].is_deep());
     let (mut results, mut not_run) = (Results { buffered: BTreeMap::new(), next_index: 0 }, checks.len());
     for (list, max_workers) in [(small, context.threads.max(1)), (large, 1)] {

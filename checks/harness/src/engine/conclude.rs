@@ -22,7 +22,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// The maximum number of attempts at a search. A search restarts whenever the model reports that its reduction
 /// was unsound.
-const MAX_SEARCHES: usize = 20;
+pub(super) const MAX_SEARCHES: usize = 20;
 
 /// Searches from the initial states. Restarts the search whenever the model reports that its reduction was
 /// unsound.
@@ -53,7 +53,7 @@ where
     }
 }
 
-fn once<M, K, S>(search: &Search<'_, M, K, S>) -> Report<M>
+pub(super) fn once<M, K, S>(search: &Search<'_, M, K, S>) -> Report<M>
 where
     M: Model + Sync,
     M::State: Clone + Send + Sync,
@@ -86,10 +86,26 @@ where
 {
     let control = Control::new(search.options, progress.total.found);
     let before = clock::thread_nanoseconds();
-    let empty = progress.total.found == 0;
     let (ended, others) = search.run(progress, &control, after_level);
     control.finish();
-    let ended = if empty { Ended::Empty } else { ended };
+    report(search, progress, &control, ended, (before, others))
+}
+
+/// Builds the report of a search that has ended. `before` is the CPU time of this thread when the search began, and
+/// `others` are the CPU seconds of all other threads.
+pub(super) fn report<M, K, S>(
+    search: &Search<'_, M, K, S>,
+    progress: &mut Progress<K::Queue>,
+    control: &Control<'_>,
+    ended: Ended<M>,
+    (before, others): (Option<u64>, f64),
+) -> Report<M>
+where
+    M: Model<State: Clone + Send + Sync, Action: Clone + Send + Sync> + Sync,
+    K: Keep<M>,
+    S: Subject<M> + Send,
+{
+    let ended = if progress.total.found == 0 { Ended::Empty } else { ended };
     let unique_states = progress.total.found;
     let table = progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
     let retracer = Retracer { model: search.model, keep: search.keep, table };
@@ -233,7 +249,7 @@ where
 
     /// Re-examines the sampled states to detect nondeterminism. Returns the differences and the size of the
     /// sample.
-    fn impurities(&self, initial: &Initial) -> (Vec<Impurity<M>>, u64) {
+    pub(super) fn impurities(&self, initial: &Initial) -> (Vec<Impurity<M>>, u64) {
         let Search { model, keep, subject, claims, .. } = self;
         let examiner = Examiner { model: *model, keep: *keep, subject: *subject, claims };
         let mut list = Vec::from_iter(initial.again(*model, *keep));

@@ -9,6 +9,7 @@ use super::options::{Options, Store};
 use super::recast::Recast;
 use super::report::Report;
 use super::shared::search_erased;
+use super::split::conclude_together;
 use super::subject::{ByProperties, BySpec, Subject};
 use super::symmetry::{Quotient, Symmetry};
 use quorate_spec::{Claim, Spec};
@@ -126,17 +127,10 @@ where
     M::Action: Clone + Send + Sync,
     C: Hash,
 {
-    search_quotient(model, &Quotient::new(model, symmetry, false), options)
+    reduced(conclude(model, &Quotient::new(model, symmetry, false), BySpec, options))
 }
 
-fn search_quotient<M, C>(model: &M, quotient: &Quotient<'_, M, C>, options: &Options) -> Report<M>
-where
-    M: Spec + Sync,
-    M::State: Clone + Eq + Send + Sync,
-    M::Action: Clone + Send + Sync,
-    C: Hash,
-{
-    let mut report = conclude(model, quotient, BySpec, options);
+fn reduced<M: Model>(mut report: Report<M>) -> Report<M> {
     report.remarks.reductions.push("one state for each symmetry class".to_owned());
     report
 }
@@ -158,5 +152,6 @@ where
     N::Action: 'static,
 {
     let recast = Recast { state: Box::new(state), action: Box::new(action) };
-    recast.report(search_quotient(model, &Quotient::new(model, symmetry, has_ties), options), claims)
+    let quotient = Quotient::new(model, symmetry, has_ties);
+    recast.report(reduced(conclude_together(model, &quotient, BySpec, options)), claims)
 }

@@ -53,6 +53,7 @@ mod report;
 mod sample;
 mod search;
 mod shared;
+mod split;
 mod stored;
 mod subject;
 mod symmetry;

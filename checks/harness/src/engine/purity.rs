@@ -69,6 +69,11 @@ where
     K: Keep<M>,
     S: Subject<M>,
 {
+    /// Takes every step from `state` and evaluates every claim, for the sake of the model's own records.
+    pub(super) fn exercise(&self, state: &M::State) {
+        self.examine(state);
+    }
+
     fn examine(&self, state: &M::State) -> Examination {
         let mut actions = Vec::new();
         self.model.actions(state, &mut actions);

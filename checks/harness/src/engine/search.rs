@@ -329,7 +329,7 @@ where
 
     /// Updates `decisions` with the claims that this level violated or reached. Returns whether any claim has
     /// been violated so far.
-    fn decide(&self, level: u32, total: &mut Tally, decisions: &mut [Option<Decision>]) -> bool {
+    pub(super) fn decide(&self, level: u32, total: &mut Tally, decisions: &mut [Option<Decision>]) -> bool {
         let positions: Vec<Option<Position>> = total.positions.iter_mut().map(Option::take).collect();
         // A search that stops at the first violation must report a shortest counterexample. If a state of this
         // level violates a claim, ignore violations by steps: the rest of the level was not expanded, so they

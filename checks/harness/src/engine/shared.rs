@@ -2,20 +2,20 @@
 
 use super::audit::Audit;
 use super::boxed::{AnyState, State, States};
-use super::conclude::conclude;
 use super::erased::{ByObject, Comparison, Erased};
 use super::expand::{Buffers, Notes, Rules, Visit};
 use super::frontier::Chunk;
 use super::keep::{Flaws, Keep, Plain};
 use super::options::{Options, Store};
 use super::report::Report;
+use super::split::conclude_together;
 use super::subject::Subject;
 use super::table::Seen;
 
 /// Searches the type-erased model, identifying states by hash.
 pub(super) fn search_erased<'m>(model: &Erased<'m>, options: &Options) -> Report<Erased<'m>> {
     let keep = ByModel(Plain::new(options.store == Store::Audit, State::print));
-    let mut report = conclude(model, &keep, ByObject, options);
+    let mut report = conclude_together(model, &keep, ByObject, options);
     report.audit = keep.0.into_audit().map(|audit| Audit { of: ByObject.state_name(model), ..audit });
     report
 }

@@ -93,7 +93,9 @@ impl Tally {
             }
             shard.get()
         });
-        self.shards[shard].0[counter].fetch_add(1, Ordering::Relaxed);
+        if self.shards[shard].0[counter].fetch_add(1, Ordering::Relaxed) == 0 {
+            crate::distributed::note_evidence();
+        }
     }
 
     pub(super) fn reset(&self) {

@@ -78,6 +78,8 @@ pub struct Check {
     pub(super) covered: Vec<Property>,
     pub(super) tier: Tier,
     pub(super) sampled: bool,
+    /// The reason why the check cannot be split among processes, if it cannot.
+    pub(super) unsplit: Option<&'static str>,
     pub(super) live: Option<Arc<dyn LiveModel>>,
     pub(super) run: RunFn,
 }
@@ -91,7 +93,8 @@ impl Check {
         run: impl Fn(&Context, &str) -> Outcome + Send + Sync + 'static,
     ) -> Self {
         let (covered, run) = (Vec::new(), Box::new(run));
-        Check { identity, properties, covered, tier: Tier::Quick, sampled: false, live: None, run }
+        let unsplit = Some("only searches and seeded random runs are split");
+        Check { identity, properties, covered, tier: Tier::Quick, sampled: false, unsplit, live: None, run }
     }
 
     /// Sets the tier. The default is the quick tier.
@@ -108,6 +111,12 @@ impl Check {
     /// Marks the check as randomized. It must use [`Context::seeds`] if that is set.
     pub fn sampled(mut self) -> Self {
         self.sampled = true;
+        self
+    }
+
+    /// Marks a search or random runs as fit for several processes, unless the check has an `after` callback.
+    pub(super) fn split(mut self, has_after: bool) -> Self {
+        self.unsplit = has_after.then_some("its `after` callback needs a model that has taken every step");
         self
     }
 

@@ -24,6 +24,7 @@
 //! | `sampling.rs`, `proptest_check.rs` | checks by seeded random runs, and by proptest |
 //! | `induction.rs`, `lockstep_test.rs`, `demonstration.rs` | inductive invariants, lockstep tests, and example runs |
 //! | `aliases.rs` | earlier names of models and scopes |
+//! | `launcher.rs` | the hook for checks on several processes |
 //! | `context.rs` | the settings that all checks of one run share |
 //! | `result.rs` | the result of one property in one check, and whether it was expected |
 //! | `untraced.rs` | the list of failures that have no trace |
@@ -51,6 +52,7 @@ mod demonstration;
 mod falsify;
 mod identity;
 mod induction;
+pub(crate) mod launcher;
 mod live;
 mod live_model;
 mod lockstep_test;
@@ -110,6 +112,7 @@ pub struct Registry {
     model_aliases: Aliases,
     scope_aliases: Aliases,
     omitted: Vec<String>,
+    launcher: Option<&'static dyn launcher::Launcher>,
 }
 
 impl Registry {
@@ -124,6 +127,7 @@ impl Registry {
             model_aliases: Aliases::default(),
             scope_aliases: Aliases::default(),
             omitted: Vec::new(),
+            launcher: None,
         }
     }
 

@@ -77,6 +77,7 @@ fn check(typed: Typed, live: Arc<AnyLive>, terms: Terms, (stop, limits): (Stop, 
     let properties =
         claims.map(|claim| Property { expect: terms.expectation(&claim), id: claim.id, text: claim.text });
     let (identity, properties, tier) = (terms.identity.clone(), properties.collect(), terms.tier);
+    let has_after = typed.after.is_some();
     let run = move |context: &Context, stem: &str| {
         let running = Running { terms: &terms, live: &live, context, stem };
         let mut claims = Claims::default();
@@ -88,7 +89,7 @@ fn check(typed: Typed, live: Arc<AnyLive>, terms: Terms, (stop, limits): (Stop, 
         }
         outcome
     };
-    Check::custom(identity, properties, run).in_tier(tier).replays_in(replays)
+    Check::custom(identity, properties, run).in_tier(tier).replays_in(replays).split(has_after)
 }
 
 /// One execution of a search check. The model is type-erased, so that this code is compiled once.

@@ -225,7 +225,8 @@ where
             let steering = Steering { until: to_break(live.model(), &listed), ..steering };
             Runs { live: &live, listed, plan, steering, demands: &demands, context, stem }.run()
         };
-        Check { tier, covered, ..Check::custom(identity, properties, run).replays_in(replays).sampled() }
+        let check = Check::custom(identity, properties, run).replays_in(replays).sampled();
+        Check { tier, covered, ..check.split(after.is_some()) }
     }
 }
 

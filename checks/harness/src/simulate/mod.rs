@@ -21,6 +21,7 @@
 mod chooser;
 mod random;
 mod sample;
+mod split;
 mod spread;
 pub mod steer;
 
@@ -28,4 +29,5 @@ pub use chooser::{ONE_IN, Pick};
 pub use random::Random;
 pub(crate) use sample::Panicked;
 pub use sample::{Plan, Sample, Sampled, Steering, Tally, random_runs, steered_runs};
+pub(crate) use split::runs_together;
 pub(crate) use spread::{Spread, runs_on};

@@ -32,6 +32,7 @@ impl ExcludedKinds {
         let bit = KINDS.iter().position(|known| *known == kind.0).map_or(0, |at| 1 << at);
         if self.0.load(Relaxed) & bit != bit {
             self.0.fetch_or(bit, Relaxed);
+            crate::distributed::note_evidence();
         }
     }
 

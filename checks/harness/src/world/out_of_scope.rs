@@ -11,6 +11,7 @@ use super::{
     Checkable, MAX_TIMER_BUDGETS, RemainingBudgets, Scope, clocks::Clocks, event::Observation,
     node::Transition,
 };
+use crate::distributed::note_evidence;
 use quorate_flat::{Map, Set};
 use quorate_machine::{Machine, NodeId, RequestId};
 use quorate_spec::short;
@@ -78,7 +79,10 @@ impl<M: Checkable> OutOfScope<M> {
         }
         if step.is_early {
             let mut found = lock(&self.found);
-            found.early = Some(found.early.unwrap_or(id).min(id));
+            if found.early.is_none_or(|least| id < least) {
+                found.early = Some(id);
+                note_evidence();
+            }
         }
         for sent in &step.sends {
             if sent.to.0 >= scope.replicas {
@@ -89,7 +93,9 @@ impl<M: Checkable> OutOfScope<M> {
         for kind in driver.armed() {
             if scope.timer_budget(id, *kind).is_none() {
                 let fires_elsewhere = scope.role_timers.keys().any(|(of, _)| of == kind);
-                lock(&self.timers).insert((*kind, fires_elsewhere.then_some(scope.role_of(id).name)));
+                if lock(&self.timers).insert((*kind, fires_elsewhere.then_some(scope.role_of(id).name))) {
+                    note_evidence();
+                }
             }
         }
     }
@@ -112,6 +118,7 @@ impl<M: Checkable> OutOfScope<M> {
             {
                 lock(&self.stuck).insert((*longer, *shorter));
                 self.stuck_budgets.fetch_or(bit, Relaxed);
+                note_evidence();
             }
         }
     }
@@ -206,5 +213,6 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 fn keep_least<V: Ord>(map: &mut Map<NodeId, V>, id: NodeId, value: V) {
     if map.get(&id).is_none_or(|least| value < *least) {
         map.insert(id, value);
+        note_evidence();
     }
 }

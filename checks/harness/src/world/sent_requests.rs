@@ -12,6 +12,7 @@ impl SentRequests {
     pub(super) fn note(&self, count: u16) {
         if self.0.load(Relaxed) < count {
             self.0.fetch_max(count, Relaxed);
+            crate::distributed::note_evidence();
         }
     }
 

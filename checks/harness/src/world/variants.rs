@@ -91,8 +91,12 @@ impl SentVariants {
             return;
         }
         found.is_opaque = count_names(&json) > MAX_NAMES || !matches!(quietly(|| reread(&json)), Ok(Ok(_)));
+        let before = found.root.size();
         if !found.is_opaque {
             Request { json: &json, reread }.visit(&json, "", &mut found.root);
+        }
+        if found.is_opaque || found.root.size() > before {
+            crate::distributed::note_evidence();
         }
     }
 
@@ -122,6 +126,11 @@ impl SentVariants {
 }
 
 impl Level {
+    /// The number of variants that were sent, at any depth.
+    fn size(&self) -> usize {
+        self.sent.values().map(|inner| 1 + inner.size()).sum()
+    }
+
     /// The variants that were not sent, as patterns such as `Read` and `Write(Delete | Rename)`.
     fn unsent(&self) -> Vec<String> {
         let pattern = |name: &String| match self.sent.get(name).map(Level::unsent) {

@@ -1,6 +1,7 @@
 //! Runs a [`Sampling`](super::Sampling) check, and turns the sample into results and traces.
 
 use super::counts::{Counts, Exercised};
+use crate::distributed::take_peers;
 use crate::engine::{Limits, full, resident_bytes};
 use crate::guard::{caught, culprit, quietly};
 use crate::plural::plural;
@@ -10,7 +11,7 @@ use crate::registry::live::Live;
 use crate::registry::live_model::ClaimInfo;
 use crate::registry::result::{Conclusion, Expect, Judgement, NO_PANIC, PropertyResult};
 use crate::registry::search::Remarks;
-use crate::simulate::{Panicked, Plan, Sample, Sampled, Spread, Steering, runs_on};
+use crate::simulate::{Panicked, Plan, Sample, Sampled, Spread, Steering, runs_on, runs_together};
 use crate::stated;
 use crate::trace::CheckInfo;
 use crate::verdict::{PANIC, Run};
@@ -65,13 +66,7 @@ where
             return Outcome { results: vec![result], ..Outcome::default() };
         }
         self.live.model().before_runs();
-        let Spread { sample, panicked, cpu_seconds } = runs_on(
-            (self.context.threads, self.context.crew.as_deref()),
-            self.live.model(),
-            &self.plan,
-            &self.steering,
-            &self.stopper(),
-        );
+        let (Spread { sample, panicked, cpu_seconds }, remote) = self.sample();
         let counts = self.counts(&sample);
         (result.transitions, result.conclusion) = (sample.steps, counts.conclusion());
         self.broken(&mut result, &sample);
@@ -81,6 +76,7 @@ where
             None => self.after(),
             Some(_) => Remarks::default(),
         };
+        let failures = if failures.is_empty() { remote } else { failures };
         let mut idle = [counts.idle(&self.demands.exercised), failures].concat();
         if idle.is_empty() && result.triggers == 0 && self.context.property.is_some() {
             // An exempt claim that was selected by name must not pass without a trigger.
@@ -112,6 +108,16 @@ where
         let mut results = vec![result];
         results.extend(panicked.map(|panicked| self.panic(panicked)));
         Outcome { results, lines, ..Outcome::default() }
+    }
+
+    /// Makes the runs. Also returns the failures that the model reported in other processes.
+    fn sample(&self) -> (Spread<M>, Vec<String>) {
+        let (model, stop) = (self.live.model(), self.stopper());
+        let threads = (self.context.threads, self.context.crew.as_deref());
+        match take_peers() {
+            Some(peers) => runs_together(&*peers, model, &self.plan, &self.steering, &stop),
+            None => (runs_on(threads, model, &self.plan, &self.steering, &stop), Vec::new()),
+        }
     }
 
     fn result(&self, id: &str, text: &str, expect: Expect) -> PropertyResult {

@@ -121,6 +121,7 @@ impl<M: Checkable> Checked<M> {
     }
 
     fn account(&self, record: &Record<M>, tried: u64) {
+        crate::distributed::note_evidence();
         self.pairs.fetch_add(tried, Relaxed);
         if !record.refuted.is_empty() {
             self.since.fetch_max(1, Relaxed);

@@ -1,0 +1,99 @@
+//! A user's registry, for the tests of distributed checks. Many of its checks fail on purpose.
+
+mod grid;
+mod lottery;
+
+use grid::{Counters, Grid, Quirk};
+use lottery::{Message, Prize};
+use quorate::engine::{Limits, Stop, Symmetry};
+use quorate::prelude::*;
+use quorate::spec::Remarks;
+use std::process::ExitCode;
+
+fn main() -> ExitCode {
+    let mut registry = Registry::new("fixture", "Checks for the tests of distributed checks");
+    searches(&mut registry);
+    worlds(&mut registry);
+    random_runs(&mut registry);
+    faults(&mut registry);
+    if std::env::var_os("FIXTURE_EXTRA").is_some() {
+        registry.add(search("extra", "extra", 1, Quirk::None));
+    }
+    if std::env::var_os("FIXTURE_ALONE").is_none() {
+        quorate_distributed::enable(&mut registry);
+    }
+    quorate::cli::main(registry)
+}
+
+fn search(protocol: &str, scope: &str, top: u8, quirk: Quirk) -> Search<Grid> {
+    Search::new(protocol, "grid", Grid::new(top, quirk), Form::serde()).scope(scope, "")
+}
+
+fn runs(protocol: &str, scope: &str, top: u8, quirk: Quirk) -> Sampling<Grid> {
+    Sampling::new(protocol, "grid", Grid::new(top, quirk), Form::serde()).scope(scope, "")
+}
+
+fn searches(registry: &mut Registry) {
+    let model = |scope, quirk| search("models", scope, 4, quirk);
+    let (early, late) = ([4, 4, 3, 0, 0, 0], [0, 0, 3, 0, 4, 4]);
+    let canonical = |_: &Grid, counters: &Counters| {
+        let mut sorted = *counters;
+        sorted.sort_unstable();
+        sorted
+    };
+    let symmetry = Symmetry { canonical, images: |_, _| Vec::new() };
+    registry
+        .add(model("sound", Quirk::None))
+        .add(model("wide", Quirk::Wide))
+        .add(model("records", Quirk::Records))
+        .add(model("planted", Quirk::Breaks(late)).violated("safe", 6))
+        .add(model("step", Quirk::BreaksOverStep).stop(Stop::FirstViolation))
+        .add(model("stops-early", Quirk::Breaks(early)).stop(Stop::FirstViolation))
+        .add(model("stops-late", Quirk::Breaks(late)).stop(Stop::FirstViolation))
+        .add(model("decided", Quirk::Fills(3)).stop(Stop::AllDecided))
+        .add(model("panics-early", Quirk::Panics(early)))
+        .add(model("panics-late", Quirk::Panics(late)))
+        .add(model("shallow", Quirk::None).limits(Limits { depth: Some(7), ..Limits::default() }))
+        .add(search("models", "deep", 90, Quirk::Deep))
+        .add(search("models", "symmetric", 8, Quirk::Fills(5)).symmetric(symmetry))
+        .add(search("alone", "liveness", 2, Quirk::Liveness))
+        .add(search("alone", "after", 2, Quirk::None).after(|_| Remarks::default()))
+        .add(search("alone", "reordered", 4, Quirk::Reorders))
+        .add(ProptestCheck::new("alone", "grid", Grid::new(1, Quirk::None), Form::serde()))
+        .add(runs("alone", "split-again", 1, Quirk::None));
+}
+
+fn worlds(registry: &mut Registry) {
+    let scope = |name| lottery::scope(name, 10);
+    let wrong = Scope { dead: Some(|_, _, sent| sent.message == Message::Notice), ..scope("wrongly-dead") };
+    for scope in [scope("unforeseen").clients(1, lottery::cheer), wrong] {
+        registry.add(Search::refinement("worlds", "lottery", scope.world(), Prize));
+    }
+}
+
+fn random_runs(registry: &mut Registry) {
+    let world = Refinement::new(lottery::scope("rare", 3).world().forgetting(), OnWorld(Prize));
+    registry
+        .add(runs("random", "counts", 3, Quirk::None).tally(|_, last| vec![("first", last[0].into())]))
+        .add(runs("random", "expected", 2, Quirk::Breaks([2, 2, 2, 2, 0, 0])).violated("safe"))
+        .add(runs("random", "unexpected", 2, Quirk::Breaks([2, 2, 2, 2, 0, 0])))
+        .add(runs("random", "panics", 2, Quirk::Panics([0, 0, 2, 2, 2, 2])))
+        .add(Sampling::new("random", "lottery", world, Form::serde()).steps(8));
+}
+
+fn faults(registry: &mut Registry) {
+    let (killed, none) = (Quirk::Signals("KILL", true), Limits::default());
+    registry
+        .add(search("flaws", "complains", 4, Quirk::Complains))
+        .add(runs("flaws", "complains", 1, Quirk::Complains))
+        .add(search("flaws", "wavers", 4, Quirk::Wavers))
+        .add(search("limits", "states", 20, Quirk::None).limits(Limits { states: Some(20_000), ..none }))
+        .add(search("limits", "interrupted", 20, Quirk::Signals("INT", false)))
+        .add(search("killed", "during", 4, killed))
+        .add(search("killed", "later", 4, Quirk::None))
+        .add(runs("killed", "later", 1, Quirk::None))
+        .add(search("lost", "deep", 4, killed).only(&["safe"]).deep())
+        .add(runs("lost", "runs", 1, killed))
+        .add(search("lost", "silent", 4, Quirk::Signals("STOP", true)))
+        .add(search("lost", "coordinator", 4, Quirk::Signals("KILL", false)));
+}

@@ -1,0 +1,94 @@
+//! Several processes give the results of one process with one thread.
+
+use crate::program::{Checked, check};
+use std::hash::{BuildHasher, RandomState};
+
+/// Asserts equal results, and that every process had work in each of the `checks`.
+fn compare(alone: &Checked, arguments: &str, processes: usize, checks: usize) -> Checked {
+    let split = check(&format!("{arguments} --processes {processes}"));
+    split.assert_equals(alone);
+    let busy = split.shares().into_iter().filter(|shares| shares.len() == processes && !shares.contains(&0));
+    assert_eq!(busy.count(), checks, "{}", split.text);
+    split
+}
+
+#[test]
+fn verdicts_counts_and_counterexamples_of_models_equal_those_of_one_process() {
+    let alone = check("models");
+    for verdict in ["complete", "violated", "reached", "bounded"] {
+        assert!(alone.results.iter().any(|result| result["verdict"] == verdict), "no result is {verdict}");
+    }
+    compare(&alone, "models", 4, 13);
+}
+
+#[test]
+fn each_state_is_examined_once_and_the_work_is_even() {
+    let split = check("models --scope planted --property safe --processes 3");
+    split.assert(0, "3 processes");
+    assert_eq!(split.results[0]["trace_steps"], 6);
+    let shares = &split.shares()[0];
+    assert_eq!(shares.iter().sum::<u64>(), 5_u64.pow(6));
+    assert!(shares.iter().all(|share| *share > 4_000), "{shares:?}");
+}
+
+#[test]
+fn refinement_and_reductions_take_account_of_steps_in_a_worker() {
+    let alone = check("worlds");
+    let split = compare(&alone, "worlds", 3, 2);
+    for words in
+        ["1 of 1 action hit", "declared dead but has an effect", "have no budget", "no run sends: Cheer"]
+    {
+        alone.assert(0, words);
+        assert_eq!(split.text.matches(words).count(), alone.text.matches(words).count(), "{}", split.text);
+    }
+}
+
+#[test]
+fn random_runs_split_their_seeds_and_equal_those_of_one_process() {
+    let first = RandomState::new().hash_one(0) >> 8;
+    println!("first seed: {first}");
+    let counts = |checked: &Checked| -> Vec<String> {
+        checked.text.lines().filter_map(|line| Some(line.split_once("per step: ")?.1.to_owned())).collect()
+    };
+    for (arguments, processes) in
+        [("random".to_owned(), 7), (format!("random --seeds {first}..{}", first + 200), 2)]
+    {
+        let alone = check(&arguments);
+        let split = compare(&alone, &arguments, processes, 5);
+        assert_eq!((counts(&split), counts(&alone).len()), (counts(&alone), 5));
+        assert_eq!(split.shares()[0].iter().sum::<u64>(), 200);
+    }
+}
+
+#[test]
+fn there_may_be_more_processes_than_seeds() {
+    let arguments = format!("random --seeds {}..{}", u64::MAX - 2, u64::MAX);
+    check(&format!("{arguments} --processes 3")).assert_equals(&check(&arguments));
+}
+
+#[test]
+fn a_check_that_cannot_be_split_runs_in_the_coordinator_and_says_why() {
+    let split = compare(&check("alone"), "alone", 2, 1);
+    for reason in ["liveness needs", "its `after` callback", "replaying the actions", "only searches"] {
+        assert!(split.text.contains(&format!("not distributed: {reason}")), "{}", split.text);
+    }
+    check("models --scope sound --audit --processes 2").assert(0, "not distributed: an audit");
+}
+
+#[test]
+fn a_flaw_that_only_a_worker_sees_fails_the_check() {
+    check("flaws --processes 1").assert(0, "");
+    check("flaws --scope wavers --processes 2").assert(1, "the model is not a function of its state");
+    let split = check("flaws --scope complains --processes 2");
+    split.assert(1, "a worker complains");
+    assert_eq!(split.results.iter().filter(|result| result["met"] == false).count(), 2, "{}", split.text);
+}
+
+#[test]
+fn limits_and_ctrl_c_cut_the_search() {
+    check("limits --scope states --processes 2").assert(3, "20000 states");
+    check("limits --scope interrupted --processes 2").assert(3, "interrupted");
+    if cfg!(target_os = "linux") {
+        check("models --scope sound --memory 0.001 --processes 2").assert(3, "of memory in process 0");
+    }
+}

@@ -1,0 +1,59 @@
+//! Splits searches and random runs among processes and machines, on timely dataflow.
+//!
+//! ```no_run
+//! use quorate::registry::Registry;
+//!
+//! fn main() -> std::process::ExitCode {
+//!     let mut registry = Registry::new("my-checks", "The checks of my protocol");
+//!     quorate_distributed::enable(&mut registry);
+//!     quorate::cli::main(registry) // `cargo run -- check --processes 4`
+//! }
+//! ```
+//!
+//! Connections are neither authenticated nor encrypted, so use a trusted network. In the repository,
+//! `docs/distributed.md` is the manual.
+//!
+//! Every process runs the same program. Process 0, the coordinator, announces each check and reports its results.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `coordinator.rs`, `worker.rs`, `local.rs` | the two roles; the child processes of `--processes` |
+//! | `handshake.rs`, `link.rs` | comparing builds; heartbeats and the detection of lost processes |
+//! | `mesh.rs` | the dataflow: rounds of messages among all processes |
+//! | `job.rs` | one check, on any process |
+//! | `search.rs`, `visited.rs`, `paths.rs` | the levels of a search; a shard of its fingerprints; its frontier |
+
+mod coordinator;
+mod handshake;
+mod job;
+mod link;
+mod local;
+mod mesh;
+mod paths;
+mod search;
+mod visited;
+mod worker;
+
+use quorate::distributed::{Cluster, ClusterArgs, Launcher, WorkerArgs};
+use quorate::registry::Registry;
+use std::rc::Rc;
+
+/// Enables `check --processes`, `check --hosts` and `worker` on the command line of `registry`.
+///
+/// `--processes` starts the running program again, so `main` must pass its arguments to [`quorate::cli::main`].
+pub fn enable(registry: &mut Registry) {
+    registry.set_launcher(&Timely);
+}
+
+struct Timely;
+
+impl Launcher for Timely {
+    fn connect(&self, registry: &Registry, args: &ClusterArgs) -> Result<Rc<dyn Cluster>, String> {
+        Ok(Rc::new(coordinator::Coordinator::connect(registry, args)?))
+    }
+
+    fn serve(&self, registry: &Registry, args: &WorkerArgs) -> String {
+        let Err(message) = worker::serve(registry, args);
+        message
+    }
+}

@@ -1,0 +1,128 @@
+//! One process's share of a distributed search.
+//!
+//! States are never serialised. A process reports the fingerprints of successors, and rebuilds those that turn out to
+//! be new: from their paths, or from their parents if the paths share little (`share.rs`). After each level, all
+//! processes merge the same summaries (`summary.rs`). In the end the coordinator enters the paths to its findings into
+//! an ordinary table, so that they are replayed and reported as in one process.
+
+mod replay;
+mod share;
+mod summary;
+
+use super::conclude::{conclude, report};
+use super::frontier::link;
+use super::keep::Keep;
+use super::options::{Options, Store};
+use super::path::{self, ROOT};
+use super::report::{Ended, Report};
+use super::subject::Subject;
+use super::table::{Ids, Keeping, Table};
+use crate::distributed::{Ending, take_peers};
+use crate::guard::quietly;
+use crate::verdict::Run;
+use share::Share;
+use stateright::Model;
+use summary::End;
+
+/// Like [`conclude`], together with other processes if the check was offered any.
+pub(super) fn conclude_together<M, K, S>(model: &M, keep: &K, subject: S, options: &Options) -> Report<M>
+where
+    M: Model<State: Clone + Send + Sync, Action: Clone + Send + Sync> + Sync,
+    K: Keep<M, Kept = M::State>,
+    S: Subject<M> + Send,
+{
+    let Some(peers) = take_peers() else { return conclude(model, keep, subject, options) };
+    if options.store == Store::Audit {
+        peers.decline("an audit compares whole states");
+    } else if subject.claims(model).iter().any(|claim| claim.liveness().is_some()) {
+        peers.decline("liveness needs the whole graph");
+    } else {
+        let mut share = Share::new(model, keep, subject, options, peers.index());
+        let ending = peers.search(&mut share);
+        share.control.finish();
+        if peers.index() > 0 {
+            // A worker has nothing to report. `Check::run` catches this, and no panic message is printed.
+            std::panic::resume_unwind(Box::new("the coordinator reports the results"));
+        }
+        if ending != Ending::Declined {
+            match finish(share, ending) {
+                Some(report) if !report.remarks.again => return report,
+                _ => peers.decline("the coordinator could not confirm the findings"),
+            }
+        }
+        keep.flaws();
+    }
+    conclude(model, keep, subject, options)
+}
+
+/// Builds the coordinator's report; `None` if a path cannot be replayed.
+fn finish<M, K, S>(share: Share<'_, M, K, S>, ending: Ending) -> Option<Report<M>>
+where
+    M: Model<State: Clone + Send + Sync, Action: Clone + Send + Sync> + Sync,
+    K: Keep<M, Kept = M::State>,
+    S: Subject<M> + Send,
+{
+    let Share { search, control, progress, merged, flaws, began, .. } = share;
+    let (model, mut progress) = (search.model, progress.or_else(|| search.begin().ok())?);
+    // Nothing is merged if a process was lost before the search began.
+    if merged.total.found > 0 {
+        (progress.total, progress.decisions, progress.levels) =
+            (merged.total, merged.decisions, merged.levels);
+    }
+    progress.reach = None;
+    let table = progress.table.get_mut().ok()?;
+    let mut follow = |path: &[u32]| quietly(|| enter(model, search.keep, table, path)).ok().flatten();
+    for decision in progress.decisions.iter_mut().flatten() {
+        decision.at.id = follow(&merged.paths[decision.at.id as usize])?.0;
+    }
+    let ended = match (ending, merged.end) {
+        (Ending::Lost(limit), _) => Ended::Bounded { limit, frontier: *progress.levels.last()? },
+        (_, Some(End::Complete)) => Ended::Complete,
+        (_, Some(End::Stopped)) => Ended::Stopped,
+        (_, Some(End::Bounded(limit, frontier))) => Ended::Bounded { limit, frontier },
+        (_, Some(End::Panicked(at, message))) => {
+            let run = follow(&at.path)?.1;
+            let action = |number| quietly(|| path::action(model, run.last(), number)).ok()?;
+            Ended::Panicked { message, during: at.action.and_then(action), run }
+        }
+        (_, None) => return None,
+    };
+    flaws.impure.into_iter().for_each(|says| search.purity.note(says));
+    let mut report = report(&search, &mut progress, &control, ended, (began, flaws.nanoseconds as f64 / 1e9));
+    report.sample.hash_broken += flaws.hash_broken;
+    report.sample.eq_broken += flaws.eq_broken;
+    // A worker may describe the same failure with another example, so its failures count only if they are the first.
+    for (own, others) in
+        [(&mut report.asymmetries, flaws.merged), (&mut report.remarks.failures, flaws.failures)]
+    {
+        if own.is_empty() {
+            *own = others;
+        }
+    }
+    report.mark_unsound();
+    Some(report)
+}
+
+/// Replays `path`, and enters its states into `table`. Returns the id of the last state, and the run.
+fn enter<M, K>(model: &M, keep: &K, table: &mut Table, path: &[u32]) -> Option<(u32, Run<M>)>
+where
+    M: Model<Action: Clone>,
+    K: Keep<M>,
+{
+    let (first, actions) = path.split_first()?;
+    let mut run = Run::<M> { init: model.init_states().into_iter().nth(*first as usize)?, steps: Vec::new() };
+    for number in actions {
+        let action = path::action(model, run.last(), *number)?;
+        run.steps.push((action.clone(), model.next_state(run.last(), action)?));
+    }
+    let (mut id, mut ids) = (ROOT, Ids::default());
+    for (state, number) in run.states().zip(path) {
+        let print = keep.fingerprint(model, state);
+        while !table.reserve(&mut ids, 1) {
+            table.grow();
+        }
+        table.insert(print, link(id, *number), &mut ids, Keeping::First);
+        id = table.find(print)?;
+    }
+    Some((id, run))
+}

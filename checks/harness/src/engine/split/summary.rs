@@ -1,0 +1,124 @@
+//! What the processes tell each other after a level and after the search, and its sum.
+
+use crate::engine::search::Decision;
+use crate::engine::tally::{Position, Tally};
+use quorate_spec::Kind;
+use serde::{Deserialize, Serialize};
+
+/// A state, or a step from it.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Location {
+    pub(super) path: Vec<u32>,
+    pub(super) action: Option<u32>,
+}
+
+/// One process's results for one level.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Summary {
+    /// For each claim: its triggers, and where it was first decided.
+    pub(super) claims: Vec<(u64, Option<Location>)>,
+    pub(super) coverage: Vec<(String, u64)>,
+    pub(super) transitions: u64,
+    pub(super) outside: u64,
+    pub(super) examined: u64,
+    pub(super) found: u64,
+    /// The sum of the fingerprints of the rebuilt states, minus that of the stored ones. Over all processes it is 0.
+    pub(super) checksum: u128,
+    /// The paths to the states that the coordinator must expand too.
+    pub(super) evidence: Vec<Vec<u32>>,
+    pub(super) panic: Option<(Location, String)>,
+    pub(super) limit: Option<String>,
+    /// Whether a violation ended the expansion of the level.
+    pub(super) is_partial: bool,
+    pub(super) is_void: bool,
+    pub(super) has_diverged: bool,
+}
+
+/// The results of a worker's tests of the search's assumptions, and its CPU time.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Flaws {
+    pub(super) impure: Vec<String>,
+    pub(super) merged: Vec<String>,
+    pub(super) failures: Vec<String>,
+    pub(super) hash_broken: u64,
+    pub(super) eq_broken: u64,
+    pub(super) is_void: bool,
+    pub(super) nanoseconds: u64,
+}
+
+impl Flaws {
+    pub(super) fn add(&mut self, other: Flaws) {
+        let own = [&mut self.impure, &mut self.merged, &mut self.failures];
+        for (own, other) in own.into_iter().zip([other.impure, other.merged, other.failures]) {
+            if own.is_empty() {
+                *own = other;
+            }
+        }
+        self.hash_broken += other.hash_broken;
+        self.eq_broken += other.eq_broken;
+        self.is_void |= other.is_void;
+        self.nanoseconds += other.nanoseconds;
+    }
+}
+
+/// How the search ended.
+pub(super) enum End {
+    Complete,
+    Stopped,
+    Bounded(String, u64),
+    Panicked(Location, String),
+}
+
+/// The sum of all summaries so far. It is the same in every process.
+pub(super) struct Merged {
+    pub(super) total: Tally,
+    /// In a decision, the rank is the index of a process, and the id is an index into `paths`.
+    pub(super) decisions: Vec<Option<Decision>>,
+    pub(super) paths: Vec<Vec<u32>>,
+    pub(super) levels: Vec<u64>,
+    pub(super) end: Option<End>,
+    /// Whether a violation ended the expansion of the last level.
+    pub(super) is_partial: bool,
+}
+
+impl Merged {
+    pub(super) fn new(total: Tally) -> Self {
+        let (decisions, levels) = (vec![None; total.triggers.len()], vec![total.found]);
+        Merged { total, decisions, paths: Vec::new(), levels, end: None, is_partial: false }
+    }
+
+    /// Adds the summary of the next process, except for the work that one thread would have skipped: everything after
+    /// a panic, and all steps after a violation that stops the search.
+    pub(super) fn add(&mut self, process: u32, summary: Summary, is_about_states: &dyn Fn(usize) -> bool) {
+        let (total, expands) = (&mut self.total, !self.is_partial);
+        if self.end.is_some() {
+            return;
+        }
+        for (claim, (triggers, at)) in summary.claims.into_iter().enumerate() {
+            if !expands && !is_about_states(claim) {
+                continue;
+            }
+            total.triggers[claim] += triggers;
+            if let (Some(Location { path, action }), None) = (at, total.positions[claim]) {
+                total.positions[claim] =
+                    Some(Position { rank: process, action, id: self.paths.len() as u32 });
+                self.paths.push(path);
+            }
+        }
+        total.examined += summary.examined;
+        if let Some((at, message)) = summary.panic.filter(|(at, _)| expands || at.action.is_none()) {
+            self.end = Some(End::Panicked(at, message));
+        }
+        if expands {
+            for (name, count) in summary.coverage {
+                let known = total.coverage.counts().iter().map(|(kind, _)| *kind).find(|kind| kind.0 == name);
+                // `Kind` needs a `&'static str`. Each undeclared kind is leaked once.
+                total.coverage.put(known.unwrap_or_else(|| Kind(name.leak())), count);
+            }
+            total.transitions += summary.transitions;
+            total.outside += summary.outside;
+            total.found += summary.found;
+            self.is_partial = summary.is_partial;
+        }
+    }
+}
