@@ -265,6 +265,24 @@ const PARTS: &[Part] = &[
         ],
     },
     Part {
+        name: "TLS and admin access",
+        assumption: "Only holders of a certificate or token get past the ports that require one.",
+        code: &["impl/server/src/tls", "impl/server/src/admin"],
+        tests: &[
+            ("impl/server/tests/server/tls", "stock clients, foreign certificates, reloading"),
+            ("impl/server/tests/server/admin", "missing and wrong tokens"),
+        ],
+    },
+    Part {
+        name: "Backup and import",
+        assumption: "All servers of a new cluster begin with the same state, which has the data of its source.",
+        code: &["impl/server/src/backup", "impl/server/src/import", "impl/server/src/seeding"],
+        tests: &[
+            ("impl/server/tests/server/backup", "backups under load, damaged files, mismatched servers"),
+            ("impl/server/tests/server/import", "comparison with the ZooKeeper that wrote the data"),
+        ],
+    },
+    Part {
         name: "Gate",
         assumption: "Each rule detects its violations.",
         code: &["ci/src"],

@@ -1,9 +1,14 @@
 //! The command line: the flags of the server, or a subcommand.
 
 use crate::admin::{self, Remote};
+use crate::backup::Backup;
 use crate::config::CommandLine;
+use crate::import::Import;
+use crate::seeding::{self, Target};
+use quorate_core::node::Seed;
 use std::error::Error;
 use std::io::{self, Write};
+use std::path::PathBuf;
 
 /// A coordination server for ZooKeeper and Consul clients.
 ///
@@ -25,6 +30,11 @@ pub(crate) struct Arguments {
 
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum Command {
+    /// Take, restore or verify a backup
+    #[command(subcommand)]
+    Snapshot(Box<Snapshot>),
+    /// Write one server's data directory for a new cluster, from ZooKeeper's data
+    Import(Box<Import>),
     /// Show a running server's role; fails unless the server is ready
     Status(Remote),
 }
@@ -33,10 +43,51 @@ impl Command {
     /// Each command returns its standard output.
     pub(crate) async fn run(self) -> Result<(), Box<dyn Error>> {
         let output = match self {
+            Command::Snapshot(command) => command.run().await?,
+            Command::Import(import) => import.run()?,
             Command::Status(remote) => admin::status::run(&remote).await?,
         };
         // The command has taken effect even if nobody reads this.
         let _ = io::stdout().write_all(output.as_bytes());
         Ok(())
+    }
+}
+
+#[derive(clap::Subcommand, Debug)]
+pub(crate) enum Snapshot {
+    /// Take a backup of a running cluster, with every write that was acknowledged so far
+    Save {
+        /// The backup, which must not exist
+        file: PathBuf,
+        /// Take this server's state even without a quorum; acknowledged writes may be missing
+        #[arg(long)]
+        stale: bool,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Write one server's data directory for a new cluster, from a backup. The old cluster must be stopped
+    Restore {
+        /// The backup
+        file: PathBuf,
+        #[command(flatten)]
+        target: Box<seeding::Flags>,
+    },
+    /// Verify a backup, and show what it holds
+    Inspect {
+        /// The backup
+        file: PathBuf,
+    },
+}
+
+impl Snapshot {
+    async fn run(self) -> Result<String, Box<dyn Error>> {
+        match self {
+            Snapshot::Save { file, stale, remote } => Ok(admin::snapshot::save(&remote, &file, stale).await?),
+            Snapshot::Restore { file, target } => {
+                let (target, backup) = (Target::new(*target)?, Backup::read(&file)?);
+                target.seed(Some(backup.unix_time), |jump| Seed::restored(&backup.state, jump))
+            }
+            Snapshot::Inspect { file } => Ok(Backup::read(&file)?.to_string()),
+        }
     }
 }

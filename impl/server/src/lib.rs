@@ -11,6 +11,7 @@
 
 mod address;
 mod admin;
+mod backup;
 mod commands;
 mod config;
 mod consul;
@@ -18,8 +19,10 @@ mod dns;
 mod engine;
 mod files;
 mod http;
+mod import;
 mod peers;
 mod probes;
+mod seeding;
 mod server;
 mod storage;
 mod text;

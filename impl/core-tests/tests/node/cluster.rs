@@ -97,6 +97,11 @@ impl Cluster {
         change(&mut config);
         config.validate().expect("the settings are valid");
         let disks = (1..=3).map(|epoch| disk_of(&[Write::Log(paxos::Write::Epoch(epoch))])).collect();
+        Cluster::on(config, disks)
+    }
+
+    /// Nodes with these disks, led by node 0.
+    pub(crate) fn on(config: Config, disks: Vec<Durable>) -> Cluster {
         let mut cluster = Cluster {
             inner: cluster::Cluster::on(config, disks),
             isolated: None,

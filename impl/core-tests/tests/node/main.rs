@@ -7,4 +7,5 @@ mod garbage;
 mod leader;
 mod leases;
 mod order;
+mod seed;
 mod sessions;

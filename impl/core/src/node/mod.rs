@@ -28,6 +28,7 @@
 //! | `config.rs`, `message.rs`, `client.rs`, `operation.rs` | settings, and what the node exchanges with its program, peers and clients |
 //! | `entry.rs`, `durable.rs`, `snapshot.rs` | the stored formats: log entries, disk records, snapshot chunks |
 //! | `state.rs`, `read.rs`, `access.rs` | the replicated state: executing entries, answering reads, access control |
+//! | `seed.rs` | the first state of a restored or imported cluster |
 //! | `log.rs` | drives the Paxos replica, executes what it chooses, and takes snapshots |
 //! | `proposer.rs` | gets this node's commands into the log in order |
 //! | `frontend.rs`, `serve.rs`, `watch.rs` | connections, their request queues, and their watches |
@@ -50,6 +51,7 @@ mod message;
 mod operation;
 mod proposer;
 mod read;
+mod seed;
 mod serve;
 mod snapshot;
 mod state;
@@ -65,6 +67,7 @@ pub use durable::{Checkpoint, Durable, Write};
 pub use entry::Entry;
 pub use message::{Message, Notice, PeerMessage, Request, Timer};
 pub use operation::Operation;
+pub use seed::{Seed, SeedError};
 pub use snapshot::Chunk;
 pub use state::State;
 

@@ -87,6 +87,13 @@ impl Default for State {
 }
 
 impl State {
+    /// The initial state after one slot, which has this zxid. A node with an empty log lags behind it, and so receives it as a snapshot.
+    pub(super) fn after_first_slot(zxid: Zxid) -> State {
+        let mut state = State::default();
+        (state.head.applied, state.head.zxid_offset) = (Slot(1), zxid.0 - 1);
+        state
+    }
+
     /// The nodes and the sessions.
     pub fn tree(&self) -> &Tree {
         &self.tree

@@ -5,6 +5,7 @@
 mod client;
 mod guard;
 mod reply;
+pub(crate) mod snapshot;
 pub(crate) mod status;
 
 pub(crate) use client::Remote;
@@ -18,6 +19,7 @@ use std::net::SocketAddr;
 /// The routes for the port that listens on `address`. All are behind the guard.
 pub(crate) fn routes(access: Access, address: SocketAddr, engine: Handle) -> Router {
     let api = Router::new()
+        .merge(snapshot::routes())
         .merge(status::routes())
         .fallback(async || (StatusCode::NOT_FOUND, "this release of the server has no such admin endpoint"))
         .layer(middleware::from_fn_with_state(access.on(address), guard::guard));

@@ -112,8 +112,8 @@ fn refuse_zookeeper_data(dir: &Path) -> Result<(), String> {
     let data = dir.join("version-2");
     if data.read_dir().is_ok_and(|mut entries| entries.next().is_some()) {
         return Err(format!(
-            "{} holds ZooKeeper's data, which quorated cannot read. To start with an empty tree, name another directory \
-             (and copy `myid` there), or move `version-2` away",
+            "{} holds ZooKeeper's data. Name another directory with --data-dir (and copy `myid` there); \
+             `quorated import` converts the data into it",
             data.display()
         ));
     }

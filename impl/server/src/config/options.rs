@@ -16,7 +16,7 @@ pub(crate) struct CommandLine {
     #[arg(long, value_name = "FILE", conflicts_with = "config")]
     pub(super) zoo_cfg: Option<PathBuf>,
     /// The least severe messages that are logged
-    #[arg(long, value_name = "LEVEL", default_value = "info", ignore_case = true,
+    #[arg(long, global = true, value_name = "LEVEL", default_value = "info", ignore_case = true,
         value_parser = ["error", "warn", "info", "debug", "trace"])]
     pub(crate) log_level: String,
     #[command(flatten, next_help_heading = "Settings")]

@@ -25,7 +25,7 @@ pub(super) enum Problem {
     Locked,
     #[error("a new data directory must be empty, but it holds this file")]
     NotEmpty,
-    #[error("this is ZooKeeper's data, which quorated cannot read; use another data directory")]
+    #[error("this is ZooKeeper's data; `quorated import` converts it into another data directory")]
     ZooKeeper,
     #[error("the file does not begin with quorated's signature; it is damaged or belongs to another program")]
     Foreign,

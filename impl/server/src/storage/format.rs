@@ -40,6 +40,9 @@ pub(super) const VERSION: u32 = 1;
 pub(super) const FILE_HEADER: usize = 96;
 pub(super) const BATCH_HEADER: usize = 28;
 
+/// The leading bytes of a cluster id that always come from the configuration. A restore or an import replaces the others.
+pub(crate) const CONFIGURED_ID_BYTES: usize = 8;
+
 /// The bytes of a file header that every version has.
 const PREAMBLE: usize = 16;
 

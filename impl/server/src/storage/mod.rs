@@ -17,7 +17,8 @@
 //! 3. Durable bytes are never changed, though a batch may share a sector with them. The disk must not damage the bytes that an interrupted
 //!    write leaves as they are (*powersafe overwrite*). Padding would protect only at 4 KiB a batch, thirty times a small write.
 //! 4. A checkpoint publishes its snapshot, then a segment that begins with the checkpoint, then the manifest. Only then are older files deleted.
-//! 5. The manifest is a lower bound, rewritten at each start, new segment and clean stop. It is the first file of a new directory.
+//! 5. The manifest is a lower bound, rewritten at each start, new segment and clean stop. It is the first file of a new directory,
+//!    and the last of a seeded one.
 //!
 //! # Recovery
 //!
@@ -37,11 +38,13 @@ mod error;
 mod format;
 mod reader;
 mod recover;
+mod seed;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use disk::Stats;
 pub(crate) use error::StorageError;
+pub(crate) use format::CONFIGURED_ID_BYTES;
 pub use recover::replay_untrusted;
 
 use disk::{Appender, Disk};

@@ -4,7 +4,7 @@ use super::Identity;
 use super::directory::Source;
 use super::disk::Disk;
 use super::error::{Problem, StorageError};
-use super::format::{BATCH_HEADER, FILE_HEADER, Header, Kind, Manifest, Name, Owner};
+use super::format::{BATCH_HEADER, CONFIGURED_ID_BYTES, FILE_HEADER, Header, Kind, Manifest, Name, Owner};
 use super::reader::{Batch, End, Reader};
 use quorate_core::node::{Durable, Node, Write};
 use quorate_core::paxos;
@@ -147,6 +147,7 @@ fn read_manifest(
     expect("member list", expected, found)?;
     let server = |node: u16| identity.members.get(usize::from(node)).copied().unwrap_or(node.into());
     expect("server id", server(identity.node.0), server(header.owner.node.0))?;
+    let cluster = cluster.filter(|id| !header.owner.cluster.starts_with(&id[..CONFIGURED_ID_BYTES]));
     let owner = Owner {
         cluster: cluster.unwrap_or(header.owner.cluster),
         node: identity.node,

@@ -28,6 +28,9 @@ fn a_configured_token_is_required_on_every_path_even_on_loopback() {
     assert_fails(command(server, "status"), "the admin token is required");
     assert_fails(command(server, "status --token-file consul"), "the admin token is wrong");
     assert!(command(server, "status --token-file admin").unwrap().starts_with("server 1 is ready: leader"));
+    assert_fails(command(server, "snapshot save backup"), "the admin token is required");
+    assert!(!server.dir().join("backup").exists());
+    command(server, "snapshot save backup --token-file admin").unwrap();
     for path in ["members", "members/1", "snapshot", "unknown"] {
         let codes =
             ["GET", "POST", "PUT", "DELETE"].map(|it| status_code(server, it, path, "Host: localhost"));

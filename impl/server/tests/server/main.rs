@@ -2,11 +2,15 @@
 #![cfg(target_os = "linux")]
 
 mod admin;
+mod backup;
 mod chaos;
 mod client;
 mod cluster;
 mod config;
 mod consul;
+mod first_release;
+mod import;
+mod ledger;
 mod operator;
 mod peers;
 mod proxy;

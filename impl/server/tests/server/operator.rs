@@ -1,7 +1,8 @@
 //! Runs commands as an operator does.
 
-use crate::cluster::PROGRAM;
-use std::path::Path;
+use crate::cluster::{PROGRAM, Server};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The standard output of a program that succeeds, or else its standard error. Arguments are separated by spaces.
@@ -21,4 +22,25 @@ pub(crate) fn assert_fails(result: Result<String, String>, message: &str) {
         result.as_ref().is_err_and(|error| error.contains(message)),
         "expected {message:?}, got {result:?}"
     );
+}
+
+/// Restores or imports on each server, and passes on the seed id that the first one prints. Returns the first output.
+pub(crate) fn seed(servers: &[Server], command: &str) -> String {
+    let run =
+        |server: &Server, flag| quorated(server.dir(), &format!("{command} --config quorated.toml {flag}"));
+    let output = run(&servers[0], "").unwrap();
+    for server in &servers[1..] {
+        run(server, &output[output.find("--seed-id").unwrap()..]).unwrap();
+    }
+    output
+}
+
+/// The contents of the files in a directory.
+pub(crate) fn files(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+    let paths = dir.read_dir().unwrap().map(|entry| entry.unwrap().path());
+    paths.map(|path| (path.clone(), std::fs::read(path).unwrap())).collect()
+}
+
+pub(crate) fn is_full_tier() -> bool {
+    std::env::var("QUORATE_TIER").is_ok_and(|tier| tier == "full")
 }

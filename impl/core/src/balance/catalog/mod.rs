@@ -29,11 +29,13 @@
 //! | `query.rs` | reads, and their indexes |
 //! | `writer.rs` | storing and erasing one record, with its secondary indexes |
 //! | `execute.rs`, `services.rs`, `sessions.rs` | transactions; nodes, services and checks; keys and sessions |
+//! | `restored.rs` | what a restore from a backup changes |
 
 mod execute;
 mod operation;
 mod query;
 mod record;
+mod restored;
 mod row;
 mod services;
 mod sessions;

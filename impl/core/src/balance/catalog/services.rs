@@ -185,7 +185,11 @@ impl Writer<'_> {
 
     pub(super) fn fail_server(&mut self, server: NodeId) {
         let Some(node) = self.catalog.record(&server_key(server)).and_then(Record::as_node) else { return };
-        self.store_server_check(server_check(&node.name, Status::Critical, "Agent not live or unreachable"));
+        self.fail_node(&node.name.clone());
+    }
+
+    pub(super) fn fail_node(&mut self, node: &str) {
+        self.store_server_check(server_check(node, Status::Critical, "Agent not live or unreachable"));
     }
 
     fn store_server_check(&mut self, check: Check) {

@@ -5,6 +5,7 @@ mod damage;
 mod failures;
 mod mutation;
 mod pinned;
+mod seed;
 mod simulated;
 mod system;
 mod variants;

@@ -50,18 +50,34 @@ impl Drop for Process {
 pub(crate) struct ZooKeeper {
     _process: Process,
     port: Port,
-    _dir: TempDir,
+    dir: TempDir,
 }
 
 impl ZooKeeper {
     pub(crate) fn start() -> Option<ZooKeeper> {
+        ZooKeeper::start_with("")
+    }
+
+    /// Ends the process with SIGKILL, and returns the directory that holds `data`.
+    pub(crate) fn kill(self) -> TempDir {
+        self.dir
+    }
+
+    /// With more lines for its `zoo.cfg`.
+    pub(crate) fn start_with(settings: &str) -> Option<ZooKeeper> {
         require(Path::new(ZOOKEEPER_JAR).exists() && succeeds("java", &["-version"]), "zookeeper")
             .then_some(())?;
-        let (dir, port) = (TempDir::new().unwrap(), Port::reserve());
+        Some(ZooKeeper::start_in(TempDir::new().unwrap(), settings))
+    }
+
+    pub(crate) fn start_in(dir: TempDir, settings: &str) -> ZooKeeper {
+        std::fs::create_dir_all(dir.path().join("data")).unwrap();
+        std::fs::write(dir.path().join("data/myid"), "1").unwrap();
+        let port = Port::reserve();
         let config = format!(
             "dataDir=./data\nclientPortAddress=127.0.0.1\nclientPort={}\nmaxSessionTimeout=3600000\nadmin.enableServer=false\n\
              4lw.commands.whitelist=*\nextendedTypesEnabled=true\nforceSync=no\npreAllocSize=1024\n\
-             DigestAuthenticationProvider.superDigest={}\n",
+             DigestAuthenticationProvider.superDigest={}\n{settings}\n",
             port.addr().port(),
             SUPER.1,
         );
@@ -74,14 +90,14 @@ impl ZooKeeper {
                 "-cp",
                 ZOOKEEPER_JAR,
             ])
-            .args(["org.apache.zookeeper.server.ZooKeeperServerMain", "./zoo.cfg"])
+            .args(["org.apache.zookeeper.server.quorum.QuorumPeerMain", "./zoo.cfg"])
             .current_dir(&dir)
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn();
-        let server = ZooKeeper { _process: Process(process.unwrap()), port, _dir: dir };
+        let server = ZooKeeper { _process: Process(process.unwrap()), port, dir };
         wait_until("ZooKeeper to serve", || server.is_serving().unwrap_or(false));
-        Some(server)
+        server
     }
 
     /// While it starts, ZooKeeper may accept a connection and never close it.

@@ -1,0 +1,48 @@
+//! The catalog of a cluster that is restored from a backup.
+
+use super::Catalog;
+use super::operation::Timer;
+use super::record::Record;
+use super::row::{Key, Table};
+use super::writer::Writer;
+use crate::pages::Pages;
+
+/// The id of the instance that each server registers for itself.
+const SERVER_INSTANCE: &str = "consul";
+
+impl Catalog {
+    /// This catalog at the index `now`, without its sessions and servers. An unused catalog stays unused.
+    #[allow(dead_code, reason = "only `node` uses it, and the build for loom omits that module")]
+    pub(crate) fn restored(&self, now: u64) -> Catalog {
+        let mut catalog = self.clone();
+        if self.is_used() {
+            let mut writer = Writer { catalog: &mut catalog, now, changes: &mut Vec::new() };
+            writer.remove_all(Table::Session.key(&[]));
+            for countdown in self.countdowns().filter(|it| matches!(it.timer, Timer::Server(_))) {
+                writer.set_timer(countdown.timer.clone(), 0);
+            }
+            writer.forget_servers();
+            // A client may have seen indexes after the backup, and its blocking query must return.
+            (catalog.topics, catalog.head.floor) = (Pages::default(), now);
+        }
+        catalog
+    }
+}
+
+impl Writer<'_> {
+    /// The node of a server stays if clients have registered anything on it. It is critical until a server with its name joins.
+    fn forget_servers(&mut self) {
+        let servers = Table::NodeByServer.key(&[]);
+        for node in self.list(servers.clone()).iter().filter_map(Record::as_node) {
+            self.remove_all(Table::Service.key(&[&node.name, SERVER_INSTANCE]));
+            self.fail_node(&node.name);
+            if [Table::Service, Table::Check].map(|it| self.list(it.key(&[&node.name])).len()) == [0, 1] {
+                self.remove_all(Table::Node.key(&[&node.name]));
+            }
+        }
+        let rows = &mut self.catalog.rows;
+        let count = servers.clone().scan(rows).count();
+        let links: Vec<Key> = rows.from(|key| key.cmp(&servers)).take(count).map(|it| it.0.clone()).collect();
+        links.iter().for_each(|link| drop(rows.remove(link)));
+    }
+}

@@ -1,0 +1,142 @@
+//! The first state of a cluster that continues a backup, or the tree of another system.
+
+use super::access::{AclEntry, stored_acl};
+use super::durable::{Checkpoint, Write};
+use super::operation::RESERVED;
+use super::snapshot::Chunk;
+use super::state::State;
+use crate::lock::{self, Grant, Holder, Kind, Path, Tree, Zxid};
+use crate::pages::Pages;
+use crate::paxos::{self, Snapshot};
+use quorate_machine::Replicated;
+
+/// Clients read zxids as signed numbers, and the log needs room above its first.
+const MAX_ZXID: u64 = 1 << 62;
+
+/// The first state of a new cluster. It has the data of its source, and nothing of its sessions, leaders and members.
+///
+/// ```
+/// use quorate_core::node::{Seed, State};
+///
+/// let backup = State::default().to_snapshot();
+/// let seed = Seed::restored(&State::from_snapshot(&backup).unwrap(), 1000).unwrap();
+/// assert_eq!(seed.state().zxid().0, 1000);
+/// ```
+///
+/// Paxos takes the seed for the result of slot 0, and does not compare it. The program must keep nodes with different seeds, or with
+/// none, from voting together. Equal arguments give equal chunks.
+#[derive(Clone, Debug)]
+pub struct Seed(State);
+
+/// The reason why data cannot seed a cluster.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum SeedError {
+    /// The jump is 0, or leads too far.
+    #[error("the zxid jump must be at least 1, and lead to a zxid of at most 2^62")]
+    Jump,
+    /// The parent of this node is missing or ephemeral.
+    #[error("the node {0:?} has no parent")]
+    Orphan(Path),
+    /// This node has a zxid after the last one.
+    #[error("the node {0:?} was changed after the last transaction, so transactions are missing")]
+    Ahead(Path),
+    /// The root is not persistent, or a counter is out of range.
+    #[error("the nodes do not form a valid tree")]
+    Invalid,
+}
+
+impl Seed {
+    /// Continues a state at a zxid that is greater by `jump`. All sessions end at that zxid, and all servers leave the catalog.
+    ///
+    /// # Errors
+    /// If the jump is out of range.
+    pub fn restored(old: &State, jump: u64) -> Result<Seed, SeedError> {
+        let nodes =
+            old.tree.nodes().map(|(path, node)| (path.clone(), node.clone(), old.null_data.contains(path)));
+        let Seed(mut state) = Seed::imported(nodes.collect(), old.zxid(), jump)?;
+        state.catalog = old.catalog.restored(state.zxid().0);
+        Ok(Seed(state))
+    }
+
+    /// Continues a tree whose last zxid is `last`. Each node comes with whether its data is null, and its children are counted here.
+    ///
+    /// Ephemeral nodes are deleted. `/zookeeper/config` is emptied, because clients would follow it to the old servers.
+    ///
+    /// # Errors
+    /// If the jump is out of range, or the nodes are no tree as of `last`.
+    pub fn imported(all: Vec<(Path, lock::Node, bool)>, last: Zxid, jump: u64) -> Result<Seed, SeedError> {
+        let zxid = last.0.checked_add(jump).filter(|zxid| jump > 0 && *zxid <= MAX_ZXID);
+        let mut state = State::after_first_slot(Zxid(zxid.ok_or(SeedError::Jump)?));
+        let reserved = state.tree.nodes().map(|(path, node)| (path.clone(), node.clone(), false));
+        let mut all: Vec<_> = all.into_iter().chain(reserved).collect();
+        // Parents come before their children, and the initial nodes only fill gaps.
+        all.sort_by(|a, b| a.0.cmp(&b.0));
+        all.dedup_by(|a, b| a.0 == b.0);
+        let (mut nodes, [_, config, _]) = (Pages::default(), RESERVED);
+        for (path, mut node, is_null) in all {
+            if node.created.max(node.changed).max(node.children_changed) > last {
+                return Err(SeedError::Ahead(path));
+            }
+            let is_kept = !matches!(node.kind, Kind::Ephemeral(_));
+            let count = |parent: &mut lock::Node| match is_kept {
+                true => parent.children += 1,
+                false => parent.children_changed = state.zxid(),
+            };
+            if path.as_str() != "/"
+                && nodes.update_at(|other: &Path| other.order(path.parent()), count).is_none()
+            {
+                return Err(SeedError::Orphan(path));
+            }
+            if path.as_str() == config {
+                node.data = Vec::new().into();
+            } else if is_kept && is_null {
+                state.null_data.insert(path.clone(), ());
+            }
+            if is_kept {
+                nodes.insert(path, lock::Node { children: 0, ..node });
+            }
+        }
+        let pages = (0..nodes.pages()).filter_map(|at| nodes.page(at)).map(lock::Chunk::Nodes);
+        let chunks: Vec<_> = std::iter::once(Tree::chunk(&state.tree, 0)).chain(pages).collect();
+        state.tree = Tree::restore(&chunks).ok_or(SeedError::Invalid)?;
+        Ok(Seed(state))
+    }
+
+    /// The state.
+    pub fn state(&self) -> &State {
+        &self.0
+    }
+
+    /// The records of a new disk with this epoch: the chunks of a snapshot, and then its checkpoint.
+    ///
+    /// # Panics
+    /// If `epoch` is 0.
+    pub fn records(&self, epoch: u64) -> (Vec<Write>, Write) {
+        let (upto, of) = (self.0.applied(), self.0.chunks());
+        let mut disk = paxos::Durable::blank(epoch);
+        let chunks = (0..of).map(|at| paxos::Write::Chunk { upto, at, of, chunk: self.0.chunk(at) });
+        let chunks = chunks.inspect(|chunk| disk.apply(chunk)).map(Write::Log).collect();
+        disk.apply(&paxos::Write::Snapshot { upto, cut: upto });
+        (chunks, Write::Checkpoint(Box::new(Checkpoint::of(&disk, 0))))
+    }
+}
+
+impl State {
+    /// The state as chunks, which share its memory.
+    pub fn to_snapshot(&self) -> Snapshot<Chunk> {
+        Snapshot { upto: self.applied(), chunks: (0..self.chunks()).map(|at| self.chunk(at)).collect() }
+    }
+
+    /// The inverse of [`State::to_snapshot`]; `None` if the chunks are incomplete or contradict each other.
+    pub fn from_snapshot(snapshot: &Snapshot<Chunk>) -> Option<State> {
+        State::restore(snapshot)
+    }
+}
+
+impl AclEntry {
+    /// The entry as a node of the tree holds it; `None` unless it is valid in the scheme `world`, `digest` or `ip`.
+    pub fn to_grant(&self) -> Option<Grant> {
+        stored_acl(std::slice::from_ref(self)).iter().find(|grant| grant.to != Holder::Caller).cloned()
+    }
+}

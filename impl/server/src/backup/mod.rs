@@ -1,0 +1,142 @@
+//! The backup file: format version 1. Every later release must read it. Integers are little-endian.
+//!
+//! | offset | bytes | contents |
+//! |--:|--:|---|
+//! | 0 | 8 | `qrbackup` |
+//! | 8 | 8 | the format version |
+//! | 16 | 8 | the Unix time of the backup, in seconds |
+//! | 24 | 8 | the id of the server that took it |
+//! | 32 | 8 | 1 if it was taken without a quorum's confirmation, else 0 |
+//! | 40 | 8 | the number of executed slots |
+//! | 48 | 8 | the number of chunks |
+//! | 56 | | each chunk: a length of 8 bytes, and a `node::Chunk` in postcard's encoding |
+//! | | 32 | the BLAKE3 hash of all bytes before |
+
+#[cfg(test)]
+mod tests;
+
+use quorate_core::balance::catalog::Query;
+use quorate_core::node::{Chunk, State};
+use quorate_core::paxos::{Slot, Snapshot};
+use quorate_machine::Replicated;
+use std::io::{self, BufReader, Read};
+use std::path::Path;
+use std::{fmt, fs::File};
+
+const MAGIC: u64 = u64::from_le_bytes(*b"qrbackup");
+const VERSION: u64 = 1;
+
+#[derive(PartialEq, Debug)]
+pub(crate) struct Backup {
+    pub(crate) unix_time: u64,
+    pub(crate) server: u64,
+    pub(crate) is_stale: bool,
+    pub(crate) state: State,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum Problem {
+    #[error("cannot read the file: {0}")]
+    Io(#[from] io::Error),
+    #[error("the file is not a backup of quorated, or its beginning is damaged")]
+    Foreign,
+    #[error("expected format version {VERSION}, got {0}: the backup is damaged, or needs a newer release")]
+    Version(u64),
+    #[error("the backup is truncated or damaged: it ends unexpectedly after {0} bytes")]
+    Truncated(u64),
+    #[error("the backup is damaged: its checksum is wrong")]
+    Checksum,
+    #[error("the backup is intact, but this release cannot read its state; use the release that took it")]
+    Unknown,
+}
+
+impl Backup {
+    /// The bytes of the file, in pieces that are encoded on demand.
+    pub(crate) fn encode(&self) -> impl Iterator<Item = Vec<u8>> + use<> {
+        let Snapshot { upto, chunks } = self.state.to_snapshot();
+        let header =
+            [MAGIC, VERSION, self.unix_time, self.server, self.is_stale.into(), upto.0, chunks.len() as u64];
+        let chunks = chunks.into_iter().map(|chunk| {
+            let mut bytes = vec![0; 8];
+            quorate_wire::encode(&chunk, &mut bytes);
+            let length = bytes.len() as u64 - 8;
+            bytes[..8].copy_from_slice(&length.to_le_bytes());
+            bytes
+        });
+        let mut hasher = blake3::Hasher::new();
+        let pieces = std::iter::once(header.map(u64::to_le_bytes).concat()).chain(chunks);
+        pieces.map(Some).chain([None]).map(move |piece| {
+            let piece = piece.unwrap_or_else(|| hasher.finalize().as_bytes().to_vec());
+            hasher.update(&piece);
+            piece
+        })
+    }
+
+    /// Reads and verifies a whole file.
+    pub(crate) fn read(path: &Path) -> Result<Backup, String> {
+        let backup =
+            File::open(path).map_err(Problem::Io).and_then(|file| Backup::decode(BufReader::new(file)));
+        backup.map_err(|problem| format!("{}: {problem}", path.display()))
+    }
+
+    fn decode(source: impl Read) -> Result<Backup, Problem> {
+        let mut input = Input { source, hasher: blake3::Hasher::new() };
+        match (input.number()?, input.number()?) {
+            (MAGIC, VERSION) => {}
+            (MAGIC, version) => return Err(Problem::Version(version)),
+            _ => return Err(Problem::Foreign),
+        }
+        let (unix_time, server, is_stale) = (input.number()?, input.number()?, input.number()? != 0);
+        let (upto, mut encoded) = (Slot(input.number()?), Vec::new());
+        for _ in 0..input.number()? {
+            let length = input.number()?;
+            encoded.push(input.bytes(length)?);
+        }
+        if input.hasher.finalize() != *input.bytes(32)? || input.source.read(&mut [0])? > 0 {
+            return Err(Problem::Checksum);
+        }
+        let chunks: Option<Vec<Chunk>> =
+            encoded.into_iter().map(|bytes| quorate_wire::decode(&bytes)).collect();
+        let state = chunks.and_then(|chunks| State::from_snapshot(&Snapshot { upto, chunks }));
+        Ok(Backup { unix_time, server, is_stale, state: state.ok_or(Problem::Unknown)? })
+    }
+}
+
+struct Input<R> {
+    source: R,
+    hasher: blake3::Hasher,
+}
+
+impl<R: Read> Input<R> {
+    /// The length is untrusted, so it reserves no memory.
+    fn bytes(&mut self, length: u64) -> Result<Vec<u8>, Problem> {
+        let mut bytes = Vec::new();
+        self.source.by_ref().take(length).read_to_end(&mut bytes)?;
+        self.hasher.update(&bytes);
+        if bytes.len() as u64 == length { Ok(bytes) } else { Err(Problem::Truncated(self.hasher.count())) }
+    }
+
+    fn number(&mut self) -> Result<u64, Problem> {
+        Ok(u64::from_le_bytes(self.bytes(8)?.try_into().expect("8 bytes were read")))
+    }
+}
+
+/// The output of `quorated snapshot inspect`.
+impl fmt::Display for Backup {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (tree, catalog) = (self.state.tree(), self.state.catalog());
+        if let Ok(time) = der::DateTime::from_unix_duration(std::time::Duration::from_secs(self.unix_time)) {
+            writeln!(f, "taken: {time}")?;
+        }
+        writeln!(f, "server: {}\nstale: {}\nzxid: {:#x}", self.server, self.is_stale, self.state.zxid().0)?;
+        let counts = [
+            ("nodes", tree.node_count()),
+            ("ephemeral nodes", tree.ephemeral_count()),
+            ("sessions", tree.session_count()),
+            ("Consul keys", catalog.entries("").count()),
+            ("Consul instances", catalog.query(&Query::Services).instances.len()),
+            ("Consul sessions", catalog.query(&Query::Sessions).sessions.len()),
+        ];
+        counts.iter().try_for_each(|(name, count)| writeln!(f, "{name}: {count}"))
+    }
+}

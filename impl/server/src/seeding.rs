@@ -1,0 +1,105 @@
+//! What a restore and an import have in common: they write the data directory of one server of a new cluster.
+//!
+//! The second half of the new cluster id is a hash of the seed and of a random number, which the *seed id* carries from the first
+//! server to the others. Peers compare cluster ids, so they exclude the old servers, servers with other data or none, and those of
+//! an earlier restore of the same backup.
+
+use crate::config::{CommandLine, Config};
+use crate::storage::{CONFIGURED_ID_BYTES, Identity, Storage};
+use quorate_core::node::{Seed, SeedError};
+use std::error::Error;
+use std::time::SystemTime;
+
+/// More entries than a cluster executes in a second.
+const JUMP_PER_SECOND: u64 = 1 << 20;
+
+#[derive(clap::Args, Debug)]
+pub(crate) struct Flags {
+    /// The id that this command printed for the first server of the new cluster; omit it there
+    #[arg(long, value_name = "ID", value_parser = parse_id)]
+    seed_id: Option<SeedId>,
+    /// What is added to the last zxid, so that fencing tokens keep rising. A restore adds 2^20 more for each second of the backup's age
+    #[arg(long, value_name = "N", default_value_t = 1 << 40, value_parser = clap::value_parser!(u64).range(1..))]
+    zxid_jump: u64,
+    #[command(flatten)]
+    server: CommandLine,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct SeedId {
+    unix_time: u64,
+    nonce: u32,
+    /// A part of the hash, so that a mismatch shows before anything is written.
+    check: u32,
+}
+
+fn parse_id(text: &str) -> Result<SeedId, String> {
+    let id = u128::from_str_radix(text, 16).map_err(|_| "expected the id that the first server printed")?;
+    Ok(SeedId { unix_time: (id >> 64) as u64, nonce: (id >> 32) as u32, check: id as u32 })
+}
+
+/// The server whose data directory is to be written.
+pub(crate) struct Target {
+    config: Config,
+    id: Option<SeedId>,
+    jump: u64,
+}
+
+impl Target {
+    pub(crate) fn new(flags: Flags) -> Result<Target, String> {
+        Ok(Target { config: Config::load(flags.server)?, id: flags.seed_id, jump: flags.zxid_jump })
+    }
+
+    /// `build` makes the seed for a jump. `taken` is the Unix time of a backup, whose age increases the jump.
+    pub(crate) fn seed(
+        self,
+        taken: Option<u64>,
+        build: impl FnOnce(u64) -> Result<Seed, SeedError>,
+    ) -> Result<String, Box<dyn Error>> {
+        let Config { data_dir, mut identity, .. } = self.config;
+        let (unix_time, nonce) = match self.id {
+            Some(id) => (id.unix_time, id.nonce),
+            None => {
+                (SystemTime::UNIX_EPOCH.elapsed()?.as_secs(), getrandom::u32().map_err(|it| it.to_string())?)
+            }
+        };
+        let age = taken.map_or(0, |taken| unix_time.saturating_sub(taken));
+        let seed = build(self.jump.saturating_add(age.saturating_mul(JUMP_PER_SECOND)))?;
+        let (mut hash, mut check) = (hash(&seed, &identity, unix_time, nonce), [0; 4]);
+        hash.fill(&mut identity.cluster[CONFIGURED_ID_BYTES..]);
+        hash.fill(&mut check);
+        let check = u32::from_be_bytes(check);
+        if self.id.is_some_and(|id| id.check != check) {
+            return Err("--seed-id does not match: every server needs the same data, members, cluster_id, --zxid-jump and \
+                        release as the first"
+                .into());
+        }
+        Storage::seed(&data_dir, &identity, &seed)?;
+        let mut report = format!(
+            "data directory: {}\ncluster id: {:032x}\nnodes: {}\nnew zxid: {:#x}\n",
+            data_dir.display(),
+            u128::from_be_bytes(identity.cluster),
+            seed.state().tree().node_count(),
+            seed.state().zxid().0
+        );
+        if self.id.is_none() && identity.members.len() > 1 {
+            report += &format!(
+                "Repeat this for each other member, with --seed-id {unix_time:x}{nonce:08x}{check:08x}\n"
+            );
+        }
+        Ok(report)
+    }
+}
+
+fn hash(seed: &Seed, identity: &Identity, unix_time: u64, nonce: u32) -> blake3::OutputReader {
+    let (mut hasher, mut bytes) = (blake3::Hasher::new_derive_key("quorated seed 1"), Vec::new());
+    quorate_wire::encode(
+        &(unix_time, nonce, identity.cluster, identity.members.clone(), identity.voters),
+        &mut bytes,
+    );
+    for chunk in seed.state().to_snapshot().chunks {
+        quorate_wire::encode(&chunk, &mut bytes);
+        hasher.update(&std::mem::take(&mut bytes));
+    }
+    hasher.finalize_xof()
+}

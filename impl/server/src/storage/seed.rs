@@ -1,0 +1,45 @@
+//! Creates a data directory that begins with a snapshot.
+//!
+//! The manifest comes last. Recovery refuses data without one, so an interrupted attempt never passes for a complete or an empty one.
+
+use super::disk::Disk;
+use super::error::{Problem, StorageError};
+use super::format::{BatchBuffer, Header, Kind, Name, Owner};
+use super::{Identity, Storage, recover, write_manifest};
+use quorate_core::node::Seed;
+use std::path::Path;
+
+impl Storage {
+    /// # Errors
+    /// A directory that is locked or not new is left as it was. After a failed write, the new files are removed if possible.
+    pub(crate) fn seed(dir: &Path, identity: &Identity, seed: &Seed) -> Result<(), StorageError> {
+        Storage::seed_on(Disk::lock(dir)?, identity, seed)
+    }
+
+    pub(super) fn seed_on(mut disk: Disk, identity: &Identity, seed: &Seed) -> Result<(), StorageError> {
+        if let Some(name) = own_files(&disk)?.first() {
+            return Err(disk.error(name, Problem::NotEmpty));
+        }
+        recover::read(&disk, identity, None)?;
+        write(&mut disk, identity, seed).inspect_err(|_| {
+            let _ =
+                own_files(&disk).and_then(|names| names.into_iter().try_for_each(|name| disk.remove(name)));
+        })
+    }
+}
+
+fn own_files(disk: &Disk) -> Result<Vec<Name>, StorageError> {
+    Ok(disk.list()?.iter().filter_map(|name| Name::parse(name)).collect())
+}
+
+fn write(disk: &mut Disk, identity: &Identity, seed: &Seed) -> Result<(), StorageError> {
+    let Identity { cluster, node, .. } = *identity;
+    let owner = Owner { cluster, node, configuration: 0, directory: disk.random()? };
+    let (chunks, checkpoint) = seed.records(disk.random()?.max(1));
+    let mut snapshot = disk.create(Header::new(owner, Kind::Snapshot, 1, disk.random()?))?;
+    chunks.iter().try_for_each(|chunk| disk.append(&mut snapshot, &mut BatchBuffer::of(chunk)))?;
+    disk.publish(&mut snapshot)?;
+    let header = Header { base: 1, snapshot: 1, ..Header::new(owner, Kind::Segment, 1, disk.random()?) };
+    let segment = disk.create_with(header, &mut BatchBuffer::of(&checkpoint))?;
+    write_manifest(disk, identity, owner, 1, segment.next_batch())
+}

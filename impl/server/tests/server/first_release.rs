@@ -1,0 +1,72 @@
+//! A rolling upgrade from the release that introduced the data directory.
+//!
+//! `QUORATE_FIRST_RELEASE` names that release's `quorated`. Without it, the full tier builds the program from git history.
+
+use crate::cluster::{Cluster, Server, wait_until};
+use crate::ledger::{Ledger, audit};
+use crate::operator::{files, is_full_tier, quorated};
+use crate::rest::Rest;
+use crate::zookeeper::installed::{require, succeeds};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const COMMIT: &str = "8d9a49a5a3f4e113fe42f431bda7adf4ec0901ae";
+
+pub(crate) fn program() -> Option<PathBuf> {
+    if let Some(path) = std::env::var_os("QUORATE_FIRST_RELEASE") {
+        return Some(path.into());
+    }
+    if !is_full_tier() {
+        println!("skipped: needs QUORATE_TIER=full or QUORATE_FIRST_RELEASE");
+        return None;
+    }
+    let root = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+    require(succeeds("git", &["-C", root, "cat-file", "-e", COMMIT]), "the git history").then_some(())?;
+    let dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("first-release");
+    std::fs::create_dir_all(&dir).unwrap();
+    let script =
+        "git -C \"$0\" archive \"$1\" | tar -x && cargo build --locked --target-dir target --bin quorated";
+    assert!(
+        Command::new("sh").args(["-c", script, root, COMMIT]).current_dir(&dir).status().unwrap().success()
+    );
+    Some(dir.join("target/debug/quorated"))
+}
+
+fn wait_until_all_vote(cluster: &Cluster) {
+    cluster.servers.iter().for_each(Server::wait_until_ready);
+    wait_until("all to vote", || cluster.servers.iter().all(|it| it.metric("quorate_voting") == Some(1)));
+}
+
+#[test]
+fn a_rolling_upgrade_under_load_loses_no_write_and_no_session() {
+    let Some(old) = program() else { return };
+    // A server that was away catches up by snapshot, so those cross between the releases too.
+    let mut cluster = Cluster::configure(3, 0, "snapshot_bytes = 1000\nretained_entries = 1");
+    cluster.servers.iter_mut().for_each(|server| server.spawn_with(Command::new(&old)));
+    wait_until_all_vote(&cluster);
+    let ledger = Ledger::start(cluster.servers.iter().map(Server::zk_addr).collect());
+    // The first server is also rolled back once.
+    for (at, is_new) in [(0, true), (1, true), (0, false), (2, true), (0, true)] {
+        ledger.advance();
+        cluster[at].stop();
+        ledger.advance();
+        if is_new {
+            cluster[at].spawn()
+        } else {
+            cluster[at].spawn_with(Command::new(&old))
+        }
+        wait_until_all_vote(&cluster);
+    }
+    let acknowledged = ledger.advance();
+    ledger.stop();
+    assert!(cluster.servers.iter().all(|server| audit(server.zk_addr()) >= acknowledged));
+
+    let server = &mut cluster[0];
+    quorated(server.dir(), &format!("snapshot save backup --addr {}", server.http_addr())).unwrap();
+    Rest::new(server.http_addr()).put("kv/newer", "record");
+    server.stop();
+    let before = files(&server.data_dir());
+    server.spawn_with(Command::new(&old));
+    assert_eq!(server.wait_for_exit().code(), Some(1));
+    assert!(server.log().contains("use the newer release") && files(&server.data_dir()) == before);
+}
