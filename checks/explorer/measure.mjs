@@ -1,7 +1,7 @@
 // Measures the page's readability on the traces of a running explorer: `node measure.mjs
 // http://127.0.0.1:7777/`. It opens every violation in a browser and counts misleading output, such as
 // truncated labels. `--json` prints the counts as JSON.
-import { launch, open } from "./test/browser/lib.mjs";
+import { clutter, launch, open } from "./test/browser/lib.mjs";
 
 const base = process.argv.slice(2).find((word) => word.startsWith("http"))?.replace(/#.*$/, "");
 if (base === undefined) throw new Error("give the address of a running explorer: node measure.mjs http://127.0.0.1:7777/");
@@ -31,7 +31,7 @@ const seen = async (whole) => {
       const length = way.getTotalLength();
       ways.set(way.parentNode.dataset.message, Array.from({ length: Math.ceil(length / 1.5) + 1 }, (_, k) => way.getPointAtLength(Math.min(length, k * 1.5))));
     }
-    for (const text of document.querySelectorAll(".events .event text")) labels.set(`${Math.round(middle(text).x)} ${text.textContent}`, text.textContent);
+    for (const text of document.querySelectorAll(".label text")) labels.set(`${Math.round(middle(text).x)} ${text.textContent}`, text.textContent);
     document.querySelectorAll(".bar.op").forEach((bar) => ops.add(bar.outerHTML));
   }
   const near = (a, b, d) => Math.hypot(a.x - b.x, a.y - b.y) < d;
@@ -55,7 +55,7 @@ const shownSteps = async () => {
   return [...all];
 };
 
-const sum = { violations: wrong.length, unexplained: 0, "hides a necessary step": 0, "nearest: none": 0, "nearest: not tested": 0, "lines": 0, "lines through a foreign event": 0, labels: 0, "labels cut": 0, "about clients": 0, "without operations": 0 };
+const sum = { violations: wrong.length, unexplained: 0, "hides a necessary step": 0, "nearest: none": 0, "nearest: not tested": 0, "lines": 0, "lines through a foreign event": 0, "clipped or crossed texts": 0, labels: 0, "labels cut": 0, "about clients": 0, "without operations": 0 };
 const notes = [];
 const browser = await launch();
 const { page, close } = await open(browser, base, { width: 1400, height: 900 });
@@ -66,7 +66,7 @@ for (const [at, run] of wrong.entries()) {
   if (!steps.some((s) => s.necessary !== undefined)) sum.unexplained++;
   if (run.at < 40) {
     await page.goto("about:blank");
-    await page.goto(`${base}#/t/${run.id}?f=cone`);
+    await page.goto(`${base}#/t/${run.id}?f=cone&v=h`);
     await page.waitForSelector(".stage .axis text");
     const hidden = await page.locator(".folded").count();
     const needed = steps.flatMap((s, i) => (s.necessary === true ? [i] : []));
@@ -75,6 +75,10 @@ for (const [at, run] of wrong.entries()) {
     await page.goto("about:blank");
     await page.goto(`${base}#/t/${run.id}`);
     await page.waitForSelector(".stage .axis text");
+    const crowded = await page.evaluate(clutter);
+    sum["clipped or crossed texts"] += crowded.length;
+    notes.push(...crowded.map((what) => `${run.file}: ${what}`));
+    await page.keyboard.press("v");
     const now = await page.evaluate(seen, steps.map((s) => s.label ?? ""));
     sum.lines += now.ways;
     sum["lines through a foreign event"] += now.through;

@@ -30,7 +30,7 @@ for (const [name, url] of shots) {
     continue;
   }
   const { page, seen, close } = await open(browser, url, { width: 1280, height: 800 });
-  await page.waitForSelector("[role=slider], .run, .graph, .defects");
+  await page.waitForSelector("[role=slider], .filters, .graph, .defects");
   await page.waitForTimeout(900);
   await page.screenshot({ path: join(out, `${name}.png`) });
   if (seen.errors.length > 0) throw new Error(`${name}: ${seen.errors.join("; ")}`);

@@ -326,7 +326,9 @@ fn steps_of(trace: &Trace, detailed: usize) -> String {
             }
         }
         let is_detailed = index >= first_detailed;
-        for change in before.iter().filter(|_| is_detailed).flat_map(|before| step_changes(before, &state)) {
+        for change in
+            before.iter().filter(|_| is_detailed).flat_map(|before| step_changes(before, &state, &[]))
+        {
             let _ = write!(text, "\n          {}", visible(&change.to_string()));
         }
         before = Some(state);

@@ -105,7 +105,11 @@ fn an_unknown_protocol_or_property_is_an_error_that_lists_the_valid_names() {
     let ran = folder.run(&["list", "raft"]).exits(2);
     assert!(ran.stderr.contains("unknown protocol raft"), "{}", ran.stderr);
     let ran = folder.run(&["check", "calibration", "--property", "PX-S1"]).exits(2);
-    assert!(ran.stderr.contains("unknown property PX-S1; expected one of 2PC-1, 2PC-2"), "{}", ran.stderr);
+    assert!(
+        ran.stderr.contains("no selected check has the property PX-S1; other checks of "),
+        "{}",
+        ran.stderr
+    );
     folder.run(&["chekc"]).exits(2);
     folder.run(&["check", "--threads", "0"]).exits(2);
     folder.run(&[]).exits(2);
@@ -184,6 +188,15 @@ fn the_list_names_protocols_models_scopes_and_expectations() {
     assert!(!said.stdout.contains("calibration"), "{}", said.stdout);
     let by_words = folder.run(&["list", "--property", "Mutual Exclusion"]).exits(0);
     assert!(by_words.stdout.contains("LK-S1"), "{}", by_words.stdout);
+    for (word, id) in [
+        ("agreement", "PX-S1"),
+        ("agreement", "agreement"),
+        ("fencing", "LK-S2"),
+        ("linearizability", "PX-S17"),
+    ] {
+        let found = folder.run(&["list", "--property", word]).exits(0).stdout;
+        assert!(found.lines().any(|line| line.starts_with(&format!("{id} "))), "{word}: {found}");
+    }
     folder.run(&["list", "--property", "PX-S140"]).exits(2);
 }
 

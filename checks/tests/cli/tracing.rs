@@ -128,3 +128,15 @@ fn minimise_keeps_a_shortest_run_and_writes_a_trace_that_verifies() {
     let short: Value = serde_json::from_str(&short).unwrap();
     assert_eq!(short["harness"]["check"]["minimised"]["from"], 15);
 }
+
+#[test]
+fn every_message_is_sent_by_a_step_of_its_sender() {
+    let folder = Folder::new();
+    folder.run(&["check", "lock", "--scope", "blind-jump", "--traces", "."]).exits(0);
+    let file = folder.path("lock-frontend-planted-blind-jump-LK-S13-end.itf.json");
+    let run = quorate::trace::Trace::load(&file).unwrap().harness.unwrap();
+    assert!(run.messages.iter().any(|message| message.kind == "Log"), "some messages use no connection");
+    for message in run.messages.iter().filter(|message| message.sent > 0) {
+        assert_eq!(run.steps[message.sent].actor.as_ref(), Some(&message.src), "{message:?}");
+    }
+}

@@ -1,28 +1,18 @@
-// Derives lanes for another tool's trace, which has no actors. The user picks a variable that maps names to
-// values, and each key becomes a lane.
+// Derives lanes for another tool's trace, which has no actors. Each key of one variable becomes a lane.
 
 import type { Span, Trace } from "./itf.ts";
-import { canonical, shape, show, type Value } from "./value.ts";
+import { canonical, children, shape, show, type Value } from "./value.ts";
 
 /** A map with more keys than this is treated as data, not as actors. */
-const MAX_LANES = 24;
+const MAX_LANES = 200;
 
 function entries(v: Value): Map<string, Value> | null {
-  const s = shape(v);
-  // TLC writes a TLA+ function with string keys as a record. So a record counts as a map if all its values
-  // are of the same kind (sets, records and so on).
-  if (s.is === "record") return new Set(s.fields.map(([, value]) => shape(value).is)).size === 1 ? new Map(s.fields) : null;
-  if (s.is !== "map") return null;
-  const out = new Map<string, Value>();
-  for (const [key, value] of s.entries) {
-    if (typeof key !== "string") return null;
-    out.set(key, value);
-  }
-  return out;
+  // TLC writes a function as a record if its keys are strings, and as a sequence if they are 1..n.
+  return ["record", "map", "list", "tuple"].includes(shape(v).is) ? new Map(children(v)) : null;
 }
 
 /**
- * The state variables whose keys can serve as diagram lanes: maps or uniform records that have at least two
+ * The state variables whose keys can serve as diagram lanes: functions that have at least two
  * keys, and the same keys in every state.
  */
 export function laneVars(trace: Trace): string[] {
@@ -35,9 +25,17 @@ export function laneVars(trace: Trace): string[] {
   });
 }
 
+/** The variable that has an entry for each process: `pc`, or else the first whose keys include every `self` of an action. */
+export function processVar(trace: Trace): string {
+  const candidates = laneVars(trace).sort();
+  if (candidates.includes("pc")) return "pc";
+  const selves = trace.steps.flatMap((_, i) => picked(trace, i).get("self") ?? []);
+  return candidates.find((name) => selves.length > 0 && selves.every((own) => entries(trace.states.get(0)[name])?.has(own))) ?? "";
+}
+
 /**
  * Adds a diagram lane for each key of a variable, and shows the key's values as bars. A step is placed on the
- * lane that its action names, or else on the only lane whose value it changes.
+ * lane of its `self`, or else on the only lane whose value it changes, or else on the only one among its arguments.
  */
 export function adopt(trace: Trace, name: string): Trace {
   const at = (i: number): Map<string, Value> => entries(trace.states.get(i)[name]) ?? new Map<string, Value>();
@@ -56,15 +54,15 @@ export function adopt(trace: Trace, name: string): Trace {
       spans.push(span);
       return true;
     });
-    const named = ids.filter((id) => picked(trace, i).includes(id));
-    const actor = i === 0 ? undefined : named.length === 1 ? named[0] : changed.length === 1 ? changed[0] : undefined;
+    const picks = picked(trace, i);
+    const named = [[picks.get("self")], changed, [...picks.values()]].map((some) => ids.filter((id) => some.includes(id)));
+    const actor = i === 0 ? undefined : named.find((lanes) => lanes.length === 1)?.[0];
     return actor === undefined ? step : { ...step, actor };
   });
-  return { ...trace, actors: ids.map((id) => ({ id, name: id, role: name })), steps, spans };
+  return { ...trace, actors: ids.map((id) => ({ id, name: /^-?\d+$/.test(id) ? `process ${id}` : id, role: name })), steps, spans };
 }
 
 /** The values that step `i`'s action chose nondeterministically (`mbt::nondetPicks`), as text. */
-function picked(trace: Trace, i: number): string[] {
-  const picks = trace.states.get(i)["mbt::nondetPicks"];
-  return typeof picks === "object" && picks !== null ? Object.values(picks).map((v) => show(v).replace(/^Some\((.*)\)$/, "$1").replace(/^"|"$/g, "")) : [];
+function picked(trace: Trace, i: number): Map<string, string> {
+  return new Map(Object.entries(trace.states.get(i)["mbt::nondetPicks"] ?? {}).map(([name, value]) => [name, show(value, 60)]));
 }

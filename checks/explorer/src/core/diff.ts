@@ -1,6 +1,6 @@
 // The difference of two values, element by element, as a tree that can be shown, counted and applied.
 
-import { canonical, joinPath, same, shape, show, type Value } from "./value.ts";
+import { canonical, indexName, joinPath, same, shape, show, type Value } from "./value.ts";
 
 /**
  * One location at which two values differ. The kind `inside` means that both values have this location, and
@@ -102,15 +102,15 @@ function items(a: Value[], b: Value[]): Change[] {
     for (; i < k || j < l; ) {
       const both = i < k && j < l;
       if (both && (level || alike(a[i], b[j]))) {
-        const change = diff(a[i], b[j], String(j));
+        const change = diff(a[i], b[j], indexName(b, j));
         if (change !== null) out.push({ ...change, from: i, to: j });
         i++;
         j++;
       } else if (i < k) {
-        out.push({ name: String(i), kind: "removed", before: a[i], under: [], from: i, to: -1 });
+        out.push({ name: indexName(a, i), kind: "removed", before: a[i], under: [], from: i, to: -1 });
         i++;
       } else {
-        out.push({ name: String(j), kind: "added", after: b[j], under: [], from: -1, to: j });
+        out.push({ name: indexName(b, j), kind: "added", after: b[j], under: [], from: -1, to: j });
         j++;
       }
     }
@@ -143,6 +143,9 @@ function alike(a: Value, b: Value): boolean {
   const later = new Map(y.fields);
   return x.fields.filter(([k, v]) => later.has(k) && same(v, later.get(k))).length * 2 > x.fields.length;
 }
+
+/** Whether a change adds or removes an element of a set. Such an element has no name: its value identifies it. */
+export const isElement = (c: Change): boolean => (c.kind === "added" || c.kind === "removed") && c.key === undefined && c.from === undefined && c.name === show(c.kind === "added" ? c.after : c.before, 60);
 
 /** The number of leaves in a diff tree. */
 export function size(change: Change | null): number {

@@ -1,7 +1,7 @@
 // A run as text: Markdown with a Mermaid diagram for a pull request, and a Rust test that replays the run.
 
-import { changed } from "./search.ts";
-import { show } from "./value.ts";
+import { lasso } from "./lasso.ts";
+import { changeLines } from "./variables.ts";
 import type { Trace } from "./itf.ts";
 import { actorName, checkWords, claimWords, count, flipsAt, groupOf, message, outcome, shell, stepWords, verdictStep } from "./words.ts";
 
@@ -9,7 +9,7 @@ import { actorName, checkWords, claimWords, count, flipsAt, groupOf, message, ou
 export const LONGEST_TABLE = 200;
 
 /** The trace as Markdown: verdict, steps, a Mermaid `sequenceDiagram`, and the command that replays it. */
-export function markdown(trace: Trace, link?: string): string {
+export function markdown(trace: Trace, link?: string, vars: readonly string[] = trace.vars): string {
   const c = trace.check;
   const at = verdictStep(trace);
   const out = [
@@ -20,20 +20,22 @@ export function markdown(trace: Trace, link?: string): string {
   out.push("| step | what happens | what changes | property |", "|---:|---|---|---|");
   const last = Math.min(trace.length, LONGEST_TABLE + 1);
   for (let i = 1; i < last; i++) {
-    const changes = changed(trace, i).map(({ path, change }) => `\`${path}\` ${show(change.before, 24)} → ${show(change.after, 24)}`);
+    const changes = changeLines(trace, i, vars);
     const flips = flipsAt(trace, i).map((f) => `${f.name}: ${f.to}`);
     const some = changes.length > 3 ? [...changes.slice(0, 3), `and ${changes.length - 3} more`] : changes;
-    out.push(`| ${i} | ${cell(stepWords(trace, i))} | ${some.map(cell).join("<br>")} | ${flips.map(cell).join("<br>")} |`);
+    out.push(`| ${i} | ${escape(stepWords(trace, i))} | ${some.map(escape).join("<br>")} | ${flips.map(escape).join("<br>")} |`);
   }
   if (last < trace.length) out.push("", `${count(trace.length - last, "further step")} left out here.`);
+  const loop = lasso(trace);
+  if (loop !== null) out.push("", escape(loop.sentence));
   out.push("", ...mermaidBlock(trace));
-  if (c.replay.length > 0) out.push("", "```sh", shell(c.replay), "```");
+  if (c.replay.length > 0) out.push("", `    ${oneLine(shell(c.replay))}`);
   if (link !== undefined) out.push("", `Explorer: ${link}`);
   return `${out.join("\n")}\n`;
 }
 
-const escape = (s: string): string => s.replace(/([\\`*_|<>[\]])/g, "\\$1");
-const cell = (s: string): string => s.replace(/\|/g, "\\|").replace(/\n/g, " ");
+const oneLine = (s: string): string => s.replace(/\s+/g, " ").replace(/[\p{Cc}\p{Bidi_Control}]/gu, (c) => `\\u{${c.charCodeAt(0).toString(16)}}`);
+const escape = (s: string): string => oneLine(s).replace(/[\\`*_|<>[\]&~#$]|(?<=^ ?\d*)[-+.)]/g, "\\$&");
 
 function mermaidBlock(trace: Trace): string[] {
   if (trace.actors.length === 0) return [];
@@ -43,12 +45,13 @@ function mermaidBlock(trace: Trace): string[] {
 /** The lines of a Mermaid `sequenceDiagram` of the run. */
 export function mermaid(trace: Trace): string[] {
   const alias = new Map(trace.actors.map((a, i) => [a.id, `a${i}`]));
-  const word = (s: string): string => s.replace(/[#;]/g, ",").replace(/\n/g, " ");
+  const word = (s: string): string => oneLine(s).replace(/[#;]/g, ",").replace(/[&<>]/g, (c) => `#${c.charCodeAt(0)};`);
   const out = ["sequenceDiagram", ...trace.actors.map((a) => `  participant ${alias.get(a.id)} as ${word(a.name)}`)];
   const last = Math.min(trace.length, LONGEST_TABLE + 1);
   for (let i = 1; i < last; i++) {
     const step = trace.steps[i];
     if (!step) continue;
+    if (i - 1 === trace.loop) out.push("  loop forever");
     const got = message(trace, step.recv);
     const me = alias.get(step.actor ?? "");
     if (got && alias.has(got.src) && alias.has(got.dst)) out.push(`  ${alias.get(got.src)}->>${alias.get(got.dst)}: ${i} ${word(got.label)}`);
@@ -60,7 +63,7 @@ export function mermaid(trace: Trace): string[] {
     }
     for (const f of flipsAt(trace, i)) if (alias.size > 0) out.push(`  Note over a0,a${alias.size - 1}: ${word(f.name)} ${f.to}`);
   }
-  return out;
+  return out.includes("  loop forever") ? [...out, "  end"] : out;
 }
 
 /**

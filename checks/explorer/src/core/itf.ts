@@ -1,11 +1,12 @@
 // Reads a trace file: plain ITF, or ITF with the extra `harness` key, which records actors, messages and
 // property values.
 
+import { plain } from "./debug.ts";
 import { parseJson } from "./json.ts";
 import { buildStates, type StateStore } from "./states.ts";
-import { fromTlc } from "./tlc.ts";
+import { fromTlc, isTrace, TLC } from "./tlc.ts";
 import type { Actor, Alternative, Check, Evidence, Expected, Fate, Message, Operation, Property, Span, Step, Trace } from "./trace.ts";
-import { show, type Value } from "./value.ts";
+import { same, setNotation, show, type Value } from "./value.ts";
 
 export type * from "./trace.ts";
 
@@ -34,6 +35,10 @@ export function readTrace(text: string, id = ""): Trace {
   } catch (e) {
     throw new NotATrace((e as Error).message);
   }
+  if (Array.isArray(json) && json.length > 0 && json.every(isTrace)) {
+    if (json.length > 1) throw new NotATrace(`This file is a list of ${json.length} traces; save each in its own file.`);
+    json = json[0];
+  }
   return fromJson(fromTlc(json), id);
 }
 
@@ -44,6 +49,8 @@ export function fromJson(json: unknown, id = ""): Trace {
   const meta = obj(top["#meta"]);
   const known = schemaKnown(top["harness"]);
   const harness = known.ok ? obj(top["harness"]) : {};
+  const notation = str(meta["description"]).startsWith(TLC) ? "tlc" : str(meta["source"]).endsWith(".tla") ? "tla" : "itf";
+  if (notation !== "itf") setNotation(top["states"], notation);
   const states = buildStates(top["states"] as Json[], harness);
   const all = variables(top, states, Object.keys(harness).length === 0);
   const check = readCheck(obj(harness["check"]), meta);
@@ -57,6 +64,7 @@ export function fromJson(json: unknown, id = ""): Trace {
     states,
     ...opt("loop", num(top["loop"])),
     foreign: Object.keys(harness).length === 0,
+    notation,
     check,
     actors: arr(harness["actors"]).map(readActor),
     messages: arr(harness["messages"]).map(readMessage),
@@ -160,10 +168,6 @@ function readEvidence(v: unknown): Evidence {
   return { path: str(e["path"]), ...optStr("value", e["value"]), element: e["is_element"] === true, since: num(e["since"]) ?? 0 };
 }
 
-// Removes the `{ … }` part from a label that is Rust `Debug` output. The state view shows those fields
-// anyway.
-const plain = (label: string): string => label.replace(/ ?\{ .*$/s, "").replace(/\(([^()]*)$/, " $1").trim() || label;
-
 function readAlternative(v: unknown): Alternative {
   const a = obj(v);
   return { token: str(a["token"]), label: plain(str(a["label"])), ...optStr("actor", a["actor"]), taken: a["taken"] === true, effect: a["effect"] !== false, outside: a["outside"] === true, breaks: arr(a["breaks"]).map((f) => str(f)) };
@@ -174,10 +178,10 @@ function readOperation(v: unknown): Operation {
   return {
     id: str(o["id"]),
     actor: str(o["actor"]),
-    label: str(o["label"]),
+    label: plain(str(o["label"])),
     call: num(o["call"]) ?? 0,
     ...opt("ret", num(o["ret"])),
-    ...optStr("result", o["result"]),
+    ...optStr("result", typeof o["result"] === "string" ? plain(o["result"]) : o["result"]),
     ...opt("point", num(o["point"])),
     ...opt("refused", typeof o["refused"] === "boolean" ? o["refused"] : undefined),
   };
@@ -203,7 +207,7 @@ function readSteps(trace: Trace, steps: unknown[]): Step[] {
     out.push({
       token: str(s["token"]),
       kind: action,
-      label: plain(str(s["label"])) || (message ? `${message.label}` : i === 0 ? "initial state" : describePicks(trace, i, action)),
+      label: plain(str(s["label"]), str(s["action"])) || (message ? `${message.label}` : i === 0 ? "initial state" : describePicks(trace, i, action) + (stutters(trace, i) ? " (stuttering)" : "")),
       ...optStr("actor", s["actor"]),
       ...optStr("recv", s["recv"]),
       sends: arr(s["sends"]).map((x) => str(x)),
@@ -219,6 +223,8 @@ function readSteps(trace: Trace, steps: unknown[]): Step[] {
   return out;
 }
 
+const stutters = (trace: Trace, i: number): boolean => trace.foreign && trace.vars.every((name) => same(trace.states.get(i - 1)[name], trace.states.get(i)[name]));
+
 function takenAction(trace: Trace, i: number): Value {
   const state = trace.states.get(i);
   return state["mbt::actionTaken"] ?? state["action_taken"] ?? state["action"];
@@ -226,7 +232,7 @@ function takenAction(trace: Trace, i: number): Value {
 
 function describePicks(trace: Trace, i: number, action: string): string {
   const picks = trace.states.get(i)["mbt::nondetPicks"];
-  const given = Object.entries(obj(picks)).filter(([, v]) => show(v) !== "none");
+  const given = Object.entries(obj(picks)).filter(([, v]) => obj(v)["tag"] !== "None").sort(([a], [b]) => (a < b ? -1 : 1));
   return given.length === 0 ? action : `${action} ${given.map(([k, v]) => `${k} ${show(v, 24)}`).join(", ")}`;
 }
 

@@ -1,4 +1,4 @@
-// The step labels in the diagram: their text, their line breaks, and the column width that they need.
+// The step labels above the horizontal diagram: their text, their line breaks, and the column width that they need.
 
 import type { Step, Trace } from "./itf.ts";
 import { actorName, message } from "./words.ts";
@@ -7,7 +7,7 @@ import { actorName, message } from "./words.ts";
 export const GLYPH = 6.1;
 
 /** The gap between two labels, in pixels. */
-const GAP = 7;
+const GAP = 14;
 
 /** The maximum number of lines in a label. */
 export const LINES = 3;
@@ -31,12 +31,8 @@ function withoutActor(label: string, name: string): string {
   return start > 0 && /^:? \S/.test(rest) ? rest.replace(/^:? /, "") : label;
 }
 
-/** The number of columns that a step's label may span, limited by the nearest events on the same lane. */
-export function free(trace: Trace, i: number): number {
-  const actor = trace.steps[i]?.actor;
-  for (const k of [1, 2]) for (const j of [i - k, i + k]) if (j > 0 && trace.steps[j]?.actor === actor) return k;
-  return 2.4;
-}
+/** The number of columns that a label spans. Labels alternate between two tiers. */
+const SPAN = 2;
 
 /** Words longer than this may break after a parenthesis or an underscore. */
 const LONG = 16;
@@ -82,7 +78,7 @@ export function wrap(text: string, room: number): string[] {
 /** Wraps the label of step `i` into lines, for columns that are `width` pixels wide. */
 export function labelOf(trace: Trace, i: number, width: number): string[] {
   const step = trace.steps[i];
-  return step === undefined ? [] : wrap(stepShort(trace, step), (free(trace, i) * width - GAP) / GLYPH);
+  return step === undefined ? [] : wrap(stepShort(trace, step), (SPAN * width - GAP) / GLYPH);
 }
 
 const letters = (text: string): string => text.replaceAll(" ", "");
@@ -90,11 +86,11 @@ const letters = (text: string): string => text.replaceAll(" ", "");
 /** Whether a step's label is truncated in columns of this width. */
 export const isCut = (trace: Trace, i: number, width: number): boolean => {
   const step = trace.steps[i];
-  return step?.actor === undefined || letters(labelOf(trace, i, width).join("")) !== letters(stepShort(trace, step));
+  return step === undefined || letters(labelOf(trace, i, width).join("")) !== letters(stepShort(trace, step));
 };
 
 /** The column width, in pixels, at which every label of the run fits on `lines` lines. */
 export function widthForLabels(trace: Trace, lines = LINES): number {
-  const widths = trace.steps.map((step, i) => (i === 0 || step.actor === undefined ? 0 : Math.ceil((lineFor(stepShort(trace, step), lines) * GLYPH + GAP) / free(trace, i))));
+  const widths = trace.steps.map((step, i) => (i === 0 ? 0 : Math.ceil((lineFor(stepShort(trace, step), lines) * GLYPH + GAP) / SPAN)));
   return Math.max(...widths);
 }

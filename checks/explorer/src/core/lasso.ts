@@ -21,7 +21,7 @@ export function lasso(trace: Trace): Lasso | null {
   }
   const starved = acting.size === 0 ? [] : trace.actors.filter((a) => !acting.has(a.id)).map((a) => a.name);
   const span = trace.length - 1 - trace.loop;
-  const repeats = span === 0 ? `The run stays in state ${trace.loop} forever` : span === 1 ? `Step ${trace.loop + 1} repeats forever` : `Steps ${trace.loop + 1} to ${trace.length - 1} repeat forever`;
+  const repeats = span === 0 ? `The run ${trace.foreign ? "stutters" : "stays"} in state ${trace.loop} forever` : span === 1 ? `Step ${trace.loop + 1} repeats forever` : `Steps ${trace.loop + 1} to ${trace.length - 1} repeat forever`;
   const out = starved.length === 0 ? "" : `; ${starved.join(", ")} ${starved.length === 1 ? "never acts" : "never act"} again`;
   return { from: trace.loop, to: trace.length - 1, starved, sentence: `${repeats}${out}.` };
 }

@@ -42,6 +42,8 @@ export interface Layout {
   across: number;
   /** The position of step `i`'s centre on the step axis. */
   place(i: number): number;
+  /** The size of step `i`'s column on the step axis. */
+  size(i: number): number;
   /** The messages that are visible between two positions on the step axis. */
   messagesIn(from: number, to: number): Drawn[];
   /** The step nearest to a position along the axis. */
@@ -51,14 +53,15 @@ export interface Layout {
 /** The margins before the first column and after the last, so that their labels are not clipped. */
 export const LEAD = 18;
 export const TRAIL = 64;
+const PADDING = 8;
 /** The maximum number of messages drawn at once; more would be unreadable. */
 export const MAX_MESSAGES = 400;
 
 /**
  * Lays out a trace's visible actors, with columns of the given width. If `times` is set, columns are spaced
- * by their timestamps instead.
+ * by their timestamps instead. `sizes` gives each column a width of its own.
  */
-export function layout(trace: Trace, columns: readonly Column[], width: number, visible: (actor: string) => boolean, times: boolean, room: (actor: string) => Room = () => ({ above: 23, below: 23 })): Layout {
+export function layout(trace: Trace, columns: readonly Column[], width: number, visible: (actor: string) => boolean, times: boolean, room: (actor: string) => Room = () => ({ above: 23, below: 23 }), sizes?: readonly number[]): Layout {
   let top = 0;
   const lanes: Lane[] = trace.actors.filter((a) => visible(a.id)).map(({ id, name, role }) => {
     const { above, below } = room(id);
@@ -66,7 +69,8 @@ export function layout(trace: Trace, columns: readonly Column[], width: number, 
     return { id, name, role, across: top - below, top: top - above - below, size: above + below };
   });
   const across = new Map(lanes.map((l) => [l.id, l.across]));
-  const stops = times ? timeStops(trace, columns, width) : null;
+  let edge = PADDING;
+  const stops = sizes?.map((size) => (edge += size) - size / 2) ?? (times ? timeStops(trace, columns, width) : null);
   const place = (i: number): number => {
     const c = columnOf(columns, i);
     return stops ? (stops[c] ?? 0) : LEAD + (c + 0.5) * width;
@@ -78,10 +82,11 @@ export function layout(trace: Trace, columns: readonly Column[], width: number, 
     columns,
     step: width,
     lanes,
-    along: end + TRAIL,
+    along: sizes ? edge + 2 * PADDING : end + TRAIL,
     across: top,
     place,
-    stepAt: (along) => nearest(columns, stops, width, along),
+    size: (i) => sizes?.[columnOf(columns, i)] ?? width,
+    stepAt: (along) => (sizes && columns.find((c, k) => place(c.from) + (sizes[k] as number) / 2 > along)?.from) ?? nearest(columns, stops, width, along),
     messagesIn: (from, to) => {
       const a = columnAt(columns, stops, width, from);
       const b = columnAt(columns, stops, width, to);
@@ -178,10 +183,13 @@ function line(m: Message, across: Map<string, number>, place: (i: number) => num
   }
   // An undelivered message is drawn as a stub towards its receiver. A line to the edge would cross all later
   // events.
-  const part = m.fate === "dropped" ? 0.8 : 0.45;
+  if (m.fate === "in-flight") return { message: m, a1, c1, a2: a1 + Math.min(20, width / 2), c2: c1 + (c2 < c1 ? -STUB : STUB), hidden: false };
   const end = m.lost === undefined ? a1 + width * 0.8 : Math.max(place(m.lost), a1 + width * 0.5);
-  return { message: m, a1, c1, a2: end, c2: c1 + aside(c1, (c2 - c1) * (m.src === m.dst ? 0 : part), [...across.values()]), hidden: false };
+  return { message: m, a1, c1, a2: end, c2: c1 + aside(c1, (c2 - c1) * (m.src === m.dst ? 0 : 0.8), [...across.values()]), hidden: false };
 }
+
+/** How far the stub of a message in flight leaves its lane, in pixels. */
+const STUB = 20;
 
 /** Adjusts the height of an undelivered message's stub, so that it does not end on a lane and look delivered. */
 function aside(from: number, height: number, lanes: readonly number[]): number {

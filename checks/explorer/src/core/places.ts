@@ -1,7 +1,7 @@
 // Describes state paths with actor names: `learners.1.learned` becomes `learner 1 › learned`.
 
 import type { Actor, Evidence, Trace } from "./itf.ts";
-import { at, show, splitPath } from "./value.ts";
+import { splitPath } from "./value.ts";
 import { because } from "./words.ts";
 
 /** Finds the actor that owns a path in the state. Returns the actor, and the path relative to its own state. */
@@ -15,27 +15,30 @@ export function ownerOf(trace: Trace, names: readonly string[]): { actor: Actor;
   return actor === undefined ? undefined : { actor, rest: names.slice(2) };
 }
 
-/** Why a run violates its property: the claim's explanation, followed by the values that cause the violation. */
+/** Whether the evidence is only the checker's guess, because the property gives no reason. */
+export const isGuessed = (trace: Trace): boolean => because(trace) === "" && trace.evidence.length > 0;
+
+/** Why a run violates its property: the claim's explanation, or else the checker's guess. */
 export function reasons(trace: Trace): string {
-  const values = trace.evidence.map((e) => `${reading(trace, e)} ${e.since === 0 ? "from the start" : `since step ${e.since}`}`);
-  return [because(trace), values.join(", ")].filter((part) => part !== "").join(". ");
+  const values = trace.evidence.map((e) => `${briefly(trace, e)} ${e.since === 0 ? "from the start" : `since step ${e.since}`}`);
+  return isGuessed(trace) ? `A guess: ${values.join(", ")}` : because(trace);
 }
+
+/** Like `reading`, but a structured or truncated value is left to the state panel. */
+export const briefly = (trace: Trace, e: Evidence): string => (/[{…]|.{40}/.test(e.value ?? "") ? `${placeWords(trace, splitPath(e.path))} is set` : reading(trace, e));
+
+/** A path in the notation of the trace's language: `pc.1` in Rust and Quint, `pc[2]` in TLA+. */
+export const pathText = (trace: Trace, names: readonly string[], from = 0): string =>
+  names.map((name, k) => (k === 0 ? name : trace.notation === "itf" || /^[a-z]\w*$/i.test(name) ? `.${name}` : `[${name}]`)).slice(from).join("");
 
 const initials = (role: string): string => role.split(" ").map((word) => word[0]).join("");
 
 /** A path for display: `learner 1 › learned`. The prefix `under` is omitted. */
 export function placeWords(trace: Trace, names: readonly string[], under: readonly string[] = []): string {
+  if (trace.notation !== "itf") return pathText(trace, names, under.length);
   const owner = ownerOf(trace, names);
   const isNew = owner !== undefined && names.length - owner.rest.length > under.length;
   return (isNew ? [owner.actor.name, ...owner.rest] : names.slice(under.length)).join(" › ");
-}
-
-/** The value that the path of evidence `e` had before its last write; empty if there was none. */
-export function earlier(trace: Trace, e: Evidence): string {
-  if (e.element || e.value === undefined || e.since === 0) return "";
-  const value = at(trace.states.get(e.since - 1), e.path);
-  const text = value === undefined ? "" : show(value);
-  return text === e.value || text === "none" ? "" : text;
 }
 
 /** One piece of evidence in words: `learner 1 › learned is 2`. */

@@ -1,7 +1,7 @@
 // The parts of a trace, as `itf.ts` reads them from a file.
 
 import type { StateStore } from "./states.ts";
-import type { Value } from "./value.ts";
+import type { Notation, Value } from "./value.ts";
 
 export interface Actor {
   id: string;
@@ -149,6 +149,7 @@ export interface Trace {
   states: StateStore;
   loop?: number;
   foreign: boolean;
+  notation: Notation;
   check: Check;
   actors: Actor[];
   messages: Message[];

@@ -32,9 +32,18 @@ export interface View {
    * instead.
    */
   lanes?: string;
+  /** The hidden variables. By default these are the constant ones of another tool's trace. */
+  hide?: string[];
+  /** The filters of the list of runs, and the one that it is grouped by. */
+  protocol?: string;
+  subject?: string;
+  result?: string;
+  by?: string;
   theme?: "light" | "dark";
   highlights: number[];
 }
+
+const LIST_KEYS = ["protocol", "subject", "result", "by"] as const;
 
 export const emptyView = (page: Page = "runs", id = ""): View => ({ page, id, pins: [], highlights: [] });
 
@@ -69,6 +78,8 @@ export function formatView(v: View): string {
   if (v.axis !== undefined) q.push(`t=${v.axis}`);
   if (v.range !== undefined) q.push(`r=${v.range.join("-")}`);
   if (v.lanes !== undefined) q.push(`lanes=${write(v.lanes)}`);
+  if (v.hide !== undefined) q.push(`hide=${list(v.hide)}`);
+  for (const key of LIST_KEYS) if (v[key] !== undefined) q.push(`${key}=${write(v[key])}`);
   if (v.theme !== undefined) q.push(`theme=${v.theme}`);
   if (v.highlights.length > 0) q.push(`hl=${v.highlights.join(",")}`);
   if (path === "") return q.join("&");
@@ -127,6 +138,8 @@ export function parseView(hash: string, embedded = false): View {
     ...(q.get("t") === "time" ? { axis: "time" as const } : {}),
     ...(range === undefined ? {} : { range: [Math.min(...range), Math.max(...range)] as [number, number] }),
     ...(q.has("lanes") ? { lanes: read(q.get("lanes") as string) } : {}),
+    ...(q.has("hide") ? { hide: readList(q.get("hide") as string) } : {}),
+    ...Object.fromEntries(LIST_KEYS.filter((key) => q.has(key)).map((key) => [key, read(q.get(key) as string)])),
     ...(theme === "light" || theme === "dark" ? { theme } : {}),
     highlights: readList(q.get("hl") ?? "").map(Number).filter(Number.isInteger),
   };

@@ -18,6 +18,27 @@ export type Shape =
 
 const isObject = (v: Value): v is Record<string, Value> => typeof v === "object" && v !== null && !Array.isArray(v);
 
+/** The language that a trace comes from. TLA+ counts from 1, and TLC's files also have no variants. */
+export type Notation = "itf" | "tla" | "tlc";
+
+const notations = new WeakMap<object, Notation>();
+
+/** Records the notation of a value and of everything in it, for all functions of this module. */
+export function setNotation(v: Value, notation: Notation): void {
+  if (typeof v !== "object" || v === null) return;
+  notations.set(v, notation);
+  for (const inner of Object.values(v)) setNotation(inner, notation);
+}
+
+/** The name of position `i` of a list or tuple. */
+export const indexName = (items: Value[], i: number): string => String((notations.get(items) ?? "itf") === "itf" ? i : i + 1);
+
+// A record of `tag` and `value` is a variant only if its tag is a capitalised name or its value is the unit.
+function isVariant(v: Record<string, Value>, tag: string): boolean {
+  const inner = isObject(v["value"]) ? v["value"]["#tup"] : undefined;
+  return "value" in v && notations.get(v) !== "tlc" && (/^\p{Lu}[^ ]*$/u.test(tag) || (Array.isArray(inner) && inner.length === 0));
+}
+
 /** Classifies a value. An object with an unknown `#` key is treated as a record. */
 export function shape(v: Value): Shape {
   if (Array.isArray(v)) return { is: "list", items: v };
@@ -28,8 +49,7 @@ export function shape(v: Value): Shape {
   if (Array.isArray(v["#map"])) return { is: "map", entries: v["#map"] as [Value, Value][] };
   if ("#unserializable" in v) return { is: "atom", text: String(v["#unserializable"]) };
   const keys = Object.keys(v);
-  // Variant names begin with a capital letter. Any other `tag` belongs to an ordinary record.
-  if (keys.length === 2 && typeof v["tag"] === "string" && /^[A-Z]/.test(v["tag"]) && "value" in v) return { is: "variant", tag: v["tag"], value: v["value"] };
+  if (keys.length === 2 && typeof v["tag"] === "string" && isVariant(v, v["tag"])) return { is: "variant", tag: v["tag"], value: v["value"] };
   return { is: "record", fields: keys.filter((k) => k !== "#meta").map((k) => [k, v[k]]) };
 }
 
@@ -132,7 +152,7 @@ export function children(v: Value): [string, Value][] {
       return s.fields;
     case "list":
     case "tuple":
-      return s.items.map((x, i) => [String(i), x]);
+      return s.items.map((x, i) => [indexName(s.items, i), x]);
     case "set":
       return s.items.map((x) => [show(x, 60), x]);
     case "map":

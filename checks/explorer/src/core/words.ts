@@ -53,12 +53,23 @@ export function groupOf(c: Check): Group {
  */
 export function outcome(word: string, group: string): Verdict {
   if (group === "refutation") return { word: "REFUTED", glyph: "cross", tone: "muted" };
+  if (group === "finding") return { word: "FOUND", glyph: "cross", tone: "example" };
   if (group === "planted") return { word: "CAUGHT", glyph: "tick", tone: "ok" };
   return verdict(word);
 }
 
-/** A verb phrase for the decisive step of a run: "violates it", "reaches it" or "panics". */
-export const does = (c: Check): string => (c.verdict === "reached" ? "reaches it" : c.verdict === "panicked" ? "panics" : "violates it");
+/** How a run was found. Only a breadth-first search finds a shortest run, and not for a loop. */
+export function origin(trace: Trace): string {
+  const c = trace.check;
+  const steps = count(trace.length - 1, "step");
+  const random = c.seed !== undefined || ["random runs", "proptest", "lockstep"].includes(c.engine);
+  const shortened = c.minimised !== undefined && c.minimised.from >= trace.length ? `, shortened from ${c.minimised.from}` : "";
+  if (random) return `a random run of ${steps}${shortened}${c.seed === undefined ? "" : ` (seed ${c.seed})`}`;
+  return `a ${c.exhaustive === true && trace.loop === undefined && c.minimised === undefined ? "shortest " : ""}run of ${steps}${shortened}`;
+}
+
+/** A clause as a sentence. A first word that may be an identifier keeps its case. */
+export const sentence = (text: string): string => `${text.replace(/^[a-z](?=[a-z'-]+[ ,:])|^a(?= )/, (c) => c.toUpperCase())}${/[.!?]$/.test(text) ? "" : "."}`;
 
 /** The claim's explanation of why the property fails at the verdict step; empty if it gives none. */
 export function because(trace: Trace): string {

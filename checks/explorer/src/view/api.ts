@@ -1,6 +1,10 @@
 // The page's requests to the explorer's server. An exported page has no server and makes no requests.
 
 export interface ListedRun {
+  /** The property's own explanation of the violation. */
+  reason?: string;
+  /** `model` or `code`; empty if the server does not have the check. */
+  subject?: string;
   id: string;
   file: string;
   protocol: string;
@@ -15,7 +19,7 @@ export interface ListedRun {
   description: string;
   at: number;
   steps: number;
-  /** `refutation`, `demonstration`, `planted`, `witness`, `failure` or `foreign`. */
+  /** `finding`, `refutation`, `demonstration`, `planted`, `witness`, `failure` or `foreign`. */
   group: string;
   signature: string;
   /** The size of each step's state change, for the sparkline. */
@@ -33,6 +37,8 @@ export interface Runs {
   runs: ListedRun[];
   /** Failed checks that wrote no trace. */
   untraced: Untraced[];
+  /** The JSON files that are not traces, each with the reason. */
+  skipped?: string[];
   models: ListedModel[];
   /** A number that grows whenever the folder changes. */
   version: number;
@@ -56,6 +62,7 @@ export interface Untraced {
 export interface ListedModel {
   /** The shortest name that identifies the model. */
   name: string;
+  subject?: string;
   protocol: string;
   kind: string;
   model: string;
@@ -133,6 +140,10 @@ export const traceText = async (id: string): Promise<string> => {
   if (read.size > KEPT) read.delete(read.keys().next().value as string);
   return text;
 };
+/** The server's limit on the size of a request, in bytes. */
+export const MAX_BODY = 1 << 20;
+/** Hands the text of a file to the server, which can then replay it. */
+export const keep = (body: string): Promise<{ id: string }> => answer(fetch("/api/open", { method: "POST", headers: { "x-board": "1" }, body }));
 export const verify = (id: string): Promise<Verified> => get(`/api/verify/${part(id)}`);
 export const livePath = (model: string, tokens: readonly string[]): Promise<unknown> => post(`/api/m/${part(model)}/path`, { tokens });
 /** The result of a search from a state. */

@@ -5,10 +5,10 @@ import type { Drawn } from "../core/layout.ts";
 import type { Trace } from "../core/itf.ts";
 import { barsOf, type Bar } from "../core/bars.ts";
 import { culprits } from "../core/culprits.ts";
-import { labelOf } from "../core/labels.ts";
+import { isImplicit } from "../core/captions.ts";
 import { verdictStep } from "../core/words.ts";
-import { dimmed, family, outages, TRACK, type Scene } from "./scene.ts";
-import { hovered, step as now } from "./store.ts";
+import { dimmed, family, outages, textWidth, TRACK, type Scene } from "./scene.ts";
+import { hovered } from "./store.ts";
 
 export interface Window {
   from: number;
@@ -70,8 +70,9 @@ export const Lanes = memo(function Lanes({ s, t, w }: { s: Scene; t: Trace; w: W
         return (
           at && (
             <g key={i} class={`bar ${bar.kind}`}>
-              <rect {...box(s, at.a, at.c + 7, at.b - at.a, s.vertical ? 8 : 14)} rx="4" />
-              {bar.point !== undefined && <circle class="point" {...centre(s, s.plan.place(bar.point), at.c + 14)} r="4" />}
+              <rect {...box(s, at.a, at.c + (s.vertical ? 8 : 12), at.b - at.a, s.vertical ? 4 : 14)} rx={s.vertical ? 2 : 4} />
+              <title>{bar.label}</title>
+              {bar.point !== undefined && <circle class="point" {...centre(s, s.plan.place(bar.point), at.c + (s.vertical ? 10 : 12))} r="4" />}
             </g>
           )
         );
@@ -87,8 +88,8 @@ function extent(s: Scene, t: Trace, w: Window, bar: Bar): { a: number; b: number
   const a = s.plan.place(Math.min(bar.from, t.length - 1));
   const end = bar.to === undefined ? s.plan.along : s.plan.place(Math.min(bar.to, t.length - 1));
   // An operation that is called and returns in the same step is drawn about one column wide.
-  const b = end === a ? a + s.plan.step * 0.8 : end;
-  return b < w.from || a > w.to ? null : { a, b, c: lane + bar.track * (s.vertical ? 9 : TRACK) };
+  const b = end === a ? a + s.plan.step * (s.vertical ? 0.4 : 0.8) : end;
+  return b < w.from || a > w.to ? null : { a, b, c: lane + bar.track * (s.vertical ? 6 : TRACK) };
 }
 
 /** The bar labels, drawn over the message lines. Each starts at its bar, or at the `left` edge of the viewport. */
@@ -105,7 +106,8 @@ export function BarLabels({ s, t, w, left }: { s: Scene; t: Trace; w: Window; le
         return (
           text !== "" && (
             <g key={i} class={`bar ${bar.kind}`}>
-              <text x={x} y={at.c + 18}>
+              <rect class="plate" x={x - 2} y={at.c + 13} width={textWidth(text, 10.5, false) + 4} height={12} />
+              <text x={x} y={at.c + 23}>
                 {text}
               </text>
             </g>
@@ -134,7 +136,7 @@ export const Messages = memo(function Messages({ s, t, w }: { s: Scene; t: Trace
         <Message key={d.message.id} s={s} d={d} dim={dimmed(d.message.sent) || (d.message.recv[0] !== undefined && dimmed(d.message.recv[0]))} />
       ))}
       {drawn.flatMap((d) => d.message.recv.slice(1).map((r) => <Again key={`${d.message.id}-${r}`} s={s} d={d} r={r} />))}
-      {t.loop !== undefined && <LoopArrow s={s} t={t} />}
+      {drawn.map((d) => isImplicit(t, d.message) && <rect key={`${d.message.id}-origin`} class="origin" {...box(s, d.a1 - 4, d.c1 + s.axis - 4, 8, 8)} rx="1" />)}
     </g>
   );
 });
@@ -177,7 +179,7 @@ function Message({ s, d, dim }: { s: Scene; d: Drawn; dim: boolean }) {
       <path class="way" d={path} />
       {fate === "duplicated" && <path class="way twin" transform="translate(3 3)" d={path} />}
       {d.message.recv.length > 0 && <path class="head" d={`M${tx.toFixed(1)} ${ty.toFixed(1)}L${wing(0.42)}L${wing(-0.42)}Z`} />}
-      {fate === "in-flight" && <circle class="open" cx={pos.x2} cy={pos.y2} r="3.5" />}
+      {fate === "in-flight" && <circle class="open" cx={pos.x2} cy={pos.y2} r="2.5" />}
       {fate === "dropped" && <path class="cut" d={`M${pos.x2 - 4} ${pos.y2 - 4}l8 8m0 -8l-8 8`} />}
     </g>
   );
@@ -187,10 +189,11 @@ function Again({ s, d, r }: { s: Scene; d: Drawn; r: number }) {
   return <line class={`way again fam${family(d.message.kind)}`} {...line(s, d.a1, d.c1 + s.axis, s.plan.place(r), (laneAt(s, d.message.dst) ?? d.c2 + s.axis))} />;
 }
 
-function LoopArrow({ s, t }: { s: Scene; t: Trace }) {
-  const a = s.plan.place(t.loop as number);
+/** The bracket from the last state of a lasso back to the first state of its loop. */
+export function LoopArrow({ s, t }: { s: Scene; t: Trace }) {
+  const a = s.plan.place(t.loop as number) + (s.vertical && t.loop !== t.length - 1 ? s.plan.size(t.loop as number) / 2 : 0);
   const b = s.plan.place(t.length - 1);
-  const foot = s.vertical ? s.axis - 3 : 20;
+  const foot = s.vertical ? s.axis - 1 : 20;
   const [x1, y1] = point(s, a, foot);
   const [x2, y2] = point(s, b, foot);
   const [mx, my] = point(s, (a + b) / 2, foot - 4);
@@ -208,17 +211,16 @@ function LoopArrow({ s, t }: { s: Scene; t: Trace }) {
 }
 
 /** Draws events on their lanes. A system-wide event, such as a partition, is a line across all lanes. */
-export const Events = memo(function Events({ s, t, w, first, last, labels }: { s: Scene; t: Trace; w: Window; first: number; last: number; labels: boolean }) {
+export const Events = memo(function Events({ s, t, first, last }: { s: Scene; t: Trace; first: number; last: number }) {
   if (s.plan.step < DENSE) return <DenseEvents s={s} t={t} first={first} last={last} />;
-  const bad = ["violated", "panicked", "reached"].includes(t.check.verdict) ? verdictStep(t) : -1;
+  const bad = ["violated", "panicked", "reached"].includes(t.check.verdict) && t.loop === undefined ? verdictStep(t) : -1;
   const out = [];
   for (let c = first; c <= last; c++) {
     const column = s.plan.columns[c];
     if (!column) continue;
     if (column.to > column.from) out.push(<Folded key={`f${column.from}`} s={s} from={column.from} to={column.to} />);
-    else out.push(<Event key={column.from} s={s} t={t} i={column.from} bad={column.from === bad} label={labels} />);
+    else out.push(<Event key={column.from} s={s} t={t} i={column.from} bad={column.from === bad} />);
   }
-  void w;
   return <g class="events">{out}</g>;
 });
 
@@ -246,66 +248,35 @@ function Folded({ s, from, to }: { s: Scene; from: number; to: number }) {
   return (
     <g class="folded">
       <rect {...box(s, a - s.plan.step / 2 + 2, s.axis, s.plan.step - 4, s.plan.across)} rx="4" />
-      <text x={x} y={y} text-anchor="middle">{`⋯ ${to - from + 1}`}</text>
+      {!s.vertical && <text x={x} y={y} text-anchor="middle">{`⋯ ${to - from + 1}`}</text>}
     </g>
   );
 }
 
-function Event({ s, t, i, bad, label }: { s: Scene; t: Trace; i: number; bad: boolean; label: boolean }) {
+function Event({ s, t, i, bad }: { s: Scene; t: Trace; i: number; bad: boolean }) {
   const step = t.steps[i];
   if (!step || i === 0) return null;
   const across = laneAt(s, step.actor);
   const a = s.plan.place(i);
   const dim = dimmed(i) ? " dim" : "";
-  if (across === undefined) return step.actor === undefined ? <SystemEvent s={s} a={a} text={step.label} i={i} bad={bad} fault={step.fault !== undefined} wide={[i - 1, i + 1].every((k) => t.steps[k] === undefined || t.steps[k]?.actor !== undefined)} /> : null;
+  if (across === undefined) return step.actor === undefined ? <SystemEvent s={s} a={a} i={i} bad={bad} fault={step.fault !== undefined} /> : null;
   const { cx, cy } = centre(s, a, across);
   const kind = step.fault !== undefined ? "fault" : step.recv !== undefined ? "receive" : "local";
   const lost = t.check.verdict === "reached" ? "star" : "bad";
   const led = culprits(t).steps.has(i);
   return (
     <g class={`event ${kind}${bad ? ` ${lost}` : ""}${dim}`}>
-      {(bad || led) && <circle class={bad ? "halo" : "halo led"} cx={cx} cy={cy} r={bad ? 13 : 10} />}
+      {(s.vertical || s.tier > 0) && <line class="leader" {...line(s, a, across, a, s.vertical ? s.axis + s.plan.across + 6 : s.axis)} />}
+      {(bad || led) && <circle class={bad ? "halo" : "halo led"} cx={cx} cy={cy} r={bad ? 10.5 : 9} />}
       {step.fault === undefined ? <circle class="dot" cx={cx} cy={cy} r={kind === "local" ? 5 : 4.5} /> : <path class="dot" d={/restart|recover|resume/.test(step.fault) ? `M${cx - 4} ${cy - 6}L${cx + 6} ${cy}L${cx - 4} ${cy + 6}Z` : `M${cx - 6} ${cy - 6}l12 12m0 -12l-12 12`} />}
-      {label && !s.vertical && <EventLabel s={s} t={t} i={i} />}
     </g>
   );
 }
 
-/** The label of a step that an actor takes, above its dot. */
-export function EventLabel({ s, t, i }: { s: Scene; t: Trace; i: number }) {
-  const step = t.steps[i];
-  const across = laneAt(s, step?.actor);
-  if (!step || across === undefined) return null;
-  const { cx, cy } = centre(s, s.plan.place(i), across);
-  return <Label now={i === now.value && s.still === undefined} x={cx} y={cy - 10} lines={labelOf(t, i, s.plan.step)} />;
-}
-
-function Label({ x, y, lines, now }: { x: number; y: number; lines: string[]; now: boolean }) {
-  return (
-    <text class={now ? "now" : ""} x={x} y={y - 11 * (lines.length - 1)} text-anchor="middle">
-      {lines.length === 1 ? (
-        lines[0]
-      ) : (
-        lines.map((line, k) => (
-          <tspan key={k} x={x} dy={k === 0 ? 0 : 11}>
-            {line}
-          </tspan>
-        ))
-      )}
-    </text>
-  );
-}
-
-function SystemEvent({ s, a, text, i, bad, fault, wide }: { s: Scene; a: number; text: string; i: number; bad: boolean; fault: boolean; wide: boolean }) {
-  const [x, y] = point(s, a, s.axis - 4);
+function SystemEvent({ s, a, i, bad, fault }: { s: Scene; a: number; i: number; bad: boolean; fault: boolean }) {
   return (
     <g class={`event system${bad ? " bad" : ""}${fault ? " fault" : ""}${dimmed(i) ? " dim" : ""}`}>
       <line {...line(s, a, s.axis, a, s.axis + s.plan.across)} />
-      {!s.vertical && (
-        <text x={x} y={y} text-anchor="middle">
-          {clip(text, Math.max(6, s.plan.step / (wide ? 2.6 : 5.8)))}
-        </text>
-      )}
     </g>
   );
 }

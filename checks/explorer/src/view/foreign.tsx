@@ -3,9 +3,10 @@
 
 import type { Trace } from "../core/itf.ts";
 import { at, same, show } from "../core/value.ts";
+import { changeLines, WIDTH } from "../core/variables.ts";
 import { laneVars } from "../core/adopt.ts";
-import { Changed, changedTitle, Modes } from "./state.tsx";
-import { asLanes, clear, go, hits, kept, loop, pins, select, step, view } from "./store.ts";
+import { Changed, changedTitle, Modes, Variables } from "./state.tsx";
+import { asLanes, clear, go, hits, kept, pins, select, shownVars, step, view } from "./store.ts";
 
 /** The maximum number of rows shown around the selected one. */
 const ROWS = 81;
@@ -18,15 +19,11 @@ export function Foreign({ t }: { t: Trace }) {
   const from = Math.max(0, Math.min(all.indexOf(i) - ROWS / 2, all.length - ROWS));
   const found = new Set(hits.value);
   const lanes = laneVars(t);
-  const columns = [...t.vars.map((name) => JSON.stringify(name)), ...pins.value];
+  const columns = [...shownVars.value.map((name) => JSON.stringify(name)), ...pins.value];
   const named = t.steps.some((s, k) => k > 0 && s.label !== "step");
   return (
     <div class="foreign">
-      {loop.value !== null && (
-        <p class="culprit">
-          <b>{loop.value.sentence}</b>
-        </p>
-      )}
+      <Variables t={t} />
       <div class="tabs">
         {lanes.length > 0 && "Lanes by"}
         {lanes.map((name) => (
@@ -45,7 +42,7 @@ export function Foreign({ t }: { t: Trace }) {
               <th>step</th>
               {named && <th>action</th>}
               {columns.map((path, k) => (
-                <th key={path}>{t.vars[k] ?? path}</th>
+                <th key={path}>{shownVars.value[k] ?? path}</th>
               ))}
             </tr>
           </thead>
@@ -80,11 +77,15 @@ function Row({ t, k, columns, named, found }: { t: Trace; k: number; columns: st
         {k === t.loop && " ↺"}
       </th>
       {named && <td title={t.steps[k]?.src}>{t.steps[k]?.label}</td>}
-      {columns.map((path) => {
+      {columns.map((path, column) => {
         const value = at(state, path);
+        const name = shownVars.value[column];
+        // Truncation could hide the difference, so a long value shows only its changes.
+        const changes = k > 0 && name !== undefined && show(value, WIDTH + 1).length > WIDTH ? changeLines(t, k, [name]) : [];
         return (
           <td key={path} class={same(at(before, path), value) ? "" : "differs"} title={value === undefined ? "" : show(value, 4000)} onClick={() => select(k, "jump")}>
-            {value === undefined ? "" : show(value, 60)}
+            {changes.length > 0 ? changes.slice(0, 4).map((line) => <div key={line}>{line}</div>) : value === undefined ? "" : show(value, WIDTH)}
+            {changes.length > 4 && `and ${changes.length - 4} more`}
           </td>
         );
       })}

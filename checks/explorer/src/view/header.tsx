@@ -1,15 +1,16 @@
-// The header of a run: the verdict, the property, the step, and the actors responsible.
+// The header of a run: a toolbar, the property, and the reason why it fails.
 
+import type { ComponentChildren } from "preact";
 import type { Trace } from "../core/itf.ts";
-import { because, checkWords, claimWords, count, does, firstSign, groupOf, outcome, shell, stepWords, verdict, verdictStep, type Verdict } from "../core/words.ts";
+import { because, claimWords, firstSign, origin, sentence, stepWords, verdict, verdictStep } from "../core/words.ts";
+import { plain } from "../core/debug.ts";
 import { isEnd } from "../core/culprits.ts";
-import { earlier, ownerOf, reading } from "../core/places.ts";
-import { splitPath } from "../core/value.ts";
+import { briefly, isGuessed } from "../core/places.ts";
 import { VerdictMark } from "./glyph.tsx";
 import { Renewed } from "./renewed.tsx";
 import { SearchBox } from "./searchbox.tsx";
 import { ShareMenu } from "./share.tsx";
-import { asLanes, clear, copy, go, live, loop, notices, select, sheet, step, theme, trace, verified, view } from "./store.ts";
+import { asLanes, clear, go, live, loop, notices, select, sheet, step, theme, trace, verified, vertical, view, visit } from "./store.ts";
 import { embedded } from "./embedded.ts";
 import { served } from "./api.ts";
 
@@ -18,20 +19,23 @@ export function Header() {
   const t = trace.value;
   if (t === null) return null;
   return (
-    <header class={`head ${verdict(t.check.verdict).tone}`}>
-      <div class="headline">
+    <header class="top">
+      <div class="toolbar">
         {served && (
-          <button class="back" onClick={() => go({ page: "runs", id: "" })}>
+          <button class="back" onClick={() => visit("runs")}>
             ‹ all runs
           </button>
         )}
-        <Title t={t} />
+        <span class="crumbs">
+          {t.foreign ? t.source : [t.check.protocol, t.check.model].filter((name) => name !== "").join(" / ")}
+          {t.check.scope !== "" && <span class="scope"> / {t.check.scope}</span>}
+        </span>
         <Badge loud={false} />
         <div class="tools">
           <SearchBox />
-          {t.check.replay.length > 0 && (
-            <button class="wide-only" onClick={() => void copy(shell(t.check.replay), "replay command")} title={shell(t.check.replay)}>
-              copy replay
+          {t.actors.length > 0 && (
+            <button class="wide-only" title="rotate the diagram (v)" onClick={() => go({ orientation: vertical.value ? "h" : "v" }, "scrub")}>
+              rotate
             </button>
           )}
           <ShareMenu />
@@ -41,8 +45,9 @@ export function Header() {
           </button>
         </div>
       </div>
+      <Title t={t} />
       <Badge loud />
-      {!t.foreign && <Sentence t={t} />}
+      {t.foreign ? loop.value !== null && <p class="reason">{loop.value.sentence}</p> : <Sentence t={t} />}
       {t.foreign && t.actors.length > 0 && (
         <p class="tabs sentence">
           Lanes by {t.actors[0]?.role}
@@ -58,10 +63,6 @@ export function Header() {
 }
 
 function Title({ t }: { t: Trace }) {
-  // The list of runs shows a caught planted defect with a green tick. Here a tick would suggest that the
-  // property holds, so a cross is shown.
-  const own = outcome(t.check.verdict, groupOf(t.check));
-  const v: Verdict = groupOf(t.check) === "planted" ? { ...own, glyph: "cross", tone: "muted" } : own;
   const id = t.check.property;
   if (live.value) {
     return (
@@ -72,7 +73,7 @@ function Title({ t }: { t: Trace }) {
   }
   return (
     <h1>
-      {t.check.verdict !== "" && <VerdictMark verdict={v} />} {groupOf(t.check) === "planted" && <span class="muted">a planted defect violates </span>}
+      {t.check.verdict !== "" && <VerdictMark verdict={verdict(t.check.verdict)} />}{" "}
       <span class="claim">{claimWords(t)}</span>
       {id !== "" && id !== claimWords(t) && <span class="id">{id}</span>}
     </h1>
@@ -89,6 +90,7 @@ function Broken({ t }: { t: Trace }) {
         <span key={p.name}>
           {k > 0 && "; "}
           <b>{p.name}</b> {p.text}
+          {p.why[step.value] !== undefined && `: ${p.why[step.value]}`}
         </span>
       ))}
     </p>
@@ -104,92 +106,66 @@ function Sentence({ t }: { t: Trace }) {
       </div>
     );
   }
+  const c = t.check;
   const at = verdictStep(t);
-  const open = !["violated", "reached", "panicked"].includes(t.check.verdict);
+  const open = !["violated", "reached", "panicked"].includes(c.verdict);
+  const sign = firstSign(t);
   return (
     <div class="sentence">
-      {!open && loop.value === null && (
-        <p class="culprit">
-          <button class="steplink strong" onClick={() => select(at, "jump")}>
-            step {at} of {t.length - 1}
-          </button>{" "}
-          {isEnd(t) ? "is the last possible step" : does(t.check)}: <b>{at === 0 ? "the initial state itself" : stepWords(t, at)}</b>
+      {open ? t.description !== "" && <p>{t.description}</p> : <Reason t={t} />}
+      <dl class="facts">
+        {c.unmet !== undefined && <Fact name="Unexpected" kind="tone-violated">{sentence(c.unmet)}</Fact>}
+        {loop.value !== null && <Fact name="Forever" kind="forever">{loop.value.sentence} {t.fairness.length > 0 && <details class="fairness"><summary>fairness</summary>Assumed: {t.fairness.join(", ")}.</details>}</Fact>}
+        {t.waits.length > 0 && <Fact name="Waiting"><details open={because(t) === ""}><summary>what each node waits for</summary>{t.waits.map(sentence).join(" ")}</details></Fact>}
+        {sign !== undefined && (
+          <Fact name="Earlier">
+            <Linked t={t} text={sentence(`step ${sign.at} violates ${sign.property.name}: ${sign.property.why[sign.at] ?? `“${sign.property.text}”`}`)} />
+          </Fact>
+        )}
+        {c.says !== "" && (c.planted === undefined ? <Fact name="Scope">{sentence(c.says)}</Fact> : <Fact name="Planted defect" kind="defect">{sentence(c.says)} <span class="muted">({c.planted})</span></Fact>)}
+        <Fact name="Run">
+          {sentence(origin(t))}{" "}
+          {!open && loop.value === null && <Linked t={t} text={`${isEnd(t) ? "Nothing more can happen after" : c.verdict === "reached" ? "The goal is reached at" : c.verdict === "panicked" ? "The code panics after" : "The property fails at"} step ${at}.`} />}
+          {c.expect === "violated" && c.unmet === undefined && " The check expects this."}
           {point(t)}
-        </p>
-      )}
-      {!open && <Because t={t} />}
-      {!open && <FirstSign t={t} />}
-      {loop.value !== null && (
-        <p class="culprit">
-          <b>{loop.value.sentence}</b> {t.fairness.length > 0 && <span class="muted">Assumed: {t.fairness.join(", ")}.</span>}
-        </p>
-      )}
-      {t.waits.length > 0 && <p class="because waits">{t.waits.map((wait) => `${wait.charAt(0).toUpperCase()}${wait.slice(1)}.`).join(" ")}</p>}
-      {t.check.says !== "" && (
-        <p>
-          {!open && groupOf(t.check) === "planted" && <b>The defect: </b>}
-          {t.check.says[0]?.toUpperCase() + t.check.says.slice(1)}.
-        </p>
-      )}
-      {open && t.description !== "" && <p>{t.description}</p>}
-      {t.check.unmet !== undefined && <p class="tone-violated">Unexpected result: {t.check.unmet}.</p>}
-      <p class="muted">
-        {[checkWords(t), count(t.length - 1, "step"), count(t.actors.length, "actor"), t.check.minimised ? `shortened from ${t.check.minimised.from}` : "", t.check.expect === "violated" && t.check.unmet === undefined ? "as expected: this variant is known to be wrong" : "", t.check.exhaustive === true && t.loop === undefined ? "shortest: the search was exhaustive" : "", t.check.fidelity === "debug" ? "states read from their Debug text" : ""].filter((x) => x !== "").join(" · ")}
-      </p>
-      {t.check.panic !== undefined && <p class="tone-violated">{t.check.panic}</p>}
-      {t.check.during !== undefined && <p class="tone-violated">The panic happens in {t.check.during}.</p>}
+        </Fact>
+      </dl>
     </div>
   );
 }
 
-/**
- * Shows why the property fails: the claim's explanation, and the values that cause the violation. The harness
- * finds these values in `trace/explain.rs`.
- */
-function Because({ t }: { t: Trace }) {
-  const explanation = because(t);
-  // Without an explanation, the checker has only guessed the values, and in a terminal state they may be
-  // irrelevant. So only values that belong to an actor are shown.
-  const bare = explanation === "" && isEnd(t);
-  const why = bare ? "no further step is possible" : explanation;
-  const evidence = bare ? t.evidence.filter((e) => e.value !== undefined && ownerOf(t, splitPath(e.path)) !== undefined) : t.evidence;
-  if (why === "" && evidence.length === 0) return null;
+function Fact({ name, kind, children }: { name: string; kind?: string; children: ComponentChildren }) {
   return (
-    <p class="because">
-      {why !== "" && <>{why[0]?.toUpperCase() + why.slice(1)}. </>}
-      {evidence.map((e, k) => (
-        <span key={`${e.path}${k}`}>
-          {k > 0 && (k === evidence.length - 1 ? ", and " : ", ")}
-          <b>{reading(t, e)}</b>{" "}
-          {e.since === 0 ? (
-            "from the start"
-          ) : (
-            <>
-              since{" "}
-              <button class="steplink" title={stepWords(t, e.since)} onClick={() => select(e.since, "jump")}>
-                step {e.since}
-              </button>
-              {earlier(t, e) !== "" && <> (was {earlier(t, e)})</>}
-            </>
-          )}
-        </span>
-      ))}
-      {evidence.length > 0 && "."}
-    </p>
+    <div class={kind}>
+      <dt>{name}</dt>
+      <dd>{children}</dd>
+    </div>
   );
 }
 
-function FirstSign({ t }: { t: Trace }) {
-  const sign = firstSign(t);
-  if (sign === undefined) return null;
-  const why = sign.property.why[sign.at];
+/** A text in which each "step N" selects that step. */
+function Linked({ t, text }: { t: Trace; text: string }) {
+  const parts = text.split(/\b(step \d+)\b/i).map((part, k) => {
+    const i = Number(part.slice(5));
+    return k % 2 === 0 || i >= t.length ? part : (
+      <button key={k} class="steplink" title={stepWords(t, i)} onClick={() => select(i, "jump")}>
+        {part}
+      </button>
+    );
+  });
+  return <>{parts}</>;
+}
+
+/** The property's own reason or a panic's message. Otherwise the values that `trace/explain.rs` suspects, as a guess. */
+function Reason({ t }: { t: Trace }) {
+  const { panic, during } = t.check;
+  if (panic !== undefined) return <p class="reason">{panic} {during !== undefined && <span class="muted">(in {plain(during)})</span>}</p>;
+  if (because(t) !== "") return <p class="reason"><Linked t={t} text={sentence(because(t))} /></p>;
+  if (!isGuessed(t)) return null;
+  const values = t.evidence.map((e) => `${briefly(t, e)} ${e.since === 0 ? "from the start" : `since step ${e.since}`}`);
   return (
-    <p>
-      Earlier violation:{" "}
-      <button class="steplink" title={stepWords(t, sign.at)} onClick={() => select(sign.at, "jump")}>
-        step {sign.at}
-      </button>{" "}
-      violates <b>{sign.property.name}</b> ({sign.property.text}){why === undefined ? "." : `: ${why}.`}
+    <p class="reason guess">
+      <b>A guess:</b> <Linked t={t} text={`${values.join("; ")}.`} /> <span class="muted says">The property gives no reason. These values changed last, and may be unrelated.</span>
     </p>
   );
 }
@@ -205,9 +181,9 @@ function Badge({ loud }: { loud: boolean }) {
   const v = verified.value;
   const diverges = served && !embedded && v !== null && !v.verified && v.unknown !== true;
   if (live.value || loud !== diverges) return null;
-  if (embedded || !served) return <span class="badge unknown" title="An exported page cannot replay its trace. Use the replay command.">not replayed here</span>;
+  if (embedded || !served || view.value.id === "" || trace.value?.foreign === true) return <span class="badge unknown" title="To replay a trace, pass its file to the explore command of a program that has its model.">not replayed here</span>;
   if (v === null) return <span class="badge unknown">replaying …</span>;
-  if (v.unknown === true) return <span class="badge unknown">not replayed: {v.sentence}</span>;
+  if (v.unknown === true) return <span class="badge unknown" title={v.sentence}>not replayed here</span>;
   return v.verified ? (
     <span class="badge good" title={v.sentence}>
       ✓ replayed

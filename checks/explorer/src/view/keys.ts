@@ -98,8 +98,10 @@ function takeDigit(e: KeyboardEvent): void {
 export const keys: Key[] = [
   { keys: ["ArrowRight", "l"], shown: "→ l", does: "next step", act: () => move(1) },
   { keys: ["ArrowLeft", "h"], shown: "← h", does: "previous step", act: () => move(-1) },
-  { keys: ["ArrowDown", "j"], shown: "↓ j", does: "next event on this actor", act: () => (vertical.value ? move(1) : onActor(1)) },
-  { keys: ["ArrowUp", "k"], shown: "↑ k", does: "previous event on this actor", act: () => (vertical.value ? move(-1) : onActor(-1)) },
+  { keys: ["ArrowDown"], shown: "↓", does: "next step; if rotated, of this actor", act: () => (vertical.value ? move(1) : onActor(1)) },
+  { keys: ["ArrowUp"], shown: "↑", does: "previous step; if rotated, of this actor", act: () => (vertical.value ? move(-1) : onActor(-1)) },
+  { keys: ["j"], shown: "j", does: "next step of this actor", act: () => onActor(1) },
+  { keys: ["k"], shown: "k", does: "previous step of this actor", act: () => onActor(-1) },
   { keys: ["Home", "g"], shown: "Home g", does: "first step", act: () => select(0, "jump") },
   { keys: ["End", "G"], shown: "End G", does: "last step", act: () => select(last(), "jump") },
   { keys: ["e"], shown: "e", does: "next change of a property", act: () => flip(1) },

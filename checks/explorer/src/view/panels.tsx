@@ -5,20 +5,29 @@ import { diff, flat } from "../core/diff.ts";
 import { unexplained, type Trace } from "../core/itf.ts";
 import { modelPart } from "../core/search.ts";
 import { at as valueAt, show } from "../core/value.ts";
-import { actorName, count, duration, flipsAt, message, stepWords, verdictStep } from "../core/words.ts";
-import { reading } from "../core/places.ts";
+import { actorName, count, duration, flipsAt, message, stepWords, truth, verdictStep } from "../core/words.ts";
+import { briefly, isGuessed } from "../core/places.ts";
 import * as api from "./api.ts";
 import { compareNearest } from "./compare.tsx";
 import { Elsewhere } from "./elsewhere.tsx";
-import { Changed, changedTitle, Modes } from "./state.tsx";
+import { everyProperty } from "./scene.ts";
+import { Changed, changedTitle, Modes, Variables } from "./state.tsx";
 import { Difference, Whole } from "./tree.tsx";
-import { causes, clear, go, say, second, select, step, trace, verdictCone, view } from "./store.ts";
+import { causes, clear, go, live, say, second, select, step, trace, verdictCone, view } from "./store.ts";
 
-/** The three panels under the diagram. */
+/** The three panels under the diagram. They stay closed until the reader selects a step or asks for them. */
 export function Panels() {
   const t = trace.value;
   if (t === null) return null;
   const i = step.value;
+  const v = view.value;
+  if (!live.value && !t.foreign && (v.step ?? v.diff ?? v.filter ?? second.value) === null) {
+    return (
+      <p class="inspect">
+        <button onClick={() => select(i)}>inspect step {i}</button> <span class="muted">Select any step to see what it changes, why it happens, and what else could happen.</span>
+      </p>
+    );
+  }
   return (
     <div class="panels">
       <section aria-labelledby="h-changed">
@@ -27,16 +36,37 @@ export function Panels() {
         <Moment t={t} i={i} />
         <Expected t={t} i={i} />
         <Changed t={t} i={i} />
+        <Variables t={t} />
       </section>
       <section aria-labelledby="h-why">
         <h2 id="h-why">Why</h2>
         <Why t={t} i={i} />
+        <Properties t={t} i={i} />
       </section>
       <section aria-labelledby="h-else">
         <h2 id="h-else">What else could happen</h2>
         <Elsewhere t={t} i={i} />
       </section>
     </div>
+  );
+}
+
+/** Every property with its whole sentence, and its value in state `i`. */
+function Properties({ t, i }: { t: Trace; i: number }) {
+  if (t.properties.length === 0) return null;
+  const value = (kind: string, c: string | undefined): string => (kind === "sometimes" ? (c === "T" ? "reached" : "not reached") : truth(c));
+  return (
+    <details class="properties">
+      <summary>{count(t.properties.length, "property", "properties")} in state {i}</summary>
+      <button class="tab" aria-pressed={everyProperty.value} onClick={() => (everyProperty.value = !everyProperty.value)}>
+        show all in the diagram
+      </button>
+      {t.properties.map((p) => (
+        <p key={p.name}>
+          <b>{p.name}</b> {p.text}: <span class={value(p.kind, p.values[i]) === "fails" ? "tone-violated" : "muted"}>{[value(p.kind, p.values[i]), p.why[i] ?? []].flat().join("; ")}</span>
+        </p>
+      ))}
+    </details>
   );
 }
 
@@ -140,17 +170,18 @@ function Why({ t, i }: { t: Trace; i: number }) {
  */
 function Needed({ t, needed, end }: { t: Trace; needed: number[]; end: number }) {
   const written = new Map<number, string[]>();
-  for (const e of t.evidence) if (e.since > 0) written.set(e.since, [...(written.get(e.since) ?? []), reading(t, e)]);
+  for (const e of t.evidence) if (e.since > 0) written.set(e.since, [...(written.get(e.since) ?? []), briefly(t, e)]);
   const others = needed.filter((k) => k !== end && !written.has(k)).reverse();
   const result = t.check.verdict === "reached" ? "reaches the goal" : "has this outcome";
   const whole = needed.length === end;
   return (
     <>
+      {written.size > 0 && isGuessed(t) && <p class="muted">A guess, from the values that changed last:</p>}
       {written.size > 0 && (
         <ol class="causes" aria-label="steps that wrote the relevant values, latest first">
           {[...written].sort(([a], [b]) => b - a).map(([k, values]) => (
             <li key={k} class="wrote">
-              <Step i={k} /> {stepWords(t, k)}: <b>{values.join(", ")}</b>
+              <Step i={k} /> {stepWords(t, k)}: <span class="muted">{values.join(", ")}</span>
             </li>
           ))}
         </ol>

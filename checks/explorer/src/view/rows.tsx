@@ -7,8 +7,9 @@ import type { Property, Trace } from "../core/itf.ts";
 import { unexplained } from "../core/itf.ts";
 import { truth } from "../core/words.ts";
 import { box, clip, DENSE, point, type Window } from "./drawing.tsx";
-import { largestChange, pinRuns, type Row, type Scene } from "./scene.ts";
-import { changeSize, hits } from "./store.ts";
+import { edge, largestChange, pinRuns, type Row, type Scene } from "./scene.ts";
+import { changeSize } from "../core/variables.ts";
+import { hits } from "./store.ts";
 
 interface Part {
   s: Scene;
@@ -92,7 +93,6 @@ const looks = (kind: string, c: string): string => (c === "F" ? (kind === "somet
 
 function PropertyCells({ row, p, property }: { row: Row; p: Part; property: Property }) {
   const { s } = p;
-  const half = s.plan.step / 2;
   const middle = row.start + row.size / 2;
   const marks = [];
   if (s.plan.step >= DENSE) {
@@ -107,8 +107,8 @@ function PropertyCells({ row, p, property }: { row: Row; p: Part; property: Prop
   return (
     <>
       {runsOf(property, p).map((run) => {
-        const a = s.plan.place(s.plan.columns[run.first]?.from ?? 0) - half;
-        const b = s.plan.place(s.plan.columns[run.last]?.from ?? 0) + half;
+        const a = edge(s, s.plan.columns[run.first]?.from ?? 0, -1);
+        const b = edge(s, s.plan.columns[run.last]?.from ?? 0, 1);
         const look = looks(property.kind, run.c);
         return (
           <rect key={run.first} class={`truth ${look}`} {...box(s, a + 1, row.start + 2, b - a - 2, row.size - 4)} rx="3">
@@ -133,12 +133,11 @@ function PinCells({ row, p }: { row: Row; p: Part }) {
   const { s, t } = p;
   const from = s.plan.columns[p.first]?.from ?? 0;
   const to = s.plan.columns[p.last]?.to ?? 0;
-  const half = s.plan.step / 2;
   return (
     <>
       {pinRuns(t, row.path as string, from, to).map((run) => {
-        const a = s.plan.place(run.from) - half;
-        const b = s.plan.place(run.to) + half;
+        const a = edge(s, run.from, -1);
+        const b = edge(s, run.to, 1);
         const [x, y] = point(s, s.vertical ? s.plan.place(run.from) + 4 : a + 6, row.start + (s.vertical ? 6 : row.size / 2 + 4));
         return (
           <g key={run.from} class="pinned">
@@ -209,7 +208,7 @@ function RiskCells({ row, p }: { row: Row; p: Part }) {
   for (let k = p.first; k <= p.last; k++) {
     const i = p.s.plan.columns[k]?.from ?? 0;
     const risk = p.t.risk[i];
-    if (risk === undefined || p.s.plan.step < 30) continue;
+    if (risk === undefined || p.s.plan.step < (p.s.vertical ? 14 : 30)) continue;
     const [x, y] = point(p.s, p.s.plan.place(i), row.start + row.size / 2 + (p.s.vertical ? 0 : 4));
     out.push(
       <text key={i} x={x} y={y} text-anchor="middle" class={risk >= 100 ? "risk sure" : "risk"}>

@@ -1,26 +1,53 @@
-// The home page: every stored run, grouped by outcome, with its verdict, check and a sparkline of its
-// changes. It also lists failures that have no trace.
+// The home page: the stored runs and the models, to search, filter and browse. Unexpected results come first.
 
 import { signal } from "@preact/signals";
+import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
-import { count, outcome } from "../core/words.ts";
+import { ranked } from "../core/ranking.ts";
+import { count } from "../core/words.ts";
 import * as api from "./api.ts";
-import { Glyph, VerdictMark } from "./glyph.tsx";
+import { ModelList, RunItem, UntracedItem } from "./entries.tsx";
 import { failed, runs } from "./library.ts";
 import { Renewed } from "./renewed.tsx";
 import { go, openFile, view } from "./store.ts";
 
-const wanted = signal<string>("all");
+/** The kinds of result in display order: the singular, the plural and an explanation. */
+const RESULTS: Record<string, [string, string, string]> = {
+  failure: ["unexpected", "unexpected", "Results that differ from what their checks expect."],
+  finding: ["finding in real code", "findings in real code", "Violations in unmodified production code, which the checks keep reproducing."],
+  refutation: ["refuted claim", "refuted claims", "Counterexamples that their checks expect."],
+  planted: ["run with a planted defect", "runs with planted defects", "Runs of deliberately broken variants, which show that the checks detect bugs."],
+  demonstration: ["demonstration", "demonstrations", "Runs that illustrate a behaviour."],
+  witness: ["witness", "witnesses", "Runs that show that a state of interest is reachable."],
+  foreign: ["other trace", "other traces", "Traces from other tools, and traces without a verdict."],
+};
 
-/** The groups in display order, unexpected results first. */
-const groups: { id: string; title: string; about: string }[] = [
-  { id: "failure", title: "Unexpected", about: "Results that differ from what their checks expect. These need attention." },
-  { id: "refutation", title: "Refuted, as expected", about: "Claims that are known to be wrong; each has its shortest counterexample." },
-  { id: "demonstration", title: "Demonstrations", about: "Illustrative runs of correct systems." },
-  { id: "planted", title: "Planted defects", about: "Deliberately broken variants. Catching them shows that the checks can detect bugs." },
-  { id: "witness", title: "Witnesses", about: "Runs that show that a state of interest is reachable." },
-  { id: "foreign", title: "Other traces", about: "Traces from other tools, and traces without a verdict." },
+/** What the filters read of a run, a failure or a model. */
+type Entry = { protocol: string; model: string; subject?: string; group?: string };
+
+/** A way to filter and group the list. `key` is its name in the URL. */
+interface Facet {
+  key: "protocol" | "subject" | "result";
+  title: string;
+  of: (entry: Entry) => string;
+  name: (value: string) => string;
+  order: string[];
+}
+
+const FACETS: [Facet, Facet, Facet] = [
+  { key: "protocol", title: "protocol", of: (e) => e.protocol, name: (value) => value || "other tools", order: [] },
+  { key: "subject", title: "subject", of: (e) => e.subject ?? "", name: (value) => (value === "code" ? "production code" : value === "model" ? "models" : "not in this program"), order: ["model", "code"] },
+  { key: "result", title: "result", of: (e) => e.group ?? "", name: (value) => RESULTS[value]?.[1] ?? "models to step through", order: Object.keys(RESULTS) },
 ];
+
+const valuesOf = (facet: Facet, entries: Entry[]): string[] => [...new Set([...facet.order, ...entries.map(facet.of)])].filter((value) => entries.some((e) => facet.of(e) === value));
+const passes = (entry: Entry, except?: Facet): boolean => FACETS.every((facet) => facet === except || [undefined, facet.of(entry)].includes(view.value[facet.key]));
+
+/** A list of up to this many runs is shown unfolded. */
+const FEW = 25;
+
+/** The folds that the user has opened or closed. They stay so while a run is visited. */
+const toggled = signal<Record<string, boolean>>({});
 
 /** A file chooser that opens any ITF file in the explorer. */
 export function OpenFile({ children }: { children?: preact.ComponentChildren }) {
@@ -35,16 +62,17 @@ export function OpenFile({ children }: { children?: preact.ComponentChildren }) 
 /** The list of runs. */
 export function RunsPage() {
   const list = runs.value;
-  const q = (view.value.query ?? "").toLowerCase();
+  const q = (view.value.query ?? "").trim();
   useEffect(() => {
     document.title = "Quorate: runs";
   }, []);
   if (!api.served) return <Welcome />;
   if (list === null) return <main class="runs">{failed.value === "" ? <p class="muted">Loading …</p> : <p class="tone-violated">{failed.value}</p>}</main>;
-  const match = (...words: string[]): boolean => q === "" || words.join(" ").toLowerCase().includes(q);
-  const shows = (group: string): boolean => wanted.value === "all" || wanted.value === group;
-  const chosen = list.runs.filter((r) => shows(r.group) && match(r.protocol, r.model, r.scope, r.kind, r.property, r.says, r.text, r.description, r.verdict));
-  const untraced = list.untraced.filter((f) => shows("failure") && match(f.protocol, f.model, f.scope, f.kind, f.property, f.text, f.reason));
+  const found = ranked(list.runs, q, (r) => ({ names: [r.id, r.file, r.property, r.protocol, r.model, r.scope], texts: [r.kind, r.says, r.text, r.description, r.verdict] }));
+  const failures = ranked(list.untraced, q, (f) => ({ names: [f.property, f.protocol, f.model, f.scope], texts: [f.kind, f.text, f.reason] })).map((f) => ({ ...f, group: "failure", subject: list.models.find((m) => m.protocol === f.protocol && m.model === f.model)?.subject ?? "" }));
+  const models = ranked(list.models, q, (m) => ({ names: [m.name, m.protocol, m.model, m.scope], texts: [m.says] })).filter((m) => passes(m));
+  const [chosen, untraced] = [found.filter((r) => passes(r)), failures.filter((f) => passes(f))];
+  const [odd, rest] = [chosen.filter((r) => r.group === "failure"), chosen.filter((r) => r.group !== "failure")];
   const isEmpty = list.runs.length + list.untraced.length === 0;
   return (
     <main class="runs">
@@ -52,24 +80,27 @@ export function RunsPage() {
         <h1>Runs</h1>
         <div class="tools">
           <form class="search" role="search" onSubmit={(e) => e.preventDefault()}>
-            <input id="search" type="search" placeholder="find a run  /" aria-label="find a run" value={view.value.query ?? ""} onInput={(e) => go({ query: e.currentTarget.value }, "scrub")} />
+            <input id="search" type="search" placeholder="words, ids or a file name  /" aria-label="find a run" value={view.value.query ?? ""} onInput={(e) => go({ query: e.currentTarget.value }, "scrub")} />
           </form>
           <OpenFile />
           {list.defects && <button onClick={() => go({ page: "defects", id: "" })}>known defects by layer</button>}
         </div>
       </div>
-      <p class="sum">{summary(list)}</p>
+      <p class="sum">{summary(list)} <span class="muted">{list.folder}</span></p>
       {list.problem && <p class="tone-violated">{list.problem}</p>}
-      <Summary list={list} />
+      {!isEmpty && <Filters all={[...list.runs, ...failures]} found={[...found, ...failures]} />}
       {failed.value !== "" && <p class="tone-violated">The server does not respond: {failed.value}</p>}
       {isEmpty && <Empty folder={list.folder} />}
-      {groups.map((g) => {
-        const runs = chosen.filter((r) => r.group === g.id);
-        const failures = g.id === "failure" ? untraced : [];
-        return runs.length + failures.length === 0 ? null : <Group key={g.id} {...g} runs={runs} untraced={failures} />;
-      })}
-      {!isEmpty && wanted.value !== "models" && chosen.length + untraced.length === 0 && <p class="muted">No run matches.</p>}
-      {(wanted.value === "all" || wanted.value === "models") && <Models models={list.models} />}
+      {odd.length + untraced.length > 0 && (
+        <section class="unexpected">
+          <h2>Unexpected <span class="muted">{odd.length + untraced.length}</span></h2>
+          <RunList runs={odd} named />
+          <ul>{untraced.map((f, k) => <UntracedItem key={k} f={f} />)}</ul>
+        </section>
+      )}
+      {!isEmpty && chosen.length + untraced.length === 0 && <p class="muted">No run matches.</p>}
+      {q === "" ? <Groups runs={rest} models={models} /> : <Matches runs={rest} models={models} />}
+      {list.skipped?.length ? <Fold id="skipped" title={`${count(list.skipped.length, "JSON file")} skipped`}>{list.skipped.map((why) => <p key={why}>{why}</p>)}</Fold> : null}
     </main>
   );
 }
@@ -81,172 +112,90 @@ function summary(list: api.Runs): string {
   const [day, time] = [new Date(newest).toDateString(), new Date(newest).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" })];
   const age = newest === 0 ? "" : ` Newest: ${day === new Date().toDateString() ? "" : `${new Date(newest).toLocaleDateString()} `}${time}.`;
   if (list.runs.length + odd === 0) return "";
-  return `${odd === 0 ? `All ${count(list.runs.length, "run")} are as their checks expect.` : `${count(odd, "result")} unexpected, ${count(list.runs.length - list.runs.filter((r) => r.group === "failure").length, "run")} as expected.`}${age}`;
+  return `${odd === 0 ? `${count(list.runs.length, "run")}, none unexpected.` : `${count(odd, "result")} unexpected, ${count(list.runs.length - list.runs.filter((r) => r.group === "failure").length, "run")} as expected.`}${age}`;
 }
 
-function Summary({ list }: { list: api.Runs }) {
-  const n = (id: string): number => list.runs.filter((r) => r.group === id).length + (id === "failure" ? list.untraced.length : 0);
-  const tab = (id: string, text: string) => (
-    <button class="tab" aria-pressed={wanted.value === id} onClick={() => (wanted.value = id)}>
-      {text}
+function Filters({ all, found }: { all: Entry[]; found: Entry[] }) {
+  const tab = (key: Facet["key"] | "by", value: string | undefined, text: string, n?: number) => (
+    <button class="tab" aria-pressed={view.value[key] === value} disabled={n === 0 && view.value[key] !== value} onClick={() => go({ [key]: view.value[key] === value ? undefined : value }, "scrub")}>
+      {text} <span class="muted">{n}</span>
     </button>
   );
+  const row = (title: string, tabs: ComponentChildren) => (
+    <div role="group" aria-label={title}>
+      <span class="muted">{title}</span>
+      <div class="tabs">{tabs}</div>
+    </div>
+  );
   return (
-    <div class="tabs" role="group" aria-label="show">
-      {tab("all", `all ${list.runs.length + list.untraced.length}`)}
-      {groups.filter((g) => n(g.id) > 0).map((g) => tab(g.id, `${g.title.toLowerCase()} ${n(g.id)}`))}
-      {list.models.length > 0 && tab("models", `interactive models ${list.models.length}`)}
-      <span class="muted folder">{list.folder}</span>
+    <div class="filters">
+      {FACETS.map((facet) => row(facet.title, [tab(facet.key, undefined, "all"), valuesOf(facet, all).map((value) => tab(facet.key, value, facet.name(value), found.filter((e) => facet.of(e) === value && passes(e, facet)).length))]))}
+      {!view.value.query && row("group by", FACETS.map((facet, k) => tab("by", k === 0 ? undefined : facet.key, facet.title)))}
     </div>
   );
 }
 
-function Group({ id, title, about, runs, untraced }: { id: string; title: string; about: string; runs: api.ListedRun[]; untraced: api.Untraced[] }) {
-  const bySignature = new Map<string, api.ListedRun[]>();
-  for (const r of runs) {
-    // Different planted defects can produce similar runs, so the defect is part of the grouping key.
-    const defect = r.group === "planted" ? r.says : "";
-    const key = r.signature === "" ? r.id : `${r.signature}|${r.model}|${defect}`;
-    bySignature.set(key, [...(bySignature.get(key) ?? []), r]);
-  }
+interface Listed {
+  runs: api.ListedRun[];
+  models: api.ListedModel[];
+}
+
+const RunList = ({ runs, named }: { runs: api.ListedRun[]; named: boolean }) => <ul>{runs.map((r) => <RunItem key={r.id + r.file} r={r} named={named} />)}</ul>;
+
+function Fold({ id, title, open = false, children }: { id: string; title: ComponentChildren; open?: boolean; children: ComponentChildren }) {
+  const isOpen = toggled.value[id] ?? open;
   return (
-    <section aria-labelledby={`g-${id}`}>
-      <h2 id={`g-${id}`}>
-        {title} <span class="muted">{runs.length + untraced.length}</span>
-      </h2>
-      <p class="muted about">{about}</p>
-      <ul class="list">
-        {[...bySignature.values()].map((same) => (
-          <RunItem key={(same[0] as api.ListedRun).id} r={same[0] as api.ListedRun} alike={same.slice(1)} />
-        ))}
-        {untraced.map((f) => (
-          <UntracedItem key={[f.protocol, f.kind, f.model, f.scope, f.property].join("/")} f={f} />
-        ))}
-      </ul>
+    <div class="folder">
+      <button aria-expanded={isOpen} onClick={() => (toggled.value = { ...toggled.value, [id]: !isOpen })}>{title}</button>
+      {isOpen && <div>{children}</div>}
+    </div>
+  );
+}
+
+function Matches({ runs, models }: Listed) {
+  return (
+    <section>
+      <RunList runs={runs.slice(0, FEW)} named />
+      {runs.length > FEW && <Fold id="more" title={count(runs.length - FEW, "more run")}><RunList runs={runs.slice(FEW)} named /></Fold>}
+      {models.length > 0 && <Fold id="models" title={`${count(models.length, "scope")} to step through`}><ModelList models={models} /></Fold>}
     </section>
   );
 }
 
-function RunItem({ r, alike }: { r: api.ListedRun; alike: api.ListedRun[] }) {
-  if (r.problem !== undefined) {
+function Groups({ runs, models }: Listed) {
+  const facet = FACETS.find(({ key }) => key === view.value.by) ?? FACETS[0];
+  const sections = valuesOf(facet, [...runs, ...models]).map((value) => {
+    const [own, live] = [runs.filter((r) => facet.of(r) === value), models.filter((m) => facet.of(m) === value)];
+    const key = (e: Entry): string => JSON.stringify([facet.key, value, e.subject === "code", e.protocol, e.model]);
+    const others = live.filter((m) => !own.some((r) => key(r) === key(m)));
     return (
-      <li class="run">
-        <span class="verdict tone-violated">
-          <Glyph name="ring" /> UNREADABLE
-        </span>
-        <span class="what">
-          <a href={`#/t/${encodeURIComponent(r.id)}`}>
-            <b>{r.file}</b>
-          </a>{" "}
-          <span class="muted">{r.problem}</span>
-        </span>
-      </li>
+      <section key={value}>
+        <h2>{facet.name(value)} <span class="muted">{own.length || ""}</span></h2>
+        {facet.key === "result" && <p class="muted about">{RESULTS[value]?.[2]}</p>}
+        {[...new Set(own.map(key))].sort().map((id) => <Model key={id} id={id} runs={own.filter((r) => key(r) === id)} models={live.filter((m) => key(m) === id)} open={runs.length <= FEW} named={facet.key !== "protocol"} />)}
+        {others.length > 0 && <Fold id={`${facet.key} ${value}`} title={<span class="muted">{count(others.length, own.length > 0 ? "other scope" : "scope")} to step through</span>}><ModelList models={others} /></Fold>}
+      </section>
     );
-  }
-  return (
-    <li class={`run ${r.verdict}`}>
-      <VerdictMark verdict={outcome(r.verdict, r.group)} small />
-      <a class="what" href={`#/t/${encodeURIComponent(r.id)}`} onClick={(e) => open(e, r.id)}>
-        {r.protocol !== "" && <span class="muted">{r.protocol} </span>}
-        <b>{r.model || r.file}</b> {(r.group === "planted" && r.says) || r.text || r.property || r.description}
-        {r.property !== "" && r.text !== "" && (
-          <span class="id" title={r.text}>
-            {r.property}
-          </span>
-        )}
-        {r.group === "refutation" && r.says !== "" && <span class="muted says">{r.says}</span>}
-      </a>
-      <span class="where muted">{[r.kind, r.scope].filter((x) => x !== "").join(" · ")}</span>
-      <Spark sizes={r.spark} at={r.at} />
-      <span class="place muted">
-        step {r.at} of {r.steps}
-      </span>
-      {alike.length > 0 && (
-        <details class="alike">
-          <summary title="other runs with the same failure">+{alike.length} similar</summary>
-          <div>
-            {alike.map((a) => (
-              <a key={a.id} href={`#/t/${encodeURIComponent(a.id)}`} onClick={(e) => open(e, a.id)}>
-                {a.kind} {a.scope}: step {a.at} of {a.steps}
-              </a>
-            ))}
-          </div>
-        </details>
-      )}
-    </li>
+  });
+  return <>{sections}</>;
+}
+
+/** The runs of one model, folded into a line that counts them. */
+function Model({ id, runs, models, open, named }: Listed & { id: string; open: boolean; named: boolean }) {
+  const { protocol, model, subject } = runs[0] as api.ListedRun;
+  const kinds = Object.entries(RESULTS).map(([group, words]) => ({ words, own: runs.filter((r) => r.group === group) })).filter(({ own }) => own.length > 0);
+  const title = (
+    <>
+      <b>{named && protocol} {model || "files"}</b>
+      <span class="subject muted">{subject === "code" ? "production code" : subject}</span>
+      <span class="counts">{kinds.map(({ words, own }) => count(own.length, words[0], words[1])).join(" · ")}</span>
+    </>
   );
-}
-
-// A failure without a trace: something was never reached, or the check hit a limit or failed to run.
-function UntracedItem({ f }: { f: api.Untraced }) {
   return (
-    <li class="run untraced">
-      <VerdictMark verdict={f.cut ? { word: "CUT", glyph: "dash", tone: "example" } : { word: "FAILED", glyph: "ring", tone: "violated" }} small />
-      <span class="what">
-        {f.protocol !== "" && <span class="muted">{f.protocol} </span>}
-        <b>{f.model}</b> {f.text || f.property}
-        {f.text !== "" && <span class="id">{f.property}</span>}
-        <span class="says">{f.reason}</span>
-      </span>
-      <span class="where muted">{[f.kind, f.scope].filter((x) => x !== "").join(" · ")}</span>
-      <span class="place muted">no trace</span>
-    </li>
-  );
-}
-
-function open(e: MouseEvent, id: string): void {
-  if (e.ctrlKey || e.metaKey || e.shiftKey) return;
-  e.preventDefault();
-  go({ page: "trace", id, query: undefined as never });
-}
-
-function Spark({ sizes, at }: { sizes: number[]; at: number }) {
-  const most = Math.max(1, ...sizes);
-  const wide = 120 / Math.max(12, sizes.length);
-  return (
-    <svg class="spark" viewBox="0 0 120 18" aria-hidden="true">
-      {sizes.map((n, i) => (
-        <rect key={i} x={i * wide} y={18 - Math.max(1, (16 * n) / most)} width={Math.max(0.6, wide - 1)} height={Math.max(1, (16 * n) / most)} class={i === at ? "now" : ""} />
-      ))}
-    </svg>
-  );
-}
-
-function Models({ models }: { models: api.ListedModel[] }) {
-  if (models.length === 0) return null;
-  const planted = models.filter((m) => m.kind === "planted");
-  return (
-    <section aria-labelledby="g-models">
-      <h2 id="g-models">Explore a model</h2>
-      <p class="muted about">Step through a model, see which properties each action would violate, or view its state space.</p>
-      <ModelList models={models.filter((m) => m.kind !== "planted")} />
-      {planted.length > 0 && (
-        <details>
-          <summary>{count(planted.length, "planted variant")}</summary>
-          <ModelList models={planted} />
-        </details>
-      )}
-    </section>
-  );
-}
-
-function ModelList({ models }: { models: api.ListedModel[] }) {
-  return (
-    <ul class="models">
-      {models.map((m) => (
-        <li key={m.name}>
-          <span>
-            <span class="muted">{m.protocol}</span> <b>{m.model}</b> <span class="muted">{[m.kind === "exhaustive" ? "" : m.kind, m.scope].filter((x) => x !== "").join(" · ")}</span> {m.says}
-          </span>
-          <button aria-label={`explore ${m.name}`} onClick={() => go({ page: "model", id: m.name, path: [], query: undefined as never })}>
-            explore
-          </button>
-          <button aria-label={`state space of ${m.name}`} onClick={() => go({ page: "space", id: m.name, query: undefined as never })}>
-            state space
-          </button>
-        </li>
-      ))}
-    </ul>
+    <Fold id={id} title={title} open={open}>
+      <RunList runs={kinds.flatMap(({ own }) => own)} named={false} />
+      {models.length > 0 && <Fold id={`${id} models`} title={<span class="muted">{count(models.length, "scope")} to step through</span>}><ModelList models={models} /></Fold>}
+    </Fold>
   );
 }
 

@@ -2,11 +2,14 @@
 
 import { computed, signal } from "@preact/signals";
 import { barsOf } from "../core/bars.ts";
-import { labelOf } from "../core/labels.ts";
+import { breakLines, caption, type Phrase } from "../core/captions.ts";
+import type { Column } from "../core/fold.ts";
+import { labelOf, LINES } from "../core/labels.ts";
 import { layout, type Layout, type Room } from "../core/layout.ts";
 import type { Property, Trace } from "../core/itf.ts";
 import { at, same, show } from "../core/value.ts";
-import { changeSize, columns, kept, pins, room, searching, shownActors, step, timeScale, trace, vertical, zoom } from "./store.ts";
+import { changeSize } from "../core/variables.ts";
+import { columns, kept, MEASURED, pins, room, searching, shownActors, shownVars, step, timeScale, trace, vertical, zoom, zoomWanted } from "./store.ts";
 
 export interface Row {
   kind: "property" | "quiet" | "pin" | "specification" | "changes" | "risk" | "hits";
@@ -28,15 +31,20 @@ export interface Scene {
   /** The baseline of the step numbers. */
   numbers: number;
   vertical: boolean;
-  /** Set for a static diagram, which does not follow the selected step. */
-  still?: true;
+  /** The space for the names of lanes and rows: above a vertical diagram, or left of a horizontal one. */
+  names: number;
+  /** In a horizontal diagram: the height of each of the two tiers of labels; 0 if there are no labels. */
+  tier: number;
+  /** In a vertical diagram: where the captions begin, and the lines of each. */
+  captions?: { start: number; lines: (column: Column) => Phrase[][] };
 }
 
 /** The height of a bar with the gap below it. */
 export const TRACK = 15;
 
-/** The maximum number of property rows; the rest are collapsed. Failing properties are always shown. */
-const MAX_PROPERTIES = 5;
+/** The line heights of captions and of labels. */
+export const CAPTION_LINE = 17;
+export const LABEL_LINE = 12;
 
 /** Whether the collapsed property rows are expanded. */
 export const everyProperty = signal(false);
@@ -45,62 +53,93 @@ export const everyProperty = signal(false);
 export const scene = computed<Scene | null>(() => {
   const t = trace.value;
   if (t === null || t.actors.length + t.properties.length === 0) return null;
-  const turned = vertical.value;
-  const shown = shownActors.value;
-  const { narrow, width } = room.value;
-  // On a narrow screen the lanes take half the width, which leaves space for captions.
-  const half = narrow ? Math.max(13, Math.min(23, width / 4 / (shown ?? t.actors).length)) : 38;
-  const plan = layout(t, columns.value, zoom.value, (a) => shown === null || shown.includes(a), timeScale.value, turned ? () => ({ above: half, below: half }) : rooms(t, zoom.value));
-  // Reserve space above the step numbers for a loop's bracket, and below them for labels of system-wide
-  // steps.
-  const numbers = t.loop === undefined ? 15 : 33;
-  const axis = turned ? 34 : numbers + (t.steps.some((x, i) => i > 0 && x.actor === undefined) ? 25 : 9);
-  const rows: Row[] = [];
-  let start = axis + plan.across + (turned ? 8 : 6);
-  const add = (row: Omit<Row, "start">): void => {
-    rows.push({ ...row, start });
-    start += row.size;
-  };
-  const chosen = properties(t).slice(0, turned && narrow ? 1 : undefined);
-  for (const p of chosen) add({ kind: "property", name: p.name, title: p.text || p.name, size: turned ? 26 : 28, property: p });
-  const quiet = t.properties.length - chosen.length;
-  if (!turned && (quiet > 0 || (everyProperty.value && t.properties.length > MAX_PROPERTIES))) add({ kind: "quiet", name: "", title: `${quiet} more`, size: 22 });
-  if (t.steps.some((s) => s.refines !== undefined)) add({ kind: "specification", name: "specification", title: "the specification's actions that each step maps to", size: turned ? 110 : 24 });
-  for (const path of pins.value) add({ kind: "pin", name: path, title: path, size: turned ? 90 : 26, path });
-  if (!turned || !narrow) add({ kind: "changes", name: "changes", title: "how much of the state each step changed", size: turned ? 30 : 26 });
-  if (t.risk.length > 0) add({ kind: "risk", name: "risk", title: t.riskMethod ?? "chance that a random continuation fails", size: turned ? 40 : 22 });
-  if (searching.value) add({ kind: "hits", name: "found", title: "steps that match the search", size: turned ? 22 : 20 });
-  return { plan, rows, across: start + 6, axis, numbers, vertical: turned };
+  return vertical.value ? upright(t) : sideways(t);
 });
 
-/** Label sizes are measured only in runs of up to this many states. Longer runs reserve two lines for labels. */
-const MEASURED = 400;
+const width = computed(() => room.value.width);
+const isShown = (actor: string): boolean => shownActors.value?.includes(actor) ?? true;
 
-/** The space that each lane needs: above it for labels, below it for bars. */
-export function rooms(t: Trace, width: number): (actor: string) => Room {
-  const lines = new Map<string, number>();
-  if (t.length <= MEASURED) {
-    t.steps.forEach((x, i) => i > 0 && x.actor !== undefined && lines.set(x.actor, Math.max(lines.get(x.actor) ?? 1, labelOf(t, i, width).length)));
+const pen = document.createElement("canvas").getContext("2d");
+const measured = new Map<string, number>();
+
+/** The width of a text in the page's font, in pixels. */
+export function textWidth(text: string, size: number, bold: boolean): number {
+  const font = `${bold ? 600 : 400} ${size}px`;
+  let known = measured.get(font + text);
+  if (known === undefined) {
+    if (pen) pen.font = `${font} ${getComputedStyle(document.body).fontFamily}`;
+    measured.set(font + text, (known = pen?.measureText(text).width ?? text.length * size));
   }
-  const least = t.actors.length > 12 ? 32 : t.actors.length > 8 ? 38 : 44;
-  return (actor) => {
-    const tracks = barsOf(t).tracks.get(actor) ?? 0;
-    const [above, below] = [11 + 11 * (lines.get(actor) ?? (t.length > MEASURED ? 2 : 1)), tracks === 0 ? 11 : 12 + TRACK * tracks];
-    const rest = Math.max(0, least - above - below) / 2;
-    return { above: above + rest, below: below + rest };
-  };
+  return known;
 }
 
-/**
- * The properties that get a row, in order: the checked one, failing ones, changing ones, and the rest up to a
- * limit.
- */
-function properties(t: Trace): Property[] {
-  const own = (p: Property): number => (p.name === t.check.property ? 0 : [...p.values].some((c) => c === "F") && p.kind !== "sometimes" ? 1 : new Set(p.values.replaceAll("?", "")).size > 1 ? 2 : 3);
-  const sorted = t.properties.map((p, i) => ({ p, i, o: own(p) })).sort((a, b) => a.o - b.o || a.i - b.i);
-  if (everyProperty.value || sorted.length <= MAX_PROPERTIES) return sorted.map((x) => x.p);
-  return sorted.filter((x, i) => x.o < 2 || i < MAX_PROPERTIES).map((x) => x.p);
+/** The width that a name needs above a vertical diagram, if it wraps at spaces. In less, it is rotated. */
+export const nameWidth = (name: string): number => Math.max(textWidth(name, 11.5, true) / 2, ...name.split(" ").map((word) => textWidth(word, 11.5, true))) + 4;
+
+// Time runs downwards. Text has a column of its own, so no arrow can cross it.
+function upright(t: Trace): Scene {
+  const axis = 56;
+  const actors = t.actors.filter((a) => isShown(a.id));
+  const needed = Math.max(0, ...actors.map((a) => nameWidth(a.name))) + 6;
+  const share = (part: number): number => (width.value * part - axis) / Math.max(1, actors.length);
+  const lane = needed <= share(width.value < 700 ? 0.45 : 0.62) ? Math.max(needed, Math.min(116, share(0.42))) : Math.max(22, share(0.42));
+  const { rows, end } = rowsOf(t, axis + lane * actors.length, true);
+  const start = end + 14;
+  const across = Math.max(width.value, start + 190);
+  const vars = shownVars.value;
+  const lines = ({ from, to }: Column): Phrase[][] =>
+    breakLines(to > from ? [{ text: `${to - from + 1} steps folded`, style: "note" }] : caption(t, from, vars), across - start - 18, (p) => textWidth(p.text, 13, ["actor", "fails", "goal"].includes(p.style)));
+  const fitted = t.length <= MEASURED && !timeScale.value && (zoomWanted.value ?? Infinity) > CAPTION_LINE;
+  const sizes = fitted ? columns.value.map((column) => zoom.value + CAPTION_LINE * (lines(column).length - 1)) : undefined;
+  const plan = layout(t, columns.value, zoom.value, isShown, timeScale.value, () => ({ above: lane / 2, below: lane / 2 }), sizes);
+  const rotated = [...plan.lanes, ...rows].filter(({ name, size }) => nameWidth(name) > size);
+  const names = Math.min(150, Math.max(plan.lanes.length + rows.length === 0 ? 0 : 38, ...rotated.map(({ name }) => textWidth(name, 11.5, true) + 28)));
+  return { plan, rows, across, axis, numbers: 0, vertical: true, names, tier: 0, captions: { start, lines } };
 }
+
+// Time runs to the right. The labels are in a band above the lanes, where there are no arrows.
+function sideways(t: Trace): Scene {
+  const plan = layout(t, columns.value, zoom.value, isShown, timeScale.value, rooms(t));
+  const top = band(t, zoom.value);
+  const { rows, end } = rowsOf(t, top.axis + plan.across + 6, false);
+  const names = Math.min(260, Math.max(110, ...[...plan.lanes, ...rows].map(({ name }) => textWidth(name, 13, true) + 60)));
+  return { plan, rows, across: end + 6, vertical: false, names, ...top };
+}
+
+/** The space above horizontal lanes: for a loop's bracket, the step numbers and the labels. */
+export function band(t: Trace, column: number): Pick<Scene, "numbers" | "tier" | "axis"> {
+  const numbers = t.loop === undefined ? 15 : 33;
+  const lines = t.length > MEASURED ? LINES : Math.max(...t.steps.map((_, i) => labelOf(t, i, column).length));
+  const tier = column < 30 ? 0 : lines * LABEL_LINE + 6;
+  return { numbers, tier, axis: numbers + 8 + 2 * tier };
+}
+
+/** The space that each horizontal lane needs, with its bars below it. */
+export const rooms = (t: Trace) => (actor: string): Room => ({ above: 20, below: Math.max(20, 16 + TRACK * (barsOf(t).tracks.get(actor) ?? 0)) });
+
+// The rows after the lanes. A vertical diagram has only those that the user asked for: its captions name what fails.
+function rowsOf(t: Trace, start: number, turned: boolean): { rows: Row[]; end: number } {
+  const rows: Row[] = [];
+  let end = start;
+  const add = (row: Omit<Row, "start">): void => {
+    rows.push({ ...row, start: end });
+    end += row.size;
+  };
+  const all = everyProperty.value;
+  const rank = (p: Property): number => (p.name === t.check.property ? 0 : p.values.includes("F") && p.kind !== "sometimes" ? 1 : 2);
+  const chosen = t.properties.filter((p) => all || (!turned && rank(p) < 2)).sort((a, b) => rank(a) - rank(b));
+  for (const p of chosen) add({ kind: "property", name: p.name, title: p.text || p.name, size: 24, property: p });
+  if (!turned && t.properties.some((p) => rank(p) === 2)) add({ kind: "quiet", name: "", title: `${t.properties.length - chosen.length} more`, size: 22 });
+  if ((all || !turned) && t.steps.some((s) => s.refines !== undefined)) add({ kind: "specification", name: "specification", title: "the specification's actions that each step maps to", size: turned ? 110 : 24 });
+  for (const path of pins.value) add({ kind: "pin", name: path, title: path, size: turned ? Math.min(220, Math.max(90, nameWidth(path) + 24)) : 26, path });
+  if (!turned) add({ kind: "changes", name: "changes", title: "how much of the state each step changed", size: 26 });
+  if (t.risk.length > 0) add({ kind: "risk", name: "risk", title: t.riskMethod ?? "chance that a random continuation fails", size: turned ? 40 : 22 });
+  if (searching.value) add({ kind: "hits", name: "found", title: "steps that match the search", size: turned ? 46 : 20 });
+  return { rows, end };
+}
+
+/** Where the column of step `i` begins (-1) or ends (1) on the step axis. */
+export const edge = (s: Scene, i: number, side: -1 | 1): number => s.plan.place(i) + side * Math.max(2, s.plan.size(i) / 2);
 
 /** Splits a range of steps into intervals in which the value at a pinned path is constant. */
 export function pinRuns(t: Trace, path: string, from: number, to: number): { from: number; to: number; text: string }[] {
@@ -149,7 +188,7 @@ export function outages(t: Trace, actor: string): { from: number; to: number }[]
 }
 const outageCache = new WeakMap<Trace, Map<string, { from: number; to: number }[]>>();
 
-/** Maps a message kind to one of four line styles. The mapping is the same in every trace. */
+/** Maps a message kind to one of four colours. The mapping is the same in every trace. */
 export function family(kind: string): number {
   let h = 7;
   for (const c of kind) h = (h * 31 + (c.codePointAt(0) as number)) >>> 0;

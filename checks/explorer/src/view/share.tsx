@@ -7,15 +7,15 @@ import { reasons } from "../core/places.ts";
 import { claimWords, groupOf, outcome, shell } from "../core/words.ts";
 import * as api from "./api.ts";
 import { clip } from "./drawing.tsx";
-import { scene, type Scene } from "./scene.ts";
+import { scene, textWidth, type Scene } from "./scene.ts";
 import type { Trace } from "../core/itf.ts";
-import { address, copy, live, say, trace, verified } from "./store.ts";
+import { address, copy, live, say, shownVars, trace, verified } from "./store.ts";
 
 /** Copies the URL of this view. */
 export const copyLink = (): Promise<void> => copy(address(), "link");
 /** Copies the run as Markdown. */
 export const copyMarkdown = async (): Promise<void> => {
-  if (trace.value) await copy(markdown(trace.value, api.served ? address() : undefined), "Markdown");
+  if (trace.value) await copy(markdown(trace.value, api.served ? address() : undefined, shownVars.value), "Markdown");
 };
 
 // Fetches the Rust regression test. The server generates it, because only the server has the model. An
@@ -65,7 +65,7 @@ async function savePage(): Promise<void> {
 
 /** The space for actor and property names, and for the title, in an exported image. */
 const NAMES = 130;
-const TITLE = 48;
+const TITLE = 72;
 const LOOKS = ["fill", "stroke", "stroke-width", "stroke-dasharray", "stroke-linejoin", "paint-order", "opacity", "font-size", "font-family", "font-weight"];
 
 function diagramSvg(): string | null {
@@ -107,7 +107,13 @@ function title(out: SVGSVGElement, seen: DOMRect, s: Scene, t: Trace): void {
   const result = t.check.verdict === "" ? "" : `${outcome(t.check.verdict, groupOf(t.check)).word}: `;
   out.append(write(frame.x + 8, frame.y + 20, 14, 700, `${result}${claimWords(t)}`));
   out.append(write(frame.x + 8, frame.y + 37, 11, 400, clip(reasons(t), frame.width / 6)));
-  if (s.vertical) return;
+  if (s.vertical) {
+    for (const { name, size, start } of [...s.plan.lanes.map((lane) => ({ ...lane, start: s.axis + lane.top })), ...s.rows]) {
+      const text = write(start + size / 2, seen.y - 6, Math.min(12, (11 * size) / textWidth(name, 12, true)), 700, name);
+      out.appendChild(text).setAttribute("text-anchor", "middle");
+    }
+    return;
+  }
   for (const lane of s.plan.lanes) out.append(write(frame.x + 8, s.axis + lane.across + 4, 13, 700, lane.name + (culprits(t).actors.has(lane.id) ? (culprits(t).waiting ? " waits" : " ✗") : "")));
   for (const row of s.rows) if (row.kind !== "quiet") out.append(write(frame.x + 8, row.start + row.size / 2 + 4, 11, 400, clip(row.name, 20)));
 }

@@ -4,29 +4,30 @@
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { computed, signal } from "@preact/signals";
 import { columnOf } from "../core/fold.ts";
-import type { Step, Trace } from "../core/itf.ts";
+import type { Trace } from "../core/itf.ts";
 import { culprits } from "../core/culprits.ts";
-import { isCut, stepShort } from "../core/labels.ts";
-import { stepWords, verdictStep } from "../core/words.ts";
-import { BarLabels, box, clip, DENSE, EventLabel, Events, Hatch, Lanes, Messages, point, type Window } from "./drawing.tsx";
+import { count, message, verdictStep } from "../core/words.ts";
+import { BarLabels, box, Events, Hatch, Lanes, LoopArrow, Messages, point, type Window } from "./drawing.tsx";
+import { StepText } from "./labels.tsx";
 import { Rows } from "./rows.tsx";
 import { offers, ordered } from "./elsewhere.tsx";
 import { px } from "./memo.ts";
-import { everyProperty, scene, type Scene } from "./scene.ts";
-import { causes, clear, columns, go, hovered, live, loop, room, second, select, step, trace, view, zoom } from "./store.ts";
+import { edge, everyProperty, nameWidth, scene, type Scene } from "./scene.ts";
+import { causes, clear, columns, go, hovered, live, room, second, select, step, trace, view, zoom } from "./store.ts";
 import { cone } from "../core/causal.ts";
-import { message } from "../core/words.ts";
 
 /** The scroll position along the axis, in pixels. `window_` rounds it to half screens, which limits redrawing. */
 const at = signal(0);
-const NAMES = 224;
+/** The scroll position across the lanes of a horizontal diagram, whose labels stay in view. */
+const down = signal(0);
 
 const window_ = computed<Window>(() => {
   const r = room.value;
   const s = scene.value;
   const size = s?.vertical ? r.height : r.width;
   const half = Math.max(200, size / 2);
-  const end = (s?.plan.along ?? 0) + (live.value ? 230 : 10);
+  const end = (s?.plan.along ?? 0) + (live.value ? 230 : 0);
+  if (s?.vertical && s.plan.columns.length <= 100) return { from: 0, to: end };
   // After zooming out, the scroll position may lie beyond the end.
   const from = Math.floor(Math.min(at.value, Math.max(0, end - half)) / half) * half - half;
   return { from: Math.max(0, from), to: Math.min(end, from + half * 4) };
@@ -54,25 +55,33 @@ export function Stage() {
   const size = { along: w.to - w.from, across: s.across };
   const vb = s.vertical ? `0 ${w.from} ${size.across} ${size.along}` : `${w.from} 0 ${size.along} ${size.across}`;
   return (
-    <div ref={outer} class={s.vertical ? "stage upright" : "stage"} tabIndex={0} role="group" aria-label="the run, lane by lane; arrow keys move" onScroll={(e) => (at.value = s.vertical ? e.currentTarget.scrollTop : e.currentTarget.scrollLeft)} onWheel={wheel} onDblClick={() => clear("zoom")}>
-      <div class="canvas" style={px(s.vertical ? { width: s.across + 320, height: extent + 110 } : { width: extent + NAMES, height: s.across })}>
+    <div ref={outer} class={s.vertical ? "stage upright" : "stage"} tabIndex={0} role="group" aria-label="the run, lane by lane; arrow keys move" onScroll={(e) => scrolled(e.currentTarget, s)} onWheel={wheel} onDblClick={() => clear("zoom")}>
+      <div class="canvas" style={px(s.vertical ? { width: s.across, height: extent + s.names } : { width: extent + s.names, height: s.across })}>
         <Names s={s} t={t} />
-        <svg class="picture" style={px(s.vertical ? { top: w.from + 110, left: 0, width: size.across, height: size.along } : { left: w.from + NAMES, top: 0, width: size.along, height: size.across })} viewBox={vb} onPointerDown={(e) => drag(e, s)} onClick={(e) => pick(e, s)} aria-hidden="true">
+        <svg class="picture" style={px(s.vertical ? { top: w.from + s.names, left: 0, width: size.across, height: size.along } : { left: w.from + s.names, top: 0, width: size.along, height: size.across })} viewBox={vb} onPointerDown={(e) => drag(e, s)} onClick={(e) => pick(e, s)} aria-hidden="true">
           <Hatch />
-          <Selected s={s} />
-          <Axis s={s} t={t} first={first} last={last} />
+          <Selected s={s} t={t} />
           <Lanes s={s} t={t} w={w} />
           <Messages s={s} t={t} w={w} />
           <BarLabels s={s} t={t} w={w} left={at.value} />
-          <Events s={s} t={t} w={w} first={first} last={last} labels={s.plan.step >= 52 && last - first < 160} />
+          <Events s={s} t={t} first={first} last={last} />
           <Rows s={s} t={t} w={w} first={first} last={last} />
           <Overlay s={s} t={t} w={w} />
+          <g transform={`translate(0 ${down.value})`}>
+            {down.value > 0 && <rect class="band" {...box(s, w.from, 0, size.along, s.axis)} />}
+            <StepText s={s} t={t} first={first} last={last} />
+            {t.loop !== undefined && <LoopArrow s={s} t={t} />}
+          </g>
           <Ghosts s={s} t={t} />
         </svg>
-        {s.vertical && <Captions s={s} t={t} first={first} last={last} />}
       </div>
     </div>
   );
+}
+
+function scrolled(el: HTMLElement, s: Scene): void {
+  at.value = s.vertical ? el.scrollTop : el.scrollLeft;
+  down.value = s.vertical ? 0 : el.scrollTop;
 }
 
 function useResize(outer: { current: HTMLDivElement | null }): void {
@@ -91,7 +100,7 @@ function useResize(outer: { current: HTMLDivElement | null }): void {
   }, [outer.current]);
 }
 
-// Scrolls to the selected step when it comes close to an edge of the viewport.
+// Scrolls to the selected step and to its lane when they come close to an edge of the viewport.
 function useFollow(outer: { current: HTMLDivElement | null }): void {
   const s = scene.value;
   const i = step.value;
@@ -104,14 +113,15 @@ function useFollow(outer: { current: HTMLDivElement | null }): void {
     if (s.vertical && last.current !== "v") el.scrollLeft = 0;
     if (!s.vertical && last.current !== "h") el.scrollTop = 0;
     last.current = s.vertical ? "v" : "h";
-    const place = s.plan.place(i);
-    const [now, size, lead] = s.vertical ? [el.scrollTop, el.clientHeight, 110] : [el.scrollLeft, el.clientWidth, NAMES];
-    const free = size - lead;
-    if (place > now + free * 0.15 && place < now + free * 0.85) return;
-    const to = Math.max(0, place - free / 2);
-    if (s.vertical) el.scrollTop = to;
-    else el.scrollLeft = to;
-    at.value = s.vertical ? el.scrollTop : el.scrollLeft;
+    const [along, across] = s.vertical ? (["scrollTop", "scrollLeft"] as const) : (["scrollLeft", "scrollTop"] as const);
+    const [length, breadth] = s.vertical ? [el.clientHeight, el.clientWidth] : [el.clientWidth, el.clientHeight];
+    const reveal = (scroll: typeof along, place: number, free: number, margin: number): void => {
+      if (place < el[scroll] + margin || place > el[scroll] + free - margin) el[scroll] = Math.max(0, place - free / 2);
+    };
+    reveal(along, s.plan.place(i), length - s.names, (length - s.names) * 0.15);
+    const lane = s.plan.lanes.find((l) => l.id === trace.value?.steps[i]?.actor);
+    if (lane) reveal(across, lane.across, breadth - s.axis, 20);
+    scrolled(el, s);
   }, [i, s, r]);
 }
 
@@ -168,23 +178,30 @@ function pick(e: MouseEvent, s: Scene): void {
 function Names({ s, t }: { s: Scene; t: Trace }) {
   const { actors, waiting } = culprits(t);
   const mark = (id: string): string => (actors.has(id) ? (waiting ? " waiting" : " culprit") : "");
+  const above = s.plan.stepAt(at.value + 12) - 1;
+  const turned = (all: { name: string; size: number }[]): string => (s.vertical && all.some(({ name, size }) => nameWidth(name) > size) ? " turned" : "");
   const place = (start: number, size: number): Record<string, string> => px(s.vertical ? { left: start, width: size } : { top: start, height: size });
   return (
-    <div class="names" style={px(s.vertical ? { width: s.across } : { height: s.across })}>
+    <div class="names" style={px(s.vertical ? { width: s.across, height: s.names } : { width: s.names, height: s.across })}>
+      {s.captions && above > 0 && (
+        <button class="steplink above" style={px({ left: s.captions.start })} onClick={(e) => e.currentTarget.closest(".stage")?.scrollTo(0, 0)}>
+          ↑ {count(above, "earlier step")}
+        </button>
+      )}
       {s.plan.lanes.map((lane) => (
-        <div key={lane.id} class={`name lane-name${mark(lane.id)}`} title={`${lane.name} (${lane.role})${actors.has(lane.id) ? (waiting ? ": still waiting" : ": involved in the violation") : ""}`} style={s.vertical ? place(s.axis + lane.top, lane.size) : place(s.axis + lane.across - 11, 22)}>
+        <div key={lane.id} class={`name lane-name${mark(lane.id)}${turned(s.plan.lanes)}`} title={`${lane.name} (${lane.role})${actors.has(lane.id) ? (waiting ? ": still waiting" : ": involved in the violation") : ""}`} style={s.vertical ? place(s.axis + lane.top, lane.size) : place(s.axis + lane.across - 11, 22)}>
           <span>{lane.name}</span>
         </div>
       ))}
       {s.rows.map((row) => (
-        <div key={row.kind + row.name} class={`name row-name kind-${row.kind}`} title={row.title} style={place(row.start, row.size)}>
-          <span>{row.kind === "quiet" ? "" : row.kind === "property" && row.title !== row.name && !s.vertical ? <PropertyName id={row.name} text={row.title} /> : row.name}</span>
+        <div key={row.kind + row.name} class={`name row-name kind-${row.kind}${turned([row])}`} title={row.title} style={place(row.start, row.size)}>
+          <span>{row.name}</span>
           {row.kind === "quiet" && !s.vertical && (
             <button class="tiny" aria-pressed={everyProperty.value} onClick={() => (everyProperty.value = !everyProperty.value)}>
               {everyProperty.value ? "fewer" : row.title}
             </button>
           )}
-          {row.kind === "pin" && !s.vertical && (
+          {row.kind === "pin" && (
             <button class="tiny" aria-label={`unpin ${row.name}`} onClick={() => go({ pins: view.value.pins.filter((p) => p !== row.path) }, "scrub")}>
               ×
             </button>
@@ -195,73 +212,27 @@ function Names({ s, t }: { s: Scene; t: Trace }) {
   );
 }
 
-function PropertyName({ id, text }: { id: string; text: string }) {
+function Selected({ s, t }: { s: Scene; t: Trace }) {
+  const mark = (kind: string, from: number, to = from) => <rect key={kind + from} class={`column ${kind}`} {...box(s, edge(s, from, -1), 0, edge(s, to, 1) - edge(s, from, -1), s.across)} />;
+  const fails = step.value === verdictStep(t) && t.check.verdict === "violated" && t.loop === undefined;
   return (
     <>
-      <b>{id}</b> {text}
-    </>
-  );
-}
-
-function Axis({ s, t, first, last }: { s: Scene; t: Trace; first: number; last: number }) {
-  const every = s.plan.step >= 24 ? 1 : s.plan.step >= 12 ? 5 : s.plan.step >= 5 ? 20 : 50;
-  const out = [];
-  for (let k = first; k <= last; k++) {
-    const i = s.plan.columns[k]?.from ?? 0;
-    if (i % every !== 0) continue;
-    const [x, y] = point(s, s.plan.place(i), s.vertical ? 16 : s.numbers);
-    out.push(
-      <text key={i} x={x} y={s.vertical ? y + 4 : y} text-anchor="middle">
-        {i}
-      </text>,
-    );
-  }
-  void t;
-  return <g class="axis">{out}</g>;
-}
-
-function Selected({ s }: { s: Scene }) {
-  const a = s.plan.place(step.value);
-  const half = Math.max(2, s.plan.step / 2);
-  const mark = (i: number, kind: string) => <rect key={kind + i} class={kind} {...box(s, s.plan.place(i) - half, 0, half * 2, s.across)} rx="4" />;
-  return (
-    <>
-      {view.value.base !== undefined && mark(view.value.base, "column baseline")}
-      {view.value.highlights.map((i) => mark(i, "column highlighted"))}
-      {second.value !== null && mark(second.value, "column second")}
-      {dragged.value !== null && <rect class="column dragged" {...box(s, s.plan.place(dragged.value[0]) - half, 0, s.plan.place(dragged.value[1]) - s.plan.place(dragged.value[0]) + half * 2, s.across)} />}
-      <rect class="column selected" {...box(s, a - half, 0, half * 2, s.across)} rx="4" />
+      {t.loop !== undefined && t.loop < t.length - 1 && mark("looping", t.loop + 1, t.length - 1)}
+      {view.value.base !== undefined && mark("baseline", view.value.base)}
+      {view.value.highlights.map((i) => mark("highlighted", i))}
+      {second.value !== null && mark("second", second.value)}
+      {dragged.value !== null && mark("dragged", ...dragged.value)}
+      {mark(fails ? "selected fails" : "selected", step.value)}
     </>
   );
 }
 
 // Drawn over the diagram: fades later steps, and highlights the causal past of the hovered message.
 function Overlay({ s, t, w }: { s: Scene; t: Trace; w: Window }) {
-  const a = s.plan.place(step.value) + s.plan.step / 2;
-  const tone = step.value !== verdictStep(t) ? "" : t.check.verdict === "reached" ? " star" : t.check.verdict === "violated" ? " bad" : "";
-  // If all steps have labels, only the selected step's label is drawn again, untruncated and on top of the
-  // overlay.
-  const near = s.plan.step >= 52 ? [step.value].filter((i) => i > 0 && isCut(t, i, s.plan.step)) : s.plan.step < DENSE ? [] : Array.from({ length: 7 }, (_, k) => step.value - 3 + k).filter((i) => i > 0 && i < t.length);
+  const a = edge(s, step.value, 1);
   return (
     <g class="overlay">
-      {a < w.to && <rect class="later" {...box(s, a, s.axis, s.plan.along - a, s.across - s.axis)} />}
-      {!s.vertical && s.plan.step >= 52 && near.length === 0 && step.value > 0 && (
-        <g class={`event${tone}`}>
-          <EventLabel s={s} t={t} i={step.value} />
-        </g>
-      )}
-      {!s.vertical &&
-        near.map((i) => {
-          const lane = s.plan.lanes.find((l) => l.id === t.steps[i]?.actor);
-          const shown = t.steps[i];
-          if (!lane || !shown) return null;
-          const [x, y] = point(s, s.plan.place(i), lane.across + s.axis - 10);
-          return (
-            <text key={i} class={`${i === step.value ? "near now" : "near"}${i === step.value && i === verdictStep(t) ? (t.check.verdict === "reached" ? " tone-example" : t.check.verdict === "violated" ? " tone-violated" : "") : ""}`} x={x} y={y} text-anchor="middle">
-              {i === step.value ? stepShort(t, shown) : clip(stepShort(t, shown), Math.max(6, s.plan.step / 4))}
-            </text>
-          );
-        })}
+      {a < w.to && step.value < t.length - 1 && <rect class="later" {...box(s, a, s.axis, s.plan.along - a, s.across - s.axis)} />}
       <Hovered s={s} t={t} />
     </g>
   );
@@ -296,7 +267,7 @@ function Ghosts({ s, t }: { s: Scene; t: Trace }) {
     <g class="ghosts">
       {s.plan.lanes.flatMap((lane) =>
         (byLane.get(lane.id) ?? []).map(({ n, breaks }, k) => {
-          const [x, y] = point(s, s.plan.place(step.value) + s.plan.step * 0.75 + k * 21, lane.across + s.axis);
+          const [x, y] = point(s, edge(s, step.value, 1) + 16 + k * 21, lane.across + s.axis);
           return (
             <g key={`${lane.id}${n}`} class={breaks ? "ghost breaks" : "ghost"}>
               <circle cx={x} cy={y} r={breaks ? 10.5 : 9} />
@@ -309,21 +280,4 @@ function Ghosts({ s, t }: { s: Scene; t: Trace }) {
       )}
     </g>
   );
-}
-
-function Captions({ s, t, first, last }: { s: Scene; t: Trace; first: number; last: number }) {
-  const out = [];
-  for (let k = first; k <= last; k++) {
-    const column = s.plan.columns[k];
-    if (!column || s.plan.step < 18) continue;
-    const i = column.from;
-    const text = column.to > column.from ? `${column.to - column.from + 1} steps folded` : room.value.narrow && t.steps[i]?.actor !== undefined ? stepShort(t, t.steps[i] as Step) : stepWords(t, i);
-    out.push(
-      <button key={i} tabIndex={-1} class={i === step.value ? "caption now" : i > step.value ? "caption after" : "caption"} style={px({ top: s.plan.place(i) + 110 - 9, left: s.across + 6 })} onClick={() => select(i, "jump")}>
-        {text}
-      </button>,
-    );
-  }
-  if (loop.value !== null) out.push(<span key="loop" class="caption note" style={px({ top: s.plan.along + 92, left: s.across + 6 })}>{loop.value.sentence}</span>);
-  return <>{out}</>;
 }

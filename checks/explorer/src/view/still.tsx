@@ -5,15 +5,15 @@ import { fold, type Column } from "../core/fold.ts";
 import type { Trace } from "../core/itf.ts";
 import { layout } from "../core/layout.ts";
 import { widthForLabels } from "../core/labels.ts";
-import { BarLabels, Events, Hatch, Lanes, Messages } from "./drawing.tsx";
-import { rooms, type Scene } from "./scene.ts";
+import { BarLabels, Events, Hatch, Lanes, LoopArrow, Messages } from "./drawing.tsx";
+import { StepText } from "./labels.tsx";
+import { band, rooms, type Scene } from "./scene.ts";
 
 /** The number of common steps that stay expanded before the first difference between the runs. */
 const BEFORE = 4;
 /** The maximum number of columns in one diagram. The table shows the rest of a long run. */
 const MAX_COLUMNS = 40;
 const NAMES = 110;
-const AXIS = 40;
 
 interface Props {
   t: Trace;
@@ -39,16 +39,11 @@ export function Still({ t, shared, own, letter }: Props) {
         {own.filter((i) => i <= last).map((i) => (
           <rect key={i} class="column selected" x={s.plan.place(i) - half} y={0} width={half * 2} height={s.across} rx="4" />
         ))}
-        <g class="axis">
-          {s.plan.columns.map(({ from, to }) => from === to && (
-            <text key={from} x={s.plan.place(from)} y={s.numbers} text-anchor="middle">
-              {from}
-            </text>
-          ))}
-        </g>
+        <StepText s={s} t={t} first={0} last={end} />
+        {t.loop !== undefined && <LoopArrow s={s} t={t} />}
         <Lanes s={s} t={t} w={window} />
         <Messages s={s} t={t} w={window} />
-        <Events s={s} t={t} w={window} first={0} last={end} labels />
+        <Events s={s} t={t} first={0} last={end} />
         <BarLabels s={s} t={t} w={window} left={0} />
         <text class="lane-text" x={-NAMES + 8} y={s.numbers}>
           {letter}
@@ -67,6 +62,7 @@ export function Still({ t, shared, own, letter }: Props) {
 function place(t: Trace, shared: number): Scene {
   const columns: Column[] = fold(t.length, (i) => i > shared - BEFORE).slice(0, MAX_COLUMNS);
   const width = Math.max(52, Math.min(150, widthForLabels(t)));
-  const plan = layout(t, columns, width, () => true, false, rooms(t, width));
-  return { plan, rows: [], across: AXIS + plan.across + 6, axis: AXIS, numbers: 15, vertical: false, still: true };
+  const plan = layout(t, columns, width, () => true, false, rooms(t));
+  const top = band(t, width);
+  return { plan, rows: [], across: top.axis + plan.across + 6, vertical: false, names: NAMES, ...top };
 }

@@ -1,17 +1,17 @@
 // The state of the page, as signals. `view` mirrors the URL; the rest is derived from it and from the trace.
 
 import { batch, computed, effect, signal } from "@preact/signals";
-import { adopt, laneVars } from "../core/adopt.ts";
+import { adopt, laneVars, processVar } from "../core/adopt.ts";
 import { cone, directCauses } from "../core/causal.ts";
-import { diff, size } from "../core/diff.ts";
 import { columnOf, fold, unfolded } from "../core/fold.ts";
 import { fromJson, readTrace, type Trace } from "../core/itf.ts";
 import { widthForLabels } from "../core/labels.ts";
 import { decode } from "../core/json.ts";
 import { lasso } from "../core/lasso.ts";
-import { modelPart, parse, search } from "../core/search.ts";
-import { formatView, parseView, type View } from "../core/url.ts";
+import { parse, search } from "../core/search.ts";
+import { emptyView, formatView, parseView, type View } from "../core/url.ts";
 import { at, same } from "../core/value.ts";
+import { changeSize, constants } from "../core/variables.ts";
 import { flips, verdictStep } from "../core/words.ts";
 import * as api from "./api.ts";
 import { embedded, embeddedText, exportNotice } from "./embedded.ts";
@@ -45,7 +45,7 @@ export const room = signal({ width: innerWidth, height: 600, narrow: innerWidth 
 // step changes.
 const query = computed(() => view.value.query ?? "");
 const filter = computed(() => view.value.filter);
-const zoomWanted = computed(() => view.value.zoom);
+export const zoomWanted = computed(() => view.value.zoom);
 const orientation = computed(() => view.value.orientation);
 const rangeKey = computed(() => view.value.range?.join("-") ?? "");
 /** The selected range of steps, if any. Steps outside it are folded. */
@@ -57,6 +57,12 @@ export const pins = computed(() => JSON.parse(pinKey.value) as string[]);
 export const shownActors = computed(() => JSON.parse(actorKey.value) as string[] | null);
 export const timeScale = computed(() => view.value.axis === "time");
 export const searching = computed(() => query.value !== "");
+
+const hideKey = computed(() => JSON.stringify(view.value.hide ?? null));
+export const constantVars = computed(() => (trace.value?.foreign === true ? constants(trace.value) : []));
+export const hiddenVars = computed(() => (JSON.parse(hideKey.value) as string[] | null) ?? constantVars.value);
+/** The variables that are shown, those that change first. */
+export const shownVars = computed(() => [...(trace.value?.vars ?? []).filter((name) => !constantVars.value.includes(name)), ...constantVars.value].filter((name) => !hiddenVars.value.includes(name)));
 
 /** The selected step. */
 export const step = computed(() => {
@@ -91,7 +97,12 @@ export const columns = computed(() => {
   const inside = (i: number): boolean => (keep === null || keep.has(i)) && (part === null || (i >= part[0] && i <= part[1]));
   return fold(t.length, (i) => i === 0 || i === end || i === now || inside(i));
 });
-export const vertical = computed(() => (orientation.value ?? (room.value.narrow ? "v" : "h")) === "v");
+/** Time runs downwards, with a sentence beside each step, unless the run is long or its lanes leave no room for that. */
+export const vertical = computed(() => {
+  const t = trace.value;
+  const fits = t === null || ((t.length <= MEASURED || room.value.narrow) && t.actors.length <= Math.max(8, room.value.width / 80));
+  return (orientation.value ?? (fits ? "v" : "h")) === "v";
+});
 /**
  * Runs of up to `LABELLED` states show every label in full. In longer runs, a column is widened for its label
  * to at most `WIDEST` pixels.
@@ -99,13 +110,13 @@ export const vertical = computed(() => (orientation.value ?? (room.value.narrow 
 const LABELLED = 42;
 const WIDEST = 70;
 /** In runs with more states than this, label widths are not measured, because that would be slow. */
-const MEASURED = 400;
+export const MEASURED = 400;
 /** Width of a column. Short runs fill the screen, long ones scroll. */
 export const zoom = computed(() => {
   const set = zoomWanted.value;
   if (set !== undefined) return Math.max(3, Math.min(120, set));
-  if (vertical.value) return 34;
-  const fit = Math.floor((room.value.width - 310) / Math.max(1, columns.value.length));
+  if (vertical.value) return 26;
+  const fit = Math.floor((room.value.width - 240) / Math.max(1, columns.value.length));
   const t = trace.value;
   // In a short run, columns are as wide as the labels need. In a long run, labels are truncated and the panel
   // below shows them in full.
@@ -121,16 +132,6 @@ function eventful(t: Trace, i: number): boolean {
   if (pins.value.some((p) => !same(at(t.states.get(i - 1), p), at(t.states.get(i), p)))) return true;
   if (t.foreign && pins.value.length === 0) return changeSize(t, i) > 0;
   return t.properties.some((p) => p.values[i] !== p.values[i - 1]);
-}
-
-const sizes = new WeakMap<Trace, Int32Array>();
-/** The number of values that a step changed (cached). */
-export function changeSize(t: Trace, i: number): number {
-  let known = sizes.get(t);
-  if (!known) sizes.set(t, (known = new Int32Array(t.length).fill(-1)));
-  if (i === 0) return 0;
-  if ((known[i] as number) < 0) known[i] = size(diff(modelPart(t, i - 1), modelPart(t, i)));
-  return known[i] as number;
 }
 
 /** Changes the view. The mode `jump` adds an entry to the browser's history, and `scrub` does not. */
@@ -163,6 +164,12 @@ function flushAddress(): void {
   history.replaceState(null, "", `#${formatView(view.peek())}`);
 }
 addEventListener("pagehide", flushAddress);
+
+/** Opens another page, with no settings of this one but the theme. */
+export function visit(page: View["page"], id = ""): void {
+  const reset = Object.fromEntries(Object.keys(view.value).filter((key) => key !== "theme").map((key) => [key, undefined]));
+  go({ ...reset, ...emptyView(page, id) });
+}
 
 /** Removes the given optional fields from the view, so that they take their defaults. */
 export function clear(...keys: (keyof View)[]): void {
@@ -315,14 +322,14 @@ async function check(id: string, fresh: () => boolean): Promise<void> {
     const answer = await api.verify(id);
     if (fresh()) verified.value = answer;
   } catch (e) {
-    if (fresh()) verified.value = { verified: false, sentence: `not replayed: ${(e as Error).message}` };
+    if (fresh()) verified.value = { verified: false, unknown: true, sentence: (e as Error).message };
   }
 }
 
 /** Shows a trace, with a notice for each part of the link that does not apply to it. */
 export function show(read: Trace): void {
   const v = view.peek();
-  const lanes = read.foreign ? (v.lanes ?? remembered(read.source)) : "";
+  const lanes = read.foreign ? (v.lanes ?? remembered(read.source) ?? processVar(read)) : "";
   const t = lanes !== "" && laneVars(read).includes(lanes) ? adopt(read, lanes) : read;
   const odd: string[] = [...(exportNotice === "" ? [] : [exportNotice]), ...t.notices];
   if (v.step !== undefined && v.step >= t.length) odd.push(`This link asks for step ${v.step}; the run ends at step ${t.length - 1}, which is shown.`);
@@ -358,18 +365,21 @@ export function asLanes(lanes: string): void {
   show({ ...t, actors: [], spans: [], steps: t.steps.map(({ actor, ...step }) => step) });
 }
 
-function remembered(source: string): string {
+function remembered(source: string): string | null {
   try {
-    return localStorage.getItem(`lanes ${source}`) ?? "";
+    return localStorage.getItem(`lanes ${source}`);
   } catch {
-    return "";
+    return null;
   }
 }
 
-/** Opens a file that was dropped or chosen. */
+/** Opens a file that was dropped or chosen. The server replays it, if there is one and it accepts the file. */
 export async function openFile(file: File): Promise<void> {
   try {
-    const t = readTrace(decode(await file.arrayBuffer()), "");
+    const text = decode(await file.arrayBuffer());
+    const t = readTrace(text, "");
+    const kept = api.served && !embedded && file.size <= api.MAX_BODY ? await api.keep(text).catch(() => null) : null;
+    if (kept !== null) return visit("trace", kept.id);
     requested = "file";
     history.replaceState(null, "", "#");
     batch(() => {

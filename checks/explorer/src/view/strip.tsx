@@ -5,7 +5,8 @@ import { useEffect, useRef } from "preact/hooks";
 import type { Trace } from "../core/itf.ts";
 import { moment, verdictStep } from "../core/words.ts";
 import { Glyph } from "./glyph.tsx";
-import { changeSize, clear, flipSteps, hits, kept, loop, move, playing, range, room, select, step, theme, trace } from "./store.ts";
+import { changeSize } from "../core/variables.ts";
+import { clear, flipSteps, hits, kept, loop, move, playing, range, room, select, step, theme, trace } from "./store.ts";
 
 /** The minimap slider and the playback controls. */
 export function Strip() {

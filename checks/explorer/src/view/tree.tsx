@@ -3,7 +3,7 @@
 
 import { useState } from "preact/hooks";
 import { signal } from "@preact/signals";
-import type { Change } from "../core/diff.ts";
+import { isElement, type Change } from "../core/diff.ts";
 import { children, joinPath, show, type Value } from "../core/value.ts";
 import { placeWords } from "../core/places.ts";
 import { go, trace, view } from "./store.ts";
@@ -52,9 +52,6 @@ function Text({ value, limit }: { value: Value; limit: number }) {
   );
 }
 
-// A set element has no name: its value identifies it.
-const isElement = (c: Change): boolean => (c.kind === "added" || c.kind === "removed") && c.key === undefined && c.from === undefined && c.name === show(c.kind === "added" ? c.after : c.before, 60);
-
 /** A difference as a list. */
 export function Difference({ change }: { change: Change }) {
   return (
@@ -64,7 +61,7 @@ export function Difference({ change }: { change: Change }) {
   );
 }
 
-function Part({ change, names }: { change: Change; names: string[] }) {
+function Part({ change, names, under = names }: { change: Change; names: string[]; under?: string[] }) {
   const here = change.name === "" ? names : [...names, change.name];
   const path = joinPath(here);
   if (change.kind === "inside") {
@@ -75,6 +72,8 @@ function Part({ change, names }: { change: Change; names: string[] }) {
       inner = inner.under[0];
       at = [...at, inner.name];
     }
+    const [only] = inner.under;
+    if (only !== undefined && inner.under.length === 1 && !isElement(only)) return <Part change={only} names={at} under={names} />;
     const list = inner.under.map((c, i) => <Part key={`${c.kind}${c.name}${i}`} change={c} names={at} />);
     return (
       <li>
@@ -85,7 +84,7 @@ function Part({ change, names }: { change: Change; names: string[] }) {
   }
   return (
     <li class={`leaf ${change.kind}`} onPointerEnter={() => (focused.value = path)} onFocusIn={() => (focused.value = path)}>
-      {!isElement(change) && <Label names={here} under={names} />}{" "}
+      {!isElement(change) && <Label names={here} under={under} />}{" "}
       <span class="values">
         {change.kind === "removed" ? <s><Text value={change.before} limit={120} /></s> : change.kind === "added" ? null : <s><Text value={change.before} limit={120} /></s>}
         {change.kind === "changed" && <span class="arrow"> → </span>}

@@ -54,7 +54,7 @@ for (const name of names) {
     await on(name, url, {}, async (page, seen) => {
       const title = await text(page, "h1");
       if (check) {
-        assert.match(title, { planted: /CAUGHT/, refutation: /REFUTED/, witness: /REACHED/ }[groupOf(check)] ?? /VIOLATED/);
+        assert.match(title, groupOf(check) === "witness" ? /REACHED/ : /VIOLATED/);
         assert.ok(title.includes(check.text), title);
         if (file.loop === undefined) assert.equal(await stepOf(page), check.at, "opens at the verdict step");
         const spoken = await page.locator("[role=slider]").getAttribute("aria-valuetext");
@@ -89,6 +89,7 @@ for (const name of names) {
       [420, "light"],
     ]) {
       await on(`${name}-${width}-${colorScheme}`, url, { width, colorScheme }, async (page) => {
+        if (width !== 1400 || colorScheme === "dark") await page.keyboard.press("End"); // This opens the panels.
         const wide = await page.evaluate(() => document.documentElement.scrollWidth);
         assert.ok(wide <= width, `the page is ${wide} px wide in a window of ${width}`);
         const background = await page.evaluate(() => getComputedStyle(document.body).backgroundColor);
@@ -154,7 +155,7 @@ test("keyboard shortcuts work as the help dialog describes", { skip }, async () 
     assert.equal(await stepOf(page), 12);
     await page.keyboard.press("Escape");
     await page.keyboard.press("v");
-    await at(page, /v=v/);
+    await at(page, /v=h/);
     await page.keyboard.press("?");
     await page.waitForSelector("dialog[open]");
     await page.keyboard.press("Escape");
@@ -174,7 +175,7 @@ test("a click selects a step, and a shift-click shows the causal relation to ano
       const texts = [...document.querySelectorAll(".axis text")];
       return [1, 4].map((i) => {
         const b = texts.find((t) => t.textContent === String(i)).getBoundingClientRect();
-        return { x: b.x + b.width / 2, y: box.y + 40 };
+        return { x: box.x + 300, y: b.y + b.height / 2 };
       });
     });
     await page.mouse.click(place[1].x, place[1].y);
@@ -234,7 +235,7 @@ test("an exported SVG has the verdict, the actor names and legible labels", { sk
     for (const actor of fixture("paxos-agreement").harness.actors) assert.match(svg, new RegExp(`>${actor.name}( ✗)?</text>`));
     assert.match(svg, /CAUGHT: agreement/);
     assert.match(svg, /learner 1 › learned is x since step 9/);
-    assert.match(svg, /paint-order="stroke"/, "the text outline is painted behind the text");
+    assert.match(svg, /<tspan[^>]*font-size="13px"[^>]*>[^<]*receives/, "the captions keep their style");
   });
 });
 
@@ -244,7 +245,7 @@ test("the first screen names the values that violate the property, with the step
     const { evidence } = fixture("paxos-agreement").harness;
     assert.ok(evidence.length > 0, "the fixture has evidence");
     const head = await text(page, "header");
-    for (const one of evidence) assert.ok(head.includes(one.value) && head.includes(`step ${one.since}`), `${one.path} in ${head}`);
+    for (const one of evidence) assert.ok(head.includes(one.value) !== one.value.includes("{") && head.includes(`step ${one.since}`), `${one.path} in ${head}`);
     assert.match(head, /learner 1 › learned is x/);
     assert.deepEqual(await page.locator(".lane-name.culprit").allInnerTexts(), ["acceptor 2", "acceptor 3", "learner 1"]);
     assert.equal(await page.locator(".halo.led").count(), 2, "the steps that wrote them are marked");
@@ -253,7 +254,7 @@ test("the first screen names the values that violate the property, with the step
 
 test("dragging the axis keeps a range of steps and folds the others", { skip }, async () => {
   const url = pageFile("paxos-agreement", fixture("paxos-agreement"));
-  await on("range", url, {}, async (page) => {
+  await on("range", `${url}#v=h`, {}, async (page) => {
     const place = (i) => page.evaluate((n) => {
       const b = [...document.querySelectorAll(".axis text")].find((t) => t.textContent === String(n)).getBoundingClientRect();
       return { x: b.x + b.width / 2, y: b.y + b.height / 2 };
@@ -356,7 +357,7 @@ test("a file dropped on the empty page opens", { skip }, async () => {
   assert.match(await text(page.page, ".notices"), /y\.json: .*states/);
   await page.page.setInputFiles("input[type=file]", { name: "x.itf.json", mimeType: "application/json", buffer: Buffer.from(JSON.stringify(fixture("paxos-starved"))) });
   await settled(page.page);
-  assert.match(await text(page.page, ".culprit"), /repeat forever/);
+  assert.match(await text(page.page, ".forever"), /repeat forever/);
   await page.close();
 });
 
@@ -388,8 +389,9 @@ test("the served runs page groups the runs and opens them; a missing run shows a
       seen.errors.length = 0; // The browser itself logs the 404.
       await page.getByRole("button", { name: "all runs" }).click();
       await page.waitForSelector(".run");
+      await page.getByRole("button", { name: "result", exact: true }).click();
       const headings = await page.locator(".runs h2").allInnerTexts();
-      assert.deepEqual(headings.map((h) => h.replace(/\s+\d+$/, "")), ["Refuted, as expected", "Demonstrations", "Planted defects", "Witnesses", "Other traces"]);
+      assert.deepEqual(headings.map((h) => h.replace(/\s+\d+$/, "")), ["refuted claims", "runs with planted defects", "demonstrations", "witnesses", "other traces"]);
       await serious(page);
       await page.locator(".run a", { hasText: "PX-S1" }).first().click();
       await settled(page);

@@ -14,7 +14,9 @@ test("a loop is drawn with its fairness, and a deadlock says what each node wait
   try {
     for (const [file, mark, sentence] of cases) {
       const { page, close } = await open(browser, pageFile("lasso", file), {});
-      assert.match(await page.locator(".sentence").first().innerText(), sentence);
+      assert.match(await page.locator(".sentence").first().textContent(), sentence);
+      assert.match(await page.locator(".caption").last().textContent(), file === loop ? /again from step 6, forever/ : /stays here forever/);
+      await page.keyboard.press("v");
       assert.equal(await page.locator(".loop text").textContent(), mark);
       await close();
     }

@@ -62,7 +62,7 @@ export async function open(browser, url, { width = 1400, height = 900, colorSche
 /** A mock explorer server that serves the fixtures, for features that need a server. */
 export async function serve(extra = {}) {
   const verified = extra.verified ?? (() => ({ verified: true, sentence: "replayed" }));
-  let runs = names.map((id) => listed(id, fixture(id)));
+  let runs = extra.runs ?? names.map((id) => listed(id, fixture(id)));
   const ids = new Map(names.map((id) => [id, id]));
   let version = 1;
   const server = createServer((req, res) => {
@@ -71,6 +71,7 @@ export async function serve(extra = {}) {
     if (url.pathname === "/") return res.writeHead(200, { "content-type": "text/html" }).end(readFileSync(board));
     if (url.pathname === "/api/runs") return json({ folder: "target/quorate/traces", version, runs, untraced: extra.untraced ?? [], models: extra.models ?? [], defects: extra.defects !== undefined });
     if (url.pathname === "/api/defects" && extra.defects) return json(extra.defects);
+    if (url.pathname === "/api/open" && extra.opened) return json({ id: extra.opened });
     if (url.pathname === "/api/events") {
       const answer = (left) => (version !== Number(url.searchParams.get("after")) || left === 0 ? json({ version }) : setTimeout(answer, 50, left - 1));
       return answer(400);
@@ -117,6 +118,28 @@ function listed(id, t) {
     id, file: `${id}.itf.json`, protocol: c.protocol ?? "", kind: c.kind ?? "", model: c.model ?? "", scope: c.scope ?? "", property: c.property ?? "", text: c.text ?? "", verdict: c.verdict ?? "", expect: c.expect ?? "",
     description: t["#meta"].description, at: c.at ?? t.states.length - 1, steps: t.states.length - 1, group: groupOf(c), signature: id, spark: t.states.map((_, i) => (i * 7) % 5),
   };
+}
+
+/** Runs in the page. Lists clipped text, text that touches an arrow, a ring or other text, and messages without a sender. */
+export function clutter() {
+  const all = (selector) => [...document.querySelectorAll(selector)];
+  const meets = (a, b) => a.x < b.x + b.width && b.x < a.x + a.width && a.y + 2 < b.y + b.height && b.y + 2 < a.y + a.height;
+  const found = all("h1, .reason, .name span").filter((el) => el.scrollWidth > el.clientWidth + 1 || el.scrollHeight > el.clientHeight + 2).map((el) => `clipped: ${el.textContent}`);
+  const texts = all(".caption text, .label text");
+  const boxes = [...texts, ...all(".message, .halo, .dot")].map((el) => el.getBBox());
+  const view = document.querySelector("svg.picture").viewBox.baseVal;
+  if (texts.length === 0) found.push("no step has a text");
+  texts.forEach((text, k) => {
+    if (boxes.some((box, other) => other !== k && meets(box, boxes[k]))) found.push(`crossed: ${text.textContent}`);
+    if (text.closest(".caption") && boxes[k].x + boxes[k].width > view.width) found.push(`clipped: ${text.textContent}`);
+  });
+  const marks = all(".dot, .origin").map((el) => el.getBBox());
+  for (const way of all(".message .way")) {
+    const { x, y } = way.getPointAtLength(0);
+    const start = { x, y, width: 0, height: 0 };
+    if (meets(start, view) && !marks.some((mark) => meets(start, mark))) found.push(`starts nowhere: ${way.parentNode.textContent}`);
+  }
+  return found;
 }
 
 /** Saves a screenshot of a page on which a test failed. */

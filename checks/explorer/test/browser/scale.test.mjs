@@ -20,7 +20,7 @@ async function opening(url) {
   for (let k = 0; k < 4; k++) {
     const { page, close } = await open(browser, "about:blank");
     const began = Date.now();
-    await page.goto(url, { waitUntil: "commit" });
+    await page.goto(`${url}#v=h`, { waitUntil: "commit" });
     await page.waitForSelector("svg.picture .event");
     times.push(Date.now() - began);
     await close();
@@ -30,7 +30,7 @@ async function opening(url) {
 
 // For each zoom level: the CPU milliseconds per step (best of two rounds), and the number of DOM elements.
 async function stepping(url, from, by) {
-  const { page, seen, close } = await open(browser, `${url}#s=${from}`);
+  const { page, seen, close } = await open(browser, `${url}#v=h&s=${from}`);
   await page.waitForSelector("svg.picture .event");
   await page.waitForTimeout(1500);
   const cdp = await page.context().newCDPSession(page);
@@ -41,7 +41,7 @@ async function stepping(url, from, by) {
   for (const zoom of ["", "&z=24", "&z=9", "&z=3"]) {
     const rounds = [];
     for (let round = 0; round < 2; round++) {
-      await page.goto(`${url}#s=${from}${zoom}`);
+      await page.goto(`${url}#v=h&s=${from}${zoom}`);
       await page.waitForTimeout(300);
       const before = await spent();
       await page.evaluate(async (by) => {

@@ -98,7 +98,7 @@ test("Debug braces are stripped from labels", () => {
   const t = fromJson({ states: [{ x: 1 }, { x: 2 }], harness: { schema: "protocol-trace/1", actors: [{ id: "r1", name: "replica 1" }], steps: [{}, { actor: "r1", label }], alternatives: [[{ label: "Accept { a: 1 }" }], []] } });
   assert.equal(t.steps[1]?.label, "replica 1 receives Prepare");
   assert.equal(stepShort(t, t.steps[1] as Step), "receives Prepare");
-  assert.equal(t.alternatives[0]?.[0]?.label, "Accept");
+  assert.equal(t.alternatives[0]?.[0]?.label, "Accept (a 1)");
 });
 
 test("a step's key `abstract` is read as `refines`, which takes precedence", () => {

@@ -3,6 +3,7 @@
 mod aliases;
 mod falsify;
 mod hostile;
+mod other_tools;
 mod sampled;
 mod searched;
 mod summary;

@@ -125,3 +125,15 @@ fn another_release_may_differ_in_triggers_and_in_properties_that_hold() {
         assert_eq!(run_edited(&["replay"], change).0, 1);
     }
 }
+
+#[test]
+fn verify_says_that_the_model_has_changed_if_it_has_a_new_action() {
+    let (code, text) = run_edited(&["trace", "verify"], |trace| {
+        trace["harness"]["alternatives"][0].as_array_mut().unwrap().pop();
+    });
+    assert_eq!(code, 1, "{text}");
+    assert!(
+        text.contains("the model has changed since the trace was written: in state 0 it now offers"),
+        "{text}"
+    );
+}

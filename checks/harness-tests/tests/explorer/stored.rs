@@ -134,3 +134,33 @@ fn a_stored_run_can_be_explained_minimised_compared_and_exported() {
     let page = site.answer(&request(&format!("/api/t/{id}/page")), PORT);
     assert!(page.kind.starts_with("text/html") && page.body.contains("at most one client holds the lock"));
 }
+
+#[test]
+fn a_file_opened_in_the_page_is_replayed() {
+    let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
+    check_all(&registry, folder.path());
+    let site = site(&registry, &folder.path().join("empty"));
+    let text = fs::read_to_string(&files(folder.path())[0]).unwrap();
+    let kept: Value = serde_json::from_str(&site.answer(&post("/api/open", &text), PORT).body).unwrap();
+    assert_eq!(get(&site, &format!("/api/verify/{}", kept["id"].as_str().unwrap()))["verified"], true);
+    assert_eq!(site.answer(&post("/api/open", "{}"), PORT).status, 400);
+}
+
+#[test]
+fn the_files_of_tlc_are_listed_and_served_as_itf_and_other_json_is_reported() {
+    let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
+    fs::write(
+        folder.path().join("gate.json"),
+        r#"{"counterexample": {"state": [[1, {"n": 5}]], "action": []}}"#,
+    )
+    .unwrap();
+    fs::write(folder.path().join("settings.json"), "{}").unwrap();
+    let site = site(&registry, folder.path());
+    let all = get(&site, "/api/runs");
+    assert_eq!((all["runs"].as_array().unwrap().len(), &all["runs"][0]["file"]), (1, &"gate.json".into()));
+    assert_eq!(all["skipped"][0], "settings.json: states: this key is required");
+    assert_eq!(
+        get(&site, &format!("/api/t/{}", all["runs"][0]["id"].as_str().unwrap()))["states"][0]["n"],
+        5
+    );
+}

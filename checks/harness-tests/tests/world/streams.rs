@@ -265,6 +265,21 @@ fn a_trace_with_a_broken_connection_shows_servers_and_clients_and_replays() {
 }
 
 #[test]
+fn a_message_that_is_lost_at_once_is_drawn_from_the_step_that_sends_it() {
+    let model = WorldModel::new(scope(1, 1));
+    let init = model.init_states().remove(0);
+    let cut = taken(&model, &init, cuts);
+    let read = model.next_steps(&cut).into_iter().find(|(event, _)| arrives_at(0)(event)).unwrap();
+    let steps = [(Event::Cut { connection: FIRST }, cut), read];
+    let trace = Recorder::new(&model, Form::serde()).trace(&init, &steps, CheckInfo::default());
+    let receipts = trace.harness.unwrap().messages.into_iter().filter(|message| message.kind == "Receipt");
+    assert_eq!(
+        receipts.map(|receipt| (receipt.sent, receipt.fate)).collect::<Vec<_>>(),
+        [(2, Delivery::Dropped)]
+    );
+}
+
+#[test]
 fn once_faults_stop_both_ends_of_a_broken_connection_drain_it_and_see_it_close() {
     let is_settled = |_: &Posts, world: &In| {
         let read_all = |at| office(world, at).is_some_and(|office| office.heard.len() == 3 - usize::from(at));

@@ -26,7 +26,7 @@ Exit codes:
 }
 
 #[derive(Parser, Debug)]
-#[command(version, disable_help_subcommand = true)]
+#[command(version)]
 pub(super) struct Cli {
     #[command(subcommand)]
     pub(super) command: Command,
@@ -52,6 +52,9 @@ pub(super) enum Command {
         /// The folder in which to look up trace names and ids
         #[arg(long, value_name = "DIR", default_value = crate::registry::TRACES)]
         traces: PathBuf,
+        /// Do not print these variables
+        #[arg(long, value_name = "VARIABLE", value_delimiter = ',')]
+        hide: Vec<String>,
     },
     /// Verify, shorten or export traces
     #[command(subcommand)]
@@ -147,22 +150,25 @@ pub(super) enum Progress {
 pub(super) enum TraceCommand {
     /// Replay traces and check that everything in the files matches the model
     Verify {
-        /// Trace files
+        /// Trace files, or names or ids of traces in target/quorate/traces
         #[arg(required = true)]
         traces: Vec<PathBuf>,
     },
     /// Export a trace as a web page (.html), a Rust test (.rs), Markdown (.md) or ITF (.json)
     Export {
-        /// A trace file
+        /// A trace file, or the name or id of a trace in target/quorate/traces
         trace: PathBuf,
         /// The file to write; its extension selects the format
         #[arg(short, long, value_name = "FILE")]
         output: PathBuf,
+        /// Leave these variables out of the Markdown
+        #[arg(long, value_name = "VARIABLE", value_delimiter = ',')]
+        hide: Vec<String>,
     },
     /// Shorten a trace by removing the steps that are not needed to reproduce it
     #[command(visible_alias = "shorten")]
     Minimise {
-        /// A trace file
+        /// A trace file, or the name or id of a trace in target/quorate/traces
         trace: PathBuf,
         /// The file to write
         #[arg(short, long, value_name = "FILE")]
@@ -182,9 +188,12 @@ pub(super) struct DefectsArgs {
 
 #[derive(Args, Debug)]
 pub(super) struct ExploreArgs {
-    /// A trace file, a folder of traces, a protocol or a model [default: target/quorate/traces]
+    /// A trace's file, name or id, a folder of traces, a protocol or a model [default: the traces folder]
     #[arg(value_name = "TARGET")]
     pub(super) what: Option<String>,
+    /// The folder in which to look up trace names and ids
+    #[arg(long, value_name = "DIR", default_value = crate::registry::TRACES)]
+    pub(super) traces: PathBuf,
     /// The port to listen on (loopback only); 0 picks a free port
     #[arg(long, default_value_t = 7777)]
     pub(super) port: u16,

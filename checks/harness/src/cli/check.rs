@@ -2,6 +2,7 @@
 
 use super::args::{CheckArgs, Progress};
 use super::brief::Brief;
+use super::names::suggestions;
 use super::out::Out;
 use super::paint::Paint;
 use super::property::nearest;
@@ -124,7 +125,7 @@ fn run_and_print(
 }
 
 /// Returns the selected checks, grouped by protocol, and the checks that are skipped only because of their
-/// tier. The error for an unknown name lists the known names.
+/// tier. The error for an unknown name suggests known names.
 fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check>, Vec<&'a Check>), Failure> {
     super::known_protocols(registry, &args.protocols)?;
     let named: Vec<&Check> = registry.checks().iter().filter(|check| named(check, args)).collect();
@@ -136,12 +137,8 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check
     let with_property: Vec<&Check> = named.iter().filter(has).copied().collect();
     if with_property.is_empty() {
         let property = args.property.as_deref().unwrap_or_default();
-        let is_text = property.contains(char::is_whitespace);
-        return Err(if is_text {
-            nearest(registry, property)
-        } else {
-            super::unknown_property(named, property)
-        });
+        let elsewhere = unselected(registry, &format!("the property {property}"), |check| has(&&check));
+        return Err(elsewhere.unwrap_or_else(|| nearest(registry.program(), &named, property)));
     }
     let (mut selected, left_out): (Vec<&Check>, _) =
         with_property.into_iter().partition(|check| check.tier() <= args.tier());
@@ -163,16 +160,16 @@ fn in_scope<'a>(
     named: Vec<&'a Check>,
     args: &CheckArgs,
 ) -> Result<Vec<&'a Check>, Failure> {
-    let scope = |check: &Check| check.identity().scope.clone();
     let mut checks = named.clone();
     if let Some(wanted) = &args.scope {
-        checks.retain(|check| {
+        let has = |check: &Check| {
             registry.scope_names(check.identity()).any(|name| name.eq_ignore_ascii_case(wanted))
-        });
+        };
+        checks.retain(|check| has(check));
         if checks.is_empty() {
-            let known: BTreeSet<String> = named.iter().map(|check| scope(check)).collect();
-            let known: Vec<String> = known.into_iter().filter(|name| !name.is_empty()).collect();
-            return Err(fail(format!("unknown scope {wanted}; expected one of {}", known.join(", "))));
+            let known = suggestions(wanted, named.iter().map(|check| check.identity().scope.as_str()));
+            let unknown = fail(format!("unknown scope {wanted}; {known}. `list` describes them"));
+            return Err(unselected(registry, &format!("the scope {wanted}"), has).unwrap_or(unknown));
         }
     }
     if args.seeds.is_some() {
@@ -185,6 +182,15 @@ fn in_scope<'a>(
         }
     }
     Ok(checks)
+}
+
+/// The error for a scope or property that exists, but only in checks that the other arguments exclude.
+fn unselected(registry: &Registry, what: &str, has: impl Fn(&Check) -> bool) -> Option<Failure> {
+    let others = registry.checks().iter().filter(|check| has(check));
+    let protocols: BTreeSet<&str> = others.map(|check| check.identity().protocol.as_str()).collect();
+    let protocols = Vec::from_iter(protocols).join(", ");
+    (!protocols.is_empty())
+        .then(|| fail(format!("no selected check has {what}; other checks of {protocols} have it")))
 }
 
 fn named(check: &Check, args: &CheckArgs) -> bool {

@@ -1,16 +1,18 @@
 //! `explore`: starts the explorer over stored traces and registered models.
 
 use super::args::ExploreArgs;
+use super::lookup;
+use super::names::suggestions;
 use super::out::Out;
 use super::{Failure, fail};
 use crate::explorer::{MAX_PAGE_BYTES, Start, serve, with_test};
-use crate::registry::{Context, LiveModel, Registry};
+use crate::registry::{LiveModel, Registry};
 use crate::trace::Trace;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// The page to open first.
-enum Subject<'r> {
+pub(super) enum Subject<'r> {
     /// A folder of traces.
     Folder(PathBuf),
     /// One trace file, and its id.
@@ -21,14 +23,14 @@ enum Subject<'r> {
 
 /// Serves the explorer until the process is interrupted.
 pub(super) fn explore(registry: &Registry, args: &ExploreArgs, out: &mut Out<'_>) -> Result<u8, Failure> {
-    let subject = subject(registry, args.what.as_deref())?;
+    let subject = subject(registry, args.what.as_deref(), &args.traces)?;
     if args.stateright {
         return stateright(registry, &subject, args.port, out);
     }
     let (place, page) = match &subject {
         Subject::Folder(folder) => (folder.clone(), "#/".to_owned()),
         Subject::File(file, id) => (file.clone(), format!("#/t/{id}")),
-        Subject::Model(_, name) => (traces(), format!("#/m/{}/", name.replace('/', "%2F"))),
+        Subject::Model(_, name) => (args.traces.clone(), format!("#/m/{}/", name.replace('/', "%2F"))),
     };
     let folder = if place.is_file() { place.parent().unwrap_or(Path::new("")) } else { &place };
     let defects = Some(super::defects::file(folder));
@@ -52,29 +54,28 @@ pub(super) fn page(registry: &Registry, trace: &Trace) -> String {
     crate::explorer::page(&with_test(registry, trace), MAX_PAGE_BYTES)
 }
 
-fn traces() -> PathBuf {
-    Context::default().traces.unwrap_or_default()
-}
-
-fn subject<'r>(registry: &'r Registry, what: Option<&str>) -> Result<Subject<'r>, Failure> {
-    let Some(what) = what else { return Ok(Subject::Folder(traces())) };
+/// Resolves the argument of `explore`. Names and ids of traces are looked up in the folder `traces`.
+pub(super) fn subject<'r>(
+    registry: &'r Registry,
+    what: Option<&str>,
+    traces: &Path,
+) -> Result<Subject<'r>, Failure> {
+    let Some(what) = what else { return Ok(Subject::Folder(traces.to_owned())) };
     let path = Path::new(what);
     if path.is_dir() {
         return Ok(Subject::Folder(path.to_owned()));
     }
-    if path.is_file() {
-        let trace = Trace::load(path).map_err(|error| fail(format!("{what}: {error}")))?;
-        return Ok(Subject::File(path.to_owned(), trace.id()));
-    }
-    if let Some(live) = registry.model_named(what) {
+    if let Some(live) = registry.model_named(what).filter(|_| !path.is_file()) {
         return Ok(Subject::Model(live, what.to_owned()));
     }
-    let mut known: Vec<&str> = registry.models().map(|live| live.identity().model.as_str()).collect();
-    known.dedup();
-    Err(fail(format!(
-        "expected a file, folder, protocol or model, got {what}; the models are {}",
-        known.join(", ")
-    )))
+    if let Some(file) = lookup::locate(path, traces)? {
+        let (file, trace) = lookup::find(&file, traces)?;
+        return Ok(Subject::File(file, trace.id()));
+    }
+    let stored = lookup::names(traces);
+    let models = registry.models().flat_map(|live| [&live.identity().protocol, &live.identity().model]);
+    let known = suggestions(what, models.chain(&stored).map(String::as_str));
+    Err(fail(format!("{what} is not a file, folder, trace, protocol or model; {known}")))
 }
 
 /// Serves stateright's own Explorer for the model.

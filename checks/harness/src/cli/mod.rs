@@ -30,11 +30,15 @@ mod distributed;
 mod explore;
 mod linearize;
 mod list;
+mod lookup;
+mod names;
 mod out;
 mod paint;
 mod property;
 mod rerun;
 mod schedule;
+#[cfg(test)]
+mod tests;
 mod text;
 mod trace;
 
@@ -150,9 +154,11 @@ fn execute(
         Command::List { protocols, property: Some(property) } => {
             property::list_property(registry, protocols, property, out, paint)
         }
-        Command::Replay { trace, traces } => trace::replay(registry, trace, traces, out, paint),
+        Command::Replay { trace, traces, hide } => trace::replay(registry, trace, traces, hide, out, paint),
         Command::Trace(TraceCommand::Verify { traces }) => trace::verify(registry, traces, out, paint),
-        Command::Trace(TraceCommand::Export { trace, output }) => trace::export(registry, trace, output),
+        Command::Trace(TraceCommand::Export { trace, output, hide }) => {
+            trace::export(registry, trace, output, hide)
+        }
         Command::Trace(TraceCommand::Minimise { trace, output, states }) => {
             trace::minimise(registry, trace, output, *states, out)
         }
@@ -167,11 +173,10 @@ fn execute(
 fn unknown_property<'c>(checks: impl IntoIterator<Item = &'c Check>, id: &str) -> Failure {
     let properties = checks.into_iter().flat_map(Check::selectable);
     let known: BTreeSet<&str> = properties.map(|property| property.id.as_str()).collect();
-    let known: Vec<&str> = known.into_iter().collect();
     fail(match known.is_empty() {
         true => "no checks are registered".to_owned(),
         false => {
-            format!("unknown property {id}; expected one of {}. `list` describes them", known.join(", "))
+            format!("unknown property {id}; {}. `list` describes them", names::suggestions(id, known))
         }
     })
 }
@@ -181,7 +186,7 @@ fn known_protocols(registry: &Registry, named: &[String]) -> Result<(), Failure>
     let known: Vec<&str> = registry.protocols().iter().map(|protocol| protocol.name.as_str()).collect();
     match named.iter().find(|name| !known.contains(&name.as_str())) {
         Some(unknown) => {
-            Err(fail(format!("unknown protocol {unknown}; expected one of {}", known.join(", "))))
+            Err(fail(format!("unknown protocol {unknown}; {}", names::suggestions(unknown, known))))
         }
         None => Ok(()),
     }

@@ -3,6 +3,7 @@
 //! that the property depends on.
 
 use super::Failure;
+use super::names::mentions;
 use super::out::Out;
 use super::paint::Paint;
 use crate::plural::plural;
@@ -45,6 +46,10 @@ pub(super) fn list_property(
     let properties: Vec<(&Check, Property)> =
         checks.iter().flat_map(|check| properties(check).into_iter().map(|own| (*check, own))).collect();
     let mut ids = named(&properties, wanted);
+    if ids.len() > MAX_DESCRIBED && !ids.iter().any(|id| id.eq_ignore_ascii_case(wanted)) {
+        list_briefly(registry.program(), &properties, wanted, out);
+        return Ok(0);
+    }
     let mut others = Vec::new();
     if ids.is_empty() {
         let near = closest(properties.iter().map(|(_, own)| own), wanted);
@@ -82,7 +87,20 @@ pub(super) fn list_property(
     if !others.is_empty() {
         out.line(format!("Other partial matches: {}.", others.join(", ")));
     }
-    let (program, first) = (registry.program(), ids.first().map_or("", String::as_str));
+    let exact = ids.iter().find(|id| id.eq_ignore_ascii_case(wanted));
+    let first = exact.or(ids.first()).map_or("", String::as_str);
+    print_commands(registry.program(), first, &checks, &found, out);
+    Ok(0)
+}
+
+/// Prints the commands that check the property `first`.
+fn print_commands(
+    program: &str,
+    first: &str,
+    checks: &[&Check],
+    found: &[((&str, &str), Stated)],
+    out: &mut Out<'_>,
+) {
     let refined = checks.iter().find(|check| {
         let own = check.identity();
         own.runs_code
@@ -98,7 +116,20 @@ pub(super) fn list_property(
     out.line(format!(
         "`{program} check --property {first} -v` checks this property and prints the bounds of each scope."
     ));
-    Ok(0)
+}
+
+/// If more properties than this match some words, each gets one line.
+const MAX_DESCRIBED: usize = 6;
+
+fn list_briefly(program: &str, properties: &[(&Check, Property)], wanted: &str, out: &mut Out<'_>) {
+    let matching = properties.iter().filter(|(_, own)| has_words(own, wanted));
+    let texts: BTreeMap<&str, &str> = matching.map(|(_, own)| (&*own.id, &*own.text)).collect();
+    texts.iter().for_each(|(id, text)| out.line(format!("{id:<8} {text}")));
+    out.line(format!("`{program} list --property ID` describes one of these {}.", texts.len()));
+}
+
+fn has_words(property: &Property, wanted: &str) -> bool {
+    wanted.split_whitespace().all(|word| mentions(&property.text, word) || mentions(&property.id, word))
 }
 
 /// The notice printed if no property description contains every word of the query. It lists the query words
@@ -106,7 +137,7 @@ pub(super) fn list_property(
 fn partial_match_notice(properties: &[(&Check, Property)], wanted: &str, id: &str) -> String {
     let own = properties.iter().filter(|(_, own)| own.id == id);
     let known: Vec<String> = own.map(|(_, own)| own.text.to_lowercase()).collect();
-    let is_missing = |word: &&str| !known.iter().any(|text| text.contains(&word.to_lowercase()));
+    let is_missing = |word: &&str| !known.iter().any(|text| mentions(text, word));
     let missing: Vec<&str> = wanted.split_whitespace().filter(is_missing).collect();
     match missing.is_empty() {
         true => format!("No property matches every word. The closest is {id}:"),
@@ -132,21 +163,17 @@ fn properties(check: &Check) -> Vec<Property> {
     own
 }
 
-/// The property ids that match `wanted`: an exact id, or else every property whose description contains all
-/// words of `wanted`.
+/// The ids of the properties whose id or description has all words of `wanted`. A numbered id, such as `PX-S1`, is
+/// not a word, and matches only itself.
 fn named(properties: &[(&Check, Property)], wanted: &str) -> BTreeSet<String> {
     let ids = |is_wanted: &dyn Fn(&Property) -> bool| -> BTreeSet<String> {
         properties.iter().filter(|(_, own)| is_wanted(own)).map(|(_, own)| own.id.clone()).collect()
     };
     let same = ids(&|own| own.id.eq_ignore_ascii_case(wanted));
-    if !same.is_empty() {
+    if !same.is_empty() && wanted.contains(|c: char| c.is_ascii_digit()) {
         return same;
     }
-    let words = wanted.to_lowercase();
-    ids(&|own| {
-        let text = own.text.to_lowercase();
-        words.split_whitespace().all(|word| text.contains(word))
-    })
+    ids(&|own| has_words(own, wanted))
 }
 
 impl Stated {
@@ -222,34 +249,30 @@ fn beside(place: &str, name: &str) -> Option<String> {
     files.find(|file| file.is_file()).map(|file| file.display().to_string())
 }
 
-/// The error for a `--property` value that is not an id. It lists the closest matches, or all ids if nothing
-/// matches.
-pub(super) fn nearest(registry: &Registry, wanted: &str) -> Failure {
-    let near = closest(registry.checks().iter().flat_map(Check::properties), wanted);
-    let Some((first, _)) = near.first() else { return super::unknown_property(registry.checks(), wanted) };
+/// The error for a `--property` value that is not an id. It lists the closest matches.
+pub(super) fn nearest(program: &str, checks: &[&Check], wanted: &str) -> Failure {
+    let near = closest(checks.iter().copied().flat_map(Check::selectable), wanted);
+    let Some((first, _)) = near.first() else {
+        return super::unknown_property(checks.iter().copied(), wanted);
+    };
     let sentences: Vec<String> = near.iter().take(3).map(|(id, text)| format!("{id} ({text})")).collect();
     super::fail(format!(
-        "`check --property` expects an id; the closest matches are {}. Try `{} list --property {first}`",
+        "`check --property` expects an id; the closest matches are {}. Try `{program} list --property {first}`",
         sentences.join(", "),
-        registry.program()
     ))
 }
 
-/// The id and description of each property that shares words with `wanted`, best match first. Empty if `wanted`
-/// is a single word.
+/// The id and description of each property that shares words with `wanted`, best match first.
 fn closest<'r>(properties: impl Iterator<Item = &'r Property>, wanted: &str) -> Vec<(&'r str, &'r str)> {
     let words = wanted.to_lowercase();
     let words: Vec<&str> = words.split_whitespace().filter(|word| word.len() > 3).collect();
-    if !wanted.contains(char::is_whitespace) {
-        return Vec::new();
-    }
-    let shared = |text: &str| words.iter().filter(|word| text.to_lowercase().contains(**word)).count();
+    let shared = |text: &str| words.iter().filter(|word| mentions(text, word)).count();
     let mut near: Vec<(usize, &str, &str)> = properties
         .map(|own| (shared(&own.text), &*own.id, &*own.text))
         .filter(|(shared, ..)| *shared > 0)
         .collect();
     near.sort_by(|one, other| other.0.cmp(&one.0).then(one.cmp(other)));
-    near.dedup();
+    near.dedup_by_key(|(_, id, _)| *id);
     near.into_iter().map(|(_, id, text)| (id, text)).collect()
 }
 

@@ -1,12 +1,14 @@
 //! `replay` and `trace`: commands for traces.
 
+use super::lookup::{find, locate};
+use super::names::suggestions;
 use super::out::Out;
 use super::paint::Paint;
 use super::{Failure, fail};
 use crate::plural::plural;
-use crate::registry::{LiveModel, Registry};
+use crate::registry::{LiveModel, Registry, TRACES};
 use crate::stated::titled;
-use crate::trace::{Trace, ending, export, loop_heading, plain_steps, step_changes};
+use crate::trace::{PlainRun, Trace, ending, loop_heading, markdown, step_changes};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -16,13 +18,15 @@ pub(super) fn replay(
     registry: &Registry,
     named: &str,
     traces: &Path,
+    hide: &[String],
     out: &mut Out<'_>,
     paint: Paint,
 ) -> Result<u8, Failure> {
-    let (path, trace) = find(named, traces)?;
+    let (path, trace) = find(Path::new(named), traces)?;
+    known_variables(&trace, hide)?;
     trace.notices.iter().for_each(|notice| out.line(paint.warn(notice)));
     out.line(paint.strong(&trace.description));
-    print_steps(&trace, out, paint);
+    print_steps(&trace, hide, out, paint);
     let kind = trace.harness.as_ref().map(|harness| harness.check.kind.as_str());
     let model = match model_of(registry, &trace) {
         Ok(model) => model,
@@ -60,13 +64,31 @@ pub(super) fn replay(
     })
 }
 
-fn print_steps(trace: &Trace, out: &mut Out<'_>, paint: Paint) {
+/// Fails unless `trace` has all variables in `hide`.
+fn known_variables(trace: &Trace, hide: &[String]) -> Result<(), Failure> {
+    let known = trace.variables();
+    if let Some(name) = hide.iter().find(|name| !known.contains(*name)) {
+        return Err(fail(format!(
+            "unknown variable {name}; {}",
+            suggestions(name, known.iter().map(String::as_str))
+        )));
+    }
+    Ok(())
+}
+
+fn print_plain_steps(trace: &Trace, hide: &[String], out: &mut Out<'_>, paint: Paint) {
+    let run = PlainRun::of(trace, hide);
+    for (index, step) in run.steps.iter().enumerate() {
+        loop_heading(trace, index).into_iter().for_each(|heading| out.line(paint.strong(heading)));
+        out.line(format!("{index:>4}  {}", run.title(step)));
+        step.changes.iter().for_each(|change| out.line(paint.faint(&format!("        {change}"))));
+    }
+    run.ending.iter().for_each(|line| out.line(line));
+}
+
+fn print_steps(trace: &Trace, hide: &[String], out: &mut Out<'_>, paint: Paint) {
     let Some(harness) = &trace.harness else {
-        for (index, (label, changes)) in plain_steps(trace).enumerate() {
-            out.line(format!("{index:>4}  {label}"));
-            changes.iter().for_each(|change| out.line(paint.faint(&format!("        {change}"))));
-        }
-        return;
+        return print_plain_steps(trace, hide, out, paint);
     };
     let check = &harness.check;
     out.line(paint.faint(&format!("{} {} · {} · {}", check.protocol, check.model, check.kind, check.scope)));
@@ -86,7 +108,7 @@ fn print_steps(trace: &Trace, out: &mut Out<'_>, paint: Paint) {
         let actor = actor.map_or_else(String::new, |actor| format!("{}: ", actor.name));
         loop_heading(trace, index).into_iter().for_each(|heading| out.line(paint.strong(heading)));
         out.line(format!("{index:>4}  {actor}{label}{}", violated.concat()));
-        for change in before.iter().flat_map(|before| step_changes(before, &state)) {
+        for change in before.iter().flat_map(|before| step_changes(before, &state, hide)) {
             out.line(paint.faint(&format!("        {change}")));
         }
         before = Some(state);
@@ -104,7 +126,9 @@ pub(super) fn verify(
     let mut worst = 0;
     for path in paths {
         let name = path.display();
-        let loaded = Trace::load(path).map_err(|error| error.to_string());
+        let file = locate(path, Path::new(TRACES)).map_err(|Failure(problem)| problem);
+        let loaded = file
+            .and_then(|file| Trace::load(file.as_ref().unwrap_or(path)).map_err(|error| error.to_string()));
         let outcome = loaded.and_then(|trace| Ok((model_of(registry, &trace)?, trace)));
         let code = match outcome.map(|(model, trace)| model.verify(&trace)) {
             Ok(Ok(verified)) => {
@@ -132,10 +156,16 @@ pub(super) fn verify(
 }
 
 /// Writes a trace in the format given by the file's extension.
-pub(super) fn export(registry: &Registry, path: &Path, output: &Path) -> Result<u8, Failure> {
-    let trace = load(path)?;
+pub(super) fn export(
+    registry: &Registry,
+    path: &Path,
+    output: &Path,
+    hide: &[String],
+) -> Result<u8, Failure> {
+    let (_, trace) = find(path, Path::new(TRACES))?;
     let text = match output.extension().and_then(|ending| ending.to_str()) {
-        Some("md") => export::to_markdown(&trace),
+        Some("md") => known_variables(&trace, hide).map(|()| markdown(&trace, hide))?,
+        _ if !hide.is_empty() => return Err(fail("--hide applies only to Markdown (.md)".to_owned())),
         Some("rs") => {
             let model =
                 model_of(registry, &trace).map_err(|reason| fail(format!("{}: {reason}", path.display())))?;
@@ -163,7 +193,7 @@ pub(super) fn minimise(
     states: u64,
     out: &mut Out<'_>,
 ) -> Result<u8, Failure> {
-    let trace = load(path)?;
+    let (_, trace) = find(path, Path::new(TRACES))?;
     let in_file = |reason: String| fail(format!("{}: {reason}", path.display()));
     let model = model_of(registry, &trace).map_err(in_file)?;
     let short = model
@@ -175,60 +205,23 @@ pub(super) fn minimise(
     Ok(0)
 }
 
-fn load(path: &Path) -> Result<Trace, Failure> {
-    Trace::load(path).map_err(|error| match error {
-        crate::trace::TraceError::Io { .. } => fail(error.to_string()),
-        other => fail(format!("{}: {other}", path.display())),
-    })
-}
-
-/// Finds a trace by its path, by its name in `folder`, or by a prefix of its id.
-fn find(named: &str, folder: &Path) -> Result<(PathBuf, Trace), Failure> {
-    let path = Path::new(named);
-    let in_folder = [folder.join(named), folder.join(format!("{named}.itf.json"))];
-    if let Some(file) = in_folder.into_iter().find(|file| !path.exists() && file.is_file()) {
-        let trace = load(&file)?;
-        return Ok((file, trace));
-    }
-    let is_id = named.len() >= 4 && named.chars().all(|c| c.is_ascii_hexdigit());
-    if path.exists() || !is_id {
-        return Ok((path.to_owned(), load(path)?));
-    }
-    let entries =
-        std::fs::read_dir(folder).map_err(|error| fail(format!("{}: {error}", folder.display())))?;
-    let mut files: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
-    files.retain(|file| file.to_string_lossy().ends_with(".itf.json"));
-    files.sort();
-    let loaded = files.into_iter().filter_map(|file| Trace::load(&file).ok().map(|trace| (file, trace)));
-    let mut found: Vec<(PathBuf, Trace)> =
-        loaded.filter(|(_, trace)| trace.id().starts_with(named)).collect();
-    match (found.pop(), found.is_empty()) {
-        (Some(one), true) => Ok(one),
-        (Some(_), false) => {
-            Err(fail(format!("the id {named} matches several traces in {}", folder.display())))
-        }
-        (None, _) => {
-            Err(fail(format!("{named} is neither a file nor the id of a trace in {}", folder.display())))
-        }
-    }
-}
-
 fn model_of<'a>(registry: &'a Registry, trace: &Trace) -> Result<&'a Arc<dyn LiveModel>, String> {
     let Some(harness) = &trace.harness else {
         return Err("this is a plain trace of another tool, so there is no model to replay it in".to_owned());
     };
     let about = &harness.check;
     registry.model_of(about).ok_or_else(|| {
-        let known: std::collections::BTreeSet<&str> =
-            registry.models().map(|live| live.identity().model.as_str()).collect();
-        let known: Vec<&str> = known.into_iter().collect();
+        let all = || registry.models().map(|live| live.identity());
+        let same_model = all().filter(|own| own.protocol == about.protocol && own.model == about.model);
+        let scopes: Vec<&str> =
+            same_model.filter(|own| own.kind == about.kind).map(|own| own.scope.as_str()).collect();
+        let known = match scopes.is_empty() {
+            true => suggestions(&about.model, all().map(|own| own.model.as_str())),
+            false => format!("the scope is unknown: {}", suggestions(&about.scope, scopes)),
+        };
         format!(
-            "no model {} ({} {}, scope {}) is registered; the models are {}",
-            about.model,
-            about.protocol,
-            about.kind,
-            about.scope,
-            known.join(", ")
+            "no model {} ({} {}, scope {}) is registered; {known}",
+            about.model, about.protocol, about.kind, about.scope
         )
     })
 }

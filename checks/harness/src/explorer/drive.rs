@@ -39,7 +39,7 @@ pub(super) fn list(site: &Site<'_>) -> Vec<Value> {
         let name = names.iter().find(finds).cloned().unwrap_or_else(|| full_name(own));
         json!({
             "name": name, "protocol": own.protocol, "kind": own.kind, "model": own.model,
-            "scope": own.scope, "says": own.says,
+            "scope": own.scope, "says": own.says, "subject": super::listed::subject(own.runs_code),
         })
     };
     site.registry.models().map(listed).collect()

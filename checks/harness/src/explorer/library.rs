@@ -22,6 +22,8 @@ enum Content {
     Run(Box<ListedRun>),
     /// The failures of a check that have no trace.
     Untraced(Vec<Untraced>),
+    /// A JSON file that is not named as a trace and is not one: its name, and the reason.
+    Skipped(String),
 }
 
 /// The traces of a folder and its direct subfolders. Each file is read once, and again when it changes.
@@ -94,7 +96,7 @@ impl Library {
     pub(super) fn runs(&self) -> Vec<&ListedRun> {
         let runs = self.files.values().filter_map(|known| match &known.content {
             Content::Run(run) => Some(&**run),
-            Content::Untraced(_) => None,
+            _ => None,
         });
         runs.collect()
     }
@@ -103,9 +105,18 @@ impl Library {
     pub(super) fn untraced(&self) -> Vec<&Untraced> {
         let failures = self.files.values().filter_map(|known| match &known.content {
             Content::Untraced(failures) => Some(failures),
-            Content::Run(_) => None,
+            _ => None,
         });
         failures.flatten().collect()
+    }
+
+    /// The JSON files that are not traces, each with the reason.
+    pub(super) fn skipped(&self) -> Vec<&str> {
+        let reasons = self.files.values().filter_map(|known| match &known.content {
+            Content::Skipped(reason) => Some(reason.as_str()),
+            _ => None,
+        });
+        reasons.collect()
     }
 
     /// If the library holds exactly one run, the id of that run.
@@ -135,8 +146,12 @@ impl Library {
 
     /// Stores a run in memory, and returns its id.
     pub fn keep(&mut self, trace: &Trace) -> String {
-        let id = trace.id();
-        self.made.insert(id.clone(), trace.to_json());
+        self.keep_text(trace.id(), trace.to_json())
+    }
+
+    /// Stores the text of the trace `id` in memory, and returns the id.
+    pub(super) fn keep_text(&mut self, id: String, text: String) -> String {
+        self.made.insert(id.clone(), text);
         id
     }
 }
@@ -167,7 +182,7 @@ fn found(place: &Path) -> Vec<(PathBuf, FileVersion)> {
             all.push(path);
         }
     }
-    all.retain(|path| has_ending(path, ".itf.json") || has_ending(path, Untraced::ENDING));
+    all.retain(|path| has_ending(path, ".json") || has_ending(path, Untraced::ENDING));
     all.into_iter().filter_map(|path| file_version(&path).map(|file_version| (path, file_version))).collect()
 }
 
@@ -184,6 +199,7 @@ fn read(path: &Path) -> Content {
     }
     let run = match Trace::load(path) {
         Ok(trace) => listed(trace.id(), file, &trace),
+        Err(error) if !has_ending(path, ".itf.json") => return Content::Skipped(format!("{file}: {error}")),
         Err(error) => {
             let id = blake3::hash(path.to_string_lossy().as_bytes()).to_hex()[..12].to_owned();
             unreadable(id, file, error.to_string())

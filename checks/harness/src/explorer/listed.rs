@@ -1,5 +1,6 @@
 //! One entry of the explorer's list of runs: the check that produced it, its failing step, and a sparkline.
 
+use crate::registry::Registry;
 use crate::trace::{Trace, changes};
 use serde::Serialize;
 
@@ -21,6 +22,10 @@ pub(super) struct ListedRun {
     verdict: String,
     expect: String,
     description: String,
+    /// The property's own explanation of the violation.
+    reason: String,
+    /// `model` or `code`; empty if this program does not have the check.
+    subject: &'static str,
     at: usize,
     steps: usize,
     group: &'static str,
@@ -30,6 +35,27 @@ pub(super) struct ListedRun {
     pub(super) written: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     problem: Option<String>,
+}
+
+impl ListedRun {
+    /// Adds whether the check runs production code. If it does, an expected violation without a planted defect is a
+    /// finding about that code.
+    pub(super) fn with_subject(mut self, registry: &Registry) -> ListedRun {
+        let checks = registry.checks().iter().map(|check| check.identity());
+        let same_model = checks.filter(|own| own.protocol == self.protocol && own.model == self.model);
+        if let Some(own) = same_model.max_by_key(|own| (own.scope == self.scope, own.kind == self.kind)) {
+            self.subject = subject(own.runs_code);
+            if own.runs_code && self.group == "refutation" {
+                self.group = "finding";
+            }
+        }
+        self
+    }
+}
+
+/// The page's name for what a check runs.
+pub(super) fn subject(runs_code: bool) -> &'static str {
+    if runs_code { "code" } else { "model" }
 }
 
 /// The entry for a file that cannot be read.
@@ -53,7 +79,9 @@ pub(super) fn listed(id: String, file: String, trace: &Trace) -> ListedRun {
     let Some(harness) = &trace.harness else { return plain };
     let check = &harness.check;
     let at = check.at.unwrap_or(steps);
+    let own = harness.properties.iter().find(|row| row.name == check.property);
     ListedRun {
+        reason: own.and_then(|row| row.why.get(&at)).cloned().unwrap_or_default(),
         protocol: check.protocol.clone(),
         kind: check.kind.clone(),
         model: check.model.clone(),

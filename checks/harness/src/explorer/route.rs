@@ -7,7 +7,7 @@ use super::site::{HttpRequest, HttpResponse, Site};
 use crate::guard::caught;
 use crate::plural::plural;
 use crate::registry::LiveModel;
-use crate::trace::Trace;
+use crate::trace::{Trace, parse_as_itf};
 use serde_json::json;
 use std::sync::{Arc, MutexGuard, PoisonError};
 
@@ -36,7 +36,8 @@ impl Site<'_> {
                 HttpResponse { status: 200, kind: "text/html; charset=utf-8", body: PAGE.to_owned() }
             }
             (false, ["api", "runs"]) => self.list(),
-            (false, ["api", "t", id]) => self.trace_text(id).map_or_else(|| no_trace(id), HttpResponse::json),
+            (false, ["api", "t", id]) => self.trace_text(id).map_or_else(|| no_trace(id), as_itf),
+            (true, ["api", "open"]) => self.open(&request.body),
             (false, ["api", "t", id, "page"]) => self.with_trace(id, |trace| HttpResponse {
                 status: 200,
                 kind: "text/html; charset=utf-8",
@@ -73,7 +74,8 @@ impl Site<'_> {
         let mut runs = self.runs();
         runs.refresh();
         let order = |name: &str| self.registry.protocols().iter().position(|known| known.name == name);
-        let mut listed = runs.runs();
+        let mut listed: Vec<_> =
+            runs.runs().into_iter().map(|run| run.clone().with_subject(self.registry)).collect();
         // Sort protocols in registration order, with files of other tools last.
         listed.sort_by_key(|run| order(&run.protocol).unwrap_or(usize::MAX));
         let all = json!({
@@ -82,10 +84,21 @@ impl Site<'_> {
             "runs": listed,
             "problem": runs.problem(),
             "untraced": runs.untraced(),
+            "skipped": runs.skipped(),
             "models": drive::list(self),
             "defects": self.defects.as_ref().is_some_and(|path| path.is_file()),
         });
         HttpResponse::value(&all)
+    }
+
+    /// Keeps a file that the user opened in the page, so that it can be replayed like a stored one.
+    fn open(&self, text: &str) -> HttpResponse {
+        match Trace::from_json(text) {
+            Ok(trace) => {
+                HttpResponse::value(&json!({ "id": self.runs().keep_text(trace.id(), text.to_owned()) }))
+            }
+            Err(error) => HttpResponse::wrong(error.to_string()),
+        }
     }
 
     fn defects(&self) -> HttpResponse {
@@ -187,6 +200,15 @@ impl Site<'_> {
             _ => HttpResponse::missing(format!("There is no model endpoint {what} for this method.")),
         }
     }
+}
+
+/// A trace file for the page. Other formats than ITF are converted by the reader that the command line uses.
+fn as_itf(text: String) -> HttpResponse {
+    if text.starts_with('{') && text.contains("\"#meta\"") {
+        return HttpResponse::json(text);
+    }
+    parse_as_itf(&text)
+        .map_or_else(|error| HttpResponse::wrong(error.to_string()), |itf| HttpResponse::value(&itf))
 }
 
 fn no_trace(id: &str) -> HttpResponse {

@@ -252,8 +252,9 @@ impl Written {
         let recv = diagram.receives.as_ref().map(|message| self.messages.receive(message, index));
         let read: Vec<usize> =
             diagram.reads.iter().filter_map(|message| self.messages.read(message, index)).collect();
-        let drops = diagram.drops.iter().map(|message| self.messages.lose(message, index)).collect();
         let sends = diagram.sends.iter().map(|message| self.messages.send(message, index)).collect();
+        // Sends come first, because a step may lose a message that it sends.
+        let drops = diagram.drops.iter().map(|message| self.messages.lose(message, index)).collect();
         let sent = recv.as_ref().and_then(|id| self.messages.sent(id));
         let previous = diagram.actor.as_ref().and_then(|actor| self.last_of.insert(actor.clone(), index));
         let mut causes: Vec<usize> = previous.into_iter().chain(sent).chain(read).collect();

@@ -1,7 +1,8 @@
 //! The differences between two states, leaf by leaf, as text.
 
-use super::tree::canonical;
-use serde_json::{Map, Value};
+use super::notation::{Form, Notation, identity, same};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// One leaf that changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,26 +29,39 @@ impl std::fmt::Display for Change {
 
 /// The leaves in which two states differ. Sets and maps are compared by element, not by position.
 pub fn changes(before: &Value, after: &Value) -> Vec<Change> {
-    let mut all = Vec::new();
-    compare(before, after, "", &mut all);
-    all
+    changes_in(Notation::Itf, before, after)
 }
 
-/// The changes that a listing of a run shows for one step. The variables for Quint's tools are omitted. The network of
+/// Like [`changes`], in the notation of the tool that wrote the states.
+pub(super) fn changes_in(notation: Notation, before: &Value, after: &Value) -> Vec<Change> {
+    let mut differ = Differ { notation, all: Vec::new() };
+    differ.compare(before, after, "");
+    differ.all
+}
+
+/// Whether a listing shows `change`: it is in none of the variables `hide`, and in none for Quint's tools.
+pub(super) fn is_shown(change: &Change, hide: &[String]) -> bool {
+    let mut rests = hide.iter().filter_map(|name| change.path.strip_prefix(name));
+    !change.path.starts_with("mbt::") && !rests.any(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+}
+
+/// The changes that a listing of a run shows for one step. The variables `hide` are omitted. The network of
 /// a world is a sorted list in which positions mean nothing, so its messages are shown as added and removed.
-pub(crate) fn step_changes(before: &Value, after: &Value) -> Vec<Change> {
+pub(crate) fn step_changes(before: &Value, after: &Value, hide: &[String]) -> Vec<Change> {
     let mut all = changes(before, after);
-    all.retain(|change| !change.path.starts_with("mbt::"));
+    all.retain(|change| is_shown(change, hide));
     let (Some(old), Some(new)) = (messages(before), messages(after)) else { return all };
     all.retain(|change| change.path.split('.').next() != Some(NETWORK));
+    let change = |before, after| Change { path: NETWORK.to_owned(), before, after };
     let mut added: Vec<&Value> = new.iter().collect();
     for message in old {
         match added.iter().position(|other| *other == message) {
             Some(kept) => drop(added.remove(kept)),
-            None => all.push(gone(NETWORK, message)),
+            None => all.push(change(Some(show(message)), None)),
         }
     }
-    all.extend(added.into_iter().map(|message| come(NETWORK, message)));
+    all.extend(added.into_iter().map(|message| change(None, Some(show(message)))));
+    all.retain(|change| is_shown(change, hide));
     all
 }
 
@@ -61,89 +75,89 @@ fn messages(state: &Value) -> Option<&[Value]> {
     value_at(network, "messages").unwrap_or(network).as_array().map(Vec::as_slice)
 }
 
-fn compare(before: &Value, after: &Value, path: &str, all: &mut Vec<Change>) {
-    if before == after {
-        return;
+/// Collects the differences between two values.
+struct Differ {
+    notation: Notation,
+    all: Vec<Change>,
+}
+
+impl Differ {
+    fn note(&mut self, path: &str, before: Option<&Value>, after: Option<&Value>) {
+        let [before, after] = [before, after].map(|value| value.map(|value| self.notation.show(value)));
+        self.all.push(Change { path: path.to_owned(), before, after });
     }
-    match (wrapped(before), wrapped(after)) {
-        (Form::Record(old), Form::Record(new)) => compare_fields(old, new, path, all),
-        (Form::Variant(old_tag, old), Form::Variant(new_tag, new)) if old_tag == new_tag => {
-            compare(old, new, path, all);
+
+    fn compare(&mut self, before: &Value, after: &Value, path: &str) {
+        if before == after {
+            return;
         }
-        (Form::Set(old), Form::Set(new)) => {
-            let missing = |from: &[Value], x: &Value| !from.contains(x);
-            old.iter().filter(|x| missing(new, x)).for_each(|x| all.push(gone(path, x)));
-            new.iter().filter(|x| missing(old, x)).for_each(|x| all.push(come(path, x)));
+        match (self.notation.form(before), self.notation.form(after)) {
+            (Form::Record(old), Form::Record(new)) => {
+                for name in old.keys().chain(new.keys().filter(|name| !old.contains_key(*name))) {
+                    self.child(path, name, old.get(name), new.get(name));
+                }
+            }
+            (Form::Variant(old_tag, old), Form::Variant(new_tag, new)) if old_tag == new_tag => {
+                self.compare(old, new, path);
+            }
+            (Form::Set(old), Form::Set(new)) => {
+                missing(old, new).for_each(|element| self.note(path, Some(element), None));
+                missing(new, old).for_each(|element| self.note(path, None, Some(element)));
+            }
+            (Form::Map(old), Form::Map(new)) => self.maps(old, new, path),
+            (Form::List(old), Form::List(new)) => self.lists(old, new, path),
+            _ if same(before, after) => {}
+            _ => self.note(path, Some(before), Some(after)),
         }
-        (Form::Map(old), Form::Map(new)) => compare_maps(old, new, path, all),
-        (Form::List(old), Form::List(new)) => compare_lists(old, new, path, all),
-        _ => {
-            let (before, after) = (Some(show(before)), Some(show(after)));
-            all.push(Change { path: path.to_owned(), before, after });
+    }
+
+    fn child(&mut self, path: &str, name: &str, before: Option<&Value>, after: Option<&Value>) {
+        let path = self.notation.join(path, name);
+        match before.zip(after) {
+            Some((before, after)) => self.compare(before, after, &path),
+            None => self.note(&path, before, after),
+        }
+    }
+
+    /// Compares two lists element by element. If their lengths differ, their common prefix and suffix are skipped
+    /// first.
+    fn lists(&mut self, old: &[Value], new: &[Value], path: &str) {
+        let (mut front, mut back) = (0, 0);
+        if old.len() != new.len() {
+            front = old.iter().zip(new).take_while(|(a, b)| same(a, b)).count();
+            back = old[front..]
+                .iter()
+                .rev()
+                .zip(new[front..].iter().rev())
+                .take_while(|(a, b)| same(a, b))
+                .count();
+        }
+        let (old, new) = (&old[front..old.len() - back], &new[front..new.len() - back]);
+        for index in 0..old.len().max(new.len()) {
+            let name = (self.notation.first_index() + front + index).to_string();
+            self.child(path, &name, old.get(index), new.get(index));
+        }
+    }
+
+    fn maps(&mut self, old: &[Value], new: &[Value], path: &str) {
+        let [earlier, later]: [BTreeMap<String, &Value>; 2] =
+            [old, new].map(|pairs| pairs.iter().map(|pair| (identity(&pair[0]), &pair[1])).collect());
+        for pair in old.iter().chain(new.iter().filter(|pair| !earlier.contains_key(&identity(&pair[0])))) {
+            let key = identity(&pair[0]);
+            self.child(
+                path,
+                &self.notation.show(&pair[0]),
+                earlier.get(&key).copied(),
+                later.get(&key).copied(),
+            );
         }
     }
 }
 
-fn compare_fields(old: &Map<String, Value>, new: &Map<String, Value>, path: &str, all: &mut Vec<Change>) {
-    for (name, value) in old {
-        match new.get(name) {
-            Some(now) => compare(value, now, &join(path, name), all),
-            None => all.push(gone(&join(path, name), value)),
-        }
-    }
-    new.iter().filter(|(name, _)| !old.contains_key(*name)).for_each(|(name, value)| {
-        all.push(come(&join(path, name), value));
-    });
-}
-
-/// Compares two lists element by element. If their lengths differ, their common prefix and suffix are skipped
-/// first.
-fn compare_lists(old: &[Value], new: &[Value], path: &str, all: &mut Vec<Change>) {
-    let (mut front, mut back) = (0, 0);
-    if old.len() != new.len() {
-        front = old.iter().zip(new).take_while(|(a, b)| a == b).count();
-        back = old[front..].iter().rev().zip(new[front..].iter().rev()).take_while(|(a, b)| a == b).count();
-    }
-    let (old, new) = (&old[front..old.len() - back], &new[front..new.len() - back]);
-    for index in 0..old.len().max(new.len()) {
-        let inner = join(path, &(front + index).to_string());
-        match (old.get(index), new.get(index)) {
-            (Some(a), Some(b)) => compare(a, b, &inner, all),
-            (Some(a), None) => all.push(gone(&inner, a)),
-            (None, Some(b)) => all.push(come(&inner, b)),
-            (None, None) => {}
-        }
-    }
-}
-
-fn compare_maps(old: &[Value], new: &[Value], path: &str, all: &mut Vec<Change>) {
-    let find = |pairs: &[Value], key: &Value| pairs.iter().find(|pair| pair.get(0) == Some(key)).cloned();
-    for pair in old {
-        let (Some(key), Some(value)) = (pair.get(0), pair.get(1)) else { continue };
-        let inner = join(path, &show(key));
-        match find(new, key) {
-            Some(now) => compare(value, &now[1], &inner, all),
-            None => all.push(gone(&inner, value)),
-        }
-    }
-    for pair in new {
-        let (Some(key), Some(value)) = (pair.get(0), pair.get(1)) else { continue };
-        if find(old, key).is_none() {
-            all.push(come(&join(path, &show(key)), value));
-        }
-    }
-}
-
-fn gone(path: &str, value: &Value) -> Change {
-    Change { path: path.to_owned(), before: Some(show(value)), after: None }
-}
-
-fn come(path: &str, value: &Value) -> Change {
-    Change { path: path.to_owned(), before: None, after: Some(show(value)) }
-}
-
-fn join(path: &str, name: &str) -> String {
-    if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") }
+/// The `elements` that the set `from` lacks.
+fn missing<'a>(elements: &'a [Value], from: &[Value]) -> impl Iterator<Item = &'a Value> + use<'a> {
+    let known: BTreeSet<String> = from.iter().map(identity).collect();
+    elements.iter().filter(move |element| !known.contains(&identity(element)))
 }
 
 /// The value at `path`, which has the syntax that [`changes`] produces; `None` if there is no such value.
@@ -157,8 +171,12 @@ pub(super) fn value_at<'a>(tree: &'a Value, path: &str) -> Option<&'a Value> {
         "" => Some(""),
         rest => rest.strip_prefix('.'),
     };
-    match wrapped(tree) {
-        Form::Record(fields) => fields.iter().find_map(|(name, value)| value_at(value, rest(name)?)),
+    match Notation::Itf.form(tree) {
+        Form::Record(fields) => {
+            // A variant that serde renamed to lower case looks like a record, and a path may skip its tag.
+            let payload = || value_at(fields.get("tag").and(fields.get("value"))?, path);
+            fields.iter().find_map(|(name, value)| value_at(value, rest(name)?)).or_else(payload)
+        }
         Form::Variant(_, inner) => value_at(inner, path),
         Form::Map(pairs) => pairs.iter().find_map(|pair| value_at(pair.get(1)?, rest(&show(pair.get(0)?))?)),
         Form::List(items) => {
@@ -171,75 +189,13 @@ pub(super) fn value_at<'a>(tree: &'a Value, path: &str) -> Option<&'a Value> {
 
 /// The elements of a set; `None` for any other value.
 pub(super) fn elements(tree: &Value) -> Option<&[Value]> {
-    match wrapped(tree) {
+    match Notation::Itf.form(tree) {
         Form::Set(items) => Some(items),
         _ => None,
     }
 }
 
-/// The structure of an ITF value, with wrappers such as `#set` and `#map` removed.
-enum Form<'a> {
-    Record(&'a Map<String, Value>),
-    Variant(&'a str, &'a Value),
-    Set(&'a [Value]),
-    Map(&'a [Value]),
-    List(&'a [Value]),
-    Leaf,
-}
-
-fn wrapped(value: &Value) -> Form<'_> {
-    match value {
-        Value::Array(items) => Form::List(items),
-        Value::Object(fields) => {
-            let items = |name| fields.get(name).and_then(Value::as_array).map(Vec::as_slice);
-            if let Some(items) = items("#set") {
-                Form::Set(items)
-            } else if let Some(pairs) = items("#map") {
-                Form::Map(pairs)
-            } else if let Some(items) = items("#tup") {
-                Form::List(items)
-            } else if let (2, Some(Value::String(tag)), Some(inner)) =
-                (fields.len(), fields.get("tag"), fields.get("value"))
-            {
-                Form::Variant(tag, inner)
-            } else if fields.keys().any(|name| name.starts_with('#')) {
-                Form::Leaf
-            } else {
-                Form::Record(fields)
-            }
-        }
-        _ => Form::Leaf,
-    }
-}
-
 /// A value in a readable notation.
 pub fn show(value: &Value) -> String {
-    let all = |items: &[Value]| items.iter().map(show).collect::<Vec<_>>().join(", ");
-    match wrapped(value) {
-        Form::List(items) if value.is_array() => format!("[{}]", all(items)),
-        Form::List(items) => format!("({})", all(items)),
-        Form::Set(items) => format!("{{{}}}", all(items)),
-        Form::Map(pairs) => {
-            let pair = |pair: &Value| format!("{}: {}", show(&pair[0]), show(&pair[1]));
-            format!("{{{}}}", pairs.iter().map(pair).collect::<Vec<_>>().join(", "))
-        }
-        Form::Variant("None", _) => "none".to_owned(),
-        Form::Variant("Some", inner) => show(inner),
-        Form::Variant(tag, inner) => match show(inner) {
-            inner if inner == "()" => tag.to_owned(),
-            inner if inner.starts_with(['(', '{']) => format!("{tag} {inner}"),
-            inner => format!("{tag}({inner})"),
-        },
-        Form::Record(fields) => {
-            let field = |(name, value): (&String, &Value)| format!("{name}: {}", show(value));
-            format!("{{{}}}", fields.iter().map(field).collect::<Vec<_>>().join(", "))
-        }
-        Form::Leaf => match value {
-            Value::String(text) => text.clone(),
-            Value::Object(fields) if fields.len() == 1 => {
-                fields.values().next().and_then(Value::as_str).map_or_else(|| canonical(value), str::to_owned)
-            }
-            other => canonical(other),
-        },
-    }
+    Notation::Itf.show(value)
 }

@@ -12,12 +12,10 @@
 //! assert!(export::to_markdown(&trace).contains("the number is below 7"));
 //! ```
 
-use super::diff::step_changes;
-use super::format::{Delivery, Harness, Step, Trace};
+use super::format::{Step, Trace};
 use super::lasso::{ending, loop_heading};
-use super::states::WHOLE;
+use super::markdown::{markdown, one_line};
 use crate::escape::visible;
-use crate::plural::plural;
 use std::fmt::Write;
 
 /// The Rust source code that constructs a model in a generated test.
@@ -111,99 +109,7 @@ fn write_test(
 
 /// The run as Markdown: the finding, a Mermaid sequence diagram if there are actors, and the steps with their changes.
 pub fn to_markdown(trace: &Trace) -> String {
-    let mut out = String::new();
-    let Some(harness) = &trace.harness else {
-        let _ = writeln!(
-            out,
-            "# {}\n\n{}.\n",
-            one_line(heading(&trace.source)),
-            plural(trace.states.len(), "state")
-        );
-        for (index, (label, changes)) in super::plain_steps(trace).enumerate().skip(1).take(WHOLE) {
-            let _ = writeln!(out, "{index}. {}", one_line(&label));
-            for change in changes {
-                let _ = writeln!(out, "   - `{}`", one_line(&change).replace('`', "'"));
-            }
-        }
-        return out;
-    };
-    let check = &harness.check;
-    let _ = writeln!(out, "# {}\n", one_line(heading(&trace.description)));
-    let about = [&check.protocol, &check.model, &check.kind, &check.scope].map(|text| one_line(text));
-    let _ = writeln!(out, "{}\n", about.join(" · "));
-    if !harness.actors.is_empty() {
-        let _ = writeln!(out, "```mermaid\n{}```\n", mermaid(harness));
-    }
-    if harness.steps.len() > WHOLE {
-        let _ = writeln!(out, "{} steps; too many to list.", harness.steps.len() - 1);
-        return out;
-    }
-    let mut before = trace.states.get(0);
-    for (index, (step, state)) in harness.steps.iter().zip(trace.states.iter()).enumerate().skip(1) {
-        let violated =
-            harness.properties.iter().filter(|row| row.values.as_bytes().get(index) == Some(&b'F'));
-        let violated: Vec<String> =
-            violated.map(|row| format!("**{} fails**", one_line(&row.name))).collect();
-        if let Some(heading) = loop_heading(trace, index) {
-            let _ = writeln!(out, "\n**{heading}**\n");
-        }
-        let _ = writeln!(out, "{index}. {} {}", one_line(&step.label), violated.join(" "));
-        for change in before.iter().flat_map(|before| step_changes(before, &state)) {
-            let _ = writeln!(out, "   - `{}`", one_line(&change.to_string()).replace('`', "'"));
-        }
-        before = Some(state);
-    }
-    for line in ending(trace) {
-        let _ = writeln!(out, "\n{}", one_line(&line));
-    }
-    if !check.replay.is_empty() {
-        let _ = writeln!(out, "\nReplay: `{}`", one_line(&check.replay.join(" ")).replace('`', "'"));
-    }
-    out
-}
-
-/// The messages and faults as a sequence diagram.
-fn mermaid(harness: &Harness) -> String {
-    let mut out = String::from("sequenceDiagram\n");
-    for lane in &harness.actors {
-        let _ = writeln!(out, "  participant {} as {}", participant(&lane.id), plain(&lane.name));
-    }
-    for (index, step) in harness.steps.iter().enumerate().skip(1) {
-        let received = step.recv.iter().chain(&step.drops);
-        for id in received {
-            let Some(message) = harness.messages.iter().find(|message| message.id == *id) else { continue };
-            let (src, dst) = (participant(&message.src), participant(&message.dst));
-            let (arrow, note) = match message.fate {
-                Delivery::Dropped => ("--x", " (lost)"),
-                Delivery::Duplicated => ("->>", " (again)"),
-                Delivery::Delivered | Delivery::InFlight => ("->>", ""),
-            };
-            let _ = writeln!(out, "  {src}{arrow}{dst}: {index}. {}{note}", plain(&message.label));
-        }
-        if let (Some(actor), None) = (&step.actor, &step.recv) {
-            let _ = writeln!(out, "  Note over {}: {index}. {}", participant(actor), plain(&step.label));
-        }
-    }
-    out
-}
-
-/// Replaces the characters that are special in Mermaid.
-fn plain(text: &str) -> String {
-    one_line(text).replace([';', '#'], " ")
-}
-
-fn participant(id: &str) -> String {
-    let word: String = id.chars().map(|c| if c.is_alphanumeric() { c } else { '_' }).collect();
-    if word.is_empty() { "_".to_owned() } else { word }
-}
-
-fn heading(text: &str) -> &str {
-    if text.is_empty() { "A run" } else { text }
-}
-
-/// Collapses `text` to one line, and escapes control characters.
-fn one_line(text: &str) -> String {
-    visible(&text.split_whitespace().collect::<Vec<_>>().join(" ")).into_owned()
+    markdown(trace, &[])
 }
 
 /// Converts `text` to a Rust identifier.
@@ -223,12 +129,4 @@ fn literal(text: &str) -> String {
         fence.push('#');
     }
     format!("r{fence}\"{text}\"{fence}")
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn mermaid_text_keeps_colons_and_drops_special_characters() {
-        assert_eq!(super::plain("Grant { epoch: 1 };#"), "Grant { epoch: 1 }  ");
-    }
 }

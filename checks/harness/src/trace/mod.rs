@@ -34,8 +34,8 @@
 //! | `tlc.rs`, `plain.rs` | traces of other tools |
 //! | `verify.rs`, `tokens.rs` | replay a file, and compare all of it |
 //! | `minimise.rs`, `signature.rs` | shorten runs, and group equal failures |
-//! | `diff.rs` | the differences between two states |
-//! | `export.rs` | Markdown, and tests in Rust |
+//! | `notation.rs`, `diff.rs` | the meaning of values, and the differences between two states |
+//! | `export.rs`, `markdown.rs` | tests in Rust, and Markdown |
 //!
 //! Runs of more than 500 states store every hundredth state whole (under `states`). Under `harness.deltas` they have
 //! one entry per state: `null` for a whole one, otherwise the [`states::Edit`]s that produce it from the previous one.
@@ -56,9 +56,11 @@ mod form;
 mod format;
 mod json;
 mod lasso;
+mod markdown;
 mod marks;
 mod messages;
 mod minimise;
+mod notation;
 mod plain;
 mod read;
 mod record;
@@ -84,9 +86,11 @@ pub use format::{
     Minimised, Operation, PICKS, PropertyRow, SCHEMA, Span, Step, Trace,
 };
 pub(crate) use lasso::{ending, loop_heading};
+pub(crate) use markdown::markdown;
 pub use marks::{Mark, MarksFn};
 pub use minimise::minimise;
-pub(crate) use plain::plain_steps;
+pub(crate) use plain::PlainRun;
+pub(crate) use read::parse_as_itf;
 pub use record::Recorder;
 pub use signature::{cone, signature};
 pub(crate) use tokens::{init_index, init_token, named, ordinal, tokens};

@@ -15,6 +15,22 @@ fn malformed(at: impl Into<String>, problem: impl Into<String>) -> TraceError {
     TraceError::Malformed { at: at.into(), problem: problem.into() }
 }
 
+/// Parses a file of any supported tool, and converts it to ITF.
+pub(crate) fn parse_as_itf(text: &str) -> Result<Value, TraceError> {
+    match json::parse(text)? {
+        Value::Array(mut traces) if !traces.is_empty() && traces.iter().all(tlc::is_trace) => {
+            match traces.len() {
+                1 => Ok(tlc::from_tlc(traces.remove(0))),
+                count => Err(malformed(
+                    "the file",
+                    format!("expected one trace, found a list of {count}; save each in its own file"),
+                )),
+            }
+        }
+        other => Ok(tlc::from_tlc(other)),
+    }
+}
+
 impl Trace {
     /// Reads a file.
     ///
@@ -43,7 +59,7 @@ impl Trace {
     /// # Errors
     /// [`TraceError`] names the problem and its location.
     pub fn from_json(text: &str) -> Result<Trace, TraceError> {
-        let Value::Object(mut top) = tlc::from_tlc(json::parse(text)?) else {
+        let Value::Object(mut top) = parse_as_itf(text)? else {
             return Err(malformed("the file", "expected a JSON object"));
         };
         let meta: Map<String, Value> = part(&mut top, "#meta", "")?.unwrap_or_default();

@@ -6,14 +6,31 @@
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
+/// How the description of a converted trace begins. It tells readers that the values follow TLC's conventions.
+pub(super) const DESCRIPTION: &str = "TLC counterexample";
+
+/// Whether `value` is a whole trace, in ITF or of TLC, and not a state.
+pub(super) fn is_trace(value: &Value) -> bool {
+    let keys = ["#meta", "params", "vars", "states", "loop", "harness"];
+    let has_only_itf_keys =
+        value.as_object().is_some_and(|fields| fields.keys().all(|key| keys.contains(&key.as_str())));
+    (value["states"][0].is_object() && has_only_itf_keys) || value["counterexample"]["state"].is_array()
+}
+
 /// Converts `top` to ITF if it is a TLC counterexample; otherwise returns it unchanged.
 pub(super) fn from_tlc(top: Value) -> Value {
+    let mut trace =
+        json!({ "#meta": { "source": "TLC", "status": "violation", "description": DESCRIPTION } });
+    // `JsonSerialize(file, Trace)` writes a bare list of states.
+    if top.as_array().is_some_and(|states| !states.is_empty() && states.iter().all(Value::is_object)) {
+        trace["states"] = top;
+        return trace;
+    }
     let run = top.get("counterexample").unwrap_or(&top);
     let (Some(states), Some(actions)) = (run.get("state"), run.get("action")) else { return top };
     let pairs = states.as_array().into_iter().flatten();
     let mut states: BTreeMap<u64, Map<String, Value>> = pairs.filter_map(numbered).collect();
     let Some(&last) = states.keys().next_back() else { return top };
-    let mut trace = json!({ "#meta": { "source": "TLC", "status": "violation" } });
     for edge in actions.as_array().into_iter().flatten() {
         let ends = (edge.get(0).and_then(numbered), edge.get(2).and_then(numbered));
         let (Some((from, _)), Some((to, there))) = ends else { continue };
@@ -26,6 +43,7 @@ pub(super) fn from_tlc(top: Value) -> Value {
         {
             let line = of("location/beginLine").unwrap_or_default();
             taken.insert("#meta".to_owned(), json!({ "source": format!("{module}:{line}") }));
+            trace["#meta"]["description"] = format!("{DESCRIPTION} of {module}").into();
             trace["#meta"]["source"] = module.into();
         }
         if to <= from {
@@ -35,7 +53,7 @@ pub(super) fn from_tlc(top: Value) -> Value {
             std::cmp::Ordering::Greater => _ = states.insert(to, taken),
             // An edge back to an earlier state closes the loop of a lasso, and becomes the last step. A
             // self-loop adds no step.
-            std::cmp::Ordering::Less => _ = states.insert(last + 1, taken),
+            std::cmp::Ordering::Less => _ = states.insert(last.saturating_add(1), taken),
             std::cmp::Ordering::Equal => {}
         }
     }
@@ -53,7 +71,7 @@ fn numbered(pair: &Value) -> Option<(u64, Map<String, Value>)> {
 
 #[cfg(test)]
 mod tests {
-    use crate::trace::{Trace, plain_steps};
+    use crate::trace::{ACTION_TAKEN, PICKS, Trace};
 
     #[test]
     fn a_tlc_lasso_is_read_in_order_with_its_actions() {
@@ -64,9 +82,9 @@ mod tests {
         let trace = Trace::from_json(text).unwrap();
         assert_eq!((trace.source.as_str(), trace.status.as_str()), ("M.tla", "violation"));
         assert_eq!((trace.loop_start, trace.states.len()), (Some(0), 3));
-        let steps: Vec<(String, Vec<String>)> = plain_steps(&trace).collect();
-        let step = |label: &str, change: &str| (label.to_owned(), vec![change.to_owned()]);
-        assert_eq!(steps[0], ("initial state".to_owned(), vec![]));
-        assert_eq!(steps[1..], [step("Inc p 3", "x: 0 → 1"), step("Back", "x: 1 → 0")]);
+        let states: Vec<_> = trace.states.iter().collect();
+        assert_eq!([0, 1, 2].map(|at| states[at]["x"].as_u64()), [0, 1, 0].map(Some));
+        assert_eq!([1, 2].map(|at| states[at][ACTION_TAKEN].as_str()), ["Inc", "Back"].map(Some));
+        assert_eq!(states[1][PICKS]["p"], 3);
     }
 }

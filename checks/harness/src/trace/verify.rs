@@ -191,9 +191,11 @@ where
     compare_truth(recorded, harness_of(&fresh)?)?;
     same("loop", &trace.loop_start, &fresh.loop_start, last)?;
     same("#meta.status", &trace.status, &fresh.status, last)?;
+    compare_enabled(recorded, harness_of(&fresh)?, last)?;
     compare_harness(recorded, harness_of(&fresh)?, last).map_err(|mut divergence| {
-        let hint = "; every step replays, so if the file is older than this program, rerun its check";
-        divergence.what.push_str(hint);
+        let cause =
+            if changed { "the model has changed" } else { "the file or the model's wording has changed" };
+        divergence.what.push_str(&format!("; every step replays, but {cause}: rerun its check"));
         divergence
     })?;
     let mut notices = Vec::new();
@@ -242,6 +244,23 @@ fn compare_states(step: usize, recorded: &Value, actual: &Value) -> Result<(), D
         count => format!(" (and {} more)", count - 1),
     };
     Err(diverges_at(step, format!("the state differs: {first}{more}")))
+}
+
+/// Detects that the model has gained or lost an action, which need not change its hash.
+fn compare_enabled(recorded: &Harness, actual: &Harness, last: usize) -> Result<(), Divergence> {
+    for (index, (old, new)) in recorded.alternatives.iter().zip(&actual.alternatives).enumerate() {
+        let (more, fewer, when) =
+            if new.len() > old.len() { (new, old, "now") } else { (old, new, "no longer") };
+        if more.len() > fewer.len()
+            && let Some(action) = more.iter().find(|one| fewer.iter().all(|other| other.token != one.token))
+        {
+            let change = format!("in state {index} it {when} offers \"{}\"", action.label);
+            let what =
+                format!("the model has changed since the trace was written: {change}; rerun its check");
+            return Err(differs(&format!("harness.alternatives[{index}]"), what, last));
+        }
+    }
+    Ok(())
 }
 
 /// Compares everything in the file that can be derived from the run.

@@ -32,7 +32,12 @@ impl Trace {
             Frame::Whole(state) => Some(file_state(index, state)),
             Frame::Edits(_) => None,
         });
-        out.push_str(&format!("\"states\": {}", lines(whole)));
+        // The edits between keyframes are stored under `harness`, so a plain trace needs every state.
+        let states = match self.harness {
+            Some(_) => lines(whole),
+            None => lines(self.states.iter().enumerate().map(|(index, state)| file_state(index, &state))),
+        };
+        out.push_str(&format!("\"states\": {states}"));
         if let Some(harness) = &self.harness {
             out.push_str(",\n\"harness\": ");
             self.write_harness(harness, &mut out);

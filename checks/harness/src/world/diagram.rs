@@ -169,7 +169,9 @@ fn on_connections<M: Checkable, G: Ghost<M>>(
     }
     let whole = if let Event::CrashDuring { event, .. } = event { event } else { event };
     let mut remaining = new.messages();
-    if let Event::Deliver(read) = whole {
+    if let Event::Deliver(read) = whole
+        && model.scope().is_on_stream(&read.message)
+    {
         remaining.push(read);
     }
     for left in remaining {

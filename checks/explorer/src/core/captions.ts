@@ -1,0 +1,80 @@
+// The sentence beside each step of the vertical diagram, and its line breaks.
+
+import type { Message, Trace } from "./itf.ts";
+import { isLiveness } from "./lasso.ts";
+import { changeLines } from "./variables.ts";
+import { actorName, message, stepWords, verdictStep } from "./words.ts";
+
+/** A part of a caption in one style. */
+export interface Phrase {
+  text: string;
+  style: "actor" | "plain" | "note" | "span" | "op" | "fails" | "goal";
+}
+
+/** Whether a message leaves a lane other than that of its step, as one in flight in the initial state does. */
+export const isImplicit = (trace: Trace, m: Message): boolean => trace.steps[m.sent]?.actor !== m.src;
+
+/** What happens in step `i`, followed by its consequences. Another tool's trace lists its changes to `vars`. */
+export function caption(trace: Trace, i: number, vars: readonly string[]): Phrase[] {
+  const step = trace.steps[i];
+  // The arrow shows the sender.
+  const words = stepWords(trace, i).replace(` (from ${actorName(trace, message(trace, step?.recv)?.src)})`, "");
+  const name = step?.actor === undefined ? 0 : actorName(trace, step.actor).length;
+  const notes = trace.foreign ? phrases("note", few(i === 0 ? [] : changeLines(trace, i, vars))) : [...sends(trace, i, words), ...bars(trace, i, words), ...verdicts(trace, i)];
+  return [{ text: words.slice(0, name), style: "actor" }, { text: words.slice(name), style: "plain" }, ...[...notes, ...looping(trace, i)].flatMap((note): Phrase[] => [{ text: " · ", style: "note" }, note])];
+}
+
+const phrases = (style: Phrase["style"], texts: string[]): Phrase[] => texts.map((text) => ({ text, style }));
+const few = (texts: string[]): string[] => (texts.length > 3 ? [...texts.slice(0, 2), `${texts.length - 2} more`] : texts);
+const labels = (messages: Message[]): string => few([...new Set(messages.map((m) => m.label))]).join(", ");
+
+// Names the messages that no later step names, and those that the step's actor does not send.
+function sends(trace: Trace, i: number, words: string): Phrase[] {
+  const sent = trace.messages.filter((m) => m.sent === i);
+  const implicit = sent.filter((m) => isImplicit(trace, m));
+  const unnamed = sent.filter((m) => !isImplicit(trace, m) && !words.includes(m.kind || m.label) && !sent.some((other) => other.label === m.label && other.recv.length > 0));
+  const others = [...new Set(implicit.map((m) => m.src))].map((src) => `${actorName(trace, src)} ${i === 0 ? "has sent" : "sends"} ${labels(implicit.filter((m) => m.src === src))}`);
+  return phrases("note", [...(unnamed.length > 0 ? [`sends ${labels(unnamed)}`] : []), ...others]);
+}
+
+function bars(trace: Trace, i: number, words: string): Phrase[] {
+  const whose = (actor: string): string => (actor === trace.steps[i]?.actor ? "" : `${actorName(trace, actor)}: `);
+  const spans = trace.spans.filter((span) => span.from === i).map((span) => whose(span.actor) + span.label);
+  // The arrows already show a call that is a message, and that it is answered.
+  const isSent = (label: string): boolean => trace.messages.some((m) => m.sent === i && m.label === label);
+  const calls = trace.ops.filter((op) => op.call === i && op.ret !== i && !words.includes(op.label) && !isSent(op.label)).map((op) => whose(op.actor) + op.label);
+  const returns = trace.ops.filter((op) => op.ret === i && op.result !== "answered").map((op) => `${whose(op.actor)}${op.label} → ${op.result ?? "done"}`);
+  return [...phrases("span", spans), ...phrases("op", [...returns, ...calls])];
+}
+
+function verdicts(trace: Trace, i: number): Phrase[] {
+  const { verdict, property } = trace.check;
+  const failing = trace.properties.filter((p) => p.kind !== "sometimes" && !isLiveness(p.kind) && p.values[i] === "F" && (p.kind === "always step" || p.values[i - 1] !== "F")).map((p) => p.name);
+  const named = failing.includes(property) ? [property] : few(failing);
+  return [...phrases("fails", named.length > 0 ? [`✗\u00a0${named.join(", ")}`] : []), ...phrases("goal", verdict === "reached" && i === verdictStep(trace) ? [`★\u00a0${property}`] : [])];
+}
+
+function looping(trace: Trace, i: number): Phrase[] {
+  if (trace.loop === undefined || i !== trace.length - 1) return [];
+  return phrases("goal", [trace.loop === i ? "stays here forever" : `↺\u00a0again from step ${trace.loop + 1}, forever`]);
+}
+
+/** Breaks a caption into lines of at most `width`, as `measure` counts it. A word that is too long is split. */
+export function breakLines(all: readonly Phrase[], width: number, measure: (phrase: Phrase) => number): Phrase[][] {
+  let line: Phrase[] = [];
+  let used = 0;
+  const lines = [line];
+  for (const { text: whole, style } of all) {
+    for (const text of whole.split(/(?<= )/).flatMap((word) => (measure({ text: word, style }) > width ? [...word] : [word]))) {
+      if (text.trim() !== "" && used + measure({ text: text.trimEnd(), style }) > width) {
+        lines.push((line = []));
+        used = 0;
+      }
+      used += measure({ text, style });
+      const last = line[line.length - 1];
+      if (last?.style === style) last.text += text;
+      else line.push({ text, style });
+    }
+  }
+  return lines;
+}
