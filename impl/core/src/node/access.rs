@@ -116,6 +116,11 @@ pub(super) struct Caller {
 }
 
 impl Caller {
+    /// The server itself, to which no access list applies.
+    pub(super) fn server() -> Caller {
+        Caller { session: SessionId(0), connection: 0, identities: [Identity::Super(String::new())].into() }
+    }
+
     pub(super) fn authenticate(&mut self, identity: Identity) -> Result<(), lock::Error> {
         if self.identities.contains(&identity) {
             return Ok(());

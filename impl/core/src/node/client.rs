@@ -1,6 +1,7 @@
 //! The requests of clients and their replies, with the same content as ZooKeeper's frames.
 
 use super::access::{AclEntry, Identity};
+use super::change::Edit;
 use super::operation::Operation;
 use crate::lock::{self, Data, Outcome, Password, SessionId, Stat, Zxid, watches::Interest};
 use quorate_machine::Weigh;
@@ -20,12 +21,15 @@ pub struct ConnectRequest {
     pub seen: Zxid,
     /// The client's IPv4 address, for access lists.
     pub ip: Option<[u8; 4]>,
+    /// Whether the client accepts a read-only connection.
+    #[serde(default)]
+    pub read_only: bool,
 }
 
 impl ConnectRequest {
     /// A request with no `seen` zxid and no IP address.
     pub fn new(session: Option<SessionId>, password: Password, timeout_ms: u32) -> ConnectRequest {
-        ConnectRequest { session, password, timeout_ms, seen: Zxid(0), ip: None }
+        ConnectRequest { session, password, timeout_ms, seen: Zxid(0), ip: None, read_only: false }
     }
 }
 
@@ -43,6 +47,14 @@ pub enum ConnectResponse {
     },
     /// The session has ended, or the password is wrong. The connection is closed next.
     Expired,
+    /// The node has no quorum, and serves only reads. The connection does not keep the session alive.
+    #[non_exhaustive]
+    ReadOnly {
+        /// The session that the client has named, or one that exists only for read-only connections.
+        session: SessionId,
+        /// The negotiated timeout, in milliseconds.
+        timeout_ms: u32,
+    },
 }
 
 /// A request within a session.
@@ -85,6 +97,8 @@ pub enum ClientRequest {
     /// A request that is not supported or not valid. It is answered with this error, after the requests before it. An unknown
     /// opcode or a failed authentication then closes the connection.
     Refuse(Error),
+    /// Changes the membership. Answered by the [`Body::Data`] of `/zookeeper/config`.
+    Reconfig(Vec<Edit>),
 }
 
 /// What a read asks for.
@@ -197,6 +211,15 @@ pub enum Error {
     /// The client began a SASL exchange. It keeps its connection, without a new identity.
     #[error("SASL is not supported")]
     SaslUnsupported,
+    /// Too few voters of the new membership are available and have caught up.
+    #[error("the new membership would have no quorum")]
+    NewConfigNoQuorum,
+    /// This node is carrying out another change of the membership.
+    #[error("another reconfiguration is in progress")]
+    ReconfigInProgress,
+    /// The request needs a quorum, but the connection is read-only.
+    #[error("the connection is read-only")]
+    NotReadOnly,
 }
 
 impl Error {
@@ -207,6 +230,9 @@ impl Error {
             Error::Unimplemented => -6,
             Error::NoWatcher => -121,
             Error::ReconfigDisabled => -123,
+            Error::NewConfigNoQuorum => -13,
+            Error::ReconfigInProgress => -14,
+            Error::NotReadOnly => -119,
             Error::SaslUnsupported => lock::Error::AuthFailed.code(),
         }
     }

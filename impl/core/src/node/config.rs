@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Config {
-    /// The settings of Paxos. `reads` must be above 0, since heartbeats are confirmed like reads.
+    /// The settings of Paxos, with the members of configuration 0. `reads` must be above 0, since heartbeats are confirmed like reads.
     pub log: paxos::Config,
     /// The limits that this node puts in force when it becomes leader.
     pub limits: Limits,
@@ -45,6 +45,12 @@ pub struct Config {
     pub snapshot_percent: u32,
     /// The chunks of a snapshot that are written before the node waits for the disk.
     pub capture_chunks: u32,
+    /// Whether this node's disk was created for a running cluster. It then never votes in configuration 0. Fixed for the life of a disk.
+    #[serde(default)]
+    pub has_joined: bool,
+    /// Whether the node, while it has no quorum, serves reads to the clients that ask for that.
+    #[serde(default)]
+    pub read_only: bool,
 }
 
 /// The settings that affect how entries execute. Stored in the log: a new limit needs a new kind of entry.
@@ -119,6 +125,8 @@ impl Config {
             snapshot_bytes: 8 << 20,
             snapshot_percent: 100,
             capture_chunks: 8,
+            has_joined: false,
+            read_only: false,
         }
     }
 

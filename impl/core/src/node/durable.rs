@@ -3,11 +3,12 @@
 //! [`Write`] and [`Checkpoint`] are a stored format, and their encoding is positional. Never reorder or change a variant or a field:
 //! append a new variant.
 
-use super::{entry::Entry, snapshot::Chunk};
+use super::{entry::Entry, membership::Membership, snapshot::Chunk};
 use crate::batch::Batch;
 use crate::paxos::{self, Ballot, Slot, Snapshot, Value};
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 type LogDurable = paxos::Durable<Entry, Chunk>;
 
@@ -25,6 +26,16 @@ pub enum Write {
     /// Completes the snapshot whose chunks were written last, and restates everything else that the disk holds. Once this record is
     /// durable, all earlier records except those chunks may be deleted.
     Checkpoint(Box<Checkpoint>),
+    /// The node has entered a configuration. Every promise and vote is dropped, and so is the log after the stop entry.
+    #[non_exhaustive]
+    Configured {
+        /// The slot after the stop entry. Every earlier slot is chosen.
+        upto: Slot,
+        /// Whether this disk votes in the configuration.
+        admitted: bool,
+        /// The configuration.
+        membership: Arc<Membership>,
+    },
 }
 
 impl Write {
@@ -35,12 +46,13 @@ impl Write {
                 *first <= Slot::LIMIT
             }
             Write::Checkpoint(checkpoint) => checkpoint.runs.iter().all(|(first, ..)| *first <= Slot::LIMIT),
+            Write::Configured { upto, membership, .. } => *upto <= Slot::LIMIT && membership.is_valid(),
             Write::Log(_) | Write::Started(_) => true,
         }
     }
 }
 
-/// Everything on a disk except the chunks of its snapshot.
+/// Everything on a disk except the chunks of its snapshot. Its configuration is that of the snapshot.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Checkpoint {
     /// The snapshot reflects every slot before this one.
@@ -92,6 +104,7 @@ impl Checkpoint {
 
     /// The disk that consists of this record and these chunks.
     fn restore(&self, chunks: Vec<Chunk>) -> Durable {
+        let membership = Chunk::membership(&chunks).cloned();
         let mut log = LogDurable {
             epoch: self.epoch,
             admitted: self.admitted,
@@ -106,7 +119,7 @@ impl Checkpoint {
         for (first, ballot, values) in &self.runs {
             log.log.put(first.0, *ballot, values.clone());
         }
-        Durable { log, starts: self.starts }
+        Durable { log, starts: self.starts, membership }
     }
 }
 
@@ -115,12 +128,19 @@ impl Checkpoint {
 pub struct Durable {
     log: LogDurable,
     starts: u32,
+    #[serde(default)]
+    membership: Option<Arc<Membership>>,
 }
 
 impl Durable {
     /// The part that belongs to the Paxos replica.
     pub fn log(&self) -> &paxos::Durable<Entry, Chunk> {
         &self.log
+    }
+
+    /// The configuration to which the promise and the votes belong; `None` for configuration 0.
+    pub fn membership(&self) -> Option<&Arc<Membership>> {
+        self.membership.as_ref()
     }
 
     /// How often the node has started from this disk.
@@ -144,6 +164,10 @@ impl Durable {
                 let whole =
                     partial.filter(|partial| partial.upto == checkpoint.upto && partial.next() == partial.of);
                 *self = checkpoint.restore(whole.map(|partial| partial.chunks).unwrap_or_default());
+            }
+            Write::Configured { upto, admitted, membership } => {
+                self.log = self.log.successor(*upto, *admitted);
+                self.membership = Some(Arc::clone(membership));
             }
         }
     }

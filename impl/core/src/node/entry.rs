@@ -3,7 +3,7 @@
 //! These types are a stored format, and their encoding is positional. Never reorder or change a variant or a field, or the way in which
 //! an entry executes: append a new variant.
 
-use super::{access::Caller, config::Limits, operation::Operation};
+use super::{access::Caller, config::Limits, membership::Membership, operation::Operation};
 use crate::balance::catalog::Transaction;
 use crate::lock::{Password, SessionId};
 use crate::paxos::Ballot;
@@ -51,12 +51,30 @@ pub(super) struct ProposerId {
 /// A client's request that goes through the log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) enum Command {
-    Open { timeout_ms: u32, password: Password },
-    Attach { session: SessionId, password: Password, timeout_ms: u32 },
-    Close { session: SessionId, connection: u32 },
-    Write { caller: Caller, operation: Operation },
-    Multi { caller: Caller, operations: Vec<Operation> },
+    Open {
+        timeout_ms: u32,
+        password: Password,
+    },
+    Attach {
+        session: SessionId,
+        password: Password,
+        timeout_ms: u32,
+    },
+    Close {
+        session: SessionId,
+        connection: u32,
+    },
+    Write {
+        caller: Caller,
+        operation: Operation,
+    },
+    Multi {
+        caller: Caller,
+        operations: Vec<Operation>,
+    },
     Catalog(Transaction),
+    /// The stop entry. It has an effect only in the configuration directly before this one.
+    Stop(Arc<Membership>),
 }
 
 /// The weight of an entry without texts and data.
@@ -71,6 +89,7 @@ impl Weigh for Command {
                     caller.weight() + operations.iter().map(Weigh::weight).sum::<u64>()
                 }
                 Command::Catalog(transaction) => transaction.weight(),
+                Command::Stop(next) => next.weight(),
                 Command::Open { .. } | Command::Attach { .. } | Command::Close { .. } => 0,
             }
     }

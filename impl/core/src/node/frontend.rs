@@ -18,7 +18,7 @@ pub(super) struct Frontend {
     /// The connection of each session that has one here.
     pub(super) owners: BTreeMap<SessionId, Connection>,
     /// The tick at which each connection is closed: the end of its lease, or of its wait for a session.
-    leases: Deadlines<Connection>,
+    pub(super) leases: Deadlines<Connection>,
     pub(super) watches: Watches,
 }
 
@@ -40,6 +40,8 @@ pub(super) enum Phase {
     Proposed(ConnectRequest, u64),
     /// The connection owns a session.
     Open(Caller),
+    /// The connection only reads. It is closed after this many ticks without a request.
+    ReadOnly(Caller, u64),
 }
 
 /// A request that has been begun.
@@ -49,7 +51,7 @@ pub(super) enum Step {
     Write,
     /// The end of the session, which waits for its entry and then for the last ephemeral node.
     Close,
-    /// A sync that waits for its index.
+    /// A sync that waits for its index, or a change of the membership.
     Sync,
     /// A request that is served from the local state when its turn comes.
     Local(ClientRequest),
@@ -59,8 +61,13 @@ impl Client {
     pub(super) fn caller(&self) -> Option<&Caller> {
         match &self.phase {
             Phase::Open(caller) => Some(caller),
-            Phase::Held(_) | Phase::Proposed(..) => None,
+            Phase::Held(_) | Phase::Proposed(..) | Phase::ReadOnly(..) => None,
         }
+    }
+
+    /// Like [`Client::caller`], but also for a read-only connection, which owns no session.
+    pub(super) fn reader(&self) -> Option<&Caller> {
+        if let Phase::ReadOnly(caller, _) = &self.phase { Some(caller) } else { self.caller() }
     }
 }
 
@@ -269,5 +276,6 @@ impl Node {
         }
         self.frontend.leases.remove(&on);
         self.frontend.watches.forget(on);
+        self.cluster.cancel(on);
     }
 }

@@ -53,6 +53,14 @@ impl Heartbeats {
         (self.is_started, self.is_wanted) = (true, true);
     }
 
+    /// Ends the readiness of a node that is no longer a member.
+    pub(super) fn stop(&mut self, effects: &mut Effects<Node>) {
+        self.rounds.clear();
+        if self.ready_until.take().is_some() {
+            effects.publish(Notice::Ready(false));
+        }
+    }
+
     pub(super) fn is_ready(&self) -> bool {
         self.ready_until.is_some()
     }
@@ -143,6 +151,7 @@ impl Node {
         if until > self.now && self.heartbeats.ready_until.replace(until).is_none() {
             effects.publish(Notice::Ready(true));
             self.propose_held_handshakes();
+            self.close_read_only(effects);
         }
     }
 }

@@ -3,7 +3,8 @@
 use super::Node;
 use super::durable::{Checkpoint, Write};
 use super::entry::{Entry, EntryKind};
-use super::message::{Message, Notice, Peer, Timer};
+use super::message::{Notice, Peer, Timer};
+use super::snapshot::Chunk;
 use super::state::{Applied, State};
 use crate::lock::Noted;
 use crate::paxos::{self, Slot, Value};
@@ -45,7 +46,9 @@ impl Node {
             self.follow_role();
             for effect in taken.drain() {
                 match effect {
-                    Effect::Send { to, message } => self.deferred.send(to, Message::Paxos(message)),
+                    Effect::Send { to, message } => self.send_for_log(to, message),
+                    // Entering the snapshot's configuration writes the checkpoint.
+                    Effect::Persist(paxos::Write::Snapshot { .. }) if self.has_later_snapshot() => {}
                     Effect::Persist(paxos::Write::Snapshot { .. }) => {
                         let checkpoint = Checkpoint::of(self.replica.durable(), self.proposer.id.start);
                         self.deferred.persist(Write::Checkpoint(Box::new(checkpoint)));
@@ -62,15 +65,31 @@ impl Node {
             if self.from_log.as_slice().is_empty() {
                 // Keeps the buffer.
                 self.from_log = taken;
+                if self.is_sealed() {
+                    self.enter_configuration(effects);
+                }
             }
         }
     }
 
-    fn announce(&mut self, notice: paxos::Notice<Entry>, effects: &mut Effects<Node>) {
-        match &notice {
+    fn has_later_snapshot(&self) -> bool {
+        let membership =
+            self.replica.durable().snapshot.as_ref().and_then(|it| Chunk::membership(&it.chunks));
+        membership.is_some_and(|membership| membership.number > self.cluster.configuration())
+    }
+
+    fn announce(&mut self, mut notice: paxos::Notice<Entry>, effects: &mut Effects<Node>) {
+        match &mut notice {
+            paxos::Notice::Chosen { .. } if self.is_sealed() => return,
             paxos::Notice::Chosen { values, .. } if !self.has_failed => {
                 let mut changes = Vec::new();
-                values.iter().for_each(|value| self.execute(value, &mut changes, effects));
+                let stop = values.iter().position(|value| {
+                    self.execute(value, &mut changes, effects);
+                    self.is_sealed()
+                });
+                if let Some(stop) = stop {
+                    *values = values.part(0..stop + 1);
+                }
                 self.finish_rounds(effects);
             }
             paxos::Notice::Installed { .. } => self.install(effects),
@@ -132,10 +151,14 @@ impl Node {
         let proportional = self.state.weight() / 100 * u64::from(self.config.snapshot_percent);
         if self.capture.is_none() && self.unsnapshotted >= proportional.max(self.config.snapshot_bytes).max(1)
         {
-            self.unsnapshotted = 0;
-            self.capture = Some(Capture { state: self.state.clone(), next: 0 });
-            self.deferred.send(self.replica.id(), Peer::Capture(self.state.applied()).into());
+            self.begin_capture();
         }
+    }
+
+    pub(super) fn begin_capture(&mut self) {
+        self.unsnapshotted = 0;
+        self.capture = Some(Capture { state: self.state.clone(), next: 0 });
+        self.deferred.send(self.id(), Peer::Capture(self.state.applied()).into());
     }
 
     /// Writes the next chunks, and continues once the disk has taken them.
@@ -154,7 +177,7 @@ impl Node {
             self.capture = Some(capture);
             self.drain_log(effects);
             self.deferred.barrier();
-            self.deferred.send(self.replica.id(), Peer::Capture(upto).into());
+            self.deferred.send(self.id(), Peer::Capture(upto).into());
         }
     }
 }

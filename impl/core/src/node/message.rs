@@ -1,20 +1,26 @@
 //! The inputs and outputs of a node.
 
 use super::agent::message::{CatalogReply, CatalogRequest, Probe};
+use super::change::{MembershipReply, MembershipRequest};
 use super::client::{Body, ClientRequest, ConnectRequest, ConnectResponse};
 use super::entry::{Entry, Proposal};
+use super::membership::Membership;
+use super::report::Report;
 use super::snapshot::Chunk;
 use crate::batch::Batch;
 use crate::lock::{Change, SessionId, Zxid};
 use crate::paxos::{self, Slot};
 use quorate_machine::{Connection, NodeId};
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+pub(super) type LogMessage = paxos::Message<Entry, Chunk>;
 
 /// A message between two nodes, or between a node and a client.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Message {
-    /// Between the Paxos replicas of two nodes.
+    /// Between the Paxos replicas of two nodes, in configuration 0.
     Paxos(paxos::Message<Entry, Chunk>),
     /// Any other message between nodes.
     Peer(PeerMessage),
@@ -51,6 +57,10 @@ pub enum Message {
     CatalogCall(Connection, Box<CatalogRequest>),
     /// To that client: the reply, which ends the connection.
     CatalogReply(Connection, CatalogReply),
+    /// From an operator: the only request of this connection.
+    MembershipCall(Connection, Box<MembershipRequest>),
+    /// To that operator: the reply, which ends the connection.
+    MembershipReply(Connection, Box<MembershipReply>),
 }
 
 impl Message {
@@ -65,6 +75,8 @@ impl Message {
             | Message::Event(on, _)
             | Message::CatalogCall(on, _)
             | Message::CatalogReply(on, _)
+            | Message::MembershipCall(on, _)
+            | Message::MembershipReply(on, _)
             | Message::Closed(on) => Some(*on),
         }
     }
@@ -72,11 +84,22 @@ impl Message {
     /// Whether the message is a chunk of a snapshot. Chunks are large and may overtake or trail any other message, so they can travel on
     /// a connection of their own.
     pub fn is_bulk(&self) -> bool {
-        matches!(self, Message::Paxos(paxos::Message::Snapshot { .. }))
+        matches!(self.paxos(), Some((_, paxos::Message::Snapshot { .. })))
+    }
+
+    /// For a message between Paxos replicas: the sender's configuration, and the message.
+    pub fn paxos(&self) -> Option<(u64, &paxos::Message<Entry, Chunk>)> {
+        match self {
+            Message::Paxos(message) => Some((0, message)),
+            Message::Peer(PeerMessage(Peer::Paxos(configuration, message))) => {
+                Some((*configuration, message))
+            }
+            _ => None,
+        }
     }
 }
 
-/// A message between nodes that is not part of Paxos. It may be lost, duplicated or reordered.
+/// A message between nodes other than [`Message::Paxos`]. It may be lost, duplicated or reordered.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct PeerMessage(pub(super) Peer);
@@ -94,6 +117,10 @@ pub(super) enum Peer {
     Started,
     /// To itself: the disk has taken the last chunks of the snapshot up to this slot.
     Capture(Slot),
+    /// Between Paxos replicas, from this configuration.
+    Paxos(u64, Box<LogMessage>),
+    /// To a node in any configuration.
+    Report(Box<Report>),
 }
 
 impl From<Peer> for Message {
@@ -122,6 +149,8 @@ pub enum Request {
     Stop,
     /// Says whether the release of a peer that has connected can read the catalog's log entries.
     CatalogSupport(NodeId, bool),
+    /// Says whether a peer is connected with a release that has no membership changes.
+    Outdated(NodeId, bool),
 }
 
 /// An announcement of a node to its program.
@@ -138,6 +167,10 @@ pub enum Notice {
     UnreadableSnapshot,
     /// A health check is due.
     Probe(Probe),
+    /// The node has entered this configuration. It need not be a member.
+    Reconfigured(Arc<Membership>),
+    /// This node votes in configuration 0, but the cluster knows it by another disk. The node does nothing more.
+    Superseded,
 }
 
 /// The timers of a node.

@@ -20,6 +20,7 @@
 //! * A node closes a connection before its session can expire on another node, provided that three ticks here never take longer than
 //!   four on the leader. A paused process breaks that assumption; then only fencing tokens protect a lock. If the session is resumed
 //!   with a shorter timeout, the guarantee covers only the new connection.
+//! * All of this holds across changes of the membership. A read-only connection has only the order of its reads.
 //! * Execution depends on the log alone: each leader writes its [`Limits`] into its first entry.
 //! * Everything on disk before a [`Write::Checkpoint`] may be deleted once that record is durable, except its snapshot.
 //!
@@ -34,11 +35,15 @@
 //! | `frontend.rs`, `serve.rs`, `watch.rs` | connections, their request queues, and their watches |
 //! | `heartbeat.rs` | reports active sessions to the leader, which renews their leases and orders syncs |
 //! | `leader.rs` | the leader's duties: session expiry, containers and TTL nodes |
+//! | `membership.rs`, `change.rs`, `report.rs`, `cluster/` | the members, and how a stop entry changes them |
+//! | `read_only.rs` | reads without a quorum |
 //! | `agent/` | the service for Consul's clients: reads, writes and blocking queries of the catalog, its timers, and health checks |
 
 mod access;
 mod agent;
+mod change;
 mod client;
+mod cluster;
 mod config;
 mod deadlines;
 mod durable;
@@ -47,10 +52,13 @@ mod frontend;
 mod heartbeat;
 mod leader;
 mod log;
+mod membership;
 mod message;
 mod operation;
 mod proposer;
 mod read;
+mod read_only;
+mod report;
 mod seed;
 mod serve;
 mod snapshot;
@@ -61,12 +69,15 @@ mod work_tests;
 
 pub use access::{AclEntry, Identity};
 pub use agent::message::{CatalogReply, CatalogRequest, Consistency, Probe};
+pub use change::{Edit, MembershipReply, MembershipRequest, Refusal};
 pub use client::{Body, ClientRequest, ConnectRequest, ConnectResponse, Error, Read, WatchKind};
 pub use config::{Config, ConfigError, Limits};
 pub use durable::{Checkpoint, Durable, Write};
 pub use entry::Entry;
+pub use membership::{Member, Membership, Server};
 pub use message::{Message, Notice, PeerMessage, Request, Timer};
 pub use operation::Operation;
+pub use report::Progress;
 pub use seed::{Seed, SeedError};
 pub use snapshot::Chunk;
 pub use state::State;
@@ -74,6 +85,7 @@ pub use state::State;
 use crate::lock::{SessionId, Zxid};
 use crate::paxos::{self, Replica};
 use agent::Agent;
+use cluster::Cluster;
 use entry::ProposerId;
 use frontend::Frontend;
 use heartbeat::Heartbeats;
@@ -92,7 +104,7 @@ pub struct Node {
     config: Config,
     replica: Log,
     state: State,
-    /// Whether restoring a snapshot has failed. The node then ignores every input.
+    /// Whether restoring a snapshot has failed, or the disk is superseded. The node then ignores every input.
     has_failed: bool,
     /// The ticks since the start.
     now: u64,
@@ -106,6 +118,8 @@ pub struct Node {
     capture: Option<Capture>,
     /// `None` until [`CatalogRequest::Start`].
     agent: Option<Box<Agent>>,
+    #[serde(default)]
+    cluster: Cluster,
     /// The weight of the entries executed since the last snapshot.
     unsnapshotted: u64,
     /// The effects of the replica that are not yet handled. Empty between inputs.
@@ -130,9 +144,11 @@ impl Machine for Node {
         let log = durable.recovered_log();
         let state = log.snapshot.as_ref().map_or_else(|| Some(State::default()), State::restore);
         let proposer = ProposerId { node: id, disk: log.epoch, start: durable.starts() + 1 };
+        let cluster = Cluster::new(durable.membership().cloned());
         Node {
             config: *config,
-            replica: Replica::recover(&config.log, id, &log),
+            replica: Replica::recover(&cluster.log(config), cluster.own_replica(config, id, &log), &log),
+            cluster,
             has_failed: state.is_none(),
             state: state.unwrap_or_default(),
             now: 0,
@@ -159,12 +175,21 @@ impl Machine for Node {
             Input::Message { from, message } => self.receive(from, message, effects),
             Input::Request { request: Request::Clock(ms), .. } => self.clock_ms = ms,
             Input::Request { request: Request::Transfer(to), .. } => {
-                self.ask_log(paxos::Request::Transfer { to });
+                self.ask_log(paxos::Request::Transfer { to: self.cluster.replica_of(&self.config, to) });
             }
             Input::Request { request: Request::CatalogSupport(peer, has_it), .. } => {
                 self.with_agent(effects, |agent, _| agent.support.extend([(peer, has_it)]));
             }
-            Input::Request { request: Request::Stop, .. } => self.ask_log(paxos::Request::Stop),
+            Input::Request { request: Request::Outdated(peer, is_outdated), .. } => {
+                self.cluster.outdated.remove(&peer);
+                self.cluster.outdated.extend(is_outdated.then_some(peer));
+            }
+            Input::Request { request: Request::Stop, .. } => {
+                if self.config.read_only {
+                    self.replica.record_chosen(&mut self.from_log);
+                }
+                self.ask_log(paxos::Request::Stop);
+            }
         }
         self.drain_log(effects);
         if self.has_failed {
@@ -172,6 +197,7 @@ impl Machine for Node {
             self.deferred = Effects::default();
             return;
         }
+        self.advance_requests(effects);
         self.with_agent(effects, Agent::advance);
         self.send_heartbeat_if_wanted(effects);
         self.proposer.forward(self.state.leader(), &self.config, effects);
@@ -245,17 +271,19 @@ impl Node {
         self.drain_log(effects);
         self.deferred.persist(Write::Started(self.proposer.id.start));
         self.deferred.barrier();
-        self.deferred.send(self.replica.id(), Peer::Started.into());
+        self.deferred.send(self.id(), Peer::Started.into());
     }
 
     fn tick(&mut self, effects: &mut Effects<Node>) {
         self.now += 1;
         effects.set_timer(Timer::Tick);
+        self.tick_read_only(effects);
         self.close_overdue(effects);
         self.tick_heartbeats(effects);
         self.proposer.tick(self.config.retry_ticks);
         self.propose_due();
         self.with_agent(effects, Agent::tick);
+        self.tick_cluster(effects);
         // A new disk asks for admission when its election timer fires, which the heartbeats of a leader would put off for ever.
         if !self.replica.is_admitted() {
             self.replica.handle(Input::Timer(paxos::TimerKind::Election), &mut self.from_log);
@@ -264,13 +292,12 @@ impl Node {
 
     fn receive(&mut self, from: NodeId, message: Message, effects: &mut Effects<Node>) {
         match message {
-            Message::Paxos(message) => {
-                self.replica.handle(Input::Message { from, message }, &mut self.from_log)
-            }
+            Message::Paxos(message) => self.receive_for_log(from, 0, message, effects),
             Message::Peer(PeerMessage(message)) => self.receive_from_peer(from, message, effects),
             Message::Connect(on, request) => self.connect(on, request, effects),
             Message::Call { on, xid, request } => self.call(on, xid, request, effects),
             Message::CatalogCall(on, request) => self.call_agent(on, *request, effects),
+            Message::MembershipCall(on, request) => self.call_cluster(on, *request, effects),
             Message::Closed(on) => {
                 self.hang_up(on);
                 self.with_agent(effects, |agent, _| agent.cancel(on));
@@ -278,22 +305,28 @@ impl Node {
             Message::Connected(..)
             | Message::Reply { .. }
             | Message::Event(..)
-            | Message::CatalogReply(..) => {}
+            | Message::CatalogReply(..)
+            | Message::MembershipReply(..) => {}
         }
     }
 
     fn receive_from_peer(&mut self, from: NodeId, message: Peer, effects: &mut Effects<Node>) {
-        let is_own = from == self.replica.id();
+        let is_own = from == self.id();
         match message {
-            _ if !self.config.log.members().contains(from) => {}
+            Peer::Paxos(configuration, message) => {
+                self.receive_for_log(from, configuration, *message, effects)
+            }
+            Peer::Report(report) => self.receive_report(from, *report, effects),
+            Peer::Started if is_own => self.heartbeats.start(),
+            Peer::Capture(upto) if is_own => self.continue_capture(upto, effects),
+            _ if !self.is_member(from) && self.cluster.configuration() > 0 => self.alert(from, effects),
+            _ if !self.is_member(from) => {}
             Peer::Forward(proposal) if proposal.proposer.node == from => self.admit_forwarded(proposal),
             Peer::Heartbeat { round, sessions } => {
                 self.count_heartbeat(from, round, &sessions);
                 self.with_agent(effects, |agent, host| agent.hear(from, host));
             }
             Peer::Confirmed { round, index, ended } => self.confirm(round, index, ended, effects),
-            Peer::Started if is_own => self.heartbeats.start(),
-            Peer::Capture(upto) if is_own => self.continue_capture(upto, effects),
             Peer::Forward(_) | Peer::Started | Peer::Capture(_) => {}
         }
     }

@@ -5,6 +5,9 @@ use crate::lock::{self, Create, Data, Lifetime, Path};
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 
+/// The node that shows the membership.
+pub(super) const CONFIG: &str = RESERVED[1];
+
 /// The nodes that ZooKeeper keeps for itself. They exist from the start, and cannot be deleted.
 pub(super) const RESERVED: [&str; 3] = ["/zookeeper", "/zookeeper/config", "/zookeeper/quota"];
 

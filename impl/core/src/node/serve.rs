@@ -18,7 +18,11 @@ impl Client {
                 step,
                 Step::Close
                     | Step::Sync
-                    | Step::Local(ClientRequest::Authenticate(_) | ClientRequest::Refuse(_))
+                    | Step::Local(
+                        ClientRequest::Authenticate(_)
+                            | ClientRequest::Refuse(_)
+                            | ClientRequest::Reconfig(_)
+                    )
             )
         };
         self.begun.back().is_none_or(|(_, step)| !must_finish_first(step))
@@ -41,6 +45,9 @@ impl Node {
                 return self.reply(on, xid, Body::Done, effects);
             }
         }
+        if let Phase::ReadOnly(_, idle_ticks) = client.phase {
+            self.frontend.leases.set(on, self.now + idle_ticks);
+        }
         client.held.push_back((xid, request));
         self.serve(on, effects);
     }
@@ -48,6 +55,12 @@ impl Node {
     /// Answers and begins as many requests as the order allows.
     pub(super) fn serve(&mut self, on: Connection, effects: &mut Effects<Node>) {
         while let Some(client) = self.frontend.clients.get_mut(&on) {
+            if let Phase::ReadOnly(..) = client.phase
+                && let Some((xid, request)) = client.held.pop_front()
+            {
+                self.serve_locally(on, xid, request.without_quorum(), effects);
+                continue;
+            }
             let Phase::Open(caller) = &client.phase else { return };
             if let Some((xid, Step::Local(request))) =
                 client.begun.pop_front_if(|(_, step)| matches!(step, Step::Local(_)))
@@ -108,7 +121,9 @@ impl Node {
         request: ClientRequest,
         effects: &mut Effects<Node>,
     ) {
-        let Some(Client { phase: Phase::Open(caller), .. }) = self.frontend.clients.get_mut(&on) else {
+        let Some(Client { phase: Phase::Open(caller) | Phase::ReadOnly(caller, _), .. }) =
+            self.frontend.clients.get_mut(&on)
+        else {
             return;
         };
         let body = match request {
@@ -135,10 +150,20 @@ impl Node {
             ClientRequest::RemoveWatches(path, kind) => self.find_watches(on, &path, kind, true),
             ClientRequest::Refuse(error) => Body::Refused(error),
             ClientRequest::Ping => Body::Done,
-            ClientRequest::Write(_)
-            | ClientRequest::Multi(_)
-            | ClientRequest::Sync
-            | ClientRequest::Close => {
+            ClientRequest::Reconfig(edits) => {
+                let caller = caller.clone();
+                let Err(error) = self.reconfig(on, &caller, edits, effects) else {
+                    self.frontend.clients.entry(on).and_modify(|it| it.begun.push_front((xid, Step::Sync)));
+                    return;
+                };
+                Body::Refused(error)
+            }
+            // Only a read-only connection closes without the log.
+            ClientRequest::Close => {
+                self.reply(on, xid, Body::Done, effects);
+                return self.close(on, effects);
+            }
+            ClientRequest::Write(_) | ClientRequest::Multi(_) | ClientRequest::Sync => {
                 unreachable!("`serve` begins these as other steps")
             }
         };

@@ -2,6 +2,7 @@
 //!
 //! [`Chunk`] is a stored format, and its encoding is positional. Never reorder or change a variant or a field: append a new variant.
 
+use super::membership::Membership;
 use super::state::{Head, State};
 use crate::balance::catalog::{self, Catalog};
 use crate::lock::{self, Path, Tree};
@@ -22,11 +23,27 @@ enum ChunkKind {
     Tree(lock::Chunk),
     NullData(Page<Path, ()>),
     Catalog(catalog::Chunk),
+    /// The last chunk, in every configuration but 0.
+    Membership(Arc<Membership>),
+}
+
+impl Chunk {
+    /// The configuration of a snapshot; `None` for configuration 0.
+    pub(super) fn membership(chunks: &[Chunk]) -> Option<&Arc<Membership>> {
+        match chunks.last() {
+            Some(Chunk(ChunkKind::Membership(membership))) if membership.is_valid() => Some(membership),
+            _ => None,
+        }
+    }
 }
 
 impl State {
-    /// An unused catalog has no chunks, so that releases without a catalog can read the snapshot.
     pub(super) fn chunks(&self) -> u32 {
+        self.chunks_before_membership() + u32::from(self.membership.is_some())
+    }
+
+    /// An unused catalog has no chunks, so that releases without a catalog can read the snapshot.
+    fn chunks_before_membership(&self) -> u32 {
         self.chunks_before_catalog() + if self.catalog.is_used() { Catalog::chunks(&self.catalog) } else { 0 }
     }
 
@@ -36,6 +53,9 @@ impl State {
 
     /// The chunk at this index, which is below [`State::chunks`].
     pub(super) fn chunk(&self, at: u32) -> Chunk {
+        if let Some(membership) = self.membership.as_ref().filter(|_| at == self.chunks_before_membership()) {
+            return Chunk(ChunkKind::Membership(Arc::clone(membership)));
+        }
         if let Some(at) = at.checked_sub(self.chunks_before_catalog()) {
             return Chunk(ChunkKind::Catalog(Catalog::chunk(&self.catalog, at)));
         }
@@ -54,6 +74,7 @@ impl State {
                 ChunkKind::Tree(chunk) => tree.push(chunk.clone()),
                 ChunkKind::NullData(page) => null_data.push(page.clone()),
                 ChunkKind::Catalog(chunk) => catalog.push(chunk.clone()),
+                ChunkKind::Membership(_) => {}
             }
         }
         let state = State {
@@ -61,7 +82,9 @@ impl State {
             tree: Tree::restore(&tree)?,
             null_data: Pages::restore(null_data)?,
             catalog: if catalog.is_empty() { Catalog::default() } else { Catalog::restore(&catalog)? },
+            membership: Chunk::membership(&snapshot.chunks).cloned(),
         };
-        (state.applied() == snapshot.upto).then_some(state)
+        let configuration = state.membership.as_ref().map_or(0, |membership| membership.number);
+        (state.applied() == snapshot.upto && state.configuration() == configuration).then_some(state)
     }
 }

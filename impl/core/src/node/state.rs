@@ -4,7 +4,8 @@ use super::access::Caller;
 use super::client::Body;
 use super::config::Limits;
 use super::entry::{Command, Entry, EntryKind, Proposal, ProposerId};
-use super::operation::{Operation, RESERVED};
+use super::membership::Membership;
+use super::operation::{CONFIG, Operation, RESERVED};
 use crate::balance::catalog::{self, Catalog};
 use crate::lock::{
     self, Change, Grant, Holder, Moment, Noted, Outcome, Output, Path, Permissions, SessionId, Tree, Zxid,
@@ -14,6 +15,7 @@ use crate::paxos::{Ballot, Slot, Value};
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// The replicated state: a function of the log alone. A clone shares the pages of the tree.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -24,6 +26,8 @@ pub struct State {
     pub(super) null_data: Pages<Path, ()>,
     #[serde(default)]
     pub(super) catalog: Catalog,
+    #[serde(default)]
+    pub(super) membership: Option<Arc<Membership>>,
 }
 
 /// The small parts of the state. Stored as the first chunk of a snapshot.
@@ -31,7 +35,7 @@ pub struct State {
 pub(super) struct Head {
     /// Every slot before this one is executed.
     applied: Slot,
-    /// The number of the cluster's membership. No entry changes it yet.
+    /// The number of the cluster's membership.
     configuration: u64,
     /// Added to a slot to give its zxid, so that zxids can continue those of another log. No entry changes it yet.
     zxid_offset: u64,
@@ -82,7 +86,7 @@ impl Default for State {
             proposers: BTreeMap::new(),
             ending: BTreeSet::new(),
         };
-        State { head, tree, null_data: Pages::default(), catalog: Catalog::default() }
+        State { head, tree, null_data: Pages::default(), catalog: Catalog::default(), membership: None }
     }
 }
 
@@ -119,9 +123,17 @@ impl State {
         self.head.configuration
     }
 
-    /// The newest leader whose first entry is executed.
+    /// The members; `None` in configuration 0, whose members are in no log.
+    pub fn membership(&self) -> Option<&Arc<Membership>> {
+        self.membership.as_ref()
+    }
+
+    /// The newest leader of this configuration whose first entry is executed.
     pub fn leader(&self) -> Option<NodeId> {
-        (self.head.ballot != Ballot::ZERO).then_some(self.head.ballot.node)
+        let replica = (self.head.ballot != Ballot::ZERO).then_some(self.head.ballot.node)?;
+        self.membership
+            .as_ref()
+            .map_or(Some(replica), |it| Some(it.members.get(usize::from(replica.0))?.node))
     }
 
     /// The approximate size of the state, in bytes.
@@ -232,7 +244,28 @@ impl State {
                 let mut changes = Vec::new();
                 Applied::Catalog(self.catalog.execute(now.zxid.0, transaction, &mut changes), changes)
             }
+            Command::Stop(next)
+                if next.number.checked_sub(1) == Some(self.head.configuration) && next.is_valid() =>
+            {
+                self.reconfigure(Membership { version: now.zxid, ..Membership::clone(next) }, now, changes)
+            }
+            Command::Stop(_) => Applied::Nothing,
         })
+    }
+
+    /// Executes a stop entry: shows the new members in the tree, and takes the removed ones out of the catalog.
+    fn reconfigure(&mut self, next: Membership, now: Moment, changes: &mut Vec<Noted>) -> Applied {
+        (self.head.configuration, self.head.ballot) = (next.number, Ballot::ZERO);
+        let operation = Operation::set(CONFIG.to_owned(), Some(next.text().into_bytes().into()), None);
+        if let Ok(outcome) = self.tree.perform(now, &Caller::server(), &operation.inner, changes) {
+            self.note_null(&operation, &outcome);
+        }
+        let mut departures = Vec::new();
+        for node in (0..next.next_node).map(NodeId).filter(|node| next.has_removed(*node)) {
+            self.catalog.remove_server(now.zxid.0, node, &mut departures);
+        }
+        self.membership = Some(Arc::new(next));
+        Applied::Catalog(Ok(Vec::new()), departures)
     }
 
     /// Fails unless the session is open, and this is its newest connection.

@@ -94,7 +94,7 @@ impl Node {
     }
 
     fn may_read(&self, on: Connection, acl: &Acl) -> bool {
-        let caller = self.frontend.clients.get(&on).and_then(Client::caller);
+        let caller = self.frontend.clients.get(&on).and_then(Client::reader);
         caller.is_some_and(|caller| caller.permit(acl, Permissions::READ).is_ok())
     }
 }

@@ -109,7 +109,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     }
 
     /// Asks replica `from` for the slots before `chosen` that this replica lacks. `from` knows them to be chosen.
-    fn request_missing(&mut self, from: NodeId, chosen: Slot, effects: &mut Effects<Self>) {
+    pub(super) fn request_missing(&mut self, from: NodeId, chosen: Slot, effects: &mut Effects<Self>) {
         if self.chosen() >= chosen {
             return;
         }

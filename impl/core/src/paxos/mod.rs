@@ -69,6 +69,7 @@
 //! | `pins.rs` | keeping a snapshot until its transfer is complete |
 //! | `reader.rs` | linearizable reads (read index) |
 //! | `transfer.rs` | leadership transfer, and stopping |
+//! | `succession.rs` | ending an instance of Paxos and beginning the next, for membership changes |
 //! | `step.rs` | the dispatch of every input to its handler |
 //! | `server.rs` | the replicated state machine: exactly-once commands, reads, and snapshots |
 //! | `forwarder.rs` | a server that forwards proposals to the leader |
@@ -257,6 +258,7 @@ mod snapshot;
 mod state;
 mod status;
 mod step;
+mod succession;
 mod transfer;
 
 pub use counters::Counters;

@@ -80,7 +80,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     // Inlined, so that the large message is read in place and not copied.
     #[inline(always)]
-    fn receive(&mut self, from: NodeId, message: Message<C, S>, effects: &mut Effects<Self>) {
+    pub(super) fn receive(&mut self, from: NodeId, message: Message<C, S>, effects: &mut Effects<Self>) {
         match message {
             _ if !self.is_admitted() && message.asks_for_a_vote() => {}
             Message::Prepare { ballot, from } => self.prepare(ballot, from, effects),

@@ -37,6 +37,16 @@ impl Catalog {
         }
         Ok(records)
     }
+
+    /// Forgets a server that was removed from the cluster. An unused catalog stays unused.
+    pub(crate) fn remove_server(
+        &mut self,
+        now: u64,
+        server: quorate_machine::NodeId,
+        changes: &mut Vec<Change>,
+    ) {
+        Writer { catalog: self, now, changes }.leave(server);
+    }
 }
 
 impl Writer<'_> {

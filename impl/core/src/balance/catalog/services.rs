@@ -183,6 +183,16 @@ impl Writer<'_> {
         Ok(())
     }
 
+    /// Removes the node of a server that is no longer a member, with all that depends on it.
+    pub(super) fn leave(&mut self, server: NodeId) {
+        let key = server_key(server);
+        if let Some(node) = self.catalog.record(&key).cloned() {
+            self.remove(&node);
+        }
+        self.catalog.rows.remove(&key);
+        self.set_timer(Timer::Server(server), 0);
+    }
+
     pub(super) fn fail_server(&mut self, server: NodeId) {
         let Some(node) = self.catalog.record(&server_key(server)).and_then(Record::as_node) else { return };
         self.fail_node(&node.name.clone());

@@ -18,6 +18,8 @@ pub(in crate::node) struct Host<'h> {
     pub(super) index: u64,
     /// Whether the node leads, and has executed all entries of earlier leaders.
     pub(super) leads: bool,
+    /// Whether the membership has changed. Every release that can follow such a change has the catalog.
+    pub(super) is_reconfigured: bool,
     pub(super) proposer: &'h mut Proposer,
     pub(super) heartbeats: &'h mut Heartbeats,
     pub(super) effects: &'h mut Effects<Node>,

@@ -77,7 +77,11 @@ impl Node {
         let leads = self.in_office().is_some();
         let Node { agent: Some(agent), config, state, proposer, heartbeats, .. } = self else { return };
         let (catalog, index) = (state.catalog(), state.zxid().0);
-        step(agent, &mut Host { config, catalog, index, leads, proposer, heartbeats, effects });
+        let is_reconfigured = state.configuration() > 0;
+        step(
+            agent,
+            &mut Host { config, catalog, index, leads, is_reconfigured, proposer, heartbeats, effects },
+        );
     }
 }
 
@@ -165,6 +169,9 @@ impl Agent {
 
     /// A member that may be unable to read the catalog's entries. An observer that has never connected does not count: no quorum needs it.
     fn unsupported(&self, host: &Host) -> Option<NodeId> {
+        if host.is_reconfigured {
+            return None;
+        }
         let log = &host.config.log;
         let mut peers =
             (0..log.replicas + log.observers).map(NodeId).filter(|peer| *peer != host.proposer.id.node);

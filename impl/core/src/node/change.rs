@@ -1,0 +1,169 @@
+//! An operator's requests about the membership, their replies, and the membership that a change aims at.
+
+use super::membership::{Member, Membership, Server};
+use super::report::Progress;
+use crate::lock::Zxid;
+use quorate_machine::NodeId;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// A request about the membership. It has a connection of its own, and closing that cancels it.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum MembershipRequest {
+    /// Describes configuration 0, which is in no log. It must come first, and has no reply.
+    Start(Arc<Membership>),
+    /// Lists the members with their progress.
+    List,
+    /// Changes the membership. Once the stop entry is proposed, the reply waits for a quorum, and cancelling does not undo the change.
+    Change(Vec<Edit>),
+}
+
+/// One part of a change. All parts take effect together, except that a new voter is first added as an observer.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Edit {
+    /// Adds a server. If it is a member at the same address, this at most promotes it.
+    Add(Server),
+    /// Adds a server, or changes its role and addresses.
+    Put(Server),
+    /// Makes the observer with this id a voter.
+    Promote(u64),
+    /// Removes the server with this id.
+    Remove(u64),
+    /// Removes all servers but those with these ids.
+    Retain(Vec<u64>),
+    /// Lets a server vote with its new disk.
+    Replace {
+        /// The server's id.
+        id: u64,
+        /// Its new peer address, if it has moved.
+        peer_addr: Option<String>,
+        /// Its new client address, if it has moved.
+        client_addr: Option<String>,
+    },
+    /// Refuses the change unless it begins at this [`Membership::version`].
+    Expect(Zxid),
+}
+
+/// The reply to a [`MembershipRequest`].
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum MembershipReply {
+    /// This node's configuration, and the progress of the members that answered.
+    Listed(Arc<Membership>, Vec<(NodeId, Progress)>),
+    /// This membership is in force. The servers that it has removed may be stopped.
+    Changed(Arc<Membership>),
+    /// The change was not made. A server that it has added as an observer, or moved, stays so.
+    Refused(Refusal),
+}
+
+/// The reason why a change was refused. Servers are named by their ids.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error)]
+#[non_exhaustive]
+pub enum Refusal {
+    /// The server is not a member.
+    #[error("server {0} is not a member")]
+    Unknown(u64),
+    /// The server is a member with another address or role.
+    #[error("server {0} is already a member, with another address or role")]
+    Exists(u64),
+    /// Two servers would have the same peer address.
+    #[error("servers {0} and {1} would have the same peer address")]
+    SameAddress(u64, u64),
+    /// No voter would be left.
+    #[error("the cluster would have no voter")]
+    NoVoter,
+    /// A limit of [`Membership`] is reached.
+    #[error("a cluster has at most 255 members at a time, and 32,768 in its life")]
+    TooMany,
+    /// The membership is not the expected one, or another change came in between.
+    #[error("the membership has changed meanwhile")]
+    Conflict,
+    /// This node is carrying out another change.
+    #[error("another change is in progress")]
+    InProgress,
+    /// The server's release cannot read a stop entry.
+    #[error("server {0} runs a release without membership changes; upgrade it first")]
+    Outdated(u64),
+    /// The server that is to be replaced has not lost its disk.
+    #[error("server {0} is running and votes with its data directory, so there is nothing to replace")]
+    StillVotes(u64),
+    /// A server that is to vote does not answer.
+    #[error("server {0} does not answer, and must catch up before it votes")]
+    Silent(u64),
+    /// A server that is to vote lacks this many entries.
+    #[error("server {0} is {1} entries behind, and must catch up before it votes")]
+    Behind(u64, u64),
+    /// This node is not in contact with a quorum of the present configuration.
+    #[error("this server is not in contact with a quorum, which every change needs")]
+    NoQuorum,
+    /// Too few voters of the new configuration are available.
+    #[error(
+        "the change would lose the quorum: a majority of the voters {voters:?} is needed, but {unavailable:?} cannot vote now"
+    )]
+    #[non_exhaustive]
+    LosesQuorum {
+        /// The voters after the change.
+        voters: Vec<u64>,
+        /// Those that do not answer, lag behind, have lost their disks, or would move.
+        unavailable: Vec<u64>,
+    },
+}
+
+impl Edit {
+    pub(super) fn replaces(&self, server: u64) -> bool {
+        matches!(self, Edit::Replace { id, .. } if *id == server)
+    }
+
+    fn apply(&self, servers: &mut BTreeMap<u64, Server>) -> Result<(), Refusal> {
+        match self {
+            Edit::Add(new) => {
+                let server = servers.entry(new.id).or_insert_with(|| new.clone());
+                if server.peer_addr != new.peer_addr || (server.is_voter && !new.is_voter) {
+                    return Err(Refusal::Exists(new.id));
+                }
+                server.is_voter = new.is_voter;
+                server.client_addr = new.client_addr.clone().or(server.client_addr.take());
+            }
+            Edit::Put(server) => drop(servers.insert(server.id, server.clone())),
+            Edit::Promote(id) => servers.get_mut(id).ok_or(Refusal::Unknown(*id))?.is_voter = true,
+            Edit::Remove(id) => drop(servers.remove(id).ok_or(Refusal::Unknown(*id))?),
+            Edit::Retain(ids) => servers.retain(|id, _| ids.contains(id)),
+            Edit::Replace { id, peer_addr, client_addr } => {
+                let server = servers.get_mut(id).ok_or(Refusal::Unknown(*id))?;
+                peer_addr.iter().for_each(|address| server.peer_addr.clone_from(address));
+                server.client_addr = client_addr.clone().or(server.client_addr.take());
+            }
+            Edit::Expect(_) => {}
+        }
+        Ok(())
+    }
+}
+
+impl Membership {
+    /// The next configuration, with these edits. Its members keep their disks.
+    pub(super) fn edited(&self, edits: &[Edit]) -> Result<Membership, Refusal> {
+        if edits.iter().any(|edit| matches!(edit, Edit::Expect(version) if *version != self.version)) {
+            return Err(Refusal::Conflict);
+        }
+        let mut servers = self.members.iter().map(|it| (it.server.id, it.server.clone())).collect();
+        edits.iter().try_for_each(|edit| edit.apply(&mut servers))?;
+        let mut next = Membership { number: self.number + 1, members: Vec::new(), ..*self };
+        for server in servers.into_values() {
+            if let Some(other) = next.members.iter().find(|it| it.server.peer_addr == server.peer_addr) {
+                return Err(Refusal::SameAddress(other.server.id, server.id));
+            }
+            let old = self.by_id(server.id);
+            let (node, disk) = old.map_or((NodeId(next.next_node), None), |old| (old.node, old.disk));
+            if next.members.len() == Membership::MAX_MEMBERS || node.0 == Membership::MAX_NODES {
+                return Err(Refusal::TooMany);
+            }
+            next.next_node += u16::from(old.is_none());
+            next.members.push(Member { server, node, disk });
+        }
+        next.members.sort_by_key(|member| !member.server.is_voter);
+        if next.voters().next().is_some() { Ok(next) } else { Err(Refusal::NoVoter) }
+    }
+}

@@ -1,0 +1,135 @@
+//! Polls. A node that finds a peer in a later configuration catches up from it.
+//!
+//! A node polls the members until its configuration is established, even if it was removed: it may be the only one to know that the stop
+//! entry is chosen.
+
+use crate::node::Node;
+use crate::node::message::{Notice, Peer};
+use crate::node::report::{Progress, Report};
+use quorate_machine::{Effects, NodeId};
+use serde::{Deserialize, Serialize};
+
+/// The peer in a later configuration from which this node catches up.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(super) struct Source {
+    node: NodeId,
+    configuration: u64,
+    /// The ticks since it last sent entries or chunks.
+    silence: u32,
+}
+
+impl Node {
+    /// The progress of this node.
+    pub fn progress(&self) -> Progress {
+        Progress {
+            configuration: self.cluster.configuration(),
+            is_established: self.state.leader().is_some() || self.cluster.is_released,
+            zxid: self.state.zxid(),
+            disk: self.proposer.id.disk,
+            votes: self.replica.is_admitted() && !self.replica.is_observer(),
+        }
+    }
+
+    /// Whether this node is catching up with a later configuration.
+    pub(in crate::node) fn is_behind(&self) -> bool {
+        self.cluster.source.is_some()
+    }
+
+    pub(in crate::node) fn tick_cluster(&mut self, effects: &mut Effects<Node>) {
+        self.cluster.alerted.clear();
+        // A chunk takes longer than entries do, and another source would have to begin its snapshot anew.
+        let has_chunks = self.replica.durable().partial.is_some();
+        let patience = if has_chunks { self.config.ready_ticks } else { self.config.retry_ticks };
+        self.cluster.source.take_if(|source| {
+            source.silence += 1;
+            source.silence > patience
+        });
+        self.continue_catch_up();
+        if self.cluster.has_requests()
+            || (self.cluster.configuration() > 0 && !self.progress().is_established)
+        {
+            self.poll_members(effects);
+        }
+    }
+
+    pub(super) fn continue_catch_up(&mut self) {
+        let (own, is_removed) = (self.cluster.configuration(), self.is_removed());
+        self.cluster.source.take_if(|source| source.configuration <= own || is_removed);
+        if let Some(source) = self.cluster.source {
+            self.replica
+                .ask_successor(self.cluster.replica_of(&self.config, source.node), &mut self.from_log);
+        }
+    }
+
+    /// Notes that this peer has sent entries or chunks. Returns whether it is the source.
+    pub(super) fn hear_source(&mut self, peer: NodeId) -> bool {
+        self.cluster
+            .source
+            .as_mut()
+            .filter(|source| source.node == peer)
+            .map(|source| source.silence = 0)
+            .is_some()
+    }
+
+    /// Polls a peer that seems to be in another configuration, at most once a tick.
+    pub(in crate::node) fn alert(&mut self, peer: NodeId, effects: &mut Effects<Node>) {
+        if peer != self.id() && self.cluster.alerted.insert(peer) {
+            self.report(peer, None, effects);
+        }
+    }
+
+    pub(super) fn poll_members(&self, effects: &mut Effects<Node>) {
+        for member in self.cluster.described().iter().flat_map(|membership| &membership.members) {
+            if member.node != self.id() && !self.cluster.outdated.contains(&member.node) {
+                self.report(member.node, None, effects);
+            }
+        }
+    }
+
+    /// Sends a poll, or the reply to the poll of this tick.
+    fn report(&self, to: NodeId, polled: Option<u64>, effects: &mut Effects<Node>) {
+        let report = Report {
+            progress: self.progress(),
+            expected_disk: self.cluster.membership.as_ref().and_then(|it| it.by_node(to)?.disk),
+            polled: polled.unwrap_or(self.now),
+            is_reply: polled.is_some(),
+        };
+        effects.send(to, Peer::Report(Box::new(report)).into());
+    }
+
+    pub(in crate::node) fn receive_report(
+        &mut self,
+        from: NodeId,
+        report: Report,
+        effects: &mut Effects<Node>,
+    ) {
+        let (own, Report { progress, expected_disk, polled, is_reply }) = (self.progress(), report);
+        // Empty disks can admit each other to a second configuration 0, whose log must not be continued with this cluster's.
+        if own.configuration == 0 && own.votes && expected_disk.is_some_and(|disk| disk != own.disk) {
+            self.has_failed = true;
+            return effects.publish(Notice::Superseded);
+        }
+        if !is_reply {
+            self.report(from, Some(polled), effects);
+        } else if self.cluster.has_requests() && polled <= self.now {
+            self.cluster.replies.insert(from, (polled, progress));
+        }
+        if self.is_removed() {
+            if progress.establishes(own.configuration) {
+                self.release(effects);
+            }
+        } else if progress.configuration > own.configuration && !self.is_behind() {
+            self.cluster.source =
+                Some(Source { node: from, configuration: progress.configuration, silence: 0 });
+            self.continue_catch_up();
+        }
+    }
+
+    /// Sends the clients of a removed node to other servers, after answering the one that asked for the removal.
+    fn release(&mut self, effects: &mut Effects<Node>) {
+        self.cluster.is_released = true;
+        self.advance_requests(effects);
+        self.close_all(effects);
+        self.heartbeats.stop(effects);
+    }
+}

@@ -1,0 +1,142 @@
+//! The members of a cluster.
+//!
+//! These types are a stored format, and their encoding is positional. Never reorder or change a field.
+
+use crate::lock::Zxid;
+use crate::paxos::{self, quorum::Quorums};
+use quorate_machine::{NodeId, Weigh};
+use serde::{Deserialize, Serialize};
+
+/// A server, as its operator describes it.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Server {
+    /// The id by which users know the server.
+    pub id: u64,
+    /// Whether it is a voter. Otherwise it is an observer.
+    pub is_voter: bool,
+    /// Its address for other servers, as `HOST:PORT`.
+    pub peer_addr: String,
+    /// Its address for ZooKeeper's clients, if that is known.
+    pub client_addr: Option<String>,
+}
+
+impl Server {
+    /// A server without a client address.
+    pub fn new(id: u64, is_voter: bool, peer_addr: impl Into<String>) -> Server {
+        Server { id, is_voter, peer_addr: peer_addr.into(), client_addr: None }
+    }
+}
+
+/// A server in a cluster.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Member {
+    /// The server.
+    pub server: Server,
+    /// The id of its node. It never changes, and is never reused.
+    pub node: NodeId,
+    /// The epoch of the only disk with which it may vote; `None` for the disk that configuration 0 admitted.
+    pub disk: Option<u64>,
+}
+
+/// One configuration of a cluster.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Membership {
+    pub(super) number: u64,
+    pub(super) version: Zxid,
+    /// The voters first. A member's index is the id of its Paxos replica.
+    pub(super) members: Vec<Member>,
+    /// The node id of the next new member.
+    pub(super) next_node: u16,
+}
+
+impl Membership {
+    /// The most members at one time.
+    pub const MAX_MEMBERS: usize = 255;
+    /// The most members in the life of a cluster. Every node id is below this.
+    pub const MAX_NODES: u16 = 0x8000;
+
+    /// Configuration 0, from the servers in the order of their node ids. The voters must come first.
+    pub fn initial(servers: impl IntoIterator<Item = Server>) -> Membership {
+        let member = |(node, server)| Member { server, node: NodeId(node), disk: None };
+        let members: Vec<Member> = (0..Membership::MAX_NODES).zip(servers).map(member).collect();
+        Membership { number: 0, version: Zxid(0), next_node: members.len() as u16, members }
+    }
+
+    /// The number of changes before this configuration.
+    pub fn number(&self) -> u64 {
+        self.number
+    }
+
+    /// The zxid of the stop entry that began this configuration; 0 for the first.
+    pub fn version(&self) -> Zxid {
+        self.version
+    }
+
+    /// All members, the voters first.
+    pub fn members(&self) -> &[Member] {
+        &self.members
+    }
+
+    /// The voters.
+    pub fn voters(&self) -> impl Iterator<Item = &Member> + Clone {
+        self.members.iter().filter(|member| member.server.is_voter)
+    }
+
+    /// The member with this node id.
+    pub fn by_node(&self, node: NodeId) -> Option<&Member> {
+        self.members.iter().find(|member| member.node == node)
+    }
+
+    /// The member with this server id.
+    pub fn by_id(&self, id: u64) -> Option<&Member> {
+        self.members.iter().find(|member| member.server.id == id)
+    }
+
+    /// Whether the node was a member of an earlier configuration, and is none of this one.
+    pub fn has_removed(&self, node: NodeId) -> bool {
+        node.0 < self.next_node && self.by_node(node).is_none()
+    }
+
+    /// The text of `/zookeeper/config`. Curator replaces its list of servers by the client addresses that it finds there, so they are
+    /// shown only if all are known.
+    pub fn text(&self) -> String {
+        let shows_clients = self.members.iter().all(|member| member.server.client_addr.is_some());
+        let mut servers: Vec<&Server> = self.members.iter().map(|member| &member.server).collect();
+        servers.sort();
+        let line = |Server { id, is_voter, peer_addr, client_addr }: &Server| {
+            let election_port = peer_addr.rsplit(':').next().unwrap_or_default();
+            let role = if *is_voter { "participant" } else { "observer" };
+            let client = client_addr.as_ref().filter(|_| shows_clients).map(|address| format!(";{address}"));
+            format!("server.{id}={peer_addr}:{election_port}:{role}{}\n", client.unwrap_or_default())
+        };
+        servers.into_iter().map(line).chain([format!("version={:x}", self.version.0)]).collect()
+    }
+
+    /// Whether a cluster can run with these members. Checked for every membership from a disk or a peer.
+    pub(super) fn is_valid(&self) -> bool {
+        let is_unique = |(at, member): (usize, &Member)| {
+            member.node.0 < self.next_node && self.members[..at].iter().all(|other| other.node != member.node)
+        };
+        self.members.len() <= Membership::MAX_MEMBERS
+            && self.next_node <= Membership::MAX_NODES
+            && self.voters().next().is_some()
+            && self.members.is_sorted_by_key(|member| !member.server.is_voter)
+            && self.members.iter().enumerate().all(is_unique)
+    }
+
+    /// The settings `log`, for these members and with majority quorums.
+    pub(super) fn configure(&self, log: paxos::Config) -> paxos::Config {
+        let replicas = self.voters().count() as u16;
+        let observers = self.members.len() as u16 - replicas;
+        paxos::Config { replicas, observers, quorums: Quorums::majority(replicas), ..log }
+    }
+}
+
+impl Weigh for Membership {
+    fn weight(&self) -> u64 {
+        self.members.iter().map(|member| 64 + member.server.peer_addr.weight()).sum()
+    }
+}

@@ -1,0 +1,82 @@
+//! ZooKeeper's read-only mode: a node without a quorum serves its own state, however old, to the clients that ask for that.
+//!
+//! A read-only connection neither owns nor renews a session, so it holds no lock. It is closed when the node is ready again.
+
+use super::Node;
+use super::access::{Caller, Identity};
+use super::client::{ClientRequest, ConnectRequest, ConnectResponse, Error};
+use super::frontend::Phase;
+use super::message::Message;
+use crate::lock::{Password, SessionId};
+use quorate_machine::{Connection, Effects};
+
+/// The id of a session that no log knows. It lies above every zxid, and any node can verify it.
+fn local_session(password: &Password) -> SessionId {
+    SessionId(password.iter().take(7).fold(0x7f, |id, byte| id << 8 | u64::from(*byte)))
+}
+
+impl ClientRequest {
+    /// The request as a read-only connection serves it.
+    pub(super) fn without_quorum(self) -> ClientRequest {
+        match self {
+            ClientRequest::Write(_)
+            | ClientRequest::Multi(_)
+            | ClientRequest::Sync
+            | ClientRequest::Reconfig(_) => ClientRequest::Refuse(Error::NotReadOnly),
+            request => request,
+        }
+    }
+}
+
+impl Node {
+    /// Whether this node opens read-only connections. One that has just started, has no data, or is no member does not.
+    pub fn is_read_only(&self) -> bool {
+        self.config.read_only
+            && !self.is_ready()
+            && self.now >= self.config.connect_ticks.into()
+            && self.state.applied().0 > 0
+            && self.is_member(self.id())
+            && !self.is_behind()
+    }
+
+    pub(super) fn tick_read_only(&mut self, effects: &mut Effects<Node>) {
+        if self.is_read_only() {
+            self.replica.record_chosen(&mut self.from_log);
+            self.connections_in(|phase| matches!(phase, Phase::Held(_)))
+                .for_each(|on| self.open_read_only(on, effects));
+        }
+    }
+
+    pub(super) fn close_read_only(&mut self, effects: &mut Effects<Node>) {
+        self.connections_in(|phase| matches!(phase, Phase::ReadOnly(..)))
+            .for_each(|on| self.close(on, effects));
+    }
+
+    fn connections_in(&self, is_wanted: fn(&Phase) -> bool) -> std::vec::IntoIter<Connection> {
+        let wanted = self.frontend.clients.iter().filter(|(_, client)| is_wanted(&client.phase));
+        wanted.map(|(on, _)| *on).collect::<Vec<_>>().into_iter()
+    }
+
+    /// Completes a held handshake, unless the client's reads would go back. Only a quorum can say that an unknown session has expired.
+    fn open_read_only(&mut self, on: Connection, effects: &mut Effects<Node>) {
+        let Some(client) = self.frontend.clients.get_mut(&on) else { return };
+        let Phase::Held(ConnectRequest { session, password, timeout_ms, seen, ip, read_only: true }) =
+            client.phase
+        else {
+            return;
+        };
+        let local = local_session(&password);
+        let session = session.unwrap_or(local);
+        let is_known = self.state.session(session).is_some_and(|known| known.password == password);
+        if seen > self.state.zxid() || !(is_known || session == local) {
+            return;
+        }
+        let caller =
+            Caller { session, connection: 0, identities: ip.map(Identity::Ip).into_iter().collect() };
+        let idle_ticks = self.config.expiry_ticks(timeout_ms);
+        client.phase = Phase::ReadOnly(caller, idle_ticks);
+        self.frontend.leases.set(on, self.now + idle_ticks);
+        effects.send(on.client, Message::Connected(on, ConnectResponse::ReadOnly { session, timeout_ms }));
+        self.serve(on, effects);
+    }
+}

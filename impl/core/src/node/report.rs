@@ -1,0 +1,38 @@
+//! What nodes tell each other about their progress, whatever configurations they are in.
+
+use crate::lock::Zxid;
+use serde::{Deserialize, Serialize};
+
+/// The progress of a node.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Progress {
+    /// The number of its configuration.
+    pub configuration: u64,
+    /// Whether it has executed an entry of a leader of that configuration. A quorum of the voters then has all earlier entries on disk.
+    pub is_established: bool,
+    /// The zxid of its last executed entry.
+    pub zxid: Zxid,
+    /// The epoch of its disk.
+    pub disk: u64,
+    /// Whether it votes with that disk.
+    pub votes: bool,
+}
+
+impl Progress {
+    /// Whether this shows that a configuration no longer needs the members of earlier ones.
+    pub(super) fn establishes(&self, configuration: u64) -> bool {
+        (self.configuration, self.is_established) >= (configuration, true)
+    }
+}
+
+/// A poll, or the reply to one.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(super) struct Report {
+    pub(super) progress: Progress,
+    /// The receiver's disk, according to the sender's configuration.
+    pub(super) expected_disk: Option<u64>,
+    /// The tick of the polling node at which it sent the poll.
+    pub(super) polled: u64,
+    pub(super) is_reply: bool,
+}
