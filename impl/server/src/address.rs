@@ -8,6 +8,9 @@ use tokio::net::{TcpListener, TcpSocket};
 /// The listen backlog. It is large, because after a failover all clients of the lost server connect at once.
 const BACKLOG: u32 = 4096;
 
+/// The longest name in DNS.
+const MAX_HOST_BYTES: usize = 253;
+
 /// A host and a port. A host name is resolved each time it is used.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[serde(try_from = "String")]
@@ -22,8 +25,12 @@ impl Address {
     pub(crate) fn new(host: &str, port: u16) -> Result<Address, String> {
         let bare = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(host);
         let is_name = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
-        let without_zone = bare.split_once('%').map_or(bare, |(ip, _)| ip);
-        if without_zone.parse::<Ipv6Addr>().is_ok() || (!host.is_empty() && host.chars().all(is_name)) {
+        let (without_zone, zone) = bare.split_once('%').unwrap_or((bare, ""));
+        if bare.len() > MAX_HOST_BYTES {
+            Err(format!("expected a host of at most {MAX_HOST_BYTES} bytes, got {}", bare.len()))
+        } else if (without_zone.parse::<Ipv6Addr>().is_ok() && zone.chars().all(is_name))
+            || (!host.is_empty() && host.chars().all(is_name))
+        {
             Ok(Address { host: bare.to_owned(), port })
         } else {
             Err(format!("expected a host name or an IP address, got {host:?}"))

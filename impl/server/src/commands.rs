@@ -35,6 +35,8 @@ pub(crate) enum Command {
     Snapshot(Box<Snapshot>),
     /// Write one server's data directory for a new cluster, from ZooKeeper's data
     Import(Box<Import>),
+    /// List or change the members of a running cluster
+    Member(admin::members::Arguments),
     /// Show a running server's role; fails unless the server is ready
     Status(Remote),
 }
@@ -45,6 +47,7 @@ impl Command {
         let output = match self {
             Command::Snapshot(command) => command.run().await?,
             Command::Import(import) => import.run()?,
+            Command::Member(arguments) => admin::members::run(arguments).await?,
             Command::Status(remote) => admin::status::run(&remote).await?,
         };
         // The command has taken effect even if nobody reads this.

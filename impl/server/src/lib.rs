@@ -24,6 +24,7 @@ mod peers;
 mod probes;
 mod seeding;
 mod server;
+mod startup;
 mod storage;
 mod text;
 mod tls;

@@ -4,11 +4,9 @@ use crate::address::Address;
 use crate::commands::Arguments;
 use crate::config::Config;
 use crate::engine::{Engine, Handle};
-use crate::peers::{self, Links, Terms};
-use crate::storage::Storage;
-use crate::{admin, consul, dns, files::Files, http, probes, tls, zookeeper};
+use crate::startup::{self, Opened};
+use crate::{admin, consul, dns, files::Files, http, peers, probes, tls, zookeeper};
 use clap::Parser;
-use quorate_core::node::Durable;
 use std::io::{self, Write};
 use std::process::ExitCode;
 use tokio::net::TcpListener;
@@ -60,25 +58,24 @@ fn run(task: impl Future<Output = Result<(), Error>>) -> Result<(), Error> {
 }
 
 async fn serve(config: Config) -> Result<(), Error> {
+    let identity = startup::identify(&config).await?;
     let listeners = Listeners::open(&config).await?;
     let mut services = JoinSet::new();
     if !config.security.credentials.is_empty() {
         services.spawn(tls::reloader(config.security.credentials.clone())?);
     }
-    let (storage, durable) = open_storage(&config)?;
-    let (cluster, links) = (storage.identity().cluster, Links::new(config.peers));
+    let Opened { disk, node, links } = startup::open(&config, &identity)?;
+    let cluster = disk.0.identity().cluster;
     let (events, receiver) = tokio::sync::mpsc::channel(PEER_EVENTS);
     let (member, (due, probes)) = (config.consul.member(cluster), tokio::sync::mpsc::unbounded_channel());
-    let engine =
-        Engine::start(&config.node, (storage, durable), links.clone(), receiver, (member.clone(), due))?;
+    let engine = Engine::start(&node, disk, links.clone(), receiver, (member.clone(), due))?;
     let (handle, signals) = (engine.new_handle(), Signals::register()?);
     let (status, data_dir) = (handle.status(), config.data_dir.display());
     info!(version = %env!("CARGO_PKG_VERSION"), id = status.id, %data_dir, "started");
     listeners.announce()?;
 
     if let Some(listener) = listeners.peers {
-        let terms = Terms::new(cluster, engine.configuration(), links.settings(), &config.node);
-        peers::spawn(&mut services, listener, terms, &links, &events);
+        peers::spawn(&mut services, listener, &links, &events);
     }
     let (clients, files) = (zookeeper::Table::default(), Files::new());
     services.spawn(probes::run(probes, handle.clone(), files.clone()));
@@ -107,11 +104,6 @@ async fn serve(config: Config) -> Result<(), Error> {
     }
     info!("stopped");
     Ok(())
-}
-
-fn open_storage(config: &Config) -> Result<(Storage, Durable), Error> {
-    let open = if config.cluster_name.is_some() { Storage::open_exact } else { Storage::open };
-    Ok(open(&config.data_dir, &config.identity)?)
 }
 
 struct Listeners {

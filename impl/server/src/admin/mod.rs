@@ -4,6 +4,7 @@
 
 mod client;
 mod guard;
+pub(crate) mod members;
 mod reply;
 pub(crate) mod snapshot;
 pub(crate) mod status;
@@ -20,6 +21,7 @@ use std::net::SocketAddr;
 pub(crate) fn routes(access: Access, address: SocketAddr, engine: Handle) -> Router {
     let api = Router::new()
         .merge(snapshot::routes())
+        .merge(members::routes())
         .merge(status::routes())
         .fallback(async || (StatusCode::NOT_FOUND, "this release of the server has no such admin endpoint"))
         .layer(middleware::from_fn_with_state(access.on(address), guard::guard));

@@ -2,12 +2,15 @@
 
 use super::options::{MemberOptions, Options};
 use super::security;
+use crate::address::Address;
 use crate::peers::{self, Member, Secret};
 use crate::text;
+use quorate_core::node::Membership;
 use quorate_machine::NodeId;
 use std::path::Path;
+use tracing::warn;
 
-const MAX_MEMBERS: usize = 255;
+const MAX_MEMBERS: usize = Membership::MAX_MEMBERS;
 const MIN_SECRET_BYTES: usize = 16;
 
 /// This server's id: the setting, or else the file `myid`. A server that is alone needs neither.
@@ -62,14 +65,14 @@ pub(super) fn peer_settings(
     let mut settings = peers::Settings::alone(id);
     settings.tls = security::peer_tls(options)?;
     if members.is_empty() {
-        return Ok(settings);
+        return Ok(alone(settings, options, None));
     }
     let Some(own) = members.iter().position(|member| member.id == id) else {
         let ids: Vec<u64> = members.iter().map(|member| member.id).collect();
         return Err(format!("this server's id is {id}, but the members are {ids:?}"));
     };
     if members.len() == 1 {
-        return Ok(settings);
+        return Ok(alone(settings, options, members.first()));
     }
     for MemberOptions { id: other, peer_addr, .. } in members {
         if peer_addr.port == 0 || (peer_addr.is_wildcard() && *other != id) {
@@ -78,25 +81,35 @@ pub(super) fn peer_settings(
             ));
         }
     }
-    let member = |member: &MemberOptions| Member { id: member.id, address: member.peer_addr.clone() };
+    let member = |member: &MemberOptions| Member {
+        id: member.id,
+        address: member.peer_addr.clone(),
+        client_address: member.zk_addr.clone(),
+    };
     settings.node = NodeId(own as u16);
     settings.members = members.iter().map(member).collect();
     settings.voters = members.iter().filter(|member| !member.observer).count() as u16;
-    settings.listen = Some(options.peer_addr.clone().unwrap_or_else(|| members[own].peer_addr.clone()));
+    open_port(&mut settings, options, &members[own].peer_addr)?;
+    Ok(settings)
+}
+
+/// A single server opens a port for peers only if `peer_addr` is set, so that servers can be added. It can also run without.
+fn alone(settings: peers::Settings, options: &Options, own: Option<&MemberOptions>) -> peers::Settings {
+    let Some(listen) = &options.peer_addr else { return settings };
+    let mut open = settings.clone();
+    open.members[0].client_address = own.and_then(|own| own.zk_addr.clone());
+    let result = open_port(&mut open, options, own.map_or(listen, |own| &own.peer_addr));
+    result.inspect_err(|error| warn!("running without a port for peers: {error}")).map_or(settings, |()| open)
+}
+
+fn open_port(settings: &mut peers::Settings, options: &Options, own: &Address) -> Result<(), String> {
+    let host = options.advertise_addr.as_ref().filter(|_| own.is_wildcard()).unwrap_or(&own.host);
+    settings.advertised = Address::new(host, own.port).map_err(|error| format!("advertise_addr: {error}"))?;
+    settings.listen = Some(options.peer_addr.as_ref().unwrap_or(own).clone());
     settings.secret = options.peer_secret_file.as_deref().map(read_secret).transpose()?;
+    settings.is_insecure = options.insecure_peers;
     let mut addresses = settings.members.iter().map(|member| &member.address).chain(&settings.listen);
-    match addresses.find(|address| !address.is_loopback()) {
-        Some(address)
-            if settings.secret.is_none() && !settings.tls.is_required() && !options.insecure_peers =>
-        {
-            Err(format!(
-                "the peer address {address} is not on loopback, so the servers must prove a shared secret. Give each the same \
-             --peer-secret-file (make one with `head -c 32 /dev/urandom | base64`), require TLS with --peer-cert-file, or pass \
-             --insecure-peers on a trusted network"
-            ))
-        }
-        _ => Ok(settings),
-    }
+    addresses.try_for_each(|address| settings.protect(address))
 }
 
 fn read_secret(path: &Path) -> Result<Secret, String> {

@@ -31,6 +31,8 @@ pub(crate) struct Config {
     pub(crate) identity: storage::Identity,
     /// The setting `cluster_id`. Without it, an existing data directory keeps its cluster id.
     pub(crate) cluster_name: Option<String>,
+    /// The setting `join`.
+    pub(crate) joins: bool,
     pub(crate) zk_addr: Option<Address>,
     pub(crate) http_addr: Option<Address>,
     /// Whether `http_addr` is only the default. The server then runs without HTTP if that port is taken.
@@ -71,7 +73,7 @@ impl Config {
         let peers = members::peer_settings(options, &members, id)?;
         let own = members.iter().find(|member| member.id == id);
         let node = node_config(options, &peers)?;
-        let zookeeper = zookeeper_settings(options, shown_by_conf(&data_dir, &node, &members))?;
+        let zookeeper = zookeeper_settings(options, &peers, shown_by_conf(&data_dir, &node, &members))?;
         let http_addr = options.http_addr.clone().or_else(|| own?.http_addr.clone());
         Ok(Config {
             data_dir,
@@ -80,8 +82,10 @@ impl Config {
                 node: peers.node,
                 members: peers.members.iter().map(|member| member.id).collect(),
                 voters: peers.voters,
+                joined: None,
             },
             cluster_name: options.cluster_id.clone(),
+            joins: options.join,
             zk_addr: options.zk_addr.clone().or_else(|| own?.zk_addr.clone()),
             consul: agent::settings(options, &peers, http_addr.as_ref())?,
             http_addr,
@@ -124,6 +128,7 @@ fn node_config(options: &Options, peers: &peers::Settings) -> Result<node::Confi
     let mut config = node::Config::new(peers.voters);
     config.log.observers = peers.members.len() as u16 - peers.voters;
     config.log.retain = options.retained_entries.unwrap_or(config.log.retain);
+    config.read_only = !options.no_read_only;
     config.snapshot_bytes = options.snapshot_bytes.unwrap_or(config.snapshot_bytes);
     config.max_watches = options.max_watches.unwrap_or(config.max_watches);
     config.container_ms = options.container_ms.unwrap_or(config.container_ms);
@@ -149,6 +154,7 @@ fn node_config(options: &Options, peers: &peers::Settings) -> Result<node::Confi
 
 fn zookeeper_settings(
     options: &Options,
+    peers: &peers::Settings,
     shown: Vec<(String, String)>,
 ) -> Result<zookeeper::Settings, String> {
     if let Some(bytes) = options.max_frame_bytes.filter(|bytes| !FRAME_BYTES.contains(bytes)) {
@@ -185,6 +191,7 @@ fn zookeeper_settings(
             .frame_timeout_ms
             .map_or(default.frame_timeout, |ms| Duration::from_millis(ms.into())),
         shown,
+        reconfig: options.reconfig.then(|| peers.clone()),
         super_digest: options.super_digest.clone(),
         four_letter_words: options.four_letter_words.clone().unwrap_or(default.four_letter_words),
     })

@@ -48,6 +48,18 @@ pub(super) struct Options {
     #[arg(long)]
     #[serde(default)]
     pub(super) insecure_peers: bool,
+    /// With an empty data directory, join the running cluster of the listed members instead of forming a new one
+    #[arg(long)]
+    #[serde(default)]
+    pub(super) join: bool,
+    /// Let ZooKeeper's super user change the membership with `reconfig`
+    #[arg(long)]
+    #[serde(default)]
+    pub(super) reconfig: bool,
+    /// Without a quorum, serve not even the ZooKeeper clients that accept a read-only connection
+    #[arg(long)]
+    #[serde(default)]
+    pub(super) no_read_only: bool,
     /// The name of the cluster, fixed at the first start [default: derived from the members' ids and ports]
     #[arg(long, value_name = "NAME")]
     pub(super) cluster_id: Option<String>,
@@ -206,6 +218,9 @@ impl Options {
             peer_addr: self.peer_addr.or(file.peer_addr),
             peer_secret_file: self.peer_secret_file.or(file.peer_secret_file),
             insecure_peers: self.insecure_peers || file.insecure_peers,
+            join: self.join || file.join,
+            reconfig: self.reconfig || file.reconfig,
+            no_read_only: self.no_read_only || file.no_read_only,
             cluster_id: self.cluster_id.or(file.cluster_id),
             min_session_timeout_ms: self.min_session_timeout_ms.or(file.min_session_timeout_ms),
             max_session_timeout_ms: self.max_session_timeout_ms.or(file.max_session_timeout_ms),

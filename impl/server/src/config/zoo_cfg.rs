@@ -7,6 +7,7 @@ use super::options::{MemberOptions, Options};
 use super::properties::{self, Property};
 use crate::address::{Address, parse_port};
 use crate::text;
+use crate::zookeeper::server_line::{ServerLine, is_observer};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -59,6 +60,8 @@ pub(super) fn read(path: &Path, flags: &Options) -> Result<Options, String> {
     (options.id, options.data_dir) = (Some(id), Some(data_dir));
     file.take_addresses(&mut options, flags)?;
     file.take_limits(&mut options)?;
+    options.reconfig = file.take_with("reconfigEnabled", switch)? == Some(true);
+    options.no_read_only = file.take_with("readonlymode.enabled", switch)? == Some(false);
     file.report_the_rest();
     Ok(options)
 }
@@ -240,55 +243,7 @@ fn switch(text: &str) -> Result<bool, String> {
     text.to_ascii_lowercase().parse().map_err(|_| format!("expected true or false, got {text:?}"))
 }
 
-fn is_observer(role: &str) -> Result<bool, String> {
-    match role.to_ascii_lowercase().as_str() {
-        "observer" => Ok(true),
-        "participant" => Ok(false),
-        _ => Err(format!("expected participant or observer, got {role:?}")),
-    }
-}
-
-/// Parses `HOST:PEER_PORT[:ELECTION_PORT][:ROLE][;[HOST:]CLIENT_PORT]`. The election port is not used.
 fn parse_member(id: u64, value: &str) -> Result<MemberOptions, String> {
-    let (server, client) = value.split_once(';').unwrap_or((value, ""));
-    if client.contains(';') {
-        return Err("a second client port is for TLS; name it in secureClientPort instead".to_owned());
-    }
-    let addresses =
-        server.split('|').map(|address| parse_server(address.trim())).collect::<Result<Vec<_>, _>>()?;
-    if addresses.len() > 1 {
-        warn!("server.{id} has several addresses; only the first is used");
-    }
-    let zk_addr = match client.trim() {
-        "" => None,
-        address if address.contains(':') => Some(address.parse()?),
-        port => Some(Address::wildcard(parse_port(port)?)),
-    };
-    let observer = addresses.iter().any(|(_, is_observer)| *is_observer);
-    Ok(MemberOptions {
-        id,
-        peer_addr: addresses[0].0.clone(),
-        zk_addr,
-        http_addr: None,
-        dns_addr: None,
-        observer,
-    })
-}
-
-/// The peer address, and whether the server is an observer.
-fn parse_server(text: &str) -> Result<(Address, bool), String> {
-    let host_end = if text.starts_with('[') { text.find("]:").map(|at| at + 1) } else { text.find(':') };
-    let (host, rest) = text.split_at(host_end.unwrap_or(text.len()));
-    let (port, observer) = match *rest.split(':').skip(1).map(str::trim).collect::<Vec<_>>() {
-        [port] => (port, false),
-        [port, election] if parse_port(election).is_ok() => (port, false),
-        [port, role] if is_observer(role).is_ok() => (port, is_observer(role)?),
-        [port, election, role] if parse_port(election).is_ok() => (port, is_observer(role)?),
-        _ => {
-            return Err(format!(
-                "expected HOST:PORT:PORT[:ROLE], with an IPv6 host in brackets, got {text:?}"
-            ));
-        }
-    };
-    Ok((Address::new(host.trim(), parse_port(port)?)?, observer))
+    let ServerLine { peer_addr, zk_addr, observer } = ServerLine::parse(id, value)?;
+    Ok(MemberOptions { id, peer_addr, zk_addr, http_addr: None, dns_addr: None, observer })
 }

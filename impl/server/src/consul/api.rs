@@ -7,7 +7,7 @@ use super::settings::Settings;
 use crate::engine::Handle;
 use axum::http::HeaderValue;
 use quorate_core::balance::catalog::{Found, Member, Operation, Outcome, Query, Record, Refusal};
-use quorate_core::node::{CatalogReply, CatalogRequest, Consistency};
+use quorate_core::node::{CatalogReply, CatalogRequest, Consistency, Server};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
@@ -53,11 +53,20 @@ impl Api {
         self.engine.call(request, Instant::now() + QUORUM_TIMEOUT).await
     }
 
+    /// The members. This server has its advertised address.
+    pub(super) fn servers(&self) -> Vec<Server> {
+        let own = &self.settings.peers.members[usize::from(self.settings.peers.node.0)];
+        let mut servers: Vec<Server> =
+            self.engine.links().membership().members().iter().map(|it| it.server.clone()).collect();
+        servers.iter_mut().filter(|it| it.id == own.id).for_each(|it| it.peer_addr = own.address.to_string());
+        servers
+    }
+
     /// The error for a request without a result.
     fn failure(&self, reply: Option<CatalogReply>, remark: &str) -> Reply {
         let text = match (reply, self.engine.obstacle()) {
             (Some(CatalogReply::Unsupported(node)), _) => {
-                let id = self.settings.peers.id_of(node).unwrap_or_default();
+                let id = self.engine.links().id_of(node).unwrap_or_default();
                 format!(
                     "The first use of Consul's API needs every voter, but server {id} has not connected or runs an older release"
                 )

@@ -2,7 +2,7 @@
 
 use super::status::Status;
 use crate::peers::{Links, PeerStatus};
-use quorate_core::node::{CatalogReply, CatalogRequest, Message, State};
+use quorate_core::node::{CatalogReply, CatalogRequest, MembershipReply, MembershipRequest, Message, State};
 use quorate_machine::{Connection, NodeId};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -17,15 +17,15 @@ pub(super) enum Command {
     Open(Connection, UnboundedSender<Message>),
     /// A message of a client, and the time at which it was handed over.
     Client(Message, Instant),
-    /// A request for the catalog, and where its reply goes.
-    Catalog(Connection, Box<CatalogRequest>, Option<oneshot::Sender<CatalogReply>>),
+    /// A request with a connection of its own, and where its reply goes.
+    Call(Connection, Message, Option<oneshot::Sender<Message>>),
     /// Nobody waits for that reply any more.
     Cancel(Connection),
     State(oneshot::Sender<State>),
     Stop,
 }
 
-/// Cancels a request for the catalog when it is dropped.
+/// Cancels a request when it is dropped.
 struct Pending<'h>(&'h Handle, Connection);
 
 impl Drop for Pending<'_> {
@@ -63,15 +63,34 @@ impl Handle {
         (connection, receiver)
     }
 
-    fn new_connection(&self) -> Connection {
+    pub(super) fn new_connection(&self) -> Connection {
         let count = self.shared.connections.fetch_add(1, Ordering::Relaxed);
         Connection { client: NodeId(FIRST_CLIENT | (count >> 32) as u16), number: count as u32 }
     }
 
     /// Sends a request to the catalog, and waits for its reply; `None` after the deadline, or if the engine stops.
     pub(crate) async fn call(&self, request: CatalogRequest, deadline: Instant) -> Option<CatalogReply> {
+        let reply = self.exchange(|on| Message::CatalogCall(on, Box::new(request)), deadline).await?;
+        if let Message::CatalogReply(_, reply) = reply { Some(reply) } else { None }
+    }
+
+    /// Like [`Handle::call`], for a request about the membership.
+    pub(crate) async fn call_cluster(
+        &self,
+        request: MembershipRequest,
+        deadline: Instant,
+    ) -> Option<MembershipReply> {
+        let reply = self.exchange(|on| Message::MembershipCall(on, Box::new(request)), deadline).await?;
+        if let Message::MembershipReply(_, reply) = reply { Some(*reply) } else { None }
+    }
+
+    async fn exchange(
+        &self,
+        request: impl FnOnce(Connection) -> Message,
+        deadline: Instant,
+    ) -> Option<Message> {
         let (pending, (sender, receiver)) = (Pending(self, self.new_connection()), oneshot::channel());
-        self.command(Command::Catalog(pending.1, Box::new(request), Some(sender)));
+        self.command(Command::Call(pending.1, request(pending.1), Some(sender)));
         let reply = tokio::time::timeout_at(deadline, receiver).await.ok()?.ok()?;
         std::mem::forget(pending);
         Some(reply)
@@ -79,7 +98,8 @@ impl Handle {
 
     /// Sends a request to the catalog that has no reply.
     pub(crate) fn notify(&self, request: CatalogRequest) {
-        self.command(Command::Catalog(self.new_connection(), Box::new(request), None));
+        let on = self.new_connection();
+        self.command(Command::Call(on, Message::CatalogCall(on, Box::new(request)), None));
     }
 
     /// A copy of this server's replicated state, which shares its pages.
@@ -110,6 +130,10 @@ impl Handle {
 
     pub(super) fn publish(&self, status: &Status) {
         *self.shared.status.lock().unwrap_or_else(PoisonError::into_inner) = *status;
+    }
+
+    pub(crate) fn links(&self) -> &Links {
+        &self.shared.links
     }
 
     pub(crate) fn peers(&self) -> Vec<PeerStatus> {

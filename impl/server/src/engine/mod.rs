@@ -6,6 +6,7 @@
 
 mod disk;
 mod handle;
+mod notices;
 mod outputs;
 mod report;
 mod status;
@@ -20,8 +21,10 @@ use disk::{Commit, Commits, Disk};
 use handle::Command;
 use outputs::Outputs;
 use quorate_core::balance::catalog::Member;
-use quorate_core::node::{self, CatalogRequest, Durable, Message, Node, Notice, Probe, Request, Timer};
-use quorate_core::paxos::{self, ReplicaRole};
+use quorate_core::node::{
+    self, CatalogRequest, Durable, MembershipRequest, Message, Node, Probe, Request, Timer,
+};
+use quorate_core::paxos::ReplicaRole;
 use quorate_machine::{Driver, NodeId, RequestId};
 use report::Report;
 use std::time::{Duration, SystemTime};
@@ -49,6 +52,11 @@ pub(crate) enum EngineError {
         "a snapshot, from the data directory or from another server, holds no valid state, so the server stops"
     )]
     UnreadableSnapshot,
+    #[error(
+        "the cluster knows this server by another data directory, so the server stops. If it was replaced, leave it \
+         stopped. Otherwise empty this directory, start with --join, and run `quorated member replace`"
+    )]
+    Superseded,
 }
 
 enum Input {
@@ -84,11 +92,12 @@ impl Engine {
         events: Receiver<Event>,
         (member, probes): (Member, UnboundedSender<Probe>),
     ) -> Result<Engine, EngineError> {
+        let initial = MembershipRequest::Start(links.settings().initial(storage.identity()).into());
         let (disk, commits) = Disk::spawn(storage)?;
         let (handle, commands) = Handle::new(links.clone());
-        let (members, now) = (links.settings(), Instant::now());
-        let status =
-            Status { id: members.own_id(), is_standalone: members.members.len() == 1, ..Status::default() };
+        let (now, mut status) =
+            (Instant::now(), Status { id: links.settings().own_id(), ..Status::default() });
+        status.observe_members(&links);
         let mut out = Outputs {
             now,
             timers: Timers::new(Duration::from_millis(config.tick_ms.into()), now),
@@ -101,7 +110,7 @@ impl Engine {
             notices: Vec::new(),
             status,
         };
-        let driver = Driver::start(config, members.node, &durable, &mut out);
+        let driver = Driver::start(config, links.node(), &durable, &mut out);
         drop(durable);
         // The replay of a long log is no stall.
         out.now = Instant::now();
@@ -120,8 +129,9 @@ impl Engine {
             has_stopped: false,
         };
         // The agent must exist before the first peer connects.
-        engine.handle.notify(CatalogRequest::Start(member.into()));
-        engine.commands.try_recv().into_iter().for_each(|start| engine.obey(start));
+        let (on, agent) = (engine.handle.new_connection(), CatalogRequest::Start(member.into()));
+        engine.obey(Command::Call(on, Message::CatalogCall(on, agent.into()), None));
+        engine.obey(Command::Call(on, Message::MembershipCall(on, initial.into()), None));
         engine.miss_leader();
         engine.finish_batch()?;
         Ok(engine)
@@ -129,11 +139,6 @@ impl Engine {
 
     pub(crate) fn new_handle(&self) -> Handle {
         self.handle.clone()
-    }
-
-    /// The number of the cluster's membership.
-    pub(crate) fn configuration(&self) -> u64 {
-        self.driver.machine().state().configuration()
     }
 
     /// Runs until [`Handle::stop`] has taken effect.
@@ -184,6 +189,7 @@ impl Engine {
         }
         let clock = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
         self.request(Request::Clock(clock.as_millis() as u64));
+        self.check_superseded()?;
         first.map_or(Ok(()), |input| self.take(input))?;
         while let Ok(commit) = self.commits.try_recv() {
             self.take(Input::Commit(commit))?;
@@ -204,6 +210,11 @@ impl Engine {
     }
 
     fn take(&mut self, input: Input) -> Result<(), EngineError> {
+        if let Input::Peer(Event::Connected { peer, .. } | Event::Lost(peer)) = input {
+            let is_outdated =
+                self.out.links.status().iter().any(|it| it.node == peer && it.version == Some(1));
+            self.request(Request::Outdated(peer, is_outdated));
+        }
         match input {
             Input::Commit(commit) => self.note_commit(&commit?),
             Input::Peer(Event::Messages(from, messages)) => self.receive(from, messages),
@@ -212,7 +223,7 @@ impl Engine {
                 self.retry_election();
             }
             Input::Peer(Event::Lost(peer)) if self.hears_leader && self.leader() == Some(peer) => {
-                if let Some(leader) = self.out.links.settings().id_of(peer) {
+                if let Some(leader) = self.out.links.id_of(peer) {
                     info!(leader, "lost the connection to the leader");
                 }
                 self.miss_leader();
@@ -231,9 +242,9 @@ impl Engine {
                     self.driver.message(client, message, &mut self.out);
                 }
             }
-            Command::Catalog(on, request, caller) => {
+            Command::Call(on, request, caller) => {
                 self.out.calls.extend(caller.map(|caller| (on, caller)));
-                self.driver.message(on.client, Message::CatalogCall(on, request), &mut self.out);
+                self.driver.message(on.client, request, &mut self.out);
             }
             Command::Cancel(on) => {
                 self.out.calls.remove(&on);
@@ -249,7 +260,7 @@ impl Engine {
     }
 
     fn leader(&self) -> Option<NodeId> {
-        self.driver.machine().replica().leader()
+        self.driver.machine().leader()
     }
 
     fn note_commit(&mut self, commit: &Commit) {
@@ -275,7 +286,10 @@ impl Engine {
         self.driver.timer(timer, &mut self.out);
         match timer {
             ELECTION => self.miss_leader(),
-            Timer::Tick => self.report.tick(&mut self.out.status, &self.out.links, self.out.now),
+            Timer::Tick => {
+                self.out.status.observe_members(&self.out.links);
+                self.report.tick(&mut self.out.status, &self.out.links, self.out.now);
+            }
             _ => {}
         }
     }
@@ -334,43 +348,11 @@ impl Engine {
         notices.drain(..).try_for_each(|notice| self.note(&notice))?;
         self.out.notices = notices;
         self.out.disk.flush();
-        self.out.status.observe(self.driver.machine(), self.out.links.settings());
+        self.out.status.observe(self.driver.machine(), &self.out.links);
         self.out.status.connections = self.out.clients.len() as u64;
         self.out.status.catalog_requests = self.out.calls.len() as u64;
         self.report.note_leader(&mut self.out.status);
         self.handle.publish(&self.out.status);
-        Ok(())
-    }
-
-    /// Handles a notice of the node. `status` has not been updated for the current batch yet.
-    fn note(&mut self, notice: &Notice) -> Result<(), EngineError> {
-        let status = &mut self.out.status;
-        match notice {
-            Notice::UnreadableSnapshot => return Err(EngineError::UnreadableSnapshot),
-            // A leader that is ready has executed the whole log, so it replays nothing.
-            Notice::Expired(session) if status.role == Role::Leader && status.leader == Some(status.id) => {
-                status.expired_sessions += 1;
-                info!(session = %format_args!("{:#x}", session.0), "session expired");
-            }
-            Notice::Log(paxos::Notice::Stopped) => {
-                self.has_stopped = true;
-                let successor = self.driver.machine().replica().leader().filter(|_| self.has_led);
-                if let Some(successor) = successor.and_then(|node| self.out.links.settings().id_of(node)) {
-                    info!(successor, "handed leadership over");
-                }
-            }
-            Notice::Log(paxos::Notice::Installed { upto }) => {
-                info!(slot = upto.0, "installed a snapshot from another server");
-            }
-            Notice::Log(paxos::Notice::Admitted) if !status.is_standalone => {
-                info!("admitted as a voter");
-                self.retry_election();
-            }
-            Notice::Log(paxos::Notice::Refused { by, .. }) => {
-                status.refused_by = self.out.links.settings().id_of(*by);
-            }
-            _ => {}
-        }
         Ok(())
     }
 }

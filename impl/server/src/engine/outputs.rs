@@ -4,7 +4,7 @@ use super::disk::Disk;
 use super::status::Status;
 use super::timers::{ELECTION, Timers};
 use crate::peers::Links;
-use quorate_core::node::{CatalogReply, ClientRequest, Message, Node, Notice, Probe, Timer, Write};
+use quorate_core::node::{ClientRequest, Message, Node, Notice, Probe, Timer, Write};
 use quorate_core::paxos;
 use quorate_machine::{Connection, NodeId, RequestId, Shell};
 use std::collections::{BTreeMap, VecDeque};
@@ -21,8 +21,8 @@ pub(super) struct Outputs {
     pub(super) disk: Disk,
     pub(super) links: Links,
     pub(super) clients: BTreeMap<Connection, Client>,
-    /// The unanswered requests for the catalog.
-    pub(super) calls: BTreeMap<Connection, oneshot::Sender<CatalogReply>>,
+    /// The unanswered requests for the catalog, and about the membership.
+    pub(super) calls: BTreeMap<Connection, oneshot::Sender<Message>>,
     pub(super) probes: UnboundedSender<Probe>,
     /// The notices of the current batch, without those of chosen entries.
     pub(super) notices: Vec<Notice>,
@@ -92,8 +92,10 @@ impl Outputs {
 impl Shell<Node> for Outputs {
     fn send(&mut self, to: NodeId, message: Message) {
         match (message.connection(), message) {
-            (_, Message::CatalogReply(on, reply)) => {
-                drop(self.calls.remove(&on).map(|caller| caller.send(reply)))
+            (Some(on), reply @ (Message::CatalogReply(..) | Message::MembershipReply(..))) => {
+                if let Some(caller) = self.calls.remove(&on) {
+                    let _ = caller.send(reply);
+                }
             }
             (Some(on), message) => self.send_to_client(on, message),
             (None, message) => self.links.send(to, message),
@@ -110,7 +112,13 @@ impl Shell<Node> for Outputs {
         match notice {
             Notice::Log(paxos::Notice::Chosen { .. }) => {}
             Notice::Probe(probe) => drop(self.probes.send(probe)),
-            notice => self.notices.push(notice),
+            notice => {
+                // The next messages may be for new members.
+                if let Notice::Reconfigured(membership) = &notice {
+                    self.links.enter(membership);
+                }
+                self.notices.push(notice);
+            }
         }
     }
 

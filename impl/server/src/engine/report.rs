@@ -42,7 +42,9 @@ impl Report {
                 info!(role = %status.role.name(), leader, zxid = status.zxid, "ready");
                 status.leader_changes += u64::from(self.last_leader.replace(leader) != Some(leader));
             }
-            None if self.leader.is_some() => {
+            // A ready server has no leader for a moment when the membership changes.
+            None if status.is_ready => return,
+            None if self.leader.is_some() && !status.is_removed => {
                 warn!(
                     "lost contact with the leader or its quorum, or fell behind the leader; opening no sessions"
                 )
@@ -68,12 +70,18 @@ impl Report {
         if let Some(obstacle) = self.obstacle.update(obstacle, now) {
             warn!("not ready: {obstacle}");
         }
-        let refusal = status.refused_by.filter(|_| !status.is_admitted).map(|by| {
+        let id = status.id;
+        let cause = match status.refused_by.filter(|_| !status.is_admitted) {
+            Some(by) => Some(format!(
+                "server {by} refuses this data directory, because server {id} had another one before"
+            )),
+            None => (status.awaits_replacement && status.is_ready)
+                .then(|| format!("server {id} had another data directory before")),
+        };
+        let refusal = cause.map(|cause| {
             format!(
-                "server {by} refuses this data directory, because server {} had another one before. The votes stored there are \
-                 lost, so this server no longer votes, and the cluster tolerates one failure fewer. It serves clients while the \
-                 others have a quorum. If the earlier directory still exists, restart with it",
-                status.id
+                "{cause}. The votes stored there are lost, so this server no longer votes, and the cluster tolerates one failure \
+                 fewer. To let it vote with this directory, run `quorated member replace {id}`"
             )
         });
         if let Some(refusal) = self.refusal.update(refusal, now) {

@@ -1,6 +1,6 @@
 //! What the engine shows to the rest of the process.
 
-use crate::peers::{self, PeerStatus};
+use crate::peers::{Links, PeerStatus};
 use quorate_core::node::Node;
 use quorate_core::paxos::ReplicaRole;
 use std::time::{Duration, Instant};
@@ -34,6 +34,18 @@ pub(crate) struct Status {
     /// Whether the cluster has no other member.
     pub(crate) is_standalone: bool,
     pub(crate) role: Role,
+    /// The number of the node's configuration.
+    pub(crate) configuration: u64,
+    /// The voters of the newest known membership, and this server's place in it.
+    pub(super) voters: u64,
+    pub(super) is_voter: bool,
+    pub(super) is_removed: bool,
+    /// Whether the cluster no longer needs this removed server.
+    pub(super) is_released: bool,
+    /// Whether this voter has a data directory that must be named by `quorated member replace`.
+    pub(super) awaits_replacement: bool,
+    /// Whether the server opens read-only connections.
+    pub(crate) is_read_only: bool,
     /// The leader, while this server is in contact with it.
     pub(crate) leader: Option<u64>,
     /// Whether the server opens sessions.
@@ -82,11 +94,14 @@ pub(crate) struct Status {
 impl Status {
     /// The metrics without labels: name, value and meaning. A name that ends in `_total` is a counter, and any other a gauge.
     #[rustfmt::skip]
-    pub(crate) fn scalars(&self) -> [(&'static str, u64, &'static str); 19] {
+    pub(crate) fn scalars(&self) -> [(&'static str, u64, &'static str); 22] {
         [
             ("server_id", self.id, "This server's id."),
             ("ready", self.is_ready.into(), "Whether the server opens sessions."),
             ("voting", self.is_admitted.into(), "Whether the server votes: 0 for an observer, and for a new or refused data directory."),
+            ("read_only", self.is_read_only.into(), "Whether the server has no quorum, and opens read-only connections."),
+            ("configuration", self.configuration, "The changes of the membership that the server has executed."),
+            ("voters", self.voters, "The voters of the cluster."),
             ("has_leader", self.leader.is_some().into(), "Whether the server is in contact with a leader."),
             ("leader_id", self.leader.unwrap_or(0), "The id of that leader; 0 without one."),
             ("leader_changes_total", self.leader_changes, "The times that the server came into contact with another leader."),
@@ -106,18 +121,29 @@ impl Status {
         ]
     }
 
+    pub(super) fn observe_members(&mut self, links: &Links) {
+        let membership = links.membership();
+        self.voters = membership.voters().count() as u64;
+        self.is_voter = membership.voters().any(|member| member.node == links.node());
+        self.is_removed = membership.has_removed(links.node());
+        self.is_standalone = self.is_voter && membership.members().len() == 1;
+    }
+
     /// Copies what the node shows. Takes constant time.
-    pub(super) fn observe(&mut self, node: &Node, members: &peers::Settings) {
+    pub(super) fn observe(&mut self, node: &Node, links: &Links) {
         let (replica, state) = (node.replica(), node.state());
         self.role = match replica.standing() {
-            _ if replica.is_observer() => Role::Observer,
+            _ if replica.is_observer() && !self.is_voter => Role::Observer,
             ReplicaRole::Leader => Role::Leader,
             ReplicaRole::Candidate => Role::Candidate,
             ReplicaRole::Follower => Role::Follower,
         };
         self.is_ready = node.is_ready();
+        (self.configuration, self.is_released, self.is_read_only) =
+            (state.configuration(), node.is_released(), node.is_read_only());
+        self.awaits_replacement = self.is_voter && replica.is_observer();
         self.unready_since = (!self.is_ready).then(|| self.unready_since.unwrap_or_else(Instant::now));
-        self.leader = state.leader().filter(|_| self.is_ready).and_then(|leader| members.id_of(leader));
+        self.leader = state.leader().filter(|_| self.is_ready).and_then(|leader| links.id_of(leader));
         self.zxid = node.zxid().0;
         self.nodes = state.tree().node_count() as u64;
         self.ephemerals = state.tree().ephemeral_count() as u64;
@@ -141,6 +167,14 @@ impl Status {
         if self.is_stopping {
             return Some("the server is stopping".to_owned());
         }
+        if self.is_removed {
+            let advice = if self.is_released {
+                "and may be stopped"
+            } else {
+                "but should run until the members have a leader"
+            };
+            return Some(format!("this server was removed from the cluster, {advice}"));
+        }
         if self.receiving.is_some() {
             return Some("catching up: receiving a snapshot from another server".to_owned());
         }
@@ -155,7 +189,8 @@ impl Status {
         let voters = others.count() + usize::from(is_voter);
         let available = voters - unreachable.len() - usize::from(is_voter && !self.is_admitted);
         let quorum = voters / 2 + 1;
-        let reason = if is_voter && !self.is_admitted && self.refused_by.is_none() {
+        let reason = if is_voter && !self.is_admitted && self.refused_by.is_none() && !self.awaits_replacement
+        {
             "waiting for the other voters to admit this new data directory: the first start needs every voter"
                 .to_owned()
         } else if available < quorum {

@@ -9,8 +9,13 @@ pub(super) const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8"
 
 type PeerMetric = (&'static str, fn(&PeerStatus) -> u64, &'static str);
 
-const PER_PEER: [PeerMetric; 4] = [
+const PER_PEER: [PeerMetric; 5] = [
     ("peer_connected", |peer| peer.problem.is_none().into(), "Whether this server can send to the peer."),
+    (
+        "peer_protocol",
+        |peer| peer.version.unwrap_or(0).into(),
+        "The negotiated version of the peer protocol; 0 without a connection.",
+    ),
     ("peer_sent_bytes_total", |peer| peer.sent_bytes, "The bytes sent to the peer."),
     ("peer_queued_bytes", |peer| peer.queued_bytes, "The bytes that wait to be sent to the peer."),
     (

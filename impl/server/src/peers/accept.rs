@@ -3,8 +3,8 @@
 use super::connection::{Inbox, LinkError, Silence};
 use super::frame::KEEPALIVE;
 use super::handshake;
-use super::hello::Terms;
-use super::links::{Event, Lane, Links};
+use super::hello::Lane;
+use super::links::{Event, Links};
 use super::throttle::Throttle;
 use crate::tls::Stream;
 use quorate_machine::NodeId;
@@ -12,7 +12,6 @@ use std::collections::{BTreeMap, VecDeque};
 use std::convert::Infallible;
 use std::io::ErrorKind;
 use std::net::IpAddr;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
@@ -34,7 +33,7 @@ struct Inbound {
     inbox: Inbox,
 }
 
-pub(super) async fn run(listener: TcpListener, terms: Arc<Terms>, links: Links, events: Sender<Event>) {
+pub(super) async fn run(listener: TcpListener, links: Links, events: Sender<Event>) {
     let mut handshakes: JoinSet<(IpAddr, Result<Inbound, LinkError>)> = JoinSet::new();
     let mut unfinished: VecDeque<AbortHandle> = VecDeque::new();
     let mut readers: BTreeMap<(NodeId, Lane), AbortHandle> = BTreeMap::new();
@@ -43,7 +42,7 @@ pub(super) async fn run(listener: TcpListener, terms: Arc<Terms>, links: Links, 
         let problem = tokio::select! {
             accepted = listener.accept() => match accepted {
                 Ok((stream, address)) => {
-                    let handshake = admit(stream, Arc::clone(&terms), links.clone());
+                    let handshake = admit(stream, links.clone());
                     unfinished.retain(|handshake| !handshake.is_finished());
                     unfinished.push_back(handshakes.spawn(async move { (address.ip(), handshake.await) }));
                     let excess = unfinished.len().saturating_sub(MAX_HANDSHAKES);
@@ -58,7 +57,6 @@ pub(super) async fn run(listener: TcpListener, terms: Arc<Terms>, links: Links, 
             Some(finished) = handshakes.join_next() => match finished {
                 Ok((_, Ok(inbound))) => {
                     let (from, lane) = (inbound.from, inbound.lane);
-                    links.outbox(from, lane).redial.notify_one();
                     let reader = tokio::spawn(inbound.read(events.clone())).abort_handle();
                     // A peer dials again only after it has given its last connection up.
                     readers.insert((from, lane), reader).inspect(AbortHandle::abort);
@@ -76,15 +74,17 @@ pub(super) async fn run(listener: TcpListener, terms: Arc<Terms>, links: Links, 
     }
 }
 
-async fn admit(stream: TcpStream, terms: Arc<Terms>, links: Links) -> Result<Inbound, LinkError> {
+async fn admit(stream: TcpStream, links: Links) -> Result<Inbound, LinkError> {
     let settings = links.settings();
     let mut stream = settings.tls.accept(stream).await?;
     let (hello, inbox) =
-        handshake::accept(&mut stream, settings.secret.as_ref(), settings.own_id(), &terms).await?;
-    match settings.peers().find(|(_, member)| member.id == hello.from) {
-        Some((from, _)) => Ok(Inbound { from, id: hello.from, lane: hello.lane, stream, inbox }),
-        None => Err(LinkError::Refused(format!("server {} is not a peer of this server", hello.from))),
+        handshake::accept(&mut stream, settings.secret.as_ref(), links.hello(0, Lane::Control)).await?;
+    if hello.is_joining() {
+        return Err(LinkError::Closed);
     }
+    let link = links.meet(&hello).map_err(LinkError::Refused)?;
+    link.outbox(hello.lane).redial.notify_one();
+    Ok(Inbound { from: link.node, id: link.id, lane: hello.lane, stream, inbox })
 }
 
 impl Inbound {

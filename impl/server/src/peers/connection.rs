@@ -1,7 +1,7 @@
 //! What both ends of a connection do: read frames, and notice silence.
 
 use super::frame::{self, FrameError};
-use super::links::KEPT_BYTES;
+use super::outbox::KEPT_BYTES;
 use quorate_core::node::Message;
 use std::io;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -14,7 +14,7 @@ const BEAT: Duration = Duration::from_secs(1);
 const SILENT_BEATS: u32 = 5;
 
 /// The longest frame of the handshake. It has room for the largest membership.
-const HANDSHAKE_FRAME_BYTES: u32 = 8 << 10;
+const HANDSHAKE_FRAME_BYTES: u32 = 256 << 10;
 const HANDSHAKE_READ_BYTES: usize = 1 << 10;
 const READ_BYTES: usize = 64 << 10;
 

@@ -3,13 +3,13 @@
 use super::connection::{Inbox, LinkError, Silence};
 use super::frame::FrameError;
 use super::handshake;
-use super::hello::{Hello, Terms};
-use super::links::{Event, Lane, Links, Outbox};
-use super::settings::Member;
+use super::hello::{Hello, Lane};
+use super::links::{Event, Link, Links};
+use super::outbox::Outbox;
+use super::settings::Settings;
 use super::throttle::Throttle;
 use crate::address::Address;
 use crate::tls::Stream;
-use quorate_machine::NodeId;
 use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
@@ -17,6 +17,7 @@ use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::sync::mpsc::Sender;
+use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 use tracing::{info, warn};
 
@@ -25,63 +26,109 @@ const MAX_BACKOFF: Duration = Duration::from_secs(1);
 /// The time allowed for connecting to each address of a host.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
-pub(super) struct Dialer {
-    pub(super) node: NodeId,
-    pub(super) lane: Lane,
-    pub(super) terms: Arc<Terms>,
-    pub(super) links: Links,
-    pub(super) events: Sender<Event>,
+/// Starts the dialers of each peer, as it becomes known. Returns if one of them fails.
+pub(super) async fn run(links: Links, events: Sender<Event>) {
+    let mut dialers = JoinSet::new();
+    loop {
+        let fresh = tokio::select! {
+            fresh = links.take_fresh() => fresh,
+            Some(_) = dialers.join_next() => return,
+        };
+        for link in fresh {
+            for lane in [Lane::Control, Lane::Bulk] {
+                dialers.spawn(
+                    Dialer { link: Arc::clone(&link), lane, links: links.clone(), events: events.clone() }
+                        .run(),
+                );
+            }
+        }
+    }
+}
+
+struct Dialer {
+    link: Arc<Link>,
+    lane: Lane,
+    links: Links,
+    events: Sender<Event>,
+}
+
+/// A connection after its handshake.
+pub(super) struct Outbound {
+    stream: Stream,
+    inbox: Inbox,
+    pub(super) theirs: Hello,
 }
 
 impl Dialer {
     /// Only the control connection is logged and reported to the engine: the other one fails for the same reasons.
-    pub(super) async fn run(self) {
-        let (outbox, is_control) = (self.links.outbox(self.node, self.lane), self.lane == Lane::Control);
-        let Member { id, address } = self.member();
+    async fn run(self) {
+        let (outbox, is_control) = (self.link.outbox(self.lane), self.lane == Lane::Control);
+        let Link { node, id, .. } = *self.link;
         let (mut backoff, mut throttle) = (FIRST_BACKOFF, Throttle::default());
         loop {
-            let error = match self.connect().await {
-                Ok((stream, theirs, inbox)) => {
+            let problem = match self.connect().await {
+                Ok((address, Outbound { stream, inbox, theirs })) => {
                     let opened = Instant::now();
-                    outbox.open();
+                    outbox.open(theirs.version());
                     if is_control {
-                        info!(peer = id, %address, "connected to a peer");
-                        let (peer, has_catalog) = (self.node, theirs.terms.has_catalog());
-                        let _ = self.events.send(Event::Connected { peer, has_catalog }).await;
+                        info!(peer = id, %address, protocol = theirs.version(), "connected to a peer");
+                        let has_catalog = theirs.terms.has_catalog();
+                        let _ = self.events.send(Event::Connected { peer: node, has_catalog }).await;
                     }
                     let Err(error) = pump(stream, inbox, outbox).await;
                     if opened.elapsed() > MAX_BACKOFF {
                         (backoff, throttle) = (FIRST_BACKOFF, Throttle::default());
                     }
-                    error.to_string()
+                    format!("{address}: {error}")
                 }
-                Err(error) => error.to_string(),
+                Err(problem) => problem,
             };
-            outbox.close(format!("{address}: {error}"));
-            if is_control {
-                if throttle.admits(&error) {
-                    warn!(peer = id, %address, "no connection to a peer: {error}");
-                }
-                let _ = self.events.send(Event::Lost(self.node)).await;
+            let is_needed = self.links.needs(&self.link);
+            if is_control && is_needed && throttle.admits(&problem) {
+                warn!(peer = id, "no connection to a peer: {problem}");
             }
-            let _ = timeout(backoff, outbox.redial.notified()).await;
+            outbox.close(problem);
+            if is_control {
+                let _ = self.events.send(Event::Lost(node)).await;
+            }
+            let _ = timeout(if is_needed { backoff } else { Duration::MAX }, outbox.redial.notified()).await;
             backoff = MAX_BACKOFF.min(backoff * 2);
         }
     }
 
-    fn member(&self) -> &Member {
-        &self.links.settings().members[usize::from(self.node.0)]
+    /// Tries the peer's addresses in turn.
+    async fn connect(&self) -> Result<(Address, Outbound), String> {
+        let mut problems = Vec::new();
+        for address in self.links.addresses(&self.link) {
+            match self.connect_at(&address).await {
+                Ok(outbound) => return Ok((address, outbound)),
+                Err(error) => problems.push(format!("{address}: {error}")),
+            }
+        }
+        Err(if problems.is_empty() { "its address is unknown".to_owned() } else { problems.join("; ") })
     }
 
-    async fn connect(&self) -> Result<(Stream, Hello, Inbox), LinkError> {
-        let settings = self.links.settings();
-        let address = &self.member().address;
-        let mut stream = settings.tls.dial(connect_to(address).await?, &address.host).await?;
-        let (from, to) = (settings.own_id(), self.member().id);
-        let hello = Hello { from, to, lane: self.lane, terms: Terms::clone(&self.terms) };
-        let (theirs, inbox) = handshake::dial(&mut stream, settings.secret.as_ref(), &hello).await?;
-        Ok((stream, theirs, inbox))
+    async fn connect_at(&self, address: &Address) -> Result<Outbound, LinkError> {
+        let outbound =
+            open(address, self.links.settings(), &self.links.hello(self.link.id, self.lane)).await?;
+        if self.links.meet(&outbound.theirs).map_err(LinkError::Refused)?.node != self.link.node {
+            let reason = "it has the data directory of another member with the same id. A server that is added again must begin \
+                          with an empty directory and --join";
+            return Err(LinkError::Refused(reason.to_owned()));
+        }
+        Ok(outbound)
     }
+}
+
+/// Connects, and makes the handshake.
+pub(super) async fn open(
+    address: &Address,
+    settings: &Settings,
+    ours: &Hello,
+) -> Result<Outbound, LinkError> {
+    let mut stream = settings.tls.dial(connect_to(address).await?, &address.host).await?;
+    let (theirs, inbox) = handshake::dial(&mut stream, settings.secret.as_ref(), ours).await?;
+    Ok(Outbound { stream, inbox, theirs })
 }
 
 /// Resolves the host anew, and tries its addresses in turn. Fails with the error of the first.

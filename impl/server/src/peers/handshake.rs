@@ -10,7 +10,7 @@
 //! and covers both nonces, so it cannot be replayed. Only TLS encrypts and authenticates later frames.
 
 use super::connection::{Inbox, LinkError};
-use super::hello::{Hello, Terms};
+use super::hello::Hello;
 use super::settings::Secret;
 use quorate_machine::Plain;
 use serde::de::DeserializeOwned;
@@ -20,7 +20,8 @@ use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 
 const MAGIC: [u8; 8] = *b"quorated";
 /// The oldest and the newest version that this release speaks. A connection uses the newest that both sides speak.
-const VERSIONS: (u16, u16) = (1, 1);
+/// Version 2 adds membership changes.
+const VERSIONS: (u16, u16) = (1, 2);
 const DEADLINE: Duration = Duration::from_secs(5);
 const WRONG_SECRET: &str = "the peer secrets differ";
 
@@ -64,12 +65,11 @@ where
     .await
 }
 
-/// Answers, as the server `id`, on a connection that somebody else has opened. Returns that side's hello.
+/// Answers on a connection that somebody else has opened. Returns that side's hello.
 pub(super) async fn accept<S>(
     stream: &mut S,
     secret: Option<&Secret>,
-    id: u64,
-    terms: &Terms,
+    ours: Hello,
 ) -> Result<(Hello, Inbox), LinkError>
 where
     S: AsyncRead + AsyncWrite + Unpin,
@@ -81,7 +81,7 @@ where
             Ok(hello) => hello,
             Err(error) => return send(stream, &None::<Proof>).await.and(Err(error)),
         };
-        let ours = Hello { from: id, to: theirs.from, lane: theirs.lane, terms: terms.clone() };
+        let ours = Hello { to: theirs.from, lane: theirs.lane, ..ours };
         send(stream, &Some(session.prove(Side::Acceptor, &ours))).await?;
         ours.agree(&theirs)
             .map_err(|reason| LinkError::Refused(format!("server {}: {reason}", theirs.from)))?;
@@ -108,6 +108,7 @@ fn parse<T: DeserializeOwned>(payload: &[u8]) -> Result<T, LinkError> {
 /// A handshake after the greetings.
 struct Session {
     inbox: Inbox,
+    version: u16,
     /// The keyed hash of both greetings. Without a secret the key is public.
     transcript: blake3::Hasher,
 }
@@ -123,7 +124,7 @@ impl Session {
         send(stream, &ours).await?;
         let (mut inbox, mut sent) = (Inbox::default(), Vec::new());
         let received = inbox.handshake_frame(stream).await?;
-        ours.agree(&parse(&received)?)?;
+        let version = ours.agree(&parse(&received)?)?;
         quorate_wire::encode(&ours, &mut sent);
         let mut transcript = blake3::Hasher::new_keyed(secret.map_or(&[0; 32], |secret| &secret.0));
         let greetings = match side {
@@ -133,7 +134,7 @@ impl Session {
         for greeting in greetings {
             transcript.update(&(greeting.len() as u64).to_le_bytes()).update(&greeting);
         }
-        Ok(Session { inbox, transcript })
+        Ok(Session { inbox, version, transcript })
     }
 
     fn tag(&self, side: Side, hello: &[u8]) -> blake3::Hash {
@@ -143,18 +144,24 @@ impl Session {
     fn prove(&self, side: Side, hello: &Hello) -> Proof {
         let mut bytes = Vec::new();
         quorate_wire::encode(hello, &mut bytes);
+        if let Some(place) = hello.place.as_ref().filter(|_| self.version >= 2) {
+            quorate_wire::encode(place, &mut bytes);
+        }
         Proof { tag: self.tag(side, &bytes).into(), hello: bytes }
     }
 
     /// Checks the other side's proof, in constant time, and returns its hello.
     fn verify(&self, side: Side, proof: Option<Proof>) -> Result<Hello, LinkError> {
         let proof = proof.filter(|proof| self.tag(side, &proof.hello) == proof.tag);
-        parse(&proof.ok_or_else(|| LinkError::Refused(WRONG_SECRET.to_owned()))?.hello)
+        let bytes = proof.ok_or_else(|| LinkError::Refused(WRONG_SECRET.to_owned()))?.hello;
+        let (hello, rest) = postcard::take_from_bytes(&bytes).map_err(|_| LinkError::Foreign)?;
+        Ok(Hello { place: (self.version >= 2).then(|| parse(rest)).transpose()?, ..hello })
     }
 }
 
 impl Greeting {
-    fn agree(&self, theirs: &Greeting) -> Result<(), LinkError> {
+    /// Returns the version of the connection.
+    fn agree(&self, theirs: &Greeting) -> Result<u16, LinkError> {
         let ((oldest, newest), (their_oldest, their_newest)) = (self.versions, theirs.versions);
         let reason = if theirs.magic != self.magic {
             return Err(LinkError::Foreign);
@@ -167,7 +174,7 @@ impl Greeting {
         } else if !self.has_secret && theirs.has_secret {
             "a peer secret is set there, but none here".to_owned()
         } else {
-            return Ok(());
+            return Ok(newest.min(their_newest));
         };
         Err(LinkError::Refused(reason))
     }

@@ -1,18 +1,28 @@
 //! What two servers must agree on before they exchange messages.
 
-use super::links::Lane;
-use super::settings::Settings;
-use quorate_core::node;
+use crate::storage::Identity;
+use quorate_core::node::{self, Member, Membership};
+use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// The setting by which a release shows that it can read the log entries of the catalog.
 const CATALOG: &str = "catalog";
 
+/// Each server opens two connections to each peer, so that snapshots do not delay heartbeats.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(super) enum Lane {
+    Control,
+    Bulk,
+}
+
 /// The facts that are the same on every server of a cluster.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Terms {
     cluster: [u8; 16],
+    /// Compared only in version 1, which cannot follow a change of the membership.
     configuration: u64,
+    /// The members of configuration 0.
     voters: Vec<u64>,
     observers: Vec<u64>,
     /// The shared settings, by name. A name that only one side knows is ignored, so that a later release can add one.
@@ -26,20 +36,37 @@ pub(super) struct Hello {
     pub(super) to: u64,
     pub(super) lane: Lane,
     pub(super) terms: Terms,
+    /// `None` in version 1. From version 2 on, it is encoded after the hello.
+    #[serde(skip)]
+    pub(super) place: Option<Place>,
+}
+
+/// A server's place in its cluster.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(super) enum Place {
+    /// It has no data directory, and only asks for the other side's hello.
+    Joining,
+    /// Its node id, its peer address, and the newest membership that it knows.
+    Member { node: NodeId, address: String, membership: Arc<Membership> },
 }
 
 impl Terms {
-    pub(crate) fn new(
-        cluster: [u8; 16],
-        configuration: u64,
-        members: &Settings,
-        config: &node::Config,
-    ) -> Terms {
-        let mut voters: Vec<u64> = members.members.iter().map(|member| member.id).collect();
-        let observers = voters.split_off(members.voters.into());
+    pub(crate) fn new(identity: &Identity, config: &node::Config) -> Terms {
+        let mut voters = identity.members.clone();
+        let observers = voters.split_off(identity.voters.into());
         let settings =
             shared_settings(config).into_iter().map(|(name, value)| (name.to_owned(), value.into()));
-        Terms { cluster, configuration, voters, observers, settings: settings.collect() }
+        Terms { cluster: identity.cluster, configuration: 0, voters, observers, settings: settings.collect() }
+    }
+
+    pub(super) fn in_configuration(&self, configuration: u64) -> Terms {
+        Terms { configuration, ..self.clone() }
+    }
+
+    /// The identity of a server that joins this cluster.
+    pub(super) fn identity_of(&self, member: &Member) -> Identity {
+        let (members, voters) = ([&*self.voters, &self.observers].concat(), self.voters.len() as u16);
+        Identity { cluster: self.cluster, node: member.node, members, voters, joined: Some(member.server.id) }
     }
 
     pub(super) fn has_catalog(&self) -> bool {
@@ -52,7 +79,6 @@ impl Terms {
         let cluster = |terms: &Terms| format!("{:032x}", u128::from_be_bytes(terms.cluster));
         let mut pairs = vec![
             ("the cluster id", cluster(self), cluster(theirs)),
-            ("the configuration number", self.configuration.to_string(), theirs.configuration.to_string()),
             ("the membership", members(self), members(theirs)),
         ];
         for (name, ours) in &self.settings {
@@ -65,6 +91,15 @@ impl Terms {
 }
 
 impl Hello {
+    /// The version of the protocol in which this hello was received.
+    pub(super) fn version(&self) -> u16 {
+        if self.place.is_some() { 2 } else { 1 }
+    }
+
+    pub(super) fn is_joining(&self) -> bool {
+        self.place == Some(Place::Joining)
+    }
+
     /// Compares the hellos of both sides, and fails with all mismatches. Both sides come to the same verdict.
     pub(super) fn agree(&self, theirs: &Hello) -> Result<(), String> {
         let mut reasons = Vec::new();
@@ -83,7 +118,18 @@ impl Hello {
         if theirs.from == self.from {
             reasons.push(format!("both sides are server {}", self.from));
         }
-        reasons.extend(self.terms.differences(&theirs.terms));
+        let is_changed = self.terms.configuration.max(theirs.terms.configuration) > 0;
+        if theirs.place.is_none() && (is_changed || self.is_joining()) {
+            reasons.push("it runs a release without membership changes; upgrade it".to_owned());
+        }
+        if !self.is_joining() && !theirs.is_joining() {
+            reasons.extend(self.terms.differences(&theirs.terms));
+            if is_changed && self.terms.cluster != theirs.terms.cluster {
+                reasons.push(
+                    "a new or emptied server must begin with an empty data directory and --join".to_owned(),
+                );
+            }
+        }
         if reasons.is_empty() { Ok(()) } else { Err(reasons.join("; ")) }
     }
 }

@@ -6,10 +6,11 @@
 //! | file | what it holds |
 //! |---|---|
 //! | `frame.rs` | the encoding, as pure functions |
-//! | `links.rs` | the bounded queues between the engine and the connections |
+//! | `links.rs`, `outbox.rs` | the known peers, and the bounded queues between the engine and the connections |
 //! | `hello.rs`, `handshake.rs` | what two servers must agree on, and how they prove the shared secret |
 //! | `connection.rs` | reading frames, and detecting silence |
 //! | `dial.rs`, `accept.rs` | the sending and the receiving side |
+//! | `join.rs` | a new server asks the members for its place |
 
 mod accept;
 mod connection;
@@ -17,38 +18,27 @@ mod dial;
 mod frame;
 mod handshake;
 mod hello;
+mod join;
 mod links;
+mod outbox;
 mod settings;
 mod throttle;
 
 pub(crate) use frame::MAX_FRAME_BYTES;
 pub(crate) use hello::Terms;
+pub(crate) use join::join;
 pub(crate) use links::{Event, Links, PeerStatus};
 pub(crate) use settings::{Member, Secret, Settings};
 
-use links::Lane;
 use quorate_core::node::Message;
-use std::sync::Arc;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc::Sender;
 use tokio::task::JoinSet;
 
 /// Starts the tasks of the transport. None of them ends by itself.
-pub(crate) fn spawn(
-    tasks: &mut JoinSet<()>,
-    listener: TcpListener,
-    terms: Terms,
-    links: &Links,
-    events: &Sender<Event>,
-) {
-    let terms = Arc::new(terms);
-    for (node, _) in links.settings().peers() {
-        for lane in [Lane::Control, Lane::Bulk] {
-            let (terms, links, events) = (Arc::clone(&terms), links.clone(), events.clone());
-            tasks.spawn(dial::Dialer { node, lane, terms, links, events }.run());
-        }
-    }
-    tasks.spawn(accept::run(listener, terms, links.clone(), events.clone()));
+pub(crate) fn spawn(tasks: &mut JoinSet<()>, listener: TcpListener, links: &Links, events: &Sender<Event>) {
+    tasks.spawn(dial::run(links.clone(), events.clone()));
+    tasks.spawn(accept::run(listener, links.clone(), events.clone()));
 }
 
 /// Decodes the complete frames at the start of any bytes; `None` if one is invalid. For fuzzers.

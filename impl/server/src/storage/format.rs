@@ -98,7 +98,7 @@ impl fmt::Display for Name {
 pub(super) struct Owner {
     pub(super) cluster: [u8; 16],
     pub(super) node: NodeId,
-    /// The number of the cluster's membership. Always 0 in this release.
+    /// Always 0. Changes of the membership are records of the log.
     pub(super) configuration: u64,
     /// Drawn at random when the directory is created.
     pub(super) directory: u64,
@@ -184,6 +184,13 @@ pub(super) struct Manifest {
     pub(super) segment: u64,
     /// Every batch of the log before this one was durable.
     pub(super) next_batch: u64,
+}
+
+/// A further record of the manifest. Append new variants.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) enum Supplement {
+    /// The directory was created for a running cluster, by the server with this id.
+    Joined(u64),
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -4,7 +4,7 @@
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `manifest` | the members, and how far the log is *sealed*: a segment and a batch that are known to be durable |
+//! | `manifest` | the members of configuration 0, and how far the log is *sealed*: a segment and a batch that are known to be durable |
 //! | `segment-N` | one batch of records for each group commit. Batch numbers continue from segment to segment |
 //! | `snapshot-N` | the chunks of one snapshot |
 //! | `*.tmp` | one of those while it is written. Recovery deletes it |
@@ -49,7 +49,7 @@ pub use recover::replay_untrusted;
 
 use disk::{Appender, Disk};
 use error::Problem;
-use format::{BatchBuffer, Header, Kind, Manifest, Name, Owner};
+use format::{BatchBuffer, Header, Kind, Manifest, Name, Owner, Supplement};
 use quorate_core::node::{Checkpoint, Durable, Node, Write};
 use quorate_core::paxos::{self, Slot};
 use quorate_machine::{Machine, NodeId};
@@ -61,9 +61,17 @@ use std::path::Path;
 pub(crate) struct Identity {
     pub(crate) cluster: [u8; 16],
     pub(crate) node: NodeId,
-    /// The configured ids of all members in the order of their [`NodeId`]s, voters first.
+    /// The configured ids of the members of configuration 0, in the order of their [`NodeId`]s, voters first.
     pub(crate) members: Vec<u64>,
     pub(crate) voters: u16,
+    /// The id of a server whose directory was created for a running cluster. Its node need not be among `members`.
+    pub(crate) joined: Option<u64>,
+}
+
+impl Identity {
+    fn server_id(&self) -> u64 {
+        self.joined.or(self.members.get(usize::from(self.node.0)).copied()).unwrap_or(self.node.0.into())
+    }
 }
 
 /// Thresholds in bytes. None of them is part of the format.
@@ -114,9 +122,15 @@ struct PartialSnapshot {
 }
 
 impl Storage {
+    /// Whether a server has begun to use the directory.
+    pub(crate) fn exists(dir: &Path) -> bool {
+        dir.join(Name::MANIFEST.to_string()).exists()
+    }
+
     /// Locks the directory, creates it if it is new, and returns what it holds. All of that is durable.
     ///
     /// An existing directory keeps its cluster id, since an id that is derived from addresses changes when a server moves.
+    /// Its member list may differ from that of `identity` if the membership has changed, or if either of them has `joined`.
     ///
     /// # Errors
     /// If the directory is locked, damaged, or that of another node or member list, it is left as it was.
@@ -135,7 +149,9 @@ impl Storage {
         cluster: Option<[u8; 16]>,
         tuning: Tuning,
     ) -> Result<(Storage, Durable), StorageError> {
-        let Recovered { owner, mut durable, tail, obsolete } = recover::read(&disk, identity, cluster)?;
+        let Recovered { owner, stored, mut durable, tail, obsolete } =
+            recover::read(&disk, identity, cluster)?;
+        let identity = stored.as_ref().unwrap_or(identity);
         // A killed process may have left a rename unsynced, and that rename may be what makes other files obsolete.
         disk.sync_directory()?;
         obsolete.into_iter().try_for_each(|name| disk.remove(name))?;
@@ -288,7 +304,11 @@ fn write_manifest(
     let manifest =
         Manifest { members: identity.members.clone(), voters: identity.voters, segment, next_batch };
     let header = Header::new(owner, Kind::Manifest, 0, disk.random()?);
-    disk.create_with(header, &mut BatchBuffer::of(&manifest)).map(drop)
+    let mut batch = BatchBuffer::of(&manifest);
+    if let Some(id) = identity.joined {
+        batch.push(&Supplement::Joined(id));
+    }
+    disk.create_with(header, &mut batch).map(drop)
 }
 
 /// Begins the log of a new directory. `owner` is known if an earlier attempt got as far as the manifest.

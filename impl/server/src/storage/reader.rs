@@ -122,17 +122,29 @@ impl Batch {
         &self,
         mut each: impl FnMut(u64, T) -> Result<(), Problem>,
     ) -> Result<(), Problem> {
+        self.for_each_encoded(|offset, record| each(offset, decode(offset, record)?))
+    }
+
+    pub(super) fn for_each_encoded(
+        &self,
+        mut each: impl FnMut(u64, &[u8]) -> Result<(), Problem>,
+    ) -> Result<(), Problem> {
         let mut rest = &self.bytes[BATCH_HEADER..];
         while !rest.is_empty() {
             let offset = self.offset + (self.bytes.len() - rest.len()) as u64;
             let record: &[u8];
             (record, rest) = postcard::take_from_bytes(rest)
                 .map_err(|_| Problem::damaged(offset, "a record is longer than its batch"))?;
-            let Ok((value, [])) = postcard::take_from_bytes(record) else {
-                return Err(Problem::UnknownRecord { offset });
-            };
-            each(offset, value)?;
+            each(offset, record)?;
         }
         Ok(())
+    }
+}
+
+/// Decodes the record at this offset of its file.
+pub(super) fn decode<T: DeserializeOwned>(offset: u64, record: &[u8]) -> Result<T, Problem> {
+    match postcard::take_from_bytes(record) {
+        Ok((value, [])) => Ok(value),
+        _ => Err(Problem::UnknownRecord { offset }),
     }
 }

@@ -4,8 +4,10 @@ use super::Identity;
 use super::directory::Source;
 use super::disk::Disk;
 use super::error::{Problem, StorageError};
-use super::format::{BATCH_HEADER, CONFIGURED_ID_BYTES, FILE_HEADER, Header, Kind, Manifest, Name, Owner};
-use super::reader::{Batch, End, Reader};
+use super::format::{
+    BATCH_HEADER, CONFIGURED_ID_BYTES, FILE_HEADER, Header, Kind, Manifest, Name, Owner, Supplement,
+};
+use super::reader::{Batch, End, Reader, decode};
 use quorate_core::node::{Durable, Node, Write};
 use quorate_core::paxos;
 use quorate_machine::Machine;
@@ -17,6 +19,7 @@ use std::io::{Cursor, Read, Seek};
 pub(super) struct Recovered {
     /// `None` if there is no manifest yet.
     pub(super) owner: Option<Owner>,
+    pub(super) stored: Option<Identity>,
     pub(super) durable: Durable,
     /// `None` if there is no segment yet.
     pub(super) tail: Option<Tail>,
@@ -45,7 +48,7 @@ pub(super) fn read(
         check_new(disk, &listed)?;
         return Ok(Recovered { obsolete: names, ..Recovered::default() });
     }
-    let (owner, manifest) =
+    let (owner, stored, manifest) =
         with_file(disk, Name::MANIFEST, |reader| read_manifest(reader, identity, cluster))?;
     let mut headers = BTreeMap::new();
     for name in names.iter().filter(|name| matches!(name, Name::Final(..))) {
@@ -59,9 +62,13 @@ pub(super) fn read(
     }
     let Some(newest) = newest else {
         let obsolete = names.into_iter().filter(|name| *name != Name::MANIFEST).collect();
-        return Ok(Recovered { owner: Some(owner), obsolete, ..Recovered::default() });
+        check_members(disk, identity, &stored)?;
+        return Ok(Recovered { owner: Some(owner), stored: Some(stored), obsolete, ..Recovered::default() });
     };
     let (durable, tail) = replay(disk, &headers, newest, manifest.next_batch)?;
+    if durable.membership().is_none() {
+        check_members(disk, identity, &stored)?;
+    }
     let is_obsolete = |name: &Name| match *name {
         Name::Final(Kind::Manifest, _) => false,
         Name::Final(Kind::Segment, number) => number < newest.base,
@@ -69,7 +76,7 @@ pub(super) fn read(
         Name::Temporary(_) => true,
     };
     let obsolete = names.into_iter().filter(is_obsolete).collect();
-    Ok(Recovered { owner: Some(owner), durable, tail: Some(tail), obsolete })
+    Ok(Recovered { owner: Some(owner), stored: Some(stored), durable, tail: Some(tail), obsolete })
 }
 
 /// Checks that a directory without a manifest has never held data, and is not another program's.
@@ -127,35 +134,49 @@ fn read_manifest(
     mut reader: Reader<impl Read + Seek>,
     identity: &Identity,
     cluster: Option<[u8; 16]>,
-) -> Result<(Owner, Manifest), Problem> {
-    let (header, mut manifest) = (reader.header(), None::<Manifest>);
+) -> Result<(Owner, Identity, Manifest), Problem> {
+    let (header, mut manifest, mut supplement) = (reader.header(), None::<Manifest>, None);
     while let Some(batch) = reader.next()? {
-        // A later release may add records, which this one must not ignore.
-        batch.for_each(|offset, record| match manifest.replace(record) {
-            Some(_) => Err(Problem::UnknownRecord { offset }),
-            None => Ok(()),
+        batch.for_each_encoded(|offset, record| {
+            match (&manifest, supplement) {
+                (None, _) => manifest = Some(decode(offset, record)?),
+                (_, None) => supplement = Some(decode(offset, record)?),
+                // A later release may add records, which this one must not ignore.
+                _ => return Err(Problem::UnknownRecord { offset }),
+            }
+            Ok(())
         })?;
     }
     let end = reader.finish(header.first_batch.saturating_add(1))?;
     let manifest = manifest.ok_or_else(|| Problem::damaged(end.offset, "it has no record"))?;
-    let members = |members: &[u64], voters: u16| {
-        let (voters, observers) = members.split_at(members.len().min(voters.into()));
-        format!("voters {voters:?} and observers {observers:?}")
+    if !(1..=manifest.members.len()).contains(&manifest.voters.into()) {
+        return Err(Problem::damaged(end.offset, "its number of voters is impossible"));
+    }
+    let stored = Identity {
+        cluster: header.owner.cluster,
+        node: header.owner.node,
+        members: manifest.members.clone(),
+        voters: manifest.voters,
+        joined: supplement.map(|Supplement::Joined(id)| id),
     };
-    let (expected, found) =
-        (members(&identity.members, identity.voters), members(&manifest.members, manifest.voters));
-    expect("member list", expected, found)?;
-    let server = |node: u16| identity.members.get(usize::from(node)).copied().unwrap_or(node.into());
-    expect("server id", server(identity.node.0), server(header.owner.node.0))?;
+    expect("server id", identity.server_id(), stored.server_id())?;
     let cluster = cluster.filter(|id| !header.owner.cluster.starts_with(&id[..CONFIGURED_ID_BYTES]));
-    let owner = Owner {
-        cluster: cluster.unwrap_or(header.owner.cluster),
-        node: identity.node,
-        configuration: 0,
-        ..header.owner
-    };
+    let owner = Owner { cluster: cluster.unwrap_or(header.owner.cluster), configuration: 0, ..header.owner };
     check_owner(header, &owner)?;
-    Ok((owner, manifest))
+    Ok((owner, stored, manifest))
+}
+
+/// In configuration 0, a member list that differs from the stored one is a mistake, unless the server is told to join.
+fn check_members(disk: &Disk, configured: &Identity, stored: &Identity) -> Result<(), StorageError> {
+    let [expected, found] = [configured, stored].map(|Identity { members, voters, .. }| {
+        let (voters, observers) = members.split_at(members.len().min(usize::from(*voters)));
+        format!("voters {voters:?} and observers {observers:?}")
+    });
+    if expected == found || configured.joined.or(stored.joined).is_some() {
+        return Ok(());
+    }
+    let found = found + ". Only `quorated member` changes the members; with --join, the stored ones count";
+    Err(disk.error(Name::MANIFEST, Problem::Mismatch { what: "member list", expected, found }))
 }
 
 /// Folds the snapshot and the segments that the newest segment needs. Every batch before `sealed` must be whole.
@@ -260,7 +281,8 @@ fn fold(offset: u64, write: &Write, durable: &mut Durable) -> Result<(), Problem
 #[doc(hidden)]
 pub fn replay_untrusted(bytes: &[u8]) -> usize {
     let file = || Reader::new(Cursor::new(bytes));
-    let identity = Identity { cluster: [0; 16], node: Default::default(), members: vec![1], voters: 1 };
+    let identity =
+        Identity { cluster: [0; 16], node: Default::default(), members: vec![1], voters: 1, joined: None };
     let _ = file().and_then(|reader| read_manifest(reader, &identity, None));
     let _ = file().and_then(|reader| read_snapshot(reader, &mut Durable::default()));
     let _ = file().and_then(|reader| read_segment(reader, 0, &mut Durable::default()));

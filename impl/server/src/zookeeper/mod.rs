@@ -12,15 +12,17 @@
 //! | `table.rs` | the open connections, their counters, and their total load |
 //! | `connection.rs`, `session.rs` | the task of a connection: its first frame, and the requests after it |
 //! | `inbox.rs`, `outbox.rs` | the bytes that were read; the unanswered requests and the unsent replies |
-//! | `request.rs`, `reply.rs`, `auth.rs` | the translation |
+//! | `request.rs`, `reply.rs`, `auth.rs`, `reconfig.rs`, `server_line.rs` | the translation |
 //! | `words.rs` | the four-letter words |
 
 mod auth;
 mod connection;
 mod inbox;
 mod outbox;
+mod reconfig;
 mod reply;
 mod request;
+pub(crate) mod server_line;
 mod session;
 mod settings;
 mod table;
@@ -29,7 +31,7 @@ mod words;
 pub(crate) use settings::Settings;
 pub(crate) use table::Table;
 
-use crate::{engine, files::Files, tls::Acceptor};
+use crate::{address::Address, engine, files::Files, peers, tls::Acceptor};
 use quorate_core::node::{ClientRequest, ConnectRequest};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -102,6 +104,12 @@ fn connection_limit(configured: u32, possible: u32) -> u32 {
 /// Decodes and translates any bytes as a handshake and as a request. For fuzzers.
 pub fn decode_client_frame(frame: &[u8]) -> (Option<ConnectRequest>, Option<ClientRequest>) {
     let handshake = request::handshake(frame, [0; 16], None).map(|(request, _)| request);
-    let call = request::translate(frame, Some("super:digest")).map(|call| call.request);
+    let peers = peers::Settings { listen: Some(Address::loopback(1)), ..peers::Settings::alone(1) };
+    let settings = Settings {
+        super_digest: Some("super:digest".to_owned()),
+        reconfig: Some(peers),
+        ..Settings::default()
+    };
+    let call = request::translate(frame, &settings).map(|call| call.request);
     (handshake.ok(), call.ok())
 }

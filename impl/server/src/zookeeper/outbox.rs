@@ -116,7 +116,9 @@ impl Outbox {
 
     /// Encodes the reply to the handshake at once. It is the node's first message, so it overtakes nothing.
     fn connect(&mut self, response: ConnectResponse) {
-        if let ConnectResponse::Open { session, timeout_ms, .. } = response {
+        if let ConnectResponse::Open { session, timeout_ms, .. }
+        | ConnectResponse::ReadOnly { session, timeout_ms, .. } = response
+        {
             self.activity.session = Some((session.0, timeout_ms));
         }
         self.activity.traffic.sent += 1;

@@ -19,10 +19,14 @@ const NOT_ATTEMPTED: i32 = -2;
 
 pub(super) fn connected(response: ConnectResponse, password: Password, has_flag: bool, out: &mut Vec<u8>) {
     let (session, timeout_ms, password) = match response {
-        ConnectResponse::Open { session, timeout_ms, .. } => (session.0 as i64, timeout_ms as i32, password),
+        ConnectResponse::Open { session, timeout_ms, .. }
+        | ConnectResponse::ReadOnly { session, timeout_ms, .. } => {
+            (session.0 as i64, timeout_ms as i32, password)
+        }
         _ => (0, 0, Password::default()),
     };
-    let connected = Connected { timeout_ms, session, password: password.to_vec(), read_only: false };
+    let read_only = matches!(response, ConnectResponse::ReadOnly { .. });
+    let connected = Connected { timeout_ms, session, password: password.to_vec(), read_only };
     append_frame(&Handshake::new(connected, has_flag), out);
 }
 

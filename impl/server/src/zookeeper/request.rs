@@ -2,6 +2,7 @@
 
 use super::auth::digest_identity;
 use super::table::Fault;
+use super::{reconfig, settings::Settings};
 use quorate_core::lock::watches::Interest;
 use quorate_core::lock::{self, Data, Lifetime, Password, Permissions, SessionId, Zxid};
 use quorate_core::node::{self, AclEntry, ClientRequest, ConnectRequest, Error, Read, WatchKind};
@@ -22,7 +23,7 @@ pub(super) fn handshake(
     let session = (record.session != 0).then_some(SessionId(record.session as u64));
     let password = session.and(record.password.try_into().ok()).unwrap_or(fresh);
     let mut request = ConnectRequest::new(session, password, record.timeout_ms.try_into().unwrap_or(0));
-    (request.seen, request.ip) = (zxid(record.last_zxid), ip);
+    (request.seen, request.ip, request.read_only) = (zxid(record.last_zxid), ip, record.read_only);
     Ok((request, has_flag))
 }
 
@@ -45,11 +46,11 @@ pub(super) enum Echo {
 }
 
 /// Translates a frame after the first. Only a frame without a header is an error: any other is answered.
-pub(super) fn translate(frame: &[u8], super_digest: Option<&str>) -> Result<Call, Malformed> {
+pub(super) fn translate(frame: &[u8], settings: &Settings) -> Result<Call, Malformed> {
     let (header, body) = open::<Header>(frame)?;
     let mut call = Call { header, request: MALFORMED, echo: Echo::Nothing, fault: None };
     match Operation::decode(header.code, body) {
-        Ok(operation) => call.request = call.translate(operation, super_digest).unwrap_or(MALFORMED),
+        Ok(operation) => call.request = call.translate(operation, settings).unwrap_or(MALFORMED),
         Err(error) => {
             let message = format!("refused a malformed request with opcode {}: {error}", header.code);
             call.fault = Some((Fault::Malformed, message));
@@ -60,7 +61,7 @@ pub(super) fn translate(frame: &[u8], super_digest: Option<&str>) -> Result<Call
 
 impl Call {
     /// Translates one operation. Returns `None` if its watch type or watch mode is unknown.
-    fn translate(&mut self, operation: Operation<'_>, super_digest: Option<&str>) -> Option<ClientRequest> {
+    fn translate(&mut self, operation: Operation<'_>, settings: &Settings) -> Option<ClientRequest> {
         let read = |read, path: &str, watch| ClientRequest::Read { read, path: path.to_owned(), watch };
         Some(match operation {
             Operation::Exists { path, watch } => read(Read::Exists, path, watch),
@@ -96,11 +97,27 @@ impl Call {
                 let [lasting, below] = persistent.unwrap_or_default();
                 set_watches(seen, [data, exist, children, lasting, below])
             }
-            Operation::Auth { scheme, credentials } => self.authenticate(scheme, credentials, super_digest),
+            Operation::Auth { scheme, credentials } => {
+                self.authenticate(scheme, credentials, settings.super_digest.as_deref())
+            }
             Operation::WhoAmI => ClientRequest::WhoAmI,
             Operation::Ping => ClientRequest::Ping,
             Operation::CloseSession => ClientRequest::Close,
-            Operation::Reconfig { .. } => ClientRequest::Refuse(Error::ReconfigDisabled),
+            Operation::Reconfig { joining, leaving, members, version } => {
+                match settings
+                    .reconfig
+                    .as_ref()
+                    .map(|peers| reconfig::edits(joining, leaving, members, version, peers))
+                {
+                    None => ClientRequest::Refuse(Error::ReconfigDisabled),
+                    Some(Ok(edits)) => ClientRequest::Reconfig(edits),
+                    Some(Err(why)) => self.refuse(
+                        lock::Error::BadArguments.into(),
+                        Fault::Malformed,
+                        format!("refused a reconfig: {why:.400}"),
+                    ),
+                }
+            }
             Operation::Sasl(_) => {
                 let message = "refused a SASL exchange: quorated supports only digest authentication; \
                                a Java client needs -Dzookeeper.sasl.client=false";

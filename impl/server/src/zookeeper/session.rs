@@ -137,7 +137,7 @@ impl Session<'_> {
                 return;
             }
             let length = frame.len();
-            let Ok(call) = request::translate(frame, settings.super_digest.as_deref()) else {
+            let Ok(call) = request::translate(frame, settings) else {
                 return self.refuse(
                     Fault::Malformed,
                     format_args!("a frame of {length} bytes, which has no header"),

@@ -32,6 +32,7 @@ pub(super) fn answer(word: &str, port: &Port) -> String {
             format!("{word} is not executed because quorated does not support it.\n")
         }
         "ruok" => "imok".to_owned(),
+        "isro" if status.is_read_only => "ro".to_owned(),
         "isro" => if status.is_ready { "rw" } else { "null" }.to_owned(),
         "envi" => environment(),
         _ if !status.is_ready => "This ZooKeeper instance is not currently serving requests\n".to_owned(),
@@ -99,7 +100,10 @@ fn monitor(port: &Port, status: &Status) -> String {
 
 fn configuration(port: &Port, status: &Status) -> String {
     let ([plain, secure], per_ip, id) = (port.numbers, port.settings.max_connections_per_ip, status.id);
-    let shown: String = port.settings.shown.iter().map(|(key, value)| line(key, value)).collect();
+    let stored =
+        Some(port.engine.links().membership()).filter(|it| it.number() > 0).map(|it| it.text() + "\n");
+    let shown = port.settings.shown.iter().filter(|(key, _)| stored.is_none() || !key.starts_with("server."));
+    let shown: String = shown.map(|(key, value)| line(key, value)).chain(stored.clone()).collect();
     format!("clientPort={plain}\nsecureClientPort={secure}\nmaxClientCnxns={per_ip}\nserverId={id}\n{shown}")
 }
 

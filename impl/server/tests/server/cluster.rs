@@ -113,6 +113,27 @@ impl Server {
         fs::write(path, contents).unwrap();
     }
 
+    /// This server's table in a TOML file.
+    fn member(&self, observer: bool) -> String {
+        format!("[[member]]\nid = {}\npeer_addr = \"{}\"\nobserver = {observer}\n", self.id, self.peer_addr())
+    }
+
+    /// Makes `quorated.toml` its only argument. The file has its id, its client ports, and these lines.
+    fn configure(&mut self, lines: &str) {
+        let (id, zk, http) = (self.id, self.zk_addr(), self.http_addr());
+        self.write(
+            "quorated.toml",
+            format!("id = {id}\nzk_addr = \"{zk}\"\nhttp_addr = \"{http}\"\n{lines}"),
+        );
+        self.args = vec!["--config".to_owned(), "quorated.toml".to_owned()];
+    }
+
+    /// Kills the process, and deletes its data.
+    pub(crate) fn wipe(&mut self) {
+        self.kill();
+        fs::remove_dir_all(self.data_dir()).unwrap();
+    }
+
     pub(crate) fn add_args(&mut self, args: &[&str]) {
         self.args.extend(args.iter().map(|arg| (*arg).to_owned()));
     }
@@ -232,18 +253,18 @@ impl Cluster {
     /// Writes each server's `quorated.toml`, and starts none.
     pub(crate) fn configure(voters: usize, observers: usize, settings: &str) -> Cluster {
         let mut servers: Vec<Server> = (1..=(voters + observers) as u64).map(Server::new).collect();
-        let member = |server: &Server| {
-            let (id, addr, observer) = (server.id, server.peer_addr(), server.id > voters as u64);
-            format!("[[member]]\nid = {id}\npeer_addr = \"{addr}\"\nobserver = {observer}\n")
-        };
-        let members: String = servers.iter().map(member).collect();
-        for server in &mut servers {
-            let (id, zk, http) = (server.id, server.zk_addr(), server.http_addr());
-            let own = format!("id = {id}\nzk_addr = \"{zk}\"\nhttp_addr = \"{http}\"\n");
-            server.write("quorated.toml", format!("{own}{settings}\n{members}"));
-            server.add_args(&["--config", "quorated.toml"]);
-        }
+        let members: String = servers.iter().map(|server| server.member(server.id > voters as u64)).collect();
+        servers.iter_mut().for_each(|server| server.configure(&format!("{settings}\n{members}")));
         Cluster { servers }
+    }
+
+    /// Appends a server, and spawns it with `--join` and a file that lists all servers.
+    pub(crate) fn join(&mut self, mut server: Server, settings: &str) {
+        let members: String = self.servers.iter().chain([&server]).map(|it| it.member(false)).collect();
+        server.configure(&format!("{settings}\n{members}"));
+        server.add_args(&["--join"]);
+        server.spawn();
+        self.servers.push(server);
     }
 
     /// Starts the servers that are not running, and waits until all are ready.

@@ -11,6 +11,7 @@ mod consul;
 mod first_release;
 mod import;
 mod ledger;
+mod members;
 mod operator;
 mod peers;
 mod proxy;

@@ -72,7 +72,7 @@ static ENDPOINTS: &[(Method, &str, Handler)] = endpoints! { |api, call|
     GET "agent/members" => status::members(api, call).await,
     GET "agent/metrics" => status::metrics(api, call),
     GET "status/leader" => status::leader(api, call),
-    GET "status/peers" => status::peers(call),
+    GET "status/peers" => status::peers(api, call),
 };
 
 pub(super) async fn dispatch(api: &Api, mut call: Call) -> Answer {

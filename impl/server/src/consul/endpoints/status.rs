@@ -8,13 +8,12 @@ use serde_json::{Value, json};
 
 pub(super) fn leader(api: &Api, call: &Call) -> Answer {
     let id = api.engine.status().leader;
-    let leader = call.settings.peers.members.iter().find(|member| Some(member.id) == id);
-    call.json(leader.map(|member| member.address.to_string()).unwrap_or_default())
+    let leader = api.servers().into_iter().find(|server| Some(server.id) == id);
+    call.json(leader.map(|server| server.peer_addr).unwrap_or_default())
 }
 
-pub(super) fn peers(call: &Call) -> Answer {
-    let peers = &call.settings.peers;
-    call.json(List(peers.members[..peers.voters.into()].iter().map(|member| member.address.to_string())))
+pub(super) fn peers(api: &Api, call: &Call) -> Answer {
+    call.json(List(api.servers().iter().filter(|server| server.is_voter).map(|server| &server.peer_addr)))
 }
 
 /// A server, as a member of Consul's gossip pool.

@@ -71,15 +71,15 @@ fn page<T>(mut items: impl Iterator<Item = T>, row: impl Fn(T) -> Value) -> Valu
 }
 
 fn members(api: &Api, catalog: &Catalog) -> Value {
-    let (status, peers, settings) = (api.engine.status(), api.engine.peers(), &api.settings.peers);
+    let (status, peers) = (api.engine.status(), api.engine.peers());
     let servers = catalog.query(&Query::Service(SERVER_SERVICE.into())).instances;
-    page((0..).zip(&settings.members), |(at, member)| {
+    page(api.servers().into_iter(), |member| {
         let id = member.id.to_string();
         let node =
             servers.iter().find(|it| it.service.meta.contains(&("server_id".into(), id.as_str().into())));
-        let role = if at < settings.voters { "follower" } else { "observer" };
+        let role = if member.is_voter { "follower" } else { "observer" };
         json!({
-            "id": id, "address": member.address.to_string(), "node": node.map(|it| &it.node.name),
+            "id": id, "address": member.peer_addr, "node": node.map(|it| &it.node.name),
             "role": if status.leader == Some(member.id) { "leader" } else { role },
             "own": member.id == status.id,
             "problem": peers.iter().find(|peer| peer.id == member.id).and_then(|peer| peer.problem.as_ref()),

@@ -1,13 +1,22 @@
 use super::*;
-use crate::address::Address;
-use crate::peers::links::Lane;
-use crate::peers::settings::{Member, Settings};
-use quorate_core::node::Config;
+use crate::peers::hello::{Lane, Place, Terms};
+use crate::storage::Identity;
+use quorate_core::node::{Config, Membership, Server};
+use quorate_machine::NodeId;
 use tokio::io::{AsyncReadExt, DuplexStream, duplex};
 
 fn terms_of(ids: impl IntoIterator<Item = u64>, configuration: u64, config: &Config) -> Terms {
-    let members = ids.into_iter().map(|id| Member { id, address: Address::loopback(1) }).collect();
-    Terms::new([7; 16], configuration, &Settings { members, voters: 2, ..Settings::alone(1) }, config)
+    let members = ids.into_iter().collect();
+    let identity = Identity { cluster: [7; 16], node: NodeId(0), members, voters: 2, joined: None };
+    Terms::new(&identity, config).in_configuration(configuration)
+}
+
+/// A place among this many members, whose addresses are as long as they can be.
+fn place(members: usize) -> Option<Place> {
+    let mut server = Server::new(u64::MAX, true, "h".repeat(253) + ":65535");
+    server.client_addr = Some(server.peer_addr.clone());
+    let (address, membership) = (server.peer_addr.clone(), Membership::initial(vec![server; members]).into());
+    Some(Place::Member { node: NodeId(0), address, membership })
 }
 
 fn terms() -> Terms {
@@ -15,7 +24,7 @@ fn terms() -> Terms {
 }
 
 fn hello(terms: Terms) -> Hello {
-    Hello { from: 1, to: 2, lane: Lane::Bulk, terms }
+    Hello { from: 1, to: 2, lane: Lane::Bulk, terms, place: place(2) }
 }
 
 fn secret() -> Secret {
@@ -27,7 +36,7 @@ fn verdict<T>(result: Result<T, LinkError>) -> String {
 }
 
 async fn accept_on(mut stream: DuplexStream, terms: &Terms) -> String {
-    verdict(accept(&mut stream, Some(&secret()), 2, terms).await)
+    verdict(accept(&mut stream, Some(&secret()), Hello { from: 2, ..hello(terms.clone()) }).await)
 }
 
 /// The verdicts of the dialer and of the acceptor.
@@ -40,7 +49,10 @@ async fn shake(dialer: &Hello, acceptor: &Terms) -> (String, String) {
 #[tokio::test]
 async fn the_largest_membership_fits_into_the_handshake() {
     let terms = terms_of([1, 2].into_iter().chain(u64::MAX - 252..=u64::MAX), u64::MAX, &Config::new(2));
-    assert_eq!(shake(&hello(terms.clone()), &terms).await, ("accepted".to_owned(), "accepted".to_owned()));
+    assert_eq!(
+        shake(&Hello { place: place(255), ..hello(terms.clone()) }, &terms).await,
+        ("accepted".to_owned(), "accepted".to_owned())
+    );
 }
 
 #[tokio::test]
@@ -50,12 +62,12 @@ async fn both_sides_name_each_difference() {
     let (dialer, acceptor) = shake(&hello(terms_of([1, 2], 3, &config)), &terms()).await;
     assert_eq!(
         dialer,
-        "handshake refused: the configuration number is 3 here, but 0 there; log.chunks is 9 here, but 4 there; \
+        "handshake refused: log.chunks is 9 here, but 4 there; \
          limits.sweep is 5 here, but 4096 there"
     );
     assert_eq!(
         acceptor,
-        "handshake refused: server 1: the configuration number is 0 here, but 3 there; log.chunks is 4 here, but 9 there; \
+        "handshake refused: server 1: log.chunks is 4 here, but 9 there; \
          limits.sweep is 4096 here, but 5 there"
     );
 }
@@ -69,7 +81,8 @@ async fn a_second_server_with_the_same_id_is_refused() {
 #[test]
 fn versions_agree_if_their_ranges_overlap() {
     let greeting = |versions| Greeting { magic: MAGIC, versions, has_secret: false, nonce: [0; 32] };
-    assert_eq!(verdict(greeting((1, 2)).agree(&greeting((2, 3)))), "accepted");
+    assert_eq!(greeting((1, 2)).agree(&greeting((2, 3))).unwrap(), 2);
+    assert_eq!(greeting(VERSIONS).agree(&greeting((1, 1))).unwrap(), 1);
     assert_eq!(
         verdict(greeting((1, 1)).agree(&greeting((2, 3)))),
         "handshake refused: the protocol versions are 1 to 1 here, but 2 to 3 there"
@@ -124,6 +137,16 @@ async fn a_dialer_refuses_the_echo_of_its_own_proof() {
 #[tokio::test]
 async fn a_long_frame_is_refused_by_its_header() {
     let (mut near, far) = duplex(1 << 16);
-    near.write_all(&[0, 0, 1, 0, 0, 0, 0, 0]).await.unwrap();
+    near.write_all(&[1, 0, 4, 0, 0, 0, 0, 0]).await.unwrap();
     assert_eq!(accept_on(far, &terms()).await, "the other side does not speak quorated's peer protocol");
+}
+
+#[test]
+fn version_1_is_accepted_until_the_membership_changes() {
+    let session = Session { inbox: Inbox::default(), version: 1, transcript: blake3::Hasher::new() };
+    let proof = session.prove(Side::Acceptor, &Hello { from: 2, to: 1, ..hello(terms()) });
+    assert!(proof.hello.starts_with(&[2, 1, 1, 7]) && proof.hello.ends_with(b"catalog\x01"));
+    let theirs = session.verify(Side::Acceptor, Some(proof)).unwrap();
+    assert_eq!((theirs.version(), hello(terms()).agree(&theirs)), (1, Ok(())));
+    assert!(hello(terms().in_configuration(1)).agree(&theirs).unwrap_err().contains("upgrade it"));
 }

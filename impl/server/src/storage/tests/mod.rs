@@ -25,7 +25,13 @@ const SMALL: Tuning =
     Tuning { segment: 1500, batch: 900, preallocate: 300, large_batch: 400, snapshot_step: 500 };
 
 fn identity() -> Identity {
-    Identity { cluster: *b"0123456789abcdef", node: NodeId(1), members: vec![1, 2, 3, 7], voters: 3 }
+    Identity {
+        cluster: *b"0123456789abcdef",
+        node: NodeId(1),
+        members: vec![1, 2, 3, 7],
+        voters: 3,
+        joined: None,
+    }
 }
 
 fn is_full_tier() -> bool {

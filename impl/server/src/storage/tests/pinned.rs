@@ -6,10 +6,10 @@
 
 use super::simulated::{Files, Simulated};
 use super::variants::Variants;
-use super::{SMALL, catalog, workload};
-use crate::storage::Tuning;
-use crate::storage::format::{BatchBuffer, Header, Kind, Manifest};
+use super::{SMALL, catalog, identity, workload};
+use crate::storage::format::{BATCH_HEADER, BatchBuffer, FILE_HEADER, Header, Kind, Manifest};
 use crate::storage::reader::Reader;
+use crate::storage::{Identity, Storage, Tuning};
 use quorate_core::node::{Config, Durable, Node, Write};
 use quorate_core::paxos::{self, Slot};
 use quorate_machine::{Driver, NodeId};
@@ -19,7 +19,7 @@ use std::sync::LazyLock;
 use std::{fmt::Debug, fs, io::Cursor};
 
 /// The prefix of the directories that `QUORATE_PIN=data` writes.
-const NEWEST: &str = "v1-catalog";
+const NEWEST: &str = "v1-members";
 
 static PINNED: LazyLock<Vec<(PathBuf, Files)>> = LazyLock::new(|| {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/storage/tests/data");
@@ -112,6 +112,7 @@ fn describe_state(durable: &Durable) -> Vec<String> {
     ];
     lines.extend(state.tree().sessions().map(|(id, _)| format!("{id:?}: {:?}", state.session(id))));
     lines.extend(state.tree().nodes().map(|(path, node)| format!("{path:?}: {node:?}")));
+    lines.extend(state.membership().map(|membership| format!("{membership:?}")));
     lines.extend(catalog::describe(state.catalog()));
     lines
 }
@@ -160,4 +161,16 @@ fn pinned_directories_hold_every_variant_of_every_stored_type() {
     }
     // A node writes a checkpoint in the place of this record of its replica.
     assert_eq!(variants.missing(), ["Write::Snapshot"]);
+}
+
+#[test]
+fn the_manifest_of_a_server_that_has_joined_has_fixed_records() {
+    let (disk, joined) = (Simulated::new(0), Identity { node: NodeId(9), joined: Some(300), ..identity() });
+    drop(Storage::open_on(disk.disk(), &joined, None, SMALL).unwrap());
+    assert_eq!(
+        disk.files()["manifest"][FILE_HEADER + BATCH_HEADER..],
+        [8, 4, 1, 2, 3, 7, 3, 1, 2, 3, 0, 0xac, 2]
+    );
+    let configured = Identity { members: vec![5, 300], voters: 2, ..identity() };
+    assert_eq!(*Storage::open_on(disk.disk(), &configured, None, SMALL).unwrap().0.identity(), joined);
 }

@@ -5,7 +5,7 @@ use fastrand::Rng;
 use quorate_core::lock::{Data, Lifetime, Permissions, SessionId};
 use quorate_core::node::{
     AclEntry, CatalogRequest, ClientRequest, Config, ConnectRequest, ConnectResponse, Consistency, Durable,
-    Identity, Message, Node, Operation, Request, Timer, Write,
+    Edit, Identity, Membership, MembershipRequest, Message, Node, Operation, Request, Server, Timer, Write,
 };
 use quorate_core::paxos::{self, TimerKind};
 use quorate_machine::cluster::Cluster;
@@ -117,6 +117,16 @@ impl Nodes {
         self.cluster.deliver_all();
     }
 
+    fn change_members(&mut self, node: u16, edits: Vec<Edit>) {
+        let initial = Membership::initial((1..=3).map(|id| Server::new(id, true, format!("h{id}:2888"))));
+        let on = Connection { client: NodeId(101), number: 0 };
+        for request in [MembershipRequest::Start(initial.into()), MembershipRequest::Change(edits)] {
+            self.cluster.deliver((on.client, NodeId(node), Message::MembershipCall(on, request.into())));
+        }
+        self.cluster.deliver_all();
+        self.elect(node);
+    }
+
     fn recorded(&self) -> Vec<Write> {
         let writes = self.cluster.written.iter().filter(|(node, _)| *node == RECORDED);
         [epoch(RECORDED)].into_iter().chain(writes.map(|(_, write)| write.clone())).collect()
@@ -171,6 +181,9 @@ pub(super) fn every_variant() -> Vec<Write> {
     let mut nodes = Nodes::new(config);
     every_command(&mut nodes);
     every_transaction(&mut nodes);
+    let mut own = Server::new(2, true, "h2:2888");
+    own.client_addr = Some("h2:2181".to_owned());
+    nodes.change_members(0, vec![Edit::Put(own), Edit::Add(Server::new(9, false, "[::1]:2888"))]);
 
     // The recorded node misses an entry, and learns it.
     let client = nodes.connect(0, None, 30_000);
@@ -202,6 +215,7 @@ pub(super) fn every_variant() -> Vec<Write> {
     nodes.elect(RECORDED);
     let client = nodes.connect(RECORDED, Some(client.2), 20_000);
     nodes.write(client, [create("/after", data("z"), Lifetime::Persistent)]);
+    nodes.change_members(RECORDED, vec![Edit::Retain(vec![2])]);
     nodes.recorded()
 }
 

@@ -12,11 +12,13 @@
 //! | `lock.rs` | contenders for a lock; their fencing tokens rise |
 //! | `audit.rs` | the replicas are equal, and hold every acknowledged write exactly once |
 //! | `catalog.rs` | the same faults under Consul's clients: blocking queries and locks |
+//! | `members.rs` | the same clients while the membership changes, and servers are killed |
 
 mod audit;
 mod catalog;
 mod faults;
 mod lock;
+mod members;
 mod network;
 mod registers;
 mod session;

@@ -158,3 +158,17 @@ fn zkcli_reads_after_a_kill_what_it_wrote_before() {
         &["again", "[box, job-0000000000, ttl]", "3", refusal, "digest: alice", "s", "[secret, zookeeper]"],
     );
 }
+
+#[test]
+fn kazoo_changes_the_membership_and_reads_without_a_quorum() {
+    let Some(mut command) = python() else { return };
+    let mut cluster = Cluster::start_with(3, super::reconfig::ENABLED);
+    let mut program =
+        Program::start(command.args([format!("{SOURCES}/operations.py"), cluster[0].zk_addr().to_string()]));
+    program.expect("members: server.1 server.2 version");
+    cluster[1].kill();
+    program.expect("read-only: kept");
+    cluster[1].start();
+    program.say("started");
+    program.expect("written");
+}

@@ -1,0 +1,140 @@
+//! The bounded queue between the engine and one outgoing connection.
+
+use super::frame;
+use quorate_core::node::Message;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use tokio::sync::Notify;
+
+/// A queue that holds this much takes no more. The protocol repeats what is lost.
+const QUEUE_BYTES: usize = 32 << 20;
+
+/// The capacity that a buffer keeps after a burst.
+pub(super) const KEPT_BYTES: usize = 256 << 10;
+
+/// The state of an outbox.
+pub(super) struct Usage {
+    /// The connection's version of the protocol, or the reason why there is no connection.
+    pub(super) version: Result<u16, String>,
+    pub(super) sent_bytes: u64,
+    pub(super) queued_bytes: u64,
+    pub(super) dropped: u64,
+}
+
+/// The frames that wait for one connection.
+#[derive(Default)]
+pub(super) struct Outbox {
+    queue: Mutex<Queue>,
+    filled: Notify,
+    /// Signalled when the peer has connected to this server, so that it is worth dialing at once.
+    pub(super) redial: Notify,
+}
+
+#[derive(Default)]
+struct Queue {
+    /// `None` while there is no connection.
+    version: Option<u16>,
+    problem: Option<String>,
+    frames: Vec<u8>,
+    /// The bytes that were taken and are not yet in the socket.
+    taken: usize,
+    sent_bytes: u64,
+    dropped: u64,
+}
+
+impl Outbox {
+    fn lock(&self) -> MutexGuard<'_, Queue> {
+        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn open(&self, version: u16) {
+        self.lock().version = Some(version);
+    }
+
+    pub(super) fn usage(&self) -> Usage {
+        let queue = self.lock();
+        Usage {
+            version: queue.version.ok_or_else(|| queue.problem.as_deref().unwrap_or("connecting").to_owned()),
+            sent_bytes: queue.sent_bytes,
+            queued_bytes: (queue.frames.len() + queue.taken) as u64,
+            dropped: queue.dropped,
+        }
+    }
+
+    /// Drops what is queued, and every message until the next [`Outbox::open`].
+    pub(super) fn close(&self, problem: String) {
+        let mut queue = self.lock();
+        (queue.version, queue.problem, queue.frames, queue.taken) = (None, Some(problem), Vec::new(), 0);
+    }
+
+    pub(super) fn push(&self, message: Message) {
+        let mut queue = self.lock();
+        if queue.version.is_none() || queue.frames.len() + queue.taken >= QUEUE_BYTES {
+            queue.dropped += 1;
+            return;
+        }
+        if queue.frames.is_empty() {
+            self.filled.notify_one();
+        }
+        frame::encode(message, &mut queue.frames);
+    }
+
+    /// Queues a keepalive, unless other frames are on their way.
+    pub(super) fn keep_alive(&self) {
+        let mut queue = self.lock();
+        if queue.frames.len() + queue.taken == 0 {
+            queue.frames.extend(frame::KEEPALIVE);
+            self.filled.notify_one();
+        }
+    }
+
+    /// Waits for frames, and exchanges all of them for `buffer`, whose contents count as sent.
+    pub(super) async fn take(&self, buffer: &mut Vec<u8>) {
+        buffer.clear();
+        buffer.shrink_to(KEPT_BYTES);
+        while !self.exchange(buffer) {
+            self.filled.notified().await;
+        }
+    }
+
+    fn exchange(&self, empty: &mut Vec<u8>) -> bool {
+        let mut queue = self.lock();
+        std::mem::swap(&mut queue.frames, empty);
+        queue.sent_bytes += queue.taken as u64;
+        queue.taken = empty.len();
+        !empty.is_empty()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use quorate_core::paxos::{self, Ballot, Slot};
+
+    /// A message of about a megabyte.
+    fn large() -> Message {
+        let (ballot, slot) = (Ballot::ZERO, Slot(0));
+        let accepted = vec![None; 1 << 20];
+        Message::Paxos(paxos::Message::Promise { ballot, chosen: slot, first: slot, accepted, more: false })
+    }
+
+    #[tokio::test]
+    async fn a_queue_drops_messages_without_a_connection_and_beyond_its_bytes() {
+        let (outbox, mut buffer) = (Outbox::default(), Vec::new());
+        let counts = || (outbox.usage().queued_bytes >> 20, outbox.usage().dropped);
+        outbox.push(large());
+        assert_eq!(counts(), (0, 1));
+
+        outbox.open(1);
+        outbox.lock().frames.resize(QUEUE_BYTES - 1, 0);
+        outbox.push(large());
+        outbox.push(large());
+        assert_eq!(counts(), (33, 2), "any message fits while there is room for a byte");
+        outbox.take(&mut buffer).await;
+        outbox.push(large());
+        assert_eq!(counts(), (33, 3), "bytes count until they are in the socket");
+
+        assert!(!outbox.exchange(&mut Vec::new()));
+        outbox.push(large());
+        assert_eq!(counts(), (1, 3));
+    }
+}
