@@ -78,7 +78,8 @@ pub enum Refusal {
     /// A limit of [`Membership`] is reached.
     #[error("a cluster has at most 255 members at a time, and 32,768 in its life")]
     TooMany,
-    /// The membership is not the expected one, or another change came in between.
+    /// The membership is not the expected one, or another change came in between. If the node has skipped several configurations by
+    /// snapshot, this change may be among them.
     #[error("the membership has changed meanwhile")]
     Conflict,
     /// This node is carrying out another change.

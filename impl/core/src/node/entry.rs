@@ -16,6 +16,14 @@ use std::sync::Arc;
 #[serde(transparent)]
 pub struct Entry(pub(super) EntryKind);
 
+impl Entry {
+    /// For a stop entry: the configuration that it proposes.
+    pub fn stop(&self) -> Option<&Membership> {
+        let EntryKind::Client { proposal, .. } = &self.0 else { return None };
+        if let Command::Stop(next) = &*proposal.command { Some(next) } else { None }
+    }
+}
+
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) enum EntryKind {
     /// A command of a client, with the leader's time of day.

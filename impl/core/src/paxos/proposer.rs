@@ -16,7 +16,7 @@ pub(super) struct Report<C> {
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Phase 1a: asks all replicas, including this one, for a promise. The ballot is on disk before it is sent.
-    pub(super) fn campaign(&mut self, effects: &mut Effects<Self>) {
+    pub(crate) fn campaign(&mut self, effects: &mut Effects<Self>) {
         let Some(ballot) = self.next_ballot() else { return };
         if self.durable.incarnation != self.incarnation {
             self.write(Write::Incarnation(self.incarnation), effects);

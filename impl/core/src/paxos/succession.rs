@@ -2,7 +2,7 @@
 //! there. The instances share nothing but the chosen prefix.
 
 use super::log::Log;
-use super::message::{Ballot, Chunk, Message, Payload, ReplicaRole, Slot, TimerKind};
+use super::message::{Ballot, Chunk, Message, Notice, Payload, ReplicaRole, Slot, TimerKind};
 use super::state::{Config, Durable, Replica, Write};
 use quorate_machine::{Effects, Machine, NodeId, Plain};
 
@@ -28,6 +28,9 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         disk: &Durable<C, S>,
         effects: &mut Effects<Self>,
     ) {
+        if self.standing() != ReplicaRole::Follower {
+            effects.publish(Notice::Role(ReplicaRole::Follower));
+        }
         *self = Replica::recover(config, id, disk);
         for timer in [TimerKind::Election, TimerKind::Heartbeat, TimerKind::Resend] {
             effects.cancel_timer(timer);

@@ -130,6 +130,10 @@ impl Node {
     /// Replaces the replica by one of the state's configuration.
     pub(super) fn enter_configuration(&mut self, effects: &mut Effects<Node>) {
         let membership = self.state.membership.clone().expect("a stop entry sets the membership");
+        // One node campaigns at once, so that writes do not wait for an election timeout: the leader, or else the first voter.
+        let heir = self.leader().filter(|_| !self.is_behind()).map(|leader| {
+            membership.voters().find(|it| it.node == leader).unwrap_or(&membership.members[0]).node
+        });
         self.cluster.membership = Some(Arc::clone(&membership));
         let (upto, was_stopped, old) =
             (self.state.applied(), self.replica.is_stopped(), self.replica.durable());
@@ -146,6 +150,8 @@ impl Node {
         self.replica.succeed(&log, id, &disk, &mut self.from_log);
         if was_stopped {
             self.ask_log(paxos::Request::Stop);
+        } else if heir == Some(self.id()) {
+            self.replica.campaign(&mut self.from_log);
         }
         self.term = None;
         // A checkpoint takes its configuration from its snapshot.

@@ -26,7 +26,7 @@ impl Node {
             is_established: self.state.leader().is_some() || self.cluster.is_released,
             zxid: self.state.zxid(),
             disk: self.proposer.id.disk,
-            votes: self.replica.is_admitted() && !self.replica.is_observer(),
+            votes: self.replica.is_admitted() && !self.replica.is_observer() && !self.has_failed,
         }
     }
 
@@ -45,9 +45,8 @@ impl Node {
             source.silence > patience
         });
         self.continue_catch_up();
-        if self.cluster.has_requests()
-            || (self.cluster.configuration() > 0 && !self.progress().is_established)
-        {
+        let is_settled = if self.is_removed() { self.is_released() } else { self.state.leader().is_some() };
+        if self.cluster.has_requests() || (self.cluster.configuration() > 0 && !is_settled) {
             self.poll_members(effects);
         }
     }

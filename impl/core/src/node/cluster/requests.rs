@@ -33,6 +33,8 @@ enum Phase {
     Polling { since: u64, goal: Zxid },
     /// The stop entry for this configuration is proposed.
     Proposed { next: Arc<Membership>, is_last: bool },
+    /// That configuration has begun, with this version. Others may follow before this node finds one established.
+    Entered { version: Zxid, is_last: bool },
 }
 
 impl Cluster {
@@ -148,11 +150,15 @@ impl Node {
             }
             Phase::Proposed { next, .. } if current.number < next.number => {}
             Phase::Proposed { next, .. } if current.members != next.members => return Err(Refusal::Conflict),
-            Phase::Proposed { .. } if !self.progress().is_established => {}
-            Phase::Proposed { is_last: true, .. } => return Ok(true),
-            Phase::Proposed { .. } => {
+            Phase::Proposed { is_last, .. } => {
+                change.phase = Phase::Entered { version: current.version, is_last: *is_last };
+                return self.advance_change(change, current, effects);
+            }
+            Phase::Entered { .. } if !self.progress().is_established => {}
+            Phase::Entered { is_last: true, .. } => return Ok(true),
+            Phase::Entered { version, .. } => {
                 for edit in change.edits.iter_mut().filter(|edit| matches!(edit, Edit::Expect(_))) {
-                    *edit = Edit::Expect(current.version);
+                    *edit = Edit::Expect(*version);
                 }
                 change.phase = Phase::Polling { since: self.now, goal: self.state.zxid() };
                 self.poll_members(effects);
