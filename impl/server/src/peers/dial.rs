@@ -66,7 +66,7 @@ impl Dialer {
         let Link { node, id, .. } = *self.link;
         let (mut backoff, mut throttle) = (FIRST_BACKOFF, Throttle::default());
         loop {
-            let problem = match self.connect().await {
+            let problems = match self.connect().await {
                 Ok((address, Outbound { stream, inbox, theirs })) => {
                     let opened = Instant::now();
                     outbox.open(theirs.version());
@@ -79,15 +79,23 @@ impl Dialer {
                     if opened.elapsed() > MAX_BACKOFF {
                         (backoff, throttle) = (FIRST_BACKOFF, Throttle::default());
                     }
-                    format!("{address}: {error}")
+                    vec![(address, error)]
                 }
-                Err(problem) => problem,
+                Err(problems) => problems,
             };
             let is_needed = self.links.needs(&self.link);
-            if is_control && is_needed && throttle.admits(&problem) {
-                warn!(peer = id, "no connection to a peer: {problem}");
+            let texts: Vec<String> =
+                problems.iter().map(|(address, error)| format!("{address}: {error}")).collect();
+            for ((address, error), text) in problems.iter().zip(&texts) {
+                if is_control && is_needed && throttle.admits(text) {
+                    warn!(peer = id, %address, "no connection to a peer: {error}");
+                }
             }
-            outbox.close(problem);
+            outbox.close(if texts.is_empty() {
+                "its address is unknown".to_owned()
+            } else {
+                texts.join("; ")
+            });
             if is_control {
                 let _ = self.events.send(Event::Lost(node)).await;
             }
@@ -97,15 +105,15 @@ impl Dialer {
     }
 
     /// Tries the peer's addresses in turn.
-    async fn connect(&self) -> Result<(Address, Outbound), String> {
+    async fn connect(&self) -> Result<(Address, Outbound), Vec<(Address, LinkError)>> {
         let mut problems = Vec::new();
         for address in self.links.addresses(&self.link) {
             match self.connect_at(&address).await {
                 Ok(outbound) => return Ok((address, outbound)),
-                Err(error) => problems.push(format!("{address}: {error}")),
+                Err(error) => problems.push((address, error)),
             }
         }
-        Err(if problems.is_empty() { "its address is unknown".to_owned() } else { problems.join("; ") })
+        Err(problems)
     }
 
     async fn connect_at(&self, address: &Address) -> Result<Outbound, LinkError> {

@@ -248,7 +248,8 @@ fn a_newer_version_is_refused_in_any_file() {
 
 #[test]
 fn the_directory_of_another_node_is_refused() {
-    let sample = Sample::new();
+    let (unchanged, reconfigured) = (Simulated::new(0), Sample::new());
+    drop(unchanged.storage(SMALL).unwrap());
     let cases = [
         (
             Identity { cluster: [0; 16], ..identity() },
@@ -268,7 +269,8 @@ fn the_directory_of_another_node_is_refused() {
         ),
     ];
     for (other, cause) in cases {
-        let error = open_as(&sample.files, &other).unwrap_err();
+        assert_eq!(open_as(&reconfigured.files, &other).is_ok(), cause.contains("voters"), "{cause}");
+        let error = open_as(&unchanged.files(), &other).unwrap_err();
         assert!(error.starts_with("data/manifest: ") && error.contains(cause), "{error}");
     }
 }

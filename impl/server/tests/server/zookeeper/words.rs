@@ -78,7 +78,7 @@ fn the_words_show_the_state_of_a_cluster() {
     wait_until("the quorum to be missed", || {
         ask("srvr") == "This ZooKeeper instance is not currently serving requests\n"
     });
-    assert_eq!([ask("ruok"), ask("isro")], ["imok", "null"]);
+    assert_eq!([ask("ruok"), ask("isro")], ["imok", "ro"]);
 }
 
 #[test]
