@@ -82,7 +82,9 @@ impl Remote {
         let stream = TokioIo::new(self.connect().await?);
         let (mut sender, connection) = self.wait(hyper::client::conn::http1::handshake(stream)).await?;
         tokio::spawn(connection);
-        let (head, body) = self.wait(sender.send_request(request)).await?.into_parts();
+        let hint =
+            |error| format!("{error}. Is that the server's HTTP port, and is the server still running?");
+        let (head, body) = self.wait(sender.send_request(request)).await.map_err(hint)?.into_parts();
         if head.status.is_success() {
             return Ok(body);
         }

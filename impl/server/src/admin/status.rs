@@ -13,6 +13,9 @@ struct Report {
     role: String,
     leader: Option<u64>,
     zxid: u64,
+    /// Whether the server is a voter that does not vote.
+    #[serde(default)]
+    lacks_vote: bool,
     /// The reason why the server is not ready.
     problem: Option<String>,
 }
@@ -29,14 +32,17 @@ async fn report(State(engine): State<Handle>) -> Answer {
         role: status.role.name().to_owned(),
         leader: status.leader,
         zxid: status.zxid,
+        lacks_vote: status.is_voter && !status.is_admitted,
         problem: engine.obstacle(),
     })
 }
 
 pub(crate) async fn run(remote: &Remote) -> Result<String, String> {
-    let Report { id, version, role, zxid, problem, .. } = remote.call(Method::GET, "/status", None).await?;
+    let Report { id, version, role, zxid, lacks_vote, problem, .. } =
+        remote.call(Method::GET, "/status", None).await?;
+    let warning = if lacks_vote { "warning: it does not vote; see `quorated member list`\n" } else { "" };
     match problem {
-        None => Ok(format!("server {id} is ready: {role}, zxid {zxid:#x}, version {version}\n")),
+        None => Ok(format!("server {id} is ready: {role}, zxid {zxid:#x}, version {version}\n{warning}")),
         Some(problem) => Err(format!("server {id} is not ready: {problem}")),
     }
 }

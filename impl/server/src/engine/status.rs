@@ -38,7 +38,7 @@ pub(crate) struct Status {
     pub(crate) configuration: u64,
     /// The voters of the newest known membership, and this server's place in it.
     pub(super) voters: u64,
-    pub(super) is_voter: bool,
+    pub(crate) is_voter: bool,
     pub(super) is_removed: bool,
     /// Whether the cluster no longer needs this removed server.
     pub(super) is_released: bool,
@@ -171,7 +171,7 @@ impl Status {
             let advice = if self.is_released {
                 "and may be stopped"
             } else {
-                "but should run until the members have a leader"
+                "and may be stopped if the members have a leader. To be added again, it needs an empty data directory"
             };
             return Some(format!("this server was removed from the cluster, {advice}"));
         }

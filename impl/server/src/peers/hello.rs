@@ -122,13 +122,16 @@ impl Hello {
         if theirs.place.is_none() && (is_changed || self.is_joining()) {
             reasons.push("it runs a release without membership changes; upgrade it".to_owned());
         }
-        if !self.is_joining() && !theirs.is_joining() {
-            reasons.extend(self.terms.differences(&theirs.terms));
-            if is_changed && self.terms.cluster != theirs.terms.cluster {
-                reasons.push(
-                    "a new or emptied server must begin with an empty data directory and --join".to_owned(),
-                );
-            }
+        let (here, there) = (&self.terms, &theirs.terms);
+        let is_inquiry = self.is_joining() || theirs.is_joining();
+        if !is_inquiry
+            && is_changed
+            && (here.cluster, &here.voters, &here.observers)
+                != (there.cluster, &there.voters, &there.observers)
+        {
+            reasons.push("the data directories belong to different clusters. A new server must begin with an empty one and --join".to_owned());
+        } else if !is_inquiry {
+            reasons.extend(here.differences(there));
         }
         if reasons.is_empty() { Ok(()) } else { Err(reasons.join("; ")) }
     }

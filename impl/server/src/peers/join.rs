@@ -43,12 +43,18 @@ async fn ask_all(settings: &Settings) -> Result<Identity, String> {
         problems.sort();
         return Err(format!("no member answers: {}", problems.join(", ")));
     };
-    let own = membership.by_id(id).ok_or_else(|| {
-        format!(
-            "server {id} is not a member yet; run `quorated member add {id} --peer-addr {}`",
-            settings.advertised
-        )
-    })?;
+    let client =
+        settings.member(id).and_then(|own| own.client_address.as_ref()).map(|it| format!(" --zk-addr {it}"));
+    let flags = format!("{id} --peer-addr {}{}", settings.advertised, client.unwrap_or_default());
+    let own = membership
+        .by_id(id)
+        .ok_or_else(|| format!("server {id} is not a member yet; run `quorated member add {flags}`"))?;
+    let known = &own.server.peer_addr;
+    if *known != settings.advertised.to_string() && !settings.advertised.is_wildcard() {
+        warn!(
+            "the cluster knows this server at {known}. If it has moved, run `quorated member replace {flags}`"
+        );
+    }
     info!(configuration = membership.number(), "joining the cluster");
     Ok(terms.identity_of(own))
 }

@@ -192,7 +192,8 @@ impl Links {
     /// Whether the peer is worth dialing before it has connected to this server.
     pub(super) fn needs(&self, link: &Link) -> bool {
         let table = self.table();
-        table.newest.by_node(link.node).or(table.own.by_node(link.node)).is_some()
+        link.id != self.settings().own_id()
+            && table.newest.by_node(link.node).or(table.own.by_node(link.node)).is_some()
     }
 
     /// The addresses to try: the one that the cluster has stored, and then the one in this server's configuration.

@@ -3,6 +3,7 @@
 use crate::client::{Client, EPHEMERAL, PERSISTENT, create, exists, get};
 use crate::cluster::{Cluster, Server, wait_until};
 use crate::ledger::{Ledger, audit};
+use crate::members::{add, member};
 use crate::operator::{assert_fails, files, is_full_tier, quorated, seed};
 use crate::rest::Rest;
 use serde_json::json;
@@ -63,6 +64,22 @@ fn a_backup_under_load_restores_with_greater_tokens_and_without_sessions() {
     new.servers.iter_mut().for_each(Server::kill);
     new.start_all();
     assert_eq!(Client::connect(new[1].zk_addr()).ok(exists("/lock")).stat().czxid, token);
+}
+
+#[test]
+fn a_restore_forgets_changed_members_and_its_cluster_can_grow() {
+    let mut old = Cluster::start(2);
+    Client::connect(old[0].zk_addr()).ok(create("/a", b"kept", PERSISTENT));
+    member(&old[0], "remove 2").unwrap();
+    save(&old[0], "backup").unwrap();
+    old.servers.iter_mut().for_each(Server::kill);
+    let mut new = Cluster::configure(2, 0, "cluster_id = 'named'");
+    seed(&new.servers, &restore_of(&old[0], "backup"));
+    new.start_all();
+    assert_eq!(Client::connect(new[1].zk_addr()).ok(get("/zookeeper/config")).data(), Some(&[][..]));
+    assert!(add(&mut new, 3, "cluster_id = 'named'").starts_with("configuration 2: voters [1, 2, 3]"));
+    let read = Client::connect(new[2].zk_addr()).ok(get("/a"));
+    assert!(read.data() == Some(b"kept") && read.header.zxid > 1 << 40, "{read:?}");
 }
 
 #[test]

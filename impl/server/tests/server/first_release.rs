@@ -4,7 +4,8 @@
 
 use crate::cluster::{Cluster, Server, wait_until};
 use crate::ledger::{Ledger, audit};
-use crate::operator::{files, is_full_tier, quorated};
+use crate::members::member;
+use crate::operator::{assert_fails, files, is_full_tier, quorated};
 use crate::rest::Rest;
 use crate::zookeeper::installed::{require, succeeds};
 use std::path::{Path, PathBuf};
@@ -64,6 +65,38 @@ fn a_rolling_upgrade_under_load_loses_no_write_and_no_session() {
     let server = &mut cluster[0];
     quorated(server.dir(), &format!("snapshot save backup --addr {}", server.http_addr())).unwrap();
     Rest::new(server.http_addr()).put("kv/newer", "record");
+    server.stop();
+    let before = files(&server.data_dir());
+    server.spawn_with(Command::new(&old));
+    assert_eq!(server.wait_for_exit().code(), Some(1));
+    assert!(server.log().contains("use the newer release") && files(&server.data_dir()) == before);
+}
+
+#[test]
+fn the_membership_changes_only_without_the_old_release_which_then_refuses_the_data() {
+    let Some(old) = program() else { return };
+    let mut cluster = Cluster::configure(3, 0, "");
+    cluster[2].spawn_with(Command::new(&old));
+    cluster.start_all();
+    wait_until_all_vote(&cluster);
+    assert_eq!(
+        [2, 3].map(|id| cluster[0].metric(&format!("quorate_peer_protocol{{peer=\"{id}\"}}"))),
+        [2, 1].map(Some)
+    );
+    assert!(member(&cluster[0], "list").unwrap().contains("with an older release"));
+    let observer = Server::new(4);
+    let command = format!("add 4 --observer --peer-addr {}", observer.peer_addr());
+    assert_fails(member(&cluster[0], &command), "server 3 runs a release without membership changes");
+
+    cluster[2].stop();
+    wait_until("the change", || member(&cluster[0], &command).is_ok());
+    let server = &mut cluster[2];
+    server.spawn_with(Command::new(&old));
+    server.wait_for_log("the configuration number is 0 here, but 1 there");
+    server.stop();
+    server.start();
+    server.wait_until_ready();
+    assert_eq!(server.metric("quorate_voting"), Some(1));
     server.stop();
     let before = files(&server.data_dir());
     server.spawn_with(Command::new(&old));

@@ -1,7 +1,7 @@
 //! `quorated member`, as the manual describes it. `chaos/members.rs` adds load and crashes.
 
 use crate::client::{Client, EPHEMERAL, PERSISTENT, create, get, set};
-use crate::cluster::{Cluster, Server, wait_until};
+use crate::cluster::{Cluster, Port, Server, wait_until};
 use crate::operator::{assert_fails, quorated};
 use crate::rest::Rest;
 use quorate_wire::zookeeper::Operation;
@@ -9,7 +9,7 @@ use serde_json::json;
 
 const SNAPSHOTS: &str = "snapshot_bytes = 1024\nretained_entries = 2";
 
-fn member(at: &Server, args: &str) -> Result<String, String> {
+pub(crate) fn member(at: &Server, args: &str) -> Result<String, String> {
     quorated(at.dir(), &format!("member {args} --addr {}", at.http_addr()))
 }
 
@@ -19,7 +19,7 @@ fn wait_for_list(at: &Server, text: &str) {
 }
 
 #[track_caller]
-fn add(cluster: &mut Cluster, id: u64, settings: &str) -> String {
+pub(crate) fn add(cluster: &mut Cluster, id: u64, settings: &str) -> String {
     let server = Server::new(id);
     let command = format!("add {id} --peer-addr {}", server.peer_addr());
     cluster.join(server, settings);
@@ -40,6 +40,8 @@ fn a_wiped_server_votes_again_and_no_client_is_disconnected() {
         cluster.start_all();
         wait_for_list(&cluster[0], "run `quorated member replace 3`");
         wait_for_list(&cluster[0], "2 of 3 voters vote, so none may fail");
+        let status = quorated(cluster[2].dir(), &format!("status --addr {}", cluster[2].http_addr()));
+        assert!(status.unwrap().contains("it does not vote"));
         member(&cluster[2], "replace 3").unwrap();
         wait_for_list(&cluster[0], "3 of 3 voters vote, so 1 may fail");
         client.ok(set("/lock", b""));
@@ -57,6 +59,7 @@ fn a_dead_server_is_replaced_at_another_address_and_its_old_directory_is_refused
     cluster.leader();
     let command = format!("replace 3 --peer-addr {}", new.peer_addr());
     cluster.join(new, "");
+    cluster[2].wait_for_log(&command);
     member(&cluster[0], &command).unwrap();
     cluster.servers.iter_mut().for_each(Server::kill);
     [0, 2].into_iter().for_each(|at| _ = cluster[at].start());
@@ -65,6 +68,18 @@ fn a_dead_server_is_replaced_at_another_address_and_its_old_directory_is_refused
     old.spawn();
     assert_eq!(old.wait_for_exit().code(), Some(1));
     old.wait_for_log("the cluster knows this server by another data directory");
+}
+
+#[test]
+fn a_server_moves_with_its_data() {
+    let (mut cluster, port) = (Cluster::start(3), Port::reserve());
+    wait_for_list(&cluster[0], "3 of 3");
+    let command = format!("replace 3 --peer-addr {}", port.addr());
+    cluster[2].stop();
+    cluster[2].add_args(&["--peer-addr", &port.addr().to_string()]);
+    cluster[2].start();
+    assert_eq!(member(&cluster[0], &command).unwrap(), "configuration 1: voters [1, 2, 3], observers []\n");
+    wait_for_list(&cluster[0], "3 of 3");
 }
 
 #[test]

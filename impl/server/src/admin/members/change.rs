@@ -10,7 +10,7 @@ use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use axum::response::IntoResponse;
 use bytes::Bytes;
-use quorate_core::node::{Edit, MembershipReply, MembershipRequest, Refusal, Server};
+use quorate_core::node::{Edit, Membership, MembershipReply, MembershipRequest, Refusal, Server};
 use serde::{Deserialize, Serialize};
 use std::io::{self, Write};
 use std::time::Duration;
@@ -93,8 +93,24 @@ impl Change {
         })
     }
 
+    /// Whether this moves a server, which has the new addresses. One that took its data along needs nothing more.
+    fn has_moved(&self, membership: &Membership) -> bool {
+        let Change::Replace { id, peer_addr: Some(peer_addr), zk_addr } = self else { return false };
+        let server = membership.by_id(*id).map(|member| &member.server);
+        server
+            .is_some_and(|it| it.peer_addr == *peer_addr && (zk_addr.is_none() || it.client_addr == *zk_addr))
+    }
+
     pub(super) async fn run(&self, remote: &Remote, patience: Duration) -> Result<String, String> {
         let deadline = Instant::now() + patience;
+        if let Change::Add { id, observer: false, .. } | Change::Promote { id } | Change::Replace { id, .. } =
+            *self
+        {
+            tokio::spawn(async move {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+                let _ = writeln!(io::stderr(), "waiting for server {id} to connect and to catch up");
+            });
+        }
         loop {
             match remote.call(Method::POST, PATH, serde_json::to_value(self).ok()).await? {
                 Outcome::Changed { configuration, voters, observers } => {
@@ -124,11 +140,8 @@ pub(super) async fn serve(State(engine): State<Handle>, body: Bytes) -> Answer {
     let edits = change.edits(engine.links().settings()).map_err(invalid)?;
     info!(?change, "asked to change the membership");
     match engine.call_cluster(MembershipRequest::Change(edits), Instant::now() + DEADLINE).await {
-        Some(MembershipReply::Changed(membership)) => {
-            let servers = membership.members().iter().map(|member| &member.server);
-            let ids = |votes| servers.clone().filter(|it| it.is_voter == votes).map(|it| it.id).collect();
-            json(&Outcome::Changed { configuration: membership.number(), voters: ids(true), observers: ids(false) })
-        }
+Some(MembershipReply::Changed(membership)) => changed(&membership),
+Some(MembershipReply::Refused(Refusal::StillVotes(_))) if change.has_moved(&engine.links().membership()) => changed(&engine.links().membership()),
         Some(MembershipReply::Refused(refusal)) => refuse(&refusal, &engine),
         _ => Err((
             StatusCode::SERVICE_UNAVAILABLE,
@@ -150,7 +163,17 @@ fn refuse(refusal: &Refusal, engine: &Handle) -> Answer {
             waiting(explained(problem) + ". Was it started with --join, at that address?")
         }
         Refusal::Behind(..) => waiting(explained(None)),
+        Refusal::Exists(id) => Err((
+            StatusCode::CONFLICT,
+            format!("{refusal}. `quorated member replace {id} --peer-addr HOST:PORT` changes its address"),
+        )),
         Refusal::NoQuorum => Err((StatusCode::SERVICE_UNAVAILABLE, explained(engine.obstacle()))),
         _ => Err((StatusCode::CONFLICT, explained(None))),
     }
+}
+
+fn changed(membership: &Membership) -> Answer {
+    let servers = membership.members().iter().map(|member| &member.server);
+    let ids = |votes| servers.clone().filter(|it| it.is_voter == votes).map(|it| it.id).collect();
+    json(&Outcome::Changed { configuration: membership.number(), voters: ids(true), observers: ids(false) })
 }

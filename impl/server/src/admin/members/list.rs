@@ -73,8 +73,8 @@ pub(super) async fn serve(State(engine): State<Handle>) -> Answer {
 
 pub(super) async fn run(remote: &Remote) -> Result<String, String> {
     let Listing { configuration, leader, problem, members } = remote.call(Method::GET, PATH, None).await?;
-    let mut table = vec![["ID", "ROLE", "PEER ADDRESS", "ZXID", "STATE"].map(str::to_owned)];
-    for Row { id, voter, peer_addr, zxid, problem, .. } in &members {
+    let mut table = vec![["ID", "ROLE", "PEER ADDRESS", "ZK ADDRESS", "ZXID", "STATE"].map(str::to_owned)];
+    for Row { id, voter, peer_addr, zk_addr, zxid, problem, .. } in &members {
         let role = if leader == Some(*id) {
             "leader"
         } else if *voter {
@@ -86,12 +86,20 @@ pub(super) async fn run(remote: &Remote) -> Result<String, String> {
         let address = if peer_addr.ends_with(":0") { "-" } else { peer_addr };
         let zxid = zxid.map_or("-".to_owned(), |zxid| format!("{zxid:#x}"));
         table.push(
-            [&id.to_string(), role, address, &zxid, problem.as_deref().unwrap_or("ok")].map(str::to_owned),
+            [
+                &id.to_string(),
+                role,
+                address,
+                zk_addr.as_deref().unwrap_or("-"),
+                &zxid,
+                problem.as_deref().unwrap_or("ok"),
+            ]
+            .map(str::to_owned),
         );
     }
     let width = |column: usize| table.iter().map(|row| row[column].len()).max().unwrap_or(0);
-    let line = |row: &[String; 5]| {
-        (0..4).map(|at| format!("{:1$}  ", row[at], width(at))).collect::<String>() + &row[4] + "\n"
+    let line = |row: &[String; 6]| {
+        (0..5).map(|at| format!("{:1$}  ", row[at], width(at))).collect::<String>() + &row[5] + "\n"
     };
     let lines: String = table.iter().map(line).collect();
     let caveat = problem.map(|it| format!("this list may be outdated: {it}\n")).unwrap_or_default();
