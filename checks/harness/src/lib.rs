@@ -69,6 +69,7 @@ pub mod cli;
 pub mod distributed;
 pub mod engine;
 pub mod escape;
+mod expansion;
 pub mod explorer;
 pub mod foreign;
 mod guard;

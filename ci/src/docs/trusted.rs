@@ -113,10 +113,16 @@ const PARTS: &[Part] = &[
         name: "World",
         assumption: "The simulated network and disks can do everything that real ones do.",
         code: &["checks/harness/src/world"],
-        tests: &[(
-            "checks/tests/paxos/planted",
-            "defects that only loss, duplication, reordering or a crash reveals",
-        )],
+        tests: &[
+            (
+                "checks/tests/paxos/planted",
+                "defects that only loss, duplication, reordering or a crash reveals",
+            ),
+            (
+                "checks/harness-tests/tests/world/interning",
+                "searches that intern, compared with audits, which do not",
+            ),
+        ],
     },
     Part {
         name: "Client sessions on the log",

@@ -6,5 +6,7 @@ mod hashes;
 mod impure;
 mod limits;
 mod quotients;
+mod rebuilt;
+mod timing;
 mod toy;
 mod types;

@@ -8,6 +8,7 @@ mod derived;
 mod faults;
 mod fifo;
 mod half_hashed;
+mod interning;
 mod ledger;
 mod letters;
 mod links;

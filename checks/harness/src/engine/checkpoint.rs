@@ -62,7 +62,9 @@ where
         (begun.unwrap_or_else(panicked), Vec::new())
     };
     let flaws = |own: Vec<String>| -> Vec<String> { earlier.iter().cloned().chain(own).collect() };
+    let stopwatch = super::clock::Stopwatch::start();
     model.before_search();
+    let (cpu, wall) = stopwatch.seconds();
     let mut failed = None;
     let mut written = Instant::now();
     let every = Duration::from_secs_f64(checkpoint.every_seconds.max(0.0));
@@ -73,6 +75,8 @@ where
         }
     };
     let mut report = pursue(&search, &mut progress, &mut save);
+    report.cpu_seconds += cpu;
+    report.wall_seconds += wall;
     let impure = report.impure.iter().map(|impurity| format!("{IMPURE}: {}", impurity.says));
     let flaws = flaws(
         report

@@ -5,11 +5,27 @@ use indicatif::{HumanBytes, HumanCount, ProgressBar, ProgressDrawTarget, Progres
 use std::{
     fs,
     sync::atomic::{AtomicBool, Ordering::Relaxed},
+    time::Instant,
 };
 
 /// CPU time of this thread in nanoseconds. Linux only; `None` elsewhere.
 pub(crate) fn thread_nanoseconds() -> Option<u64> {
     fs::read_to_string("/proc/thread-self/schedstat").ok()?.split(' ').next()?.parse().ok()
+}
+
+/// Measures the preparation of a search, such as the building of a local graph.
+pub(super) struct Stopwatch(Instant, Option<u64>);
+
+impl Stopwatch {
+    pub(super) fn start() -> Self {
+        Stopwatch(Instant::now(), thread_nanoseconds())
+    }
+
+    /// The CPU seconds of this thread, and the wall-clock seconds.
+    pub(super) fn seconds(&self) -> (f64, f64) {
+        let wall = self.0.elapsed().as_secs_f64();
+        (self.1.zip(thread_nanoseconds()).map_or(wall, |(before, after)| (after - before) as f64 / 1e9), wall)
+    }
 }
 
 /// The resident set size of this process in bytes. Linux only; `None` elsewhere.

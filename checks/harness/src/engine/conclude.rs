@@ -14,7 +14,8 @@ use super::purity::{Examiner, Impurity, Initial, Purity};
 use super::report::{Ended, Finding, Report};
 use super::search::{Decision, Progress, Search};
 use super::subject::Subject;
-use crate::guard::culprit;
+use crate::expansion::Expansion;
+use crate::guard::{culprit, quietly};
 use crate::verdict::{PANIC, Run, Verdict};
 use quorate_spec::{Claim, Shape, Truth};
 use stateright::Model;
@@ -34,13 +35,15 @@ where
     K: Keep<M>,
     S: Subject<M> + Send,
 {
-    let mut searches = 1;
+    let (mut searches, mut spent) = (1, (0.0, 0.0));
     loop {
         // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
         // sample.
         let claims = subject.claims(model);
         let search = Search { model, keep, subject, claims, options, purity: Purity::new() };
         let mut report = once(&search);
+        spent = (spent.0 + report.cpu_seconds, spent.1 + report.wall_seconds);
+        (report.cpu_seconds, report.wall_seconds) = spent;
         if !report.remarks.again {
             return report;
         }
@@ -61,9 +64,22 @@ where
     K: Keep<M>,
     S: Subject<M> + Send,
 {
+    let stopwatch = clock::Stopwatch::start();
+    // The steps of the local graph fill the same caches as those of the search.
+    let expansion = (!search.keep.is_exact()).then(|| Expansion::of(&()));
     search.subject.before(search.model);
-    match search.begin() {
-        Ok(mut progress) => pursue(search, &mut progress, &mut |_| ()),
+    let begun = search.begin();
+    drop(expansion);
+    let (cpu, wall) = stopwatch.seconds();
+    match begun {
+        Ok(mut progress) => {
+            let report = pursue(search, &mut progress, &mut |_| ());
+            Report {
+                cpu_seconds: report.cpu_seconds + cpu,
+                wall_seconds: report.wall_seconds + wall,
+                ..report
+            }
+        }
         Err(message) => {
             let culprit = culprit(search.subject.runs_code(search.model));
             panic!("{culprit} panicked while listing its initial states: {message}")
@@ -136,14 +152,16 @@ where
     let endless = endless.and_then(|reach| reach.endless(unique_states, table.next_id()));
     let (impure, looks) = if void { Default::default() } else { search.impurities(&progress.initial) };
     let Flaws { audit: sample, merged, pair, note } = search.keep.flaws();
-    let own = before.zip(clock::thread_nanoseconds()).map(|(before, after)| (after - before) as f64 / 1e9);
-    let wall_seconds = control.seconds();
     let (depth, mut ended) = (facts.depth, ended);
     let mut remarks = search.subject.after(search.model, ended.is_complete());
     remarks.lines.extend(note.map(str::to_owned).into_iter().chain(cycles.map(Cycles::line)));
     if !remarks.reductions.is_empty() && !remarks.again {
         remarks.failures.extend(without_reduction(search.model, &mut findings, &mut ended));
+    } else if search.subject.runs_code(search.model) && !remarks.again && impure.is_empty() {
+        without_interning(search.model, &mut findings);
     }
+    let own = before.zip(clock::thread_nanoseconds()).map(|(before, after)| (after - before) as f64 / 1e9);
+    let wall_seconds = control.seconds();
     let mut report = Report {
         findings,
         unique_states,
@@ -204,6 +222,18 @@ where
         }
     }
     failures
+}
+
+/// Replays every reported run now that the model's caches are empty. An interned node may differ from the real one in
+/// a field that `Eq` omits, and a trace shows that field.
+fn without_interning<M: Model<State: Clone, Action: Clone>>(model: &M, findings: &mut [Finding<M>]) {
+    for finding in findings {
+        if let Verdict::Violated(run) | Verdict::Reached(run) = &mut finding.verdict
+            && let Ok(Some(real)) = quietly(|| repeated(model, run))
+        {
+            *run = real;
+        }
+    }
 }
 
 fn repeated<M: Model>(model: &M, run: &Run<M>) -> Option<Run<M>>

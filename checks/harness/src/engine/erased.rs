@@ -14,6 +14,7 @@ use super::recast::Recast;
 use super::report::Report;
 use super::subject::Subject;
 use super::table::Seen;
+use crate::expansion::Expansion;
 use crate::steps::converted;
 use quorate_spec::{Claim, Claims, Fairness, Kind, OfState, OfStep, Reason, Remarks, Shape, Trigger};
 use stateright::Model;
@@ -53,6 +54,13 @@ pub(super) trait Object: Sync {
     fn kind(&self, action: &Action) -> Kind;
     fn state_name(&self) -> &'static str;
     fn runs_code(&self) -> bool;
+    fn has_rich_states(&self) -> bool;
+    fn follow(
+        &self,
+        path: (usize, &[u32]),
+        buffers: &mut Lists<State, Action>,
+        queue: &mut States,
+    ) -> Option<u128>;
     fn before(&self);
     fn after(&self, complete: bool) -> Remarks;
     fn is_void(&self) -> bool;
@@ -143,7 +151,10 @@ where
                 hash
             }
         };
-        rules.visit((&state, visit), notes, buffers.typed(), identify).then(|| State::new(state))
+        let expansion = (!comparison.is_audit).then(|| Expansion::of(&state));
+        let is_repeated = rules.visit((&state, visit), notes, buffers.typed(), identify);
+        drop(expansion);
+        is_repeated.then(|| State::new(state))
     }
 
     fn store(&self, buffers: &mut Lists<State, Action>, seen: &[Seen], chunk: &mut Chunk<States>) {
@@ -224,6 +235,22 @@ where
 
     fn runs_code(&self) -> bool {
         self.subject.runs_code(self.model)
+    }
+
+    fn has_rich_states(&self) -> bool {
+        std::mem::needs_drop::<M::State>()
+    }
+
+    fn follow(
+        &self,
+        (depth, path): (usize, &[u32]),
+        buffers: &mut Lists<State, Action>,
+        queue: &mut States,
+    ) -> Option<u128> {
+        let state = buffers.typed().ancestors.follow(self.model, depth, path)?;
+        let print = fingerprint(&state);
+        queue.typed().push(state);
+        Some(print)
     }
 
     fn before(&self) {
@@ -314,63 +341,5 @@ impl Model for Erased<'_> {
 
     fn within_boundary(&self, state: &State) -> bool {
         self.0.within_boundary(state)
-    }
-}
-
-/// Gets the claims and the kinds of action from the type-erased model.
-#[derive(Clone, Copy)]
-pub(super) struct ByObject;
-
-impl<'m> Subject<Erased<'m>> for ByObject {
-    fn claims(self, model: &Erased<'m>) -> Vec<Claim<Erased<'m>>> {
-        model.0.claims()
-    }
-
-    fn kinds(self, model: &Erased<'m>) -> Vec<Kind> {
-        model.0.kinds()
-    }
-
-    fn kind(self, model: &Erased<'m>, action: &Action) -> Kind {
-        model.0.kind(action)
-    }
-
-    fn state_name(self, model: &Erased<'m>) -> &'static str {
-        model.0.state_name()
-    }
-
-    fn runs_code(self, model: &Erased<'m>) -> bool {
-        model.0.runs_code()
-    }
-
-    fn before(self, model: &Erased<'m>) {
-        model.0.before();
-    }
-
-    fn after(self, model: &Erased<'m>, complete: bool) -> Remarks {
-        model.0.after(complete)
-    }
-
-    fn is_void(self, model: &Erased<'m>) -> bool {
-        model.0.is_void()
-    }
-
-    fn is_fault(self, model: &Erased<'m>, action: &Action) -> bool {
-        model.0.is_fault(action)
-    }
-
-    fn is_stutter(self, model: &Erased<'m>, before: &State, after: &State) -> bool {
-        model.0.is_stutter(before, after)
-    }
-
-    fn fairness(self, model: &Erased<'m>) -> Vec<Fairness> {
-        model.0.fairness()
-    }
-
-    fn label(self, model: &Erased<'m>, state: &State, action: &Action) -> Label {
-        model.0.label(state, action)
-    }
-
-    fn withheld(self, model: &Erased<'m>, state: &State) -> Vec<Label> {
-        model.0.withheld(state)
     }
 }

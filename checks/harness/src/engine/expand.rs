@@ -6,6 +6,7 @@
 use super::frontier::link;
 use super::liveness::Recording;
 use super::reach::Steps;
+use super::rebuild::{Ancestors, Policy};
 use super::recent::Recent;
 use super::sample;
 use super::subject::Subject;
@@ -46,6 +47,7 @@ pub(super) struct Notes {
     /// The part of the graph that was recorded in this level, if the graph is recorded.
     pub(super) graph: Recording,
     pub(super) recent: Recent,
+    pub(super) policy: Policy,
     /// The fingerprint and the parent link of each state in the batch.
     pub(super) batch: Vec<(u128, u64)>,
     /// The index of the action being taken, for the panic report.
@@ -62,6 +64,7 @@ impl Notes {
             steps: Steps::default(),
             graph: Recording::default(),
             recent: Recent::new(),
+            policy: Policy::default(),
             batch: Vec::new(),
             doing: None,
             early: sample::EARLY,
@@ -107,6 +110,7 @@ pub(super) struct Lists<State, Action> {
     /// The successors that wait to be inserted into the table.
     pub(super) batch: Vec<State>,
     actions: Vec<Action>,
+    pub(super) ancestors: Ancestors<State, Action>,
     /// For a type-erased model: the buffers with its concrete types, which are used instead of the fields
     /// above.
     typed: Option<Box<dyn Any + Send>>,
@@ -117,7 +121,7 @@ pub(super) type Buffers<M> = Lists<<M as Model>::State, <M as Model>::Action>;
 
 impl<State, Action> Lists<State, Action> {
     pub(super) fn new() -> Self {
-        Lists { batch: Vec::new(), actions: Vec::new(), typed: None }
+        Lists { batch: Vec::new(), actions: Vec::new(), ancestors: Ancestors::new(), typed: None }
     }
 
     /// The buffers with the model's concrete types.
@@ -254,7 +258,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             // Drop an already seen state at once, so that the allocator reuses its memory while it is still
             // hot.
             let joins = notes.admit(visit, number, print);
-            push_if(batch, next, joins);
+            push_if(batch, next, joins & !notes.policy.discards);
         }
         notes.doing = None;
         is_end

@@ -70,7 +70,7 @@ pub(super) fn scatter(packed: u128) -> u128 {
 }
 
 /// A hasher with a 128-bit state and a 128-bit result.
-struct Fingerprinter {
+pub(crate) struct Fingerprinter {
     left: u64,
     right: u64,
     word: u64,
@@ -87,7 +87,7 @@ fn fold(x: u64, y: u64) -> u64 {
 
 impl Fingerprinter {
     #[inline]
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Fingerprinter { left: SEEDS[0], right: SEEDS[1], word: 0, filled: 0, shape: 0 }
     }
 
@@ -101,13 +101,13 @@ impl Fingerprinter {
     #[inline(always)]
     fn pack(&mut self, part: Part, value: u64) {
         let bits = part.bits();
-        if self.filled + bits > 64 {
+        if self.filled > 64 - bits {
             self.absorb(self.word, self.shape);
             self.word = value;
             self.filled = bits;
             self.shape = part as u32;
         } else {
-            self.word |= value << self.filled;
+            self.word |= value.wrapping_shl(self.filled);
             self.filled += bits;
             self.shape = self.shape << 3 | part as u32;
         }
@@ -127,7 +127,7 @@ impl Fingerprinter {
     }
 
     #[inline]
-    fn both(&self) -> u128 {
+    pub(crate) fn both(&self) -> u128 {
         // Mix in the last word and its type tags, even if the word is empty. Both halves of the result depend
         // on both lanes.
         let left = fold(self.word ^ self.left, SEEDS[2] ^ u64::from(self.shape));

@@ -141,13 +141,15 @@ impl<K: Queue> Frontier<K> {
                 slots[rank as usize] = chunk.kept.pop();
             }
         }
-        let mut chunks = vec![Chunk::new()];
+        let mut chunks = vec![Chunk::<K>::new()];
         for (kept, id) in slots.into_iter().zip(&self.order) {
             if chunks.last().is_none_or(|chunk| chunk.len() == CHUNK) {
                 chunks.push(Chunk::new());
             }
             let chunk = chunks.last_mut().expect("expected the chunk that was just pushed");
-            chunk.push(kept.expect("expected every rank of a level to belong to one state"), *id);
+            // A level that is rebuilt has only ids.
+            kept.into_iter().for_each(|kept| chunk.kept.push(kept));
+            chunk.ids.push(*id);
         }
         Frontier::in_order(chunks)
     }

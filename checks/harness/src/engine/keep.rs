@@ -8,6 +8,7 @@ use super::frontier::{Chunk, Queue};
 use super::sample::{Like, Sample, is_chosen};
 use super::subject::Subject;
 use super::table::Seen;
+use crate::expansion::Expansion;
 use serde::{Serialize, de::DeserializeOwned};
 use stateright::Model;
 use std::cell::RefCell;
@@ -52,6 +53,17 @@ pub(super) trait Keep<M: Model>: Sync {
     /// none.
     fn flaws(&self) -> Flaws<M>;
 
+    /// Whether a large level should be rebuilt instead of stored (`rebuild.rs`).
+    fn can_rebuild(&self, _: &M) -> bool {
+        false
+    }
+
+    /// Calls [`Ancestors::follow`](super::rebuild::Ancestors::follow), appends the state to the queue, and returns its
+    /// fingerprint.
+    fn follow(&self, _: &M, _: (usize, &[u32]), _: &mut Buffers<M>, _: &mut Self::Queue) -> Option<u128> {
+        None
+    }
+
     /// Whether states are identified only up to an equivalence, so that two states with one fingerprint may differ.
     fn is_quotient(&self) -> bool {
         false
@@ -78,7 +90,10 @@ pub(super) trait Keep<M: Model>: Sync {
             }
             fingerprint
         };
-        rules.visit((&state, visit), notes, buffers, identify).then_some(state)
+        let expansion = (!self.is_exact()).then(|| Expansion::of(&state));
+        let is_repeated = rules.visit((&state, visit), notes, buffers, identify);
+        drop(expansion);
+        is_repeated.then_some(state)
     }
 
     /// Drains the batch, and moves the new states into `chunk`. For each state, `seen` says whether the table

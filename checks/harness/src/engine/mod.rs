@@ -3,7 +3,7 @@
 //! * Counterexamples are shortest runs, and the same run with any number of threads: the first shortest run in the
 //!   order in which the model lists its actions.
 //! * An expanded state costs about 40 bytes: a 128-bit fingerprint and a link to its parent. Whole states are
-//!   stored only in the frontier.
+//!   stored only in the frontier, and a large frontier of a model is rebuilt from the links instead.
 //! * The search counts how often each claim was triggered. A claim that was never triggered is
 //!   [`Verdict::Vacuous`].
 //! * If the model has liveness claims, the search also records its steps, and looks for fair loops among them.
@@ -47,6 +47,8 @@ mod options;
 mod path;
 mod purity;
 mod reach;
+mod rebuild;
+mod rebuilder;
 mod recast;
 mod recent;
 mod report;
@@ -68,6 +70,7 @@ pub(crate) use clock::{full, resident_bytes, thread_nanoseconds};
 pub use entry::{search, search_encoded, search_model, search_packed, search_symmetric, search_typed};
 pub(crate) use entry::{search_as, search_symmetric_as};
 pub(crate) use erased::Watch;
+pub(crate) use fingerprint::Fingerprinter;
 pub use fingerprint::fingerprint;
 pub use graph::{Edge, Graph, graph};
 pub use inductive::{Induction, inductive};

@@ -8,6 +8,7 @@ use super::options::{Options, Stop};
 use super::path::{self, ROOT, Retraced, Retracer};
 use super::purity::{Initial, Purity};
 use super::reach::Reach;
+use super::rebuild::Policy;
 use super::sample;
 use super::subject::Subject;
 use super::table::{Ids, Keeping, Seen, Table};
@@ -141,14 +142,19 @@ where
         let tally = Tally::new(self.claims.len(), &self.subject.kinds(self.model));
         let mut workers: Vec<Worker<M, K::Queue>> =
             (0..threads).map(|number| Worker::new(number, threads, tally.clone())).collect();
-        let mut seconds = 0.0;
+        let (mut seconds, mut policy) = (0.0, Policy::default());
         loop {
             if progress.frontier.len() == 0 && progress.begun.is_none() {
                 return (Ended::Complete, seconds);
             }
             let depth = progress.levels.len() as u32;
             let expand = self.options.limits.depth.is_none_or(|max| depth <= max);
+            let (size, before) = (progress.frontier.len(), progress.total.transitions);
+            policy.begin(size, self.keep.can_rebuild(self.model));
+            workers.iter_mut().for_each(|worker| worker.notes.policy = policy);
             seconds += self.level(progress, control, &mut workers, expand);
+            let steps = workers.iter_mut().map(|worker| std::mem::take(&mut worker.rebuilder.steps)).sum();
+            policy.end(size, progress.total.transitions - before, steps);
             if let Some(ended) = self.end_level(progress, control, expand) {
                 return (ended, seconds);
             }

@@ -1,16 +1,18 @@
 //! The one instance of the search code that all models share. It is compiled for the type-erased model.
 
 use super::audit::Audit;
-use super::boxed::{AnyState, State, States};
-use super::erased::{ByObject, Comparison, Erased};
+use super::boxed::{Action, AnyState, State, States};
+use super::erased::{Comparison, Erased};
 use super::expand::{Buffers, Notes, Rules, Visit};
 use super::frontier::Chunk;
 use super::keep::{Flaws, Keep, Plain};
+use super::liveness::Label;
 use super::options::{Options, Store};
 use super::report::Report;
 use super::split::conclude_together;
 use super::subject::Subject;
 use super::table::Seen;
+use quorate_spec::{Claim, Fairness, Kind, Remarks};
 
 /// Searches the type-erased model, identifying states by hash.
 pub(super) fn search_erased<'m>(model: &Erased<'m>, options: &Options) -> Report<Erased<'m>> {
@@ -42,6 +44,21 @@ impl<'m> Keep<Erased<'m>> for ByModel<'m> {
 
     fn is_exact(&self) -> bool {
         self.0.is_exact()
+    }
+
+    fn can_rebuild(&self, model: &Erased<'m>) -> bool {
+        // Production code has costly steps, and its states share their parts.
+        !self.is_exact() && !model.0.runs_code() && model.0.has_rich_states()
+    }
+
+    fn follow(
+        &self,
+        model: &Erased<'m>,
+        path: (usize, &[u32]),
+        buffers: &mut Buffers<Erased<'m>>,
+        queue: &mut States,
+    ) -> Option<u128> {
+        model.0.follow(path, buffers, queue)
     }
 
     fn arrive(&self, model: &Erased<'m>, print: u128, state: &State) {
@@ -76,5 +93,63 @@ impl<'m> Keep<Erased<'m>> for ByModel<'m> {
         chunk: &mut Chunk<States>,
     ) {
         model.0.store(buffers, seen, chunk);
+    }
+}
+
+/// Gets the claims and the kinds of action from the type-erased model.
+#[derive(Clone, Copy)]
+pub(super) struct ByObject;
+
+impl<'m> Subject<Erased<'m>> for ByObject {
+    fn claims(self, model: &Erased<'m>) -> Vec<Claim<Erased<'m>>> {
+        model.0.claims()
+    }
+
+    fn kinds(self, model: &Erased<'m>) -> Vec<Kind> {
+        model.0.kinds()
+    }
+
+    fn kind(self, model: &Erased<'m>, action: &Action) -> Kind {
+        model.0.kind(action)
+    }
+
+    fn state_name(self, model: &Erased<'m>) -> &'static str {
+        model.0.state_name()
+    }
+
+    fn runs_code(self, model: &Erased<'m>) -> bool {
+        model.0.runs_code()
+    }
+
+    fn before(self, model: &Erased<'m>) {
+        model.0.before();
+    }
+
+    fn after(self, model: &Erased<'m>, complete: bool) -> Remarks {
+        model.0.after(complete)
+    }
+
+    fn is_void(self, model: &Erased<'m>) -> bool {
+        model.0.is_void()
+    }
+
+    fn is_fault(self, model: &Erased<'m>, action: &Action) -> bool {
+        model.0.is_fault(action)
+    }
+
+    fn is_stutter(self, model: &Erased<'m>, before: &State, after: &State) -> bool {
+        model.0.is_stutter(before, after)
+    }
+
+    fn fairness(self, model: &Erased<'m>) -> Vec<Fairness> {
+        model.0.fairness()
+    }
+
+    fn label(self, model: &Erased<'m>, state: &State, action: &Action) -> Label {
+        model.0.label(state, action)
+    }
+
+    fn withheld(self, model: &Erased<'m>, state: &State) -> Vec<Label> {
+        model.0.withheld(state)
     }
 }

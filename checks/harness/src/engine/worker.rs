@@ -7,6 +7,7 @@ use super::keep::Keep;
 use super::liveness::Recording;
 use super::options::Stop;
 use super::purity::{self, Examiner, Purity};
+use super::rebuilder::Rebuilder;
 use super::subject::Subject;
 use super::table::{Ids, Keeping, Seen, Table};
 use super::tally::{Position, Tally};
@@ -110,6 +111,7 @@ pub(super) struct Worker<M: Model, T> {
     /// their class, and must replace that member.
     pub(super) replaced: Vec<(u32, u64, M::State)>,
     pub(super) ids: Ids,
+    pub(super) rebuilder: Rebuilder,
     /// The number of states left in the initial phase, in which every state is examined twice. Later states are
     /// only sampled.
     early: u32,
@@ -130,6 +132,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
             left: Vec::new(),
             replaced: Vec::new(),
             ids: Ids::default(),
+            rebuilder: Rebuilder::default(),
             early: purity::EARLY,
             buffers: Buffers::<M>::new(),
             seen: Vec::new(),
@@ -229,6 +232,14 @@ impl<M: Model, T: Queue> Worker<M, T> {
     {
         self.notes.doing = None;
         self.notes.tally.examined += 1;
+        if self.notes.policy.rebuilds {
+            let search = (context.model, context.keep, &**table.get_or_insert_with(|| read(context.table)));
+            let depth = context.control.level.load(Relaxed) as usize - 1;
+            if !self.rebuilder.rebuild(search, (at.id, depth), &mut self.buffers, queue) {
+                context.purity.note("the steps that led to a state did not lead there again".to_owned());
+                return context.control.halt("a state that could not be rebuilt".to_owned());
+            }
+        }
         let rules = Rules { model: context.model, subject: context.subject, claims: context.claims };
         let visit = Visit {
             at,
@@ -288,7 +299,15 @@ impl<M: Model, T: Queue> Worker<M, T> {
             self.produced.push(Chunk { owner: self.number, ..Chunk::new() });
         }
         let chunk = self.produced.last_mut().expect("expected the chunk that was just pushed");
-        context.keep.store(context.model, &mut self.buffers, &self.seen, chunk);
+        if self.notes.policy.discards {
+            for seen in &self.seen {
+                if let Seen::New(id) = seen {
+                    chunk.ids.push(*id);
+                }
+            }
+        } else {
+            context.keep.store(context.model, &mut self.buffers, &self.seen, chunk);
+        }
     }
 
     /// Reserves ids for the whole batch, growing the table if necessary. Returns `false` if it cannot grow.

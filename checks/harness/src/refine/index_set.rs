@@ -19,6 +19,7 @@ impl IndexSet {
     }
 
     /// Whether `at` is in the set.
+    #[inline]
     pub(super) fn contains(&self, at: usize) -> bool {
         self.0.get(at / BITS).is_some_and(|word| word & (1 << (at % BITS)) != 0)
     }

@@ -40,6 +40,18 @@ pub trait Mapping: Sync {
         walk: &mut Walk<'_, Self::Abstract>,
     );
 
+    /// Identifies everything that [`Mapping::witness`] reads of this step, if that is known. A step is then checked once
+    /// for each such key and pair of views.
+    #[doc(hidden)]
+    fn witness_key(
+        &self,
+        _concrete: &Self::Concrete,
+        _before: &<Self::Concrete as Model>::State,
+        _action: &<Self::Concrete as Model>::Action,
+    ) -> Option<u128> {
+        None
+    }
+
     /// Used by lockstep tests: whether the action `named`, which the code performed, is accepted in place of
     /// the action `wanted`, which the test picked.
     fn same(

@@ -27,10 +27,12 @@
 //! ```
 
 mod adequacy;
+mod allowed;
 mod explain;
 mod index_set;
 mod lifted;
 mod mapping;
+mod mismatch;
 mod model;
 mod on_world;
 mod spec;
@@ -38,7 +40,8 @@ mod walk;
 
 pub use adequacy::{Adequacy, Waiver};
 pub use mapping::Mapping;
-pub use model::{Mismatch, Refinement};
+pub use mismatch::Mismatch;
+pub use model::Refinement;
 pub use on_world::{OnWorld, Refines};
 pub(crate) use spec::REFINES;
 pub use walk::Walk;

@@ -1,12 +1,23 @@
 //! [`Refinement`]: wraps a concrete model, and adds the claim that it refines the specification.
 
-use super::{Adequacy, Mapping, Walk, adequacy::Tally, index_set::IndexSet};
-use crate::{engine::fingerprint, stated, world::Memo};
+use super::{
+    Adequacy, Mapping, Mismatch, Walk,
+    adequacy::Tally,
+    allowed::{Allowed, Counters},
+    index_set::IndexSet,
+};
+use crate::{
+    engine::fingerprint,
+    expansion::PerState,
+    stated,
+    world::{Memo, mix},
+};
 use quorate_spec::{Claim, Claims, Kind, Shape, Spec};
 use stateright::Model;
 use std::{
     borrow::Cow,
     fmt,
+    rc::Rc,
     sync::{
         Arc,
         atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
@@ -21,32 +32,6 @@ type Abstract<R> = <R as Mapping>::Abstract;
 type AbstractState<R> = <Abstract<R> as Model>::State;
 type State<R> = <<R as Mapping>::Concrete as Model>::State;
 type Action<R> = <<R as Mapping>::Concrete as Model>::Action;
-
-/// The reason why a concrete step is not a step of the specification. `Display` prints only the parts that
-/// differ.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Mismatch<A, S> {
-    /// The step maps to an action that the specification does not allow in its current state.
-    Refused {
-        /// The earlier actions of the same step, which were allowed.
-        taken: Vec<A>,
-        /// The action that was not allowed.
-        action: A,
-        /// Why the action was not allowed.
-        why: String,
-        /// A similar action that is allowed, if any. It differs from `action` in one field.
-        allowed: Option<A>,
-    },
-    /// The step's actions lead to one abstract state, but the new concrete state maps to another.
-    Differs {
-        /// The specification actions that the step maps to.
-        taken: Vec<A>,
-        /// The abstract state that the actions lead to.
-        expected: S,
-        /// The abstraction of the concrete state after the step.
-        found: S,
-    },
-}
 
 /// An abstract state with the values of the specification's claims in it.
 pub(super) struct Image<S> {
@@ -73,6 +58,10 @@ pub struct Refinement<R: Mapping> {
     concrete_claims: Claims<R::Concrete>,
     kinds: Vec<Kind>,
     images: Memo<Image<AbstractState<R>>>,
+    /// The view and the image of the state that is being expanded.
+    current: PerState,
+    /// Recent steps that refine the specification, each with the counters in `tally` that it raises.
+    allowed: Allowed,
     /// The fingerprints of the distinct abstract states in `images`. Several cache entries may hold the same
     /// state.
     different: Memo<()>,
@@ -122,6 +111,8 @@ impl<R: Mapping> Refinement<R> {
             concrete_claims,
             kinds,
             images: Memo::default(),
+            current: PerState::default(),
+            allowed: Allowed::default(),
             different: Memo::default(),
             met: AtomicU64::new(0),
             tally,
@@ -149,14 +140,14 @@ impl<R: Mapping> Refinement<R> {
     /// Clears the cache of abstract states. They are computed again when needed.
     pub fn forget(&self) {
         self.met.fetch_max(self.different.len() as u64, Relaxed);
+        self.allowed.clear();
         self.images.clear();
         self.different.clear();
     }
 
     /// Resets all counts.
     pub(super) fn reset(&self) {
-        self.images.clear();
-        self.different.clear();
+        self.forget();
         self.met.store(0, Relaxed);
         self.tried.store(0, Relaxed);
         self.refuted.store(false, Relaxed);
@@ -270,7 +261,15 @@ impl<R: Mapping> Refinement<R> {
     }
 
     pub(super) fn image(&self, state: &State<R>) -> Arc<Image<AbstractState<R>>> {
-        self.cached_image(self.mapping.view(&self.concrete, state), state).0
+        Arc::clone(&self.viewed(state).1)
+    }
+
+    /// The view of `state`, and its image.
+    fn viewed(&self, state: &State<R>) -> Rc<(u128, Arc<Image<AbstractState<R>>>)> {
+        self.current.get(state, || {
+            let view = self.mapping.view(&self.concrete, state);
+            (view, self.cached_image(view, state).0)
+        })
     }
 
     /// The abstract state of `state` with its claim values, cached under the digest `view`. Also returns
@@ -314,27 +313,46 @@ impl<R: Mapping> Refinement<R> {
     /// Whether the step refines the specification: it is a stutter, or matches the actions that the mapping
     /// gives for it. Also counts those actions.
     fn performs(&self, before: &State<R>, action: &Action<R>, after: &State<R>) -> bool {
-        let image = self.image(before);
+        let ((from, image), view) = (&*self.viewed(before), self.mapping.view(&self.concrete, after));
+        self.tally.raise(self.kinds.len() + 1);
+        let key = self
+            .mapping
+            .witness_key(&self.concrete, before, action)
+            .map(|key| mix(mix(mix(0, key), *from), view));
+        // The cache must not hide the steps that `view_is_complete` samples.
+        let is_sampled = self.tried.load(Relaxed) < TRIED || view.is_multiple_of(256);
+        let key = key.filter(|_| !is_sampled);
+        if let Some(counters) = key.and_then(|key| self.allowed.get(key)) {
+            counters.for_each(|counter| self.tally.raise(counter));
+            return true;
+        }
         let mut walk =
             Walk::new(self.mapping.specification(), self.claims.as_slice(), Cow::Borrowed(&image.state));
         self.mapping.witness(&self.concrete, before, action, after, &mut walk);
-        self.tally.raise(self.kinds.len() + 1);
-        if walk.taken().is_empty() && walk.refused().is_none() {
-            self.tally.raise(self.kinds.len());
-            let view = self.mapping.view(&self.concrete, after);
-            if self.mapping.view(&self.concrete, before) != view {
-                return self.looks_like(after, view, &image.state);
-            }
-            return self.view_is_complete(after, view, &image);
+        let (is_stutter, mut counters) =
+            (walk.taken().is_empty() && walk.refused().is_none(), Some(Counters::default()));
+        let mut raise = |counter| {
+            self.tally.raise(counter);
+            counters = counters.and_then(|counters| counters.with(counter));
+        };
+        if is_stutter {
+            raise(self.kinds.len());
         }
         for action in walk.taken() {
             let kind = self.mapping.specification().kind(action);
             if let Some(at) = self.kinds.iter().position(|known| *known == kind) {
-                self.tally.raise(at);
+                raise(at);
             }
         }
-        let view = self.mapping.view(&self.concrete, after);
-        walk.refused().is_none() && self.looks_like(after, view, walk.state())
+        let refines = if is_stutter && *from == view {
+            self.view_is_complete(after, view, image)
+        } else {
+            walk.refused().is_none() && self.looks_like(after, view, walk.state())
+        };
+        if let (true, Some(key), Some(counters)) = (refines, key, counters) {
+            self.allowed.keep(key, counters);
+        }
+        refines
     }
 
     /// Whether the abstraction of `state` equals `wanted`. `view` is the cache key of `state`.

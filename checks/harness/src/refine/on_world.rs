@@ -107,6 +107,15 @@ impl<R: Refines> Mapping for OnWorld<R> {
         });
     }
 
+    fn witness_key(
+        &self,
+        concrete: &Self::Concrete,
+        before: &Of<R>,
+        event: &Event<R::Machine>,
+    ) -> Option<u128> {
+        concrete.observed(before, event)
+    }
+
     fn same(&self, wanted: &<R::Abstract as Model>::Action, named: &<R::Abstract as Model>::Action) -> bool {
         self.0.same(wanted, named)
     }

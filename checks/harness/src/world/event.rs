@@ -94,6 +94,7 @@ pub enum Event<M: Machine> {
 
 impl<M: Machine> Event<M> {
     /// The replica that handles this event; `None` if no replica does.
+    #[inline]
     pub fn node(&self) -> Option<NodeId> {
         match self {
             Event::Deliver(envelope) | Event::Duplicate(envelope) => Some(envelope.to),

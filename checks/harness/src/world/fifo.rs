@@ -12,8 +12,9 @@ type Sent<M> = Shared<Envelope<<M as Machine>::Message>>;
 
 impl<M: Checkable> Network<M> {
     /// Whether no older message on a FIFO link keeps `sent` waiting.
+    #[inline]
     pub(super) fn is_next(&self, sent: &Sent<M>) -> bool {
-        self.order.oldest((sent.from, sent.to)).is_none_or(|oldest| oldest == sent)
+        self.order.is_empty() || self.order.oldest((sent.from, sent.to)).is_none_or(|oldest| oldest == sent)
     }
 
     /// Queues the messages that node `id` sends in `step`, which the network already contains. Breaks the node's

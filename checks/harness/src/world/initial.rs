@@ -15,7 +15,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let mut clocks = Clocks::default();
         let mut connections = Connections::default();
         for id in self.ids() {
-            let booted = node::boot(scope, id);
+            let booted = node::boot(scope, &self.interner, id);
             self.out_of_scope.note(scope, id, &booted, 0);
             for seen in &booted.seen {
                 ghost.observe(id, seen);

@@ -1,19 +1,16 @@
-//! A cache for the results of replica steps.
-//!
-//! A machine is deterministic, so a step is a function of the replica's state and the input. A search meets
-//! the same pair in many global states, and computes it once. Keys are 128-bit digests; see the report's
-//! collision odds.
+//! Concurrent caches with 128-bit digests as keys; see the report's collision odds.
 
-use foldhash::fast::FixedState;
 use std::{
     any::Any,
-    collections::HashMap,
     marker::PhantomData,
     sync::{Arc, PoisonError, RwLock},
 };
 
 /// The number of shards, to reduce contention.
 const SHARDS: usize = 64;
+
+/// The number of slots at which a shard of a bounded table stops growing.
+const MAX_SLOTS: usize = 2048;
 
 /// A concurrent table from digests to shared values.
 pub(crate) struct Memo<V> {
@@ -23,11 +20,22 @@ pub(crate) struct Memo<V> {
 
 impl<V> Default for Memo<V> {
     fn default() -> Self {
-        Memo { table: Table::new(), values: PhantomData }
+        Memo { table: Table::new(Eviction::Never), values: PhantomData }
     }
 }
 
 impl<V: Any + Send + Sync> Memo<V> {
+    /// The value at `key`, if it is cached.
+    #[inline]
+    pub(crate) fn get(&self, key: u128) -> Option<Arc<V>> {
+        self.table.get(key).map(typed)
+    }
+
+    /// Inserts and returns `value`, or returns the value that is already cached.
+    pub(crate) fn keep(&self, key: u128, value: V) -> Arc<V> {
+        typed(self.table.keep(key, Arc::new(value)))
+    }
+
     /// The value at `key`, computed by `make` the first time.
     ///
     /// # Panics
@@ -38,12 +46,10 @@ impl<V: Any + Send + Sync> Memo<V> {
 
     /// Like [`Memo::get_or`], and also returns whether the value was already cached.
     pub(crate) fn get_or_with_hit(&self, key: u128, make: impl FnOnce() -> V) -> (Arc<V>, bool) {
-        let (value, is_cached) = match self.table.get(key) {
+        match self.get(key) {
             Some(found) => (found, true),
-            None => (self.table.keep(key, Arc::new(make())), false),
-        };
-        let Ok(value) = value.downcast() else { unreachable!("a cache holds values of one type") };
-        (value, is_cached)
+            None => (self.keep(key, make()), false),
+        }
     }
 }
 
@@ -59,40 +65,123 @@ impl<V> Memo<V> {
     }
 }
 
-type Value = Arc<dyn Any + Send + Sync>;
+pub(super) type Value = Arc<dyn Any + Send + Sync>;
 
-type Shard = RwLock<HashMap<u128, Value, FixedState>>;
+#[inline]
+pub(super) fn typed<V: Any + Send + Sync>(value: Value) -> Arc<V> {
+    value.downcast().unwrap_or_else(|_| unreachable!("a key belongs to values of one type"))
+}
+
+/// The entries that a table drops when it needs room.
+#[derive(Clone, Copy)]
+pub(super) enum Eviction {
+    Never,
+    /// Those whose value has no other owner.
+    Unused,
+    /// All entries of a shard that has [`MAX_SLOTS`] slots.
+    WhenFull,
+}
+
+/// Open addressing with linear probing, so that most lookups read one cache line.
+#[derive(Default)]
+struct Shard {
+    /// Their number is 0 or a power of two.
+    slots: Vec<Option<(u128, Value)>>,
+    len: usize,
+}
+
+/// Spreads a key, because a mapping's view may be a small number.
+#[inline]
+fn spread(key: u128) -> usize {
+    let product = u128::from(key as u64 ^ ((key >> 64) as u64).rotate_left(32)) * 0x9e37_79b9_7f4a_7c15;
+    (product ^ (product >> 64)) as usize
+}
+
+impl Shard {
+    /// The slot that holds `key`, or else the one that would.
+    #[inline]
+    fn position(&self, key: u128) -> usize {
+        let mask = self.slots.len().saturating_sub(1);
+        let mut at = (spread(key) / SHARDS) & mask;
+        while matches!(self.slots.get(at), Some(Some((other, _))) if *other != key) {
+            at = (at + 1) & mask;
+        }
+        at
+    }
+
+    fn make_room(&mut self, eviction: Eviction) {
+        let mut entries = std::mem::take(&mut self.slots);
+        let size = entries.len();
+        entries.retain(|slot| {
+            slot.as_ref().is_some_and(|(_, value)| match eviction {
+                Eviction::Never => true,
+                Eviction::Unused => Arc::strong_count(value) > 1,
+                Eviction::WhenFull => size < MAX_SLOTS,
+            })
+        });
+        self.len = entries.len();
+        self.slots = vec![None; (self.len * 3).next_power_of_two().max(size).max(8)];
+        for (key, value) in entries.into_iter().flatten() {
+            let at = self.position(key);
+            self.slots[at] = Some((key, value));
+        }
+    }
+}
 
 /// The type-erased table, which is compiled once.
-struct Table(Vec<Shard>);
+pub(super) struct Table {
+    shards: Vec<RwLock<Shard>>,
+    eviction: Eviction,
+}
 
 impl Table {
-    fn new() -> Self {
-        Table((0..SHARDS).map(|_| RwLock::default()).collect())
+    pub(super) fn new(eviction: Eviction) -> Self {
+        Table { shards: (0..SHARDS).map(|_| RwLock::default()).collect(), eviction }
     }
 
-    fn shard(&self, key: u128) -> &Shard {
-        &self.0[(key >> 7) as usize % SHARDS]
-    }
-
-    fn get(&self, key: u128) -> Option<Value> {
-        self.shard(key).read().unwrap_or_else(PoisonError::into_inner).get(&key).cloned()
+    pub(super) fn get(&self, key: u128) -> Option<Value> {
+        let shard = self.shards[spread(key) % SHARDS].read().unwrap_or_else(PoisonError::into_inner);
+        shard.slots.get(shard.position(key))?.as_ref().map(|(_, value)| Arc::clone(value))
     }
 
     /// Inserts and returns `value`, or returns the value that another thread inserted in the meantime.
-    fn keep(&self, key: u128, value: Value) -> Value {
-        Arc::clone(
-            self.shard(key).write().unwrap_or_else(PoisonError::into_inner).entry(key).or_insert(value),
-        )
+    pub(super) fn keep(&self, key: u128, value: Value) -> Value {
+        let mut shard = self.shards[spread(key) % SHARDS].write().unwrap_or_else(PoisonError::into_inner);
+        if shard.len * 8 >= shard.slots.len() * 5 {
+            shard.make_room(self.eviction);
+        }
+        let at = shard.position(key);
+        shard.len += usize::from(shard.slots[at].is_none());
+        Arc::clone(&shard.slots[at].get_or_insert((key, value)).1)
     }
 
-    fn clear(&self) {
-        for shard in &self.0 {
-            *shard.write().unwrap_or_else(PoisonError::into_inner) = HashMap::default();
+    pub(super) fn clear(&self) {
+        for shard in &self.shards {
+            *shard.write().unwrap_or_else(PoisonError::into_inner) = Shard::default();
         }
     }
 
     fn len(&self) -> usize {
-        self.0.iter().map(|shard| shard.read().unwrap_or_else(PoisonError::into_inner).len()).sum()
+        self.shards.iter().map(|shard| shard.read().unwrap_or_else(PoisonError::into_inner).len).sum()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_table_evicts_only_what_its_policy_allows() {
+        let count = SHARDS * MAX_SLOTS;
+        let keys = || (0..count as u128).map(|number| number << (number % 2 * 64));
+        for eviction in [Eviction::Never, Eviction::Unused, Eviction::WhenFull] {
+            let table = Table::new(eviction);
+            let all = keys().map(|key| typed::<u128>(table.keep(key, Arc::new(key))));
+            let used: Vec<_> = all.filter(|key| **key % 101 == 0).collect();
+            assert!(keys().all(|key| table.get(key).is_none_or(|value| *typed::<u128>(value) == key)));
+            assert_eq!(table.len() == count, matches!(eviction, Eviction::Never));
+            let has_used = used.iter().all(|key| table.get(**key).is_some());
+            assert_eq!(has_used, !matches!(eviction, Eviction::WhenFull));
+        }
     }
 }

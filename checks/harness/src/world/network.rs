@@ -67,11 +67,13 @@ impl Partition {
     }
 
     /// Whether the network is not partitioned.
+    #[inline]
     pub fn is_none(&self) -> bool {
         *self == Partition::NONE
     }
 
     /// Whether the two nodes are on different sides.
+    #[inline]
     pub fn parts(self, one: NodeId, other: NodeId) -> bool {
         let side = |id: NodeId| self.0.checked_shr(id.0.into()).unwrap_or(0) & 1;
         side(one) != side(other)
@@ -106,11 +108,13 @@ impl Links {
     }
 
     /// Whether every link works.
+    #[inline]
     pub fn is_none(&self) -> bool {
         *self == Links::NONE
     }
 
     /// Whether the link from `from` to `to` has failed.
+    #[inline]
     pub fn is_down(self, from: NodeId, to: NodeId) -> bool {
         self.0 & Links::bit(from, to) != 0
     }
@@ -127,6 +131,7 @@ impl Links {
         down.fold(Links::NONE, |links, (from, to)| links.with(ids.of(from), ids.of(to)))
     }
 
+    #[inline]
     fn bit(from: NodeId, to: NodeId) -> u64 {
         let is_known = from.0.max(to.0) < Links::REPLICAS;
         if is_known { 1 << (from.0 * Links::REPLICAS + to.0) } else { 0 }
@@ -187,11 +192,13 @@ impl<M: Machine> Network<M> {
     }
 
     /// Whether user code has read the network.
+    #[inline]
     pub(crate) fn was_read(&self) -> bool {
         self.read.0.load(Relaxed)
     }
 
     /// The messages, in canonical order.
+    #[inline]
     pub fn messages(&self) -> &[Shared<Envelope<M::Message>>] {
         &self.messages
     }
@@ -208,7 +215,8 @@ impl<M: Machine> Network<M> {
 
     /// Whether this message is in flight.
     pub fn contains(&self, envelope: &Shared<Envelope<M::Message>>) -> bool {
-        self.messages.binary_search(envelope).is_ok()
+        // Messages are interned in a search, so an address usually decides.
+        self.messages.iter().any(|sent| sent.same(envelope)) || self.messages.binary_search(envelope).is_ok()
     }
 
     /// Adds a message. On a monotone network, adding a duplicate has no effect.

@@ -8,6 +8,7 @@ use super::{
 };
 use quorate_machine::{NodeId, RequestId};
 use quorate_spec::Counterpart;
+use std::rc::Rc;
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// The id of the next request, and the requests that may be sent under that id. That is the next scripted
@@ -34,27 +35,22 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.transition(world, event).map_or_else(Vec::new, |transition| transition.unsynced_at.clone())
     }
 
-    pub(super) fn may_ask(&self, world: &World<M, G>, id: RequestId, request: &M::Request) -> bool {
-        let (next, requests) = self.asks(world);
-        id == next && requests.contains(request)
+    /// Like [`WorldModel::asks`], but computed once for the state that is being expanded.
+    fn cached_asks(&self, world: &World<M, G>) -> Rc<(RequestId, Vec<M::Request>)> {
+        self.offered.get(world, || self.asks(world))
     }
 
-    /// Whether the event is omitted from the enabled events because it has no effect: the replica is unchanged
-    /// and there is no observation. A request is never omitted, because even a rejected request is observed,
-    /// and later requests cannot be sent before it.
+    pub(super) fn may_ask(&self, world: &World<M, G>, id: RequestId, request: &M::Request) -> bool {
+        let (next, requests) = &*self.cached_asks(world);
+        id == *next && requests.contains(request)
+    }
+
+    /// Whether a duplicate of this message is omitted from the enabled events because it has no effect.
     ///
-    /// For a duplicate, finding this out requires performing the delivery. A search caches the result. Random
-    /// runs take only one of many events, so they skip the test and may offer a duplicate without effect.
-    fn is_hidden(&self, world: &World<M, G>, event: &Event<M>) -> bool {
-        match event {
-            Event::Deliver(envelope) => {
-                self.scope().network == NetworkKind::Monotone
-                    && !self.scope().is_on_stream(&envelope.message)
-                    && self.idle_delivery(world, envelope)
-            }
-            Event::Duplicate(envelope) => self.steps.is_some() && self.idle_delivery(world, envelope),
-            _ => false,
-        }
+    /// Finding this out requires performing the delivery. A search caches the result. Random runs take only one of
+    /// many events, so they skip the test and may offer a duplicate without effect.
+    fn hides_duplicate(&self, world: &World<M, G>, envelope: &Shared<Envelope<M::Message>>) -> bool {
+        self.steps.is_some() && self.idle_delivery(world, envelope)
     }
 
     /// Translates an event from another run to the equivalent event in `world`. A request is renumbered,
@@ -85,7 +81,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         };
         let is_on_offer = self.possible(world, &event)
             && self.spend(world, &event).is_some()
-            && !self.is_hidden(world, &event);
+            && !matches!(&event, Event::Duplicate(envelope) if self.hides_duplicate(world, envelope));
         if is_on_offer { Counterpart::Here(event) } else { Counterpart::Gone }
     }
 
@@ -117,9 +113,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
         }
         if self.scope().role_of(id).is_asked {
-            let (number, requests) = self.asks(world);
+            let (number, requests) = &*self.cached_asks(world);
             for request in requests {
-                events.push(Event::Request { node: id, id: number, request });
+                events.push(Event::Request { node: id, id: *number, request: request.clone() });
             }
         }
         if node.next_sync().is_some() {
@@ -128,6 +124,17 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     pub(super) fn push_deliveries(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
+        if self.scope().network == NetworkKind::Monotone {
+            // The message stays in the network, so a delivery that its receiver ignores is no step.
+            let mut spare = None;
+            for envelope in world.network.messages() {
+                if !world.is_cut(envelope.from, envelope.to) && !self.is_ignored(world, envelope, &mut spare)
+                {
+                    events.push(Event::Deliver(envelope.clone()));
+                }
+            }
+            return;
+        }
         let mut last = None;
         for envelope in world.network.messages() {
             if last.is_some_and(|last: &Shared<Envelope<M::Message>>| last == envelope) {
@@ -138,18 +145,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 continue;
             }
             if world.is_cut(envelope.from, envelope.to) {
-                if self.scope().network != NetworkKind::Monotone {
-                    events.push(Event::Drop(envelope.clone()));
-                }
+                events.push(Event::Drop(envelope.clone()));
                 continue;
             }
-            let delivery = Event::Deliver(envelope.clone());
-            if !self.is_hidden(world, &delivery) {
-                events.push(delivery);
-            }
-            let copy = Event::Duplicate(envelope.clone());
-            if world.left.duplicates > 0 && !self.is_hidden(world, &copy) {
-                events.push(copy);
+            events.push(Event::Deliver(envelope.clone()));
+            if world.left.duplicates > 0 && !self.hides_duplicate(world, envelope) {
+                events.push(Event::Duplicate(envelope.clone()));
             }
             if world.left.drops > 0 || world.network.order.is_broken((envelope.from, envelope.to)) {
                 events.push(Event::Drop(envelope.clone()));

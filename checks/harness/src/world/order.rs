@@ -53,6 +53,7 @@ impl<T> Default for Order<T> {
 }
 
 impl<T> Order<T> {
+    #[inline]
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

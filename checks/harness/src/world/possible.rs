@@ -1,8 +1,12 @@
 //! Decides whether an event is enabled in a world, and consumes the budget and the message that it needs.
 
 use super::{
-    Checkable, Event, Ghost, NetworkKind, Shared, World, WorldModel, network::Envelope, pace::Pace,
-    remaining::Spent, scope::CrashLoss,
+    Checkable, Event, Ghost, NetworkKind, Shared, World, WorldModel,
+    interner::{Operation, Part},
+    network::Envelope,
+    pace::Pace,
+    remaining::Spent,
+    scope::CrashLoss,
 };
 use quorate_machine::NodeId;
 
@@ -15,6 +19,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     pub(super) fn spend(&self, world: &World<M, G>, event: &Event<M>) -> Option<Spent<M>> {
         let mut spent = Spent { left: world.left, network: None, connections: None };
         let left = &mut spent.left;
+        let network = |network| Some(self.interner.share(Part::Network, network));
+        let connections = |connections| Some(self.interner.share(Part::Connections, connections));
         match event {
             Event::Deliver(envelope) => self.take_message(world, envelope, &mut spent)?,
             Event::Duplicate(envelope) => {
@@ -22,12 +28,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 left.duplicates = left.duplicates.checked_sub(1)?;
                 if self.scope().is_fifo() {
                     spent.network =
-                        Some(world.network.after_arrival(envelope, is_up(world, envelope.to), true)?);
+                        network(world.network.after_arrival(envelope, is_up(world, envelope.to), true)?);
                 }
             }
             Event::Drop(envelope) if self.scope().is_fifo() => {
                 let is_blocked = world.is_cut(envelope.from, envelope.to);
-                spent.network = Some(world.network.after_loss(envelope, is_blocked, &mut left.drops)?);
+                spent.network = network(world.network.after_loss(envelope, is_blocked, &mut left.drops)?);
             }
             Event::Drop(envelope) => {
                 // Losing a message across a partition or a failed link is not an extra fault, so it costs no
@@ -35,7 +41,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 if !world.is_cut(envelope.from, envelope.to) {
                     left.drops = left.drops.checked_sub(1)?;
                 }
-                spent.network = Some(world.network.without(envelope)?);
+                spent.network = network(world.network.without(envelope)?);
             }
             Event::Timer { node, kind } if self.scope().is_endless(*node, *kind) => {}
             Event::Timer { node, kind } => {
@@ -57,10 +63,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             Event::Cut { connection } => {
                 left.cuts = left.cuts.checked_sub(1)?;
-                spent.connections = Some(world.connections()?.cut(*connection, self.scope().streams?)?);
+                spent.connections =
+                    connections(world.connections()?.cut(*connection, self.scope().streams?)?);
             }
             Event::Close { node, connection } => {
-                spent.connections = Some(world.connections()?.close(*node, *connection)?);
+                spent.connections = connections(world.connections()?.close(*node, *connection)?);
             }
             Event::Sync { .. } | Event::Restart { .. } | Event::Heal => {}
         }
@@ -76,13 +83,24 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         spent: &mut Spent<M>,
     ) -> Option<()> {
         if self.scope().is_on_stream(&envelope.message) {
-            spent.connections = Some(world.connections()?.read(envelope, self.scope().streams?)?);
+            let before = world.connections.as_ref()?;
+            let key = Operation::Read.on(before).and(envelope.serial());
+            spent.connections = Some(match self.interner.result(key) {
+                Some(known) => known,
+                None => self.interner.computed(key, before.read(envelope, self.scope().streams?)?),
+            });
         } else if self.scope().network == NetworkKind::Monotone {
             world.network.contains(envelope).then_some(())?;
-        } else if self.scope().is_fifo() {
-            spent.network = Some(world.network.after_arrival(envelope, is_up(world, envelope.to), false)?);
         } else {
-            spent.network = Some(world.network.without(envelope)?);
+            let (before, is_up) = (&world.network, is_up(world, envelope.to));
+            let key = Operation::Remove.on(before).and(envelope.serial()).and(is_up);
+            spent.network = Some(match self.interner.result(key) {
+                Some(known) => known,
+                None if self.scope().is_fifo() => {
+                    self.interner.computed(key, before.after_arrival(envelope, is_up, false)?)
+                }
+                None => self.interner.computed(key, before.without(envelope)?),
+            });
         }
         Some(())
     }

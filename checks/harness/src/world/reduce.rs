@@ -1,6 +1,7 @@
 //! Applies the dead-message reduction during a search, and checks its assumptions.
 
 use super::acting::step_of;
+use super::interner::Operation;
 use super::local::{Budgets, Builder, Checked, MessageStatus, MissingStep, Reduction};
 use super::node::{Step, Transition};
 use super::reducing::Reducer;
@@ -240,13 +241,16 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             let to = usize::from(to.0);
             crashed || to >= next.nodes.len() || !world.nodes[to].same(&next.nodes[to])
         };
-        let mut dead = Vec::new();
+        let (before, mut key) = (dropped.len(), Operation::DropDead.on(&next.network));
         for sent in next.network.messages() {
-            if !changed(sent.to) && world.network.contains(sent) {
+            if !changed(sent.to) && (world.network.same(&next.network) || world.network.contains(sent)) {
                 continue;
             }
             match self.status(reducer, next, sent) {
-                MessageStatus::Dead => dead.push(sent.clone()),
+                MessageStatus::Dead => {
+                    key = key.and(sent.serial());
+                    dropped.push(sent.clone());
+                }
                 MessageStatus::Alive => {}
                 MessageStatus::Unforeseen => {
                     let (id, step) = (sent.to, Step::Message(sent.clone()));
@@ -257,13 +261,15 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }
             }
         }
+        let dead = &dropped[before..];
         if dead.is_empty() {
             return;
         }
-        let mut network = Network::clone(&next.network);
-        network.retain(|envelope| !dead.contains(envelope));
-        next.network = Shared::new(network);
-        dropped.append(&mut dead);
+        next.network = self.interner.result(key).unwrap_or_else(|| {
+            let mut network = Network::clone(&next.network);
+            network.retain(|envelope| !dead.iter().any(|dead| dead.same(envelope)));
+            self.interner.computed(key, network)
+        });
     }
 
     /// Checks that claims, bounds and clients do not depend on dropped messages, by restoring a sample of
@@ -276,7 +282,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         dropped: &[Shared<Envelope<M::Message>>],
     ) {
         // A claim may itself compute successors. Skip those, because they are not steps of the search.
-        if TRYING.get() {
+        if dropped.is_empty() || TRYING.get() {
             return;
         }
         for envelope in dropped {

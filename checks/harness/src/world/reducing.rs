@@ -83,6 +83,7 @@ impl<M: Checkable> Reducing<M> {
 
     /// Whether to recompute this cached step as a check. True for the first 10,000 cache hits, and one in
     /// 1,000 after that.
+    #[inline]
     pub(super) fn is_sampled(&self, key: u128) -> bool {
         (self.remembered.load(Relaxed) < ALL_OF && self.remembered.fetch_add(1, Relaxed) < ALL_OF)
             || ((key >> 64) as u64).is_multiple_of(1_000)
@@ -91,9 +92,14 @@ impl<M: Checkable> Reducing<M> {
     /// Records a failure if a cached step differs from its recomputation.
     pub(super) fn compare(&self, one: &Transition<M>, other: &Transition<M>, step: &Step<M>) {
         if one.node != other.node || one.seen != other.seen || one.unsynced_at != other.unsynced_at {
-            self.fail(format!(
-                "the machine is not a function of its state and input: {step:?} led to two different results"
-            ));
+            self.fail_determinism(step);
         }
+    }
+
+    /// Records that `step` gave two different results.
+    pub(super) fn fail_determinism(&self, step: &Step<M>) {
+        self.fail(format!(
+            "the machine is not a function of its state and input: {step:?} led to two different results"
+        ));
     }
 }

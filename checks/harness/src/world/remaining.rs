@@ -1,6 +1,6 @@
 //! The budgets of a scope that remain in a state.
 
-use super::{Connections, Network};
+use super::{Connections, Network, Shared};
 use quorate_machine::{Machine, NodeId};
 
 /// The maximum number of timer budgets in a scope. Each kind of timer counts as one, and each role-specific
@@ -22,6 +22,7 @@ pub enum Crashes {
 
 impl Crashes {
     /// How many crashes of replica `id` may still happen.
+    #[inline]
     pub fn of(&self, id: NodeId) -> u8 {
         match self {
             Crashes::Any(left) => *left,
@@ -69,9 +70,9 @@ pub struct RemainingBudgets {
 pub(super) struct Spent<M: Machine> {
     pub(super) left: RemainingBudgets,
     /// The network, if the event consumed a datagram.
-    pub(super) network: Option<Network<M>>,
+    pub(super) network: Option<Shared<Network<M>>>,
     /// The connections, if one changed.
-    pub(super) connections: Option<Connections<M>>,
+    pub(super) connections: Option<Shared<Connections<M>>>,
 }
 
 fn is_zero(count: &u8) -> bool {

@@ -263,6 +263,7 @@ impl<M: Machine, G> Scope<M, G> {
     }
 
     /// The role of this node.
+    #[inline]
     pub fn role_of(&self, id: NodeId) -> Role {
         (self.role)(&self.config, id)
     }
@@ -283,18 +284,21 @@ impl<M: Machine, G> Scope<M, G> {
     }
 
     /// Whether messages may name connections between clients and servers.
+    #[inline]
     pub(super) fn has_connections(&self) -> bool {
-        self.streams.is_some_and(|streams| streams.has_connections)
+        self.streams.as_ref().is_some_and(|streams| streams.has_connections)
     }
 
     /// Whether the messages that name no connection travel on FIFO links.
+    #[inline]
     pub(super) fn is_fifo(&self) -> bool {
-        self.network != NetworkKind::Monotone && self.streams.is_some_and(|streams| streams.is_fifo)
+        self.network != NetworkKind::Monotone && self.streams.as_ref().is_some_and(|streams| streams.is_fifo)
     }
 
     /// Whether this message travels over a connection.
+    #[inline]
     pub(super) fn is_on_stream(&self, message: &M::Message) -> bool {
-        self.streams.is_some_and(|streams| (streams.connection)(message).is_some())
+        self.streams.as_ref().is_some_and(|streams| (streams.connection)(message).is_some())
     }
 }
 

@@ -1,62 +1,70 @@
 //! Immutable values that many states share. The hash of each value is computed once and cached.
 
-use foldhash::quality::{FixedState, FoldHasher};
+use super::memo::{Value, typed};
+use crate::engine::Fingerprinter;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::{
+    any::Any,
+    cell::Cell,
     fmt,
-    hash::{BuildHasher, Hash, Hasher},
+    hash::{Hash, Hasher},
     ops::Deref,
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering::Relaxed},
+    },
 };
 
-/// Two hashers with different seeds, fed in one pass over the value.
-struct Both<'s>(FoldHasher<'s>, FoldHasher<'s>);
+/// The engine's hasher, with methods that are not inlined. Inlining would make the `Hash` code of every type in a
+/// world several times larger.
+struct Outlined(Fingerprinter);
 
-impl Both<'static> {
-    fn new() -> Self {
-        static SEEDS: [FixedState; 2] =
-            [FixedState::with_seed(0x51_0e_52_7f), FixedState::with_seed(0x9b_05_68_8c)];
-        Both(SEEDS[0].build_hasher(), SEEDS[1].build_hasher())
-    }
-
-    fn digest(&self) -> u128 {
-        u128::from(self.1.finish()) << 64 | u128::from(self.0.finish())
-    }
-}
-
-/// Forwards a `Hasher` method to both hashers. The method is not inlined, because inlining would make the
-/// `Hash` code of every type in a world several times larger.
-macro_rules! to_both {
+macro_rules! forward {
     ($($method:ident: $type:ty),*) => {
         $(#[inline(never)]
         fn $method(&mut self, value: $type) {
             self.0.$method(value);
-            self.1.$method(value);
         })*
     };
 }
 
-impl Hasher for Both<'_> {
+impl Hasher for Outlined {
     fn finish(&self) -> u64 {
         self.0.finish()
     }
 
-    to_both!(write: &[u8], write_u8: u8, write_u16: u16, write_u32: u32, write_u64: u64, write_u128: u128, write_usize: usize);
+    forward!(write: &[u8], write_u8: u8, write_u16: u16, write_u32: u32, write_u64: u64, write_u128: u128, write_usize: usize, write_isize: isize);
 }
 
 /// A 128-bit digest from `Hash`, the same in every run and on every thread.
 pub(crate) fn digest<T: Hash + ?Sized>(value: &T) -> u128 {
-    let mut both = Both::new();
-    value.hash(&mut both);
-    both.digest()
+    let mut hasher = Outlined(Fingerprinter::new());
+    value.hash(&mut hasher);
+    hasher.0.both()
 }
 
 /// Combines two digests. The order matters.
+#[inline]
 pub(crate) fn mix(one: u128, other: u128) -> u128 {
     /// An odd multiplier with no regular bit pattern.
     const ODD: u128 = 0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835;
     let product = (one.rotate_left(23) ^ other).wrapping_mul(ODD);
     product ^ (product >> 67)
+}
+
+/// The first serial number of [`Shared::number_densely`].
+const DENSE: u64 = 1 << 63;
+
+/// A number that is unique in this process.
+pub(super) fn next_serial() -> u64 {
+    /// Threads reserve this many numbers at a time, to avoid contention.
+    const BLOCK: u64 = 1 << 16;
+    static RESERVED: AtomicU64 = AtomicU64::new(0);
+    thread_local!(static NEXT: Cell<u64> = const { Cell::new(0) });
+    let serial =
+        if NEXT.get().is_multiple_of(BLOCK) { RESERVED.fetch_add(BLOCK, Relaxed) } else { NEXT.get() };
+    NEXT.set(serial + 1);
+    serial
 }
 
 /// An immutable value behind an `Arc`, with a cached digest.
@@ -67,9 +75,12 @@ pub(crate) fn mix(one: u128, other: u128) -> u128 {
 /// inner `Hash`.
 pub struct Shared<T>(Arc<Inner<T>>);
 
+/// The fields keep their order, so that the digest lies next to the reference count.
+#[repr(C)]
 struct Inner<T> {
-    /// `None` if the digest is computed on demand.
-    digest: Option<u128>,
+    /// 0 if the digest is computed on demand.
+    digest: u128,
+    serial: u64,
     value: T,
 }
 
@@ -81,23 +92,67 @@ impl<T: Hash> Shared<T> {
 
     /// Wraps `value`, and computes its digest only if `is_digested`. Random runs rarely need digests.
     pub(crate) fn wrap(value: T, is_digested: bool) -> Self {
-        Shared(Arc::new(Inner { digest: is_digested.then(|| digest(&value)), value }))
+        Shared(Arc::new(Inner {
+            digest: if is_digested { digest(&value) } else { 0 },
+            serial: next_serial(),
+            value,
+        }))
     }
 
     /// The digest of the value.
+    #[inline]
     pub fn digest(&self) -> u128 {
-        self.0.digest.unwrap_or_else(|| digest(&self.0.value))
+        if self.0.digest == 0 { self.digest_now() } else { self.0.digest }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn digest_now(&self) -> u128 {
+        digest(&self.0.value)
+    }
+}
+
+impl<T: Any + Send + Sync> Shared<T> {
+    #[inline]
+    pub(super) fn to_any(&self) -> Value {
+        self.clone().0
+    }
+
+    #[inline]
+    pub(super) fn from_any(value: Value) -> Self {
+        Shared(typed(value))
     }
 }
 
 impl<T> Shared<T> {
+    /// Identifies the allocation. Unlike an address, it is never reused.
+    #[inline]
+    pub(crate) fn serial(&self) -> u64 {
+        self.0.serial
+    }
+
+    /// Gives a new value a serial number from a separate range, which is dense enough for bit sets.
+    pub(super) fn number_densely(&mut self) {
+        static NEXT: AtomicU64 = AtomicU64::new(DENSE);
+        if let Some(inner) = Arc::get_mut(&mut self.0) {
+            inner.serial = NEXT.fetch_add(1, Relaxed);
+        }
+    }
+
+    #[inline]
+    pub(super) fn is_numbered_densely(&self) -> bool {
+        self.0.serial >= DENSE
+    }
+
     /// Whether both point to the same allocation. If they do not, they may still be equal.
+    #[inline]
     pub fn same(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }
 }
 
 impl<T> Clone for Shared<T> {
+    #[inline]
     fn clone(&self) -> Self {
         Shared(Arc::clone(&self.0))
     }
@@ -105,6 +160,7 @@ impl<T> Clone for Shared<T> {
 
 impl<T> Deref for Shared<T> {
     type Target = T;
+    #[inline]
     fn deref(&self) -> &T {
         &self.0.value
     }
@@ -131,6 +187,7 @@ impl<T: Ord> Ord for Shared<T> {
 }
 
 impl<T: Hash> Hash for Shared<T> {
+    #[inline]
     fn hash<H: Hasher>(&self, state: &mut H) {
         state.write_u128(self.digest());
     }

@@ -26,6 +26,7 @@ pub struct World<M: Machine, G = ()> {
 
 impl<M: Machine, G> World<M, G> {
     /// The replicas, by id.
+    #[inline]
     pub fn nodes(&self) -> &[Shared<Node<M>>] {
         &self.nodes
     }
@@ -34,6 +35,7 @@ impl<M: Machine, G> World<M, G> {
     ///
     /// # Panics
     /// If the world has no such replica.
+    #[inline]
     pub fn node(&self, id: NodeId) -> &Shared<Node<M>> {
         let node = self.nodes.get(usize::from(id.0));
         node.unwrap_or_else(|| panic!("the scope has no node {}: ids are below {}", id.0, self.nodes.len()))
@@ -43,6 +45,7 @@ impl<M: Machine, G> World<M, G> {
     ///
     /// # Panics
     /// If the world has no such replica.
+    #[inline]
     pub fn machine(&self, id: NodeId) -> Option<&M> {
         self.node(id).driver().map(Driver::machine)
     }
@@ -55,6 +58,7 @@ impl<M: Machine, G> World<M, G> {
     }
 
     /// The connections between clients and servers; `None` if the scope does not use connections.
+    #[inline]
     pub fn connections(&self) -> Option<&Connections<M>> {
         self.connections.as_deref()
     }
@@ -70,21 +74,25 @@ impl<M: Machine, G> World<M, G> {
     }
 
     /// Whether a partition or a failed link currently blocks messages from `from` to `to`.
+    #[inline]
     pub fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
         self.split.parts(from, to) || self.down.is_down(from, to)
     }
 
     /// Whether this timer is blocked by a shorter timer that was set earlier and must fire first.
+    #[inline]
     pub(super) fn waits(&self, id: NodeId, kind: M::TimerKind) -> bool {
         self.clocks.as_ref().is_some_and(|clocks| clocks.holds(id, kind))
     }
 
     /// The remaining budgets.
+    #[inline]
     pub fn left(&self) -> &RemainingBudgets {
         &self.left
     }
 
     /// The ghost history.
+    #[inline]
     pub fn ghost(&self) -> &Shared<G> {
         &self.ghost
     }

@@ -19,6 +19,9 @@ const MAX_LABELS: usize = 24;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Label([u8; FIELDS]);
 
+/// A label, and the logical time at which it was added to its set.
+pub(super) type Dated = (Label, u64);
+
 /// A scope's budgets, and the layout of the label fields that count them.
 #[derive(Debug)]
 pub(in super::super) struct Budgets {
@@ -102,14 +105,18 @@ impl Budgets {
     fn fits(&self, label: &Label, crashes_left: u8) -> bool {
         let kinds = self.timers.len();
         assert!(kinds <= MAX_TIMER_BUDGETS);
-        let fired =
-            |kind: usize| -> u32 { (0..self.replicas).map(|id| u32::from(label.0[id * kinds + kind])).sum() };
-        if self.timers.iter().enumerate().any(|(kind, budget)| fired(kind) > *budget) {
-            return false;
+        let (mut fired, mut crashes, fixed) = ([0; MAX_TIMER_BUDGETS], 0, self.fixed());
+        for id in 0..self.replicas {
+            for (kind, budget) in self.timers.iter().enumerate() {
+                fired[kind] += u32::from(label.0[id * kinds + kind]);
+                if fired[kind] > *budget {
+                    return false;
+                }
+            }
+            let (suffered, foretold) =
+                (label.0[self.replicas * kinds + id], label.0[fixed + id].saturating_sub(1));
+            crashes += u32::from(suffered.max(foretold));
         }
-        let suffered = |id: usize| u32::from(label.0[self.replicas * kinds + id]);
-        let foretold = |id: usize| u32::from(label.0[self.fixed() + id]).saturating_sub(1);
-        let crashes: u32 = (0..self.replicas).map(|id| suffered(id).max(foretold(id))).sum();
         let left = if self.foretold { 0 } else { u32::from(crashes_left) };
         crashes + left <= u32::from(self.crashes)
     }
@@ -125,30 +132,38 @@ impl Budgets {
 
     /// Adds `new` to a set of minimal labels. Returns `false` if a label in the set already allows every step
     /// that `new` allows.
-    pub(super) fn add(&self, labels: &mut Vec<Label>, new: Label) -> bool {
-        if labels.iter().any(|label| self.allows(label, &new)) {
+    pub(super) fn add(&self, labels: &mut Vec<Dated>, new: Label, now: u64) -> bool {
+        if labels.iter().any(|(label, _)| self.allows(label, &new)) {
             return false;
         }
-        labels.retain(|label| !self.allows(&new, label));
+        labels.retain(|(label, _)| !self.allows(&new, label));
         if labels.len() < MAX_LABELS {
-            labels.push(new);
+            labels.push((new, now));
             return true;
         }
         // The set is full: merge the new label with the most similar one.
         let weight = |label: &Label| label.0.iter().filter(|field| **field != 0).count();
-        let common = labels.iter().map(|label| self.common(label, &new)).max_by_key(weight).unwrap_or(new);
-        self.add(labels, common)
+        let common =
+            labels.iter().map(|(label, _)| self.common(label, &new)).max_by_key(weight).unwrap_or(new);
+        self.add(labels, common, now)
     }
 
     /// Whether `one` allows every step that `other` allows.
     fn allows(&self, one: &Label, other: &Label) -> bool {
-        let fixed = self.fixed();
-        let fewer = one.0[..fixed].iter().zip(&other.0[..fixed]).all(|(one, other)| one <= other);
-        fewer
-            && one.0[fixed..self.fields]
-                .iter()
-                .zip(&other.0[fixed..])
-                .all(|(one, other)| *one == 0 || one == other)
+        let (fixed, mine, theirs) = (self.fixed(), one.0.as_chunks::<8>().0, other.0.as_chunks::<8>().0);
+        // Few fields differ, so compare eight at a time.
+        for word in 0..self.fields.div_ceil(8) {
+            let mut different = u64::from_le_bytes(mine[word]) ^ u64::from_le_bytes(theirs[word]);
+            while different != 0 {
+                let byte = different.trailing_zeros() as usize / 8;
+                let at = word * 8 + byte;
+                if one.0[at] > if at < fixed { other.0[at] } else { 0 } {
+                    return false;
+                }
+                different &= !(0xff << (byte * 8));
+            }
+        }
+        true
     }
 }
 

@@ -2,7 +2,7 @@
 //! (causal pasts). Nothing here depends on the machine's type, so it is compiled once.
 
 use super::alive::{Acting, alive};
-use super::label::{Budgets, Label, Used};
+use super::label::{Budgets, Dated, Label, Used};
 use super::{Closed, StateKey, bit};
 use foldhash::fast::FixedState;
 use quorate_machine::NodeId;
@@ -12,13 +12,14 @@ use std::collections::{HashMap, VecDeque};
 pub(super) struct Local {
     pub(super) id: NodeId,
     pub(super) crashes: u8,
-    labels: Vec<Label>,
+    labels: Vec<Dated>,
     is_dirty: bool,
     pub(super) is_begun: bool,
     /// Bit sets of the messages that were delivered here, and of those whose delivery had an effect.
     tried: Vec<u64>,
     acts: Vec<u64>,
-    edges: Vec<Edge>,
+    /// Each edge, with the logical time at which labels were last propagated along it.
+    edges: Vec<(Edge, u64)>,
 }
 
 /// A local step that has an effect.
@@ -35,7 +36,7 @@ pub(super) struct Edge {
 /// A message that may be sent.
 #[derive(Clone, Default)]
 struct Incoming {
-    labels: Vec<Label>,
+    labels: Vec<Dated>,
     is_dirty: bool,
     /// The deliveries of this message that have an effect, as (local state, edge index) pairs.
     acts_at: Vec<(u32, u32)>,
@@ -58,6 +59,8 @@ pub(super) struct LocalGraph {
     message_index: HashMap<u128, u32, FixedState>,
     dirty_states: VecDeque<u32>,
     dirty_messages: VecDeque<(NodeId, u32)>,
+    /// The logical time: the number of propagations so far.
+    now: u64,
 }
 
 fn set(bits: &mut Vec<u64>, at: u32) {
@@ -79,6 +82,7 @@ impl LocalGraph {
             message_index: HashMap::default(),
             dirty_states: VecDeque::new(),
             dirty_messages: VecDeque::new(),
+            now: 0,
         }
     }
 
@@ -115,7 +119,7 @@ impl LocalGraph {
 
     pub(super) fn reach(&mut self, state: u32, label: Label) {
         let local = &mut self.states[state as usize];
-        if self.budgets.add(&mut local.labels, label) && !local.is_dirty {
+        if self.budgets.add(&mut local.labels, label, self.now) && !local.is_dirty {
             local.is_dirty = true;
             self.dirty_states.push_back(state);
         }
@@ -123,7 +127,7 @@ impl LocalGraph {
 
     pub(super) fn send(&mut self, to: NodeId, number: u32, label: Label) {
         let incoming = &mut self.inboxes[usize::from(to.0)][number as usize];
-        if self.budgets.add(&mut incoming.labels, label) && !incoming.is_dirty {
+        if self.budgets.add(&mut incoming.labels, label, self.now) && !incoming.is_dirty {
             incoming.is_dirty = true;
             self.dirty_messages.push_back((to, number));
         }
@@ -145,7 +149,9 @@ impl LocalGraph {
     pub(super) fn is_due(&self, state: u32, number: u32) -> bool {
         let Local { id, crashes, labels, tried, .. } = &self.states[state as usize];
         let sent = &self.inboxes[usize::from(id.0)][number as usize].labels;
-        let meets = |here: &Label| sent.iter().any(|sent| self.budgets.join(here, sent, *crashes).is_some());
+        let meets = |(here, _): &Dated| {
+            sent.iter().any(|(sent, _)| self.budgets.join(here, sent, *crashes).is_some())
+        };
         !bit(tried, number) && labels.iter().any(meets)
     }
 
@@ -166,7 +172,7 @@ impl LocalGraph {
         if let Some(number) = edge.message {
             self.inboxes[usize::from(local.id.0)][number as usize].acts_at.push((state, at as u32));
         }
-        local.edges.push(edge);
+        local.edges.push((edge, 0));
         at
     }
 
@@ -185,10 +191,12 @@ impl LocalGraph {
         }
     }
 
-    /// Propagates the labels of a local state along one of its edges.
+    /// Propagates the labels of a local state along one of its edges, except those that have passed it before.
     pub(super) fn follow(&mut self, state: u32, edge: usize) {
+        self.now += 1;
+        let since = std::mem::replace(&mut self.states[state as usize].edges[edge].1, self.now);
         let Local { id, crashes, labels, edges, .. } = &self.states[state as usize];
-        let Edge { message, used, to, is_forced, .. } = &edges[edge];
+        let Edge { message, used, to, is_forced, .. } = &edges[edge].0;
         let (id, to, crashes) = (*id, *to, *crashes);
         let after = self.states[to as usize].crashes;
         let mut pasts = Vec::new();
@@ -197,11 +205,12 @@ impl LocalGraph {
         };
         match message {
             _ if *is_forced => add(&self.budgets.nothing()),
-            None => labels.iter().for_each(add),
+            None => labels.iter().filter(|(_, added)| *added >= since).for_each(|(past, _)| add(past)),
             Some(number) => {
                 let sent = &self.inboxes[usize::from(id.0)][*number as usize].labels;
-                for here in labels {
-                    let joins = sent.iter().filter_map(|sent| self.budgets.join(here, sent, crashes));
+                for (here, reached) in labels {
+                    let new = sent.iter().filter(|(_, added)| *added.max(reached) >= since);
+                    let joins = new.filter_map(|(sent, _)| self.budgets.join(here, sent, crashes));
                     joins.for_each(|past| add(&past));
                 }
             }
@@ -210,8 +219,8 @@ impl LocalGraph {
             if to != state {
                 self.reach(to, past);
             }
-            for at in 0..self.states[state as usize].edges[edge].sends.len() {
-                let (to, number) = self.states[state as usize].edges[edge].sends[at];
+            for at in 0..self.states[state as usize].edges[edge].0.sends.len() {
+                let (to, number) = self.states[state as usize].edges[edge].0.sends[at];
                 self.send(to, number, past);
             }
         }
@@ -232,7 +241,7 @@ impl LocalGraph {
             let bits = if *open { vec![u64::MAX; widths[usize::from(local.id.0)]] } else { local.acts };
             acts.push(wide(bits, local.id));
             tried.push(wide(local.tried, local.id));
-            let mut next: Vec<u32> = local.edges.iter().map(|edge| edge.to).collect();
+            let mut next: Vec<u32> = local.edges.iter().map(|(edge, _)| edge.to).collect();
             next.sort_unstable();
             next.dedup();
             successors.push(next);

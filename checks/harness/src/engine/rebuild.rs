@@ -1,0 +1,84 @@
+//! Rebuilds the states of a large level from their parent links, so that the frontier need not store them.
+//!
+//! A level is ordered by the paths that lead to its states, so neighbours share most of their ancestors. A thread keeps
+//! the ancestors of the last state, and reaches the next one in two or three steps. Those steps work in the processor's
+//! cache, whereas a stored state has left it long before it is read and freed.
+//!
+//! Every rebuilt state must have the fingerprint that the table recorded. A search whose paths share too little goes
+//! back to storing its states.
+
+use stateright::Model;
+
+/// The successors of a level are not stored if it has at least this many states.
+const MIN_LEVEL: usize = 1 << 15;
+
+/// Rebuilding a level may take this many steps per state, plus as many as its expansion.
+const STEPS_PER_STATE: u64 = 3;
+
+/// Decides for each level whether its states are stored.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Policy {
+    /// Whether the states of this level must be rebuilt.
+    pub(super) rebuilds: bool,
+    /// Whether those of the next level are discarded.
+    pub(super) discards: bool,
+    is_too_slow: bool,
+}
+
+impl Policy {
+    /// Begins a level of `size` states.
+    pub(super) fn begin(&mut self, size: usize, can_rebuild: bool) {
+        self.rebuilds = self.discards;
+        self.discards = can_rebuild && size >= MIN_LEVEL && !self.is_too_slow;
+    }
+
+    /// Ends a level whose rebuilding took `steps` steps.
+    pub(super) fn end(&mut self, size: usize, transitions: u64, steps: u64) {
+        self.is_too_slow |= steps > size as u64 * STEPS_PER_STATE + transitions;
+    }
+}
+
+/// The ancestors of the last rebuilt state, by depth, each with its actions.
+pub(super) struct Ancestors<S, A> {
+    initial: Vec<S>,
+    states: Vec<(S, Vec<A>)>,
+}
+
+impl<S, A> Ancestors<S, A> {
+    pub(super) fn new() -> Self {
+        Ancestors { initial: Vec::new(), states: Vec::new() }
+    }
+}
+
+impl<S: Clone, A: Clone> Ancestors<S, A> {
+    /// Keeps `depth` ancestors, and takes the actions with the indices in `path`, from the last index to the first. At
+    /// depth 0 an index selects an initial state.
+    pub(super) fn follow(
+        &mut self,
+        model: &impl Model<State = S, Action = A>,
+        mut depth: usize,
+        mut path: &[u32],
+    ) -> Option<S> {
+        if self.initial.is_empty() {
+            self.initial = model.init_states();
+        }
+        loop {
+            let number = *path.split_off_last()? as usize;
+            let state = match self.states[..depth].last() {
+                None => self.initial.get(number)?.clone(),
+                Some((parent, actions)) => model.next_state(parent, actions.get(number)?.clone())?,
+            };
+            if path.is_empty() {
+                return Some(state);
+            }
+            match self.states.get_mut(depth) {
+                Some(ancestor) => ancestor.0 = state,
+                None => self.states.push((state, Vec::new())),
+            }
+            let (state, actions) = &mut self.states[depth];
+            actions.clear();
+            model.actions(state, actions);
+            depth += 1;
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! Finds the path to a state that was not stored (`rebuild.rs`), and verifies the state at its end.
+
+use super::expand::Buffers;
+use super::frontier::{Queue, unlink};
+use super::keep::Keep;
+use super::path::ROOT;
+use super::table::Table;
+use stateright::Model;
+
+/// One thread's position in the tree of parent links.
+#[derive(Default)]
+pub(super) struct Rebuilder {
+    /// The ids of the thread's [`Ancestors`](super::rebuild::Ancestors).
+    ids: Vec<u32>,
+    /// The ids between the last of those and the wanted state, and the actions that lead to them, deepest first.
+    missing: Vec<u32>,
+    path: Vec<u32>,
+    /// The number of steps taken in this level.
+    pub(super) steps: u64,
+}
+
+impl Rebuilder {
+    /// Finds the path to the state `id`, which has `depth` ancestors, from the deepest one that is at hand.
+    fn plan(&mut self, table: &Table, mut id: u32, mut depth: usize) {
+        self.missing.clear();
+        self.path.clear();
+        loop {
+            let (parent, action) = unlink(table.link(id));
+            self.missing.push(id);
+            self.path.push(action);
+            if parent == ROOT || self.ids.get(depth - 1) == Some(&parent) {
+                break;
+            }
+            (id, depth) = (parent, depth - 1);
+        }
+        self.ids.truncate(depth);
+        self.steps += self.path.len() as u64;
+    }
+
+    /// Puts the state `id`, which has `depth` ancestors, into the empty `queue`. Returns `false` if the model no longer
+    /// leads to it.
+    pub(super) fn rebuild<M: Model, K: Keep<M>>(
+        &mut self,
+        (model, keep, table): (&M, &K, &Table),
+        (id, depth): (u32, usize),
+        buffers: &mut Buffers<M>,
+        queue: &mut K::Queue,
+    ) -> bool {
+        self.plan(table, id, depth);
+        let print = keep.follow(model, (self.ids.len(), &self.path), buffers, queue);
+        if print.and_then(|print| table.find(print)) == Some(id) {
+            self.ids.extend(self.missing[1..].iter().rev());
+            return true;
+        }
+        // The model may list its actions in the order of a hash set. So try all of them, at every depth.
+        queue.pop();
+        self.ids.clear();
+        self.plan(table, id, depth);
+        let mut candidates = model.init_states();
+        for wanted in self.missing.iter().rev() {
+            self.steps += candidates.len() as u64;
+            let is_wanted = |state: &M::State| table.find(keep.fingerprint(model, state)) == Some(*wanted);
+            let Some(state) = candidates.drain(..).find(is_wanted) else { break };
+            if *wanted == id {
+                queue.push(keep.keep(state));
+                return true;
+            }
+            let mut actions = Vec::new();
+            model.actions(&state, &mut actions);
+            candidates.extend(actions.into_iter().filter_map(|action| model.next_state(&state, action)));
+        }
+        false
+    }
+}

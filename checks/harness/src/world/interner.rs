@@ -1,0 +1,126 @@
+//! Interns the parts of worlds, and caches the operations on them.
+//!
+//! A search meets few distinct nodes, histories and networks, in many combinations. Equal parts share one allocation,
+//! and an operation on a part is computed once. Values are interned by `Eq`, and operations are keyed by the serial
+//! numbers of allocations, so neither trusts a user's `Hash`. No serial number enters a fingerprint.
+
+use super::memo::{Eviction, Table};
+use super::{Shared, mix};
+use crate::expansion::Expansion;
+use std::any::Any;
+use std::hash::Hash;
+
+/// The kinds of interned values.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Part {
+    Node,
+    Disk,
+    Message,
+    Outputs,
+    Ghost,
+    Network,
+    Connections,
+}
+
+/// The cached operations.
+#[derive(Clone, Copy)]
+pub(super) enum Operation {
+    Observe,
+    Remove,
+    Send,
+    DropDead,
+    Read,
+    Carry,
+}
+
+/// An operation with all its arguments.
+#[derive(Clone, Copy)]
+pub(super) struct Key(Operation, u128);
+
+impl Operation {
+    /// This operation on `value`.
+    #[inline]
+    pub(super) fn on<T>(self, value: &Shared<T>) -> Key {
+        Key(self, mix(0, (self as u128) << 64 | u128::from(value.serial())))
+    }
+
+    fn result(self) -> Part {
+        match self {
+            Operation::Observe => Part::Ghost,
+            Operation::Remove | Operation::Send | Operation::DropDead => Part::Network,
+            Operation::Read | Operation::Carry => Part::Connections,
+        }
+    }
+}
+
+impl Key {
+    /// Adds an argument.
+    #[inline]
+    pub(super) fn and(self, argument: impl Into<u128>) -> Key {
+        Key(self.0, mix(self.1, argument.into()))
+    }
+}
+
+/// The interned values and the recent operations of one world.
+pub(crate) struct Interner {
+    values: Table,
+    results: Table,
+    /// Whether digests are computed eagerly. If not, nothing is interned or cached.
+    pub(super) is_digested: bool,
+}
+
+impl Interner {
+    pub(super) fn new() -> Self {
+        Interner {
+            values: Table::new(Eviction::Unused),
+            results: Table::new(Eviction::WhenFull),
+            is_digested: true,
+        }
+    }
+
+    /// Whether values are interned now.
+    pub(super) fn is_active(&self) -> bool {
+        self.is_digested && Expansion::is_active()
+    }
+
+    pub(super) fn clear(&self) {
+        self.results.clear();
+        self.values.clear();
+    }
+
+    /// Wraps `value`, or returns the allocation of an equal value.
+    pub(super) fn share<T: Eq + Hash + Any + Send + Sync>(&self, part: Part, value: T) -> Shared<T> {
+        let mut new = Shared::wrap(value, self.is_digested);
+        if !self.is_active() {
+            return new;
+        }
+        let key = new.digest() ^ part as u128;
+        if let Some(known) = self.values.get(key).map(Shared::from_any) {
+            return if known == new { known } else { new };
+        }
+        if part == Part::Message {
+            new.number_densely();
+        }
+        self.values.keep(key, new.to_any());
+        new
+    }
+
+    /// The cached result of an operation.
+    #[inline]
+    pub(super) fn result<T: Any + Send + Sync>(&self, key: Key) -> Option<Shared<T>> {
+        if self.is_active() { self.results.get(key.1).map(Shared::from_any) } else { None }
+    }
+
+    /// Interns and caches the result of an operation.
+    pub(super) fn computed<T: Eq + Hash + Any + Send + Sync>(&self, key: Key, value: T) -> Shared<T> {
+        self.remember(key, self.share(key.0.result(), value))
+    }
+
+    /// Caches the result of an operation.
+    pub(super) fn remember<T: Any + Send + Sync>(&self, key: Key, value: Shared<T>) -> Shared<T> {
+        if self.is_active() {
+            self.results.keep(key.1, value.to_any());
+        }
+        value
+    }
+}

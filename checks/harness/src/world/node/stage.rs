@@ -1,0 +1,299 @@
+//! Executes one step of a replica.
+
+use super::{Checkable, Cut, Node, Outputs, Step, Transition, Writes};
+use crate::world::{
+    Codec, Envelope, Observation, Persistence, RestartPolicy, Scope, Shared,
+    idle::IdleMessages,
+    interner::{Interner, Part},
+};
+use quorate_machine::{Driver, Machine, NodeId, Output};
+use std::{collections::VecDeque, sync::atomic::AtomicBool};
+
+/// Starts a replica for the first time. Its first writes are synced, because a scope begins with all replicas
+/// up.
+pub(crate) fn boot<M: Checkable, G>(scope: &Scope<M, G>, interner: &Interner, id: NodeId) -> Transition<M> {
+    let down = Node {
+        ignored: IdleMessages::default(),
+        driver: None,
+        durable: Shared::new((scope.disk)(id, 0)),
+        unsynced: VecDeque::new(),
+        log: Vec::new(),
+        lost: 0,
+    };
+    let writes = Writes { now: Persistence::Atomic, after_crash: Persistence::Atomic };
+    let mut stage = Stage::new(scope, interner, id, down.clone(), writes, None);
+    stage.restart();
+    stage.finish(&Shared::new(down))
+}
+
+/// Performs `step` on `node`. If `cut` is given, a crash interrupts the step at that point.
+pub(crate) fn perform<'s, M: Checkable, G>(
+    scope: &'s Scope<M, G>,
+    interner: &'s Interner,
+    id: NodeId,
+    node: Node<M>,
+    step: &Step<M>,
+    writes: Writes,
+    cut: Option<Cut>,
+) -> Stage<'s, M, G> {
+    let mut stage = Stage::new(scope, interner, id, node, writes, cut);
+    match step {
+        Step::Crash { keep } => stage.crash(*keep),
+        Step::Wipe => stage.wipe(),
+        Step::Restart => stage.restart(),
+        Step::Sync => stage.sync(),
+        Step::Message(envelope) => {
+            stage.drive(|driver, out| driver.message(envelope.from, envelope.message.clone(), out));
+        }
+        Step::Timer(kind) => stage.drive(|driver, out| driver.timer(*kind, out)),
+        Step::Request { id, request } => {
+            stage.seen.push(Observation::Requested { id: *id, request: request.clone() });
+            stage.drive(|driver, out| driver.request(*id, request.clone(), out));
+        }
+    }
+    if let Some(cut) = cut {
+        stage.crash(cut.keep);
+    }
+    stage
+}
+
+/// The working state of a replica during one step.
+pub(crate) struct Stage<'s, M: Machine, G> {
+    scope: &'s Scope<M, G>,
+    interner: &'s Interner,
+    id: NodeId,
+    pub(crate) node: Node<M>,
+    writes: Writes,
+    seen: Vec<Observation<M>>,
+    unsynced_at: Vec<usize>,
+    /// The number of outputs left before a crash interrupts the step; `None` if no crash does.
+    outputs_left: Option<usize>,
+    /// Whether an output is out of scope, such as a message to a node that does not exist.
+    out_of_scope: bool,
+    is_early: bool,
+    set: Vec<M::TimerKind>,
+}
+
+impl<'s, M: Checkable, G> Stage<'s, M, G> {
+    fn new(
+        scope: &'s Scope<M, G>,
+        interner: &'s Interner,
+        id: NodeId,
+        node: Node<M>,
+        writes: Writes,
+        cut: Option<Cut>,
+    ) -> Self {
+        let outputs_left = cut.map(|cut| cut.outputs);
+        let unsynced_at = vec![node.unsynced.len()];
+        Stage {
+            scope,
+            interner,
+            id,
+            node,
+            writes,
+            seen: Vec::new(),
+            unsynced_at,
+            outputs_left,
+            out_of_scope: false,
+            is_early: false,
+            set: Vec::new(),
+        }
+    }
+
+    fn drive(&mut self, input: impl FnOnce(&mut Driver<M>, &mut Vec<Output<M>>)) {
+        let mut out = Vec::new();
+        let Some(driver) = &mut self.node.driver else { return };
+        input(driver, &mut out);
+        self.perform_outputs(out);
+        while self.writes.now == Persistence::Atomic && !self.node.unsynced.is_empty() && !self.cut_off() {
+            self.sync_writes(self.node.unsynced.len());
+        }
+    }
+
+    /// Syncs the writes before the next pending write barrier.
+    fn sync(&mut self) {
+        if let Some(writes) = self.node.next_sync() {
+            self.sync_writes(writes);
+        }
+    }
+
+    fn sync_writes(&mut self, writes: usize) {
+        self.make_durable(writes);
+        let mut out = Vec::new();
+        if let Some(driver) = &mut self.node.driver {
+            driver.persisted(writes, &mut out);
+        }
+        self.perform_outputs(out);
+    }
+
+    fn make_durable(&mut self, writes: usize) {
+        let mut durable = M::Durable::clone(&self.node.durable);
+        for write in self.node.unsynced.drain(..writes) {
+            (self.scope.persist)(&mut durable, &write);
+            if let Some(codec) = &self.scope.codec {
+                codec.append(&mut self.node.log, &write);
+            }
+            self.seen.push(Observation::Durable(write));
+        }
+        self.node.durable = self.interner.share(Part::Disk, durable);
+    }
+
+    fn cut_off(&self) -> bool {
+        self.outputs_left == Some(0)
+    }
+
+    fn perform_outputs(&mut self, outputs: Vec<Output<M>>) {
+        for output in outputs {
+            if self.cut_off() {
+                return;
+            }
+            let is_shown = matches!(output, Output::Send { .. } | Output::Reply { .. });
+            self.is_early |= is_shown && !self.node.unsynced.is_empty() && self.scope.loses_no_write();
+            match output {
+                Output::Send { to, message } => {
+                    let message = self.through_bytes(message);
+                    self.out_of_scope |= to.0 >= self.scope.replicas;
+                    self.seen.push(Observation::Sent { to, message });
+                }
+                Output::Write(write) => self.node.unsynced.push_back(write),
+                Output::Reply { id, response } => self.seen.push(Observation::Replied { id, response }),
+                Output::Publish(notice) => self.seen.push(Observation::Published(notice)),
+                // The driver tracks the armed timers; a world has no real clock.
+                Output::SetTimer(kind) => {
+                    self.out_of_scope |= self.scope.timer_budget(self.id, kind).is_none();
+                    self.set.push(kind);
+                }
+                Output::CancelTimer(_) => {}
+            }
+            self.unsynced_at.push(self.node.unsynced.len());
+            if let Some(left) = &mut self.outputs_left {
+                *left -= 1;
+            }
+        }
+    }
+
+    fn through_bytes(&self, message: M::Message) -> M::Message {
+        let Some(codec) = &self.scope.codec else { return message };
+        let bytes = codec.encode_message(&message);
+        match codec.decode_message(&bytes) {
+            Some(decoded) => decoded,
+            None => panic!("{message:?} does not decode from its own {} bytes", bytes.len()),
+        }
+    }
+
+    fn crash(&mut self, keep: usize) {
+        let keep = keep.min(self.node.unsynced.len());
+        self.make_durable(keep);
+        if let Some(codec) = self.scope.codec.clone() {
+            self.recover_from_torn_log(&*codec);
+        }
+        self.go_down();
+        self.restart_if_immediate();
+    }
+
+    fn wipe(&mut self) {
+        let disk = M::Durable::clone(&self.node.durable);
+        self.go_down();
+        self.seen.push(Observation::DiskLost(disk));
+        self.node.lost += 1;
+        self.node.durable = Shared::new((self.scope.disk)(self.id, self.node.lost));
+        self.node.log.clear();
+        self.restart_if_immediate();
+    }
+
+    fn go_down(&mut self) {
+        self.node.unsynced.clear();
+        self.node.driver = None;
+        self.set.clear();
+        self.writes.now = self.writes.after_crash;
+        self.seen.push(Observation::Crashed);
+    }
+
+    fn restart_if_immediate(&mut self) {
+        if self.scope.comeback == RestartPolicy::AtOnce && self.scope.role_of(self.id).comes_back {
+            self.outputs_left = None;
+            self.restart();
+        }
+    }
+
+    /// Simulates a torn write: appends half of the first lost record, and checks that recovery truncates it.
+    fn recover_from_torn_log(&mut self, codec: &dyn Codec<M>) {
+        let synced = self.node.log.len();
+        if let Some(lost) = self.node.unsynced.front() {
+            let mut torn = Vec::new();
+            codec.append(&mut torn, lost);
+            self.node.log.extend_from_slice(&torn[..torn.len() / 2]);
+        }
+        let (writes, whole) = codec.recover(&self.node.log);
+        assert_eq!(
+            whole, synced,
+            "replica {}: recovery kept {whole} bytes, expected the {synced} synced bytes",
+            self.id
+        );
+        let mut durable = (self.scope.disk)(self.id, self.node.lost);
+        for write in &writes {
+            (self.scope.persist)(&mut durable, write);
+        }
+        assert_eq!(
+            durable, *self.node.durable,
+            "replica {}: the recovered state differs from the synced one",
+            self.id
+        );
+        self.node.log.truncate(whole);
+    }
+
+    fn restart(&mut self) {
+        let mut out = Vec::new();
+        let driver = Driver::start_checked(&self.scope.config, self.id, &*self.node.durable, &mut out);
+        self.node.driver = Some(driver);
+        self.seen.push(Observation::Restarted);
+        self.perform_outputs(out);
+        while self.writes.now == Persistence::Atomic && !self.node.unsynced.is_empty() {
+            self.sync_writes(self.node.unsynced.len());
+        }
+    }
+
+    /// Whether the step has shown nothing to the rest of the world.
+    fn is_silent(&self) -> bool {
+        self.seen.is_empty() && (self.set.is_empty() || !self.scope.resets_matter())
+    }
+
+    /// Whether the step, which began in `before`, has had no effect.
+    pub(crate) fn is_idle(&self, before: &Node<M>) -> bool {
+        self.is_silent() && self.node == *before
+    }
+
+    pub(crate) fn finish(mut self, before: &Shared<Node<M>>) -> Transition<M> {
+        if let Some(driver) = &mut self.node.driver {
+            driver.shrink_to_fit();
+        }
+        let is_silent = self.is_silent();
+        // Random runs need not recognise a stutter that has an observable effect.
+        let is_same = (self.interner.is_digested || self.seen.is_empty()) && self.node == **before;
+        let node = if is_same { before.clone() } else { self.interner.share(Part::Node, self.node) };
+        let mut sends = Vec::new();
+        for seen in &self.seen {
+            if let Observation::Sent { to, message } = seen {
+                let envelope = Envelope { to: *to, from: self.id, message: message.clone() };
+                sends.push(self.interner.share(Part::Message, envelope));
+            }
+        }
+        let Stage { interner, id, seen, unsynced_at, set, out_of_scope, is_early, .. } = self;
+        let (known, out_of_scope) = (AtomicBool::new(false), AtomicBool::new(out_of_scope || is_early));
+        let outputs = Outputs { id, seen, sends, unsynced_at, set };
+        let outputs = if interner.is_active() {
+            interner.share(Part::Outputs, outputs)
+        } else {
+            Shared::wrap(outputs, false)
+        };
+        Transition {
+            node,
+            outputs,
+            idle: is_same && is_silent,
+            known,
+            out_of_scope,
+            is_early,
+            first_ghost: Default::default(),
+        }
+    }
+}

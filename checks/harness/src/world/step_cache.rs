@@ -1,0 +1,112 @@
+//! The cache of replica steps.
+//!
+//! A machine is deterministic, so a step is a function of the replica's state and the input. A search meets the same
+//! pair in many global states, and computes it once. A sample of the hits is computed again.
+
+use super::{
+    Checkable, Envelope, Event, Ghost, Persistence, Shared, World, WorldModel,
+    acting::step_of,
+    digest, mix,
+    node::{self, Cut, Node, Step, Transition, Writes},
+};
+use quorate_machine::NodeId;
+use std::sync::Arc;
+
+/// The key of a delivery, from the cached digests of the node and the message.
+#[inline]
+fn delivery_key(node: u128, envelope: u128, writes: Writes) -> u128 {
+    mix(node, envelope ^ u128::from(writes.now == Persistence::Atomic))
+}
+
+impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+    pub(super) fn transition(&self, world: &World<M, G>, event: &Event<M>) -> Option<Arc<Transition<M>>> {
+        let (id, step, cut) = step_of(self.scope(), world, event)?;
+        let node = world.nodes.get(usize::from(id.0))?;
+        Some(self.local(id, node, &step, self.writes(world.left.crashes.of(id)), cut))
+    }
+
+    /// When the writes of a replica become durable, given that it may crash `crashes` more times. Writes are
+    /// atomic if no crash could lose them.
+    #[inline]
+    pub(super) fn writes(&self, crashes: u8) -> Writes {
+        let persistence = |crashes: u8| {
+            if self.scope().foretold && crashes == 0 { Persistence::Atomic } else { self.scope().persistence }
+        };
+        Writes { now: persistence(crashes), after_crash: persistence(crashes.saturating_sub(1)) }
+    }
+
+    pub(super) fn local(
+        &self,
+        id: NodeId,
+        node: &Shared<Node<M>>,
+        step: &Step<M>,
+        writes: Writes,
+        cut: Option<Cut>,
+    ) -> Arc<Transition<M>> {
+        let compute = || {
+            node::perform(self.scope(), &self.interner, id, Node::clone(node), step, writes, cut).finish(node)
+        };
+        let Some(steps) = &self.steps else { return Arc::new(compute()) };
+        let key = match (step, cut) {
+            (Step::Message(envelope), None) => delivery_key(node.digest(), envelope.digest(), writes),
+            _ => digest(&(id, node, step, writes, cut)),
+        };
+        let Some(transition) = steps.get(key) else { return steps.keep(key, compute()) };
+        if self.reducing.is_sampled(key) {
+            self.reducing.compare(&transition, &compute(), step);
+        }
+        transition
+    }
+
+    /// Like [`WorldModel::idle_delivery`], for the messages of one world in turn. `spare` is the copy of a receiver that
+    /// the last delivery left unchanged, which saves the next one a clone.
+    pub(super) fn is_ignored(
+        &self,
+        world: &World<M, G>,
+        envelope: &Shared<Envelope<M::Message>>,
+        spare: &mut Option<(NodeId, Node<M>)>,
+    ) -> bool {
+        let id = envelope.to;
+        let Some(node) = world.nodes.get(usize::from(id.0)) else { return true };
+        let Some(steps) = self.steps.as_ref().filter(|_| envelope.is_numbered_densely()) else {
+            return self.idle_delivery(world, envelope);
+        };
+        let writes = self.writes(world.left.crashes.of(id));
+        let key = delivery_key(node.digest(), envelope.digest(), writes);
+        let context = self.serial * 2 + u64::from(writes.now == Persistence::Atomic);
+        let known = node.ignored.get(context, envelope.serial());
+        if let Some(is_idle) = known
+            && !self.reducing.is_sampled(key)
+        {
+            return is_idle;
+        }
+        let step = Step::Message(envelope.clone());
+        let copy = match spare.take() {
+            Some((of, copy)) if of == id => copy,
+            _ => Node::clone(node),
+        };
+        let stage = node::perform(self.scope(), &self.interner, id, copy, &step, writes, None);
+        let is_idle = stage.is_idle(node);
+        if is_idle {
+            *spare = Some((id, stage.node));
+        } else if let Some(cached) = steps.get(key) {
+            self.reducing.compare(&cached, &stage.finish(node), &step);
+        } else {
+            steps.keep(key, stage.finish(node));
+        }
+        match known {
+            None => node.ignored.set(context, envelope.serial(), is_idle),
+            Some(was_idle) if was_idle != is_idle => self.reducing.fail_determinism(&step),
+            Some(_) => {}
+        }
+        is_idle
+    }
+
+    /// Identifies the history in `world` together with the outputs of `event`; `None` unless both are interned.
+    pub(crate) fn observed(&self, world: &World<M, G>, event: &Event<M>) -> Option<u128> {
+        self.interner.is_active().then(|| {
+            let outputs = self.transition(world, event).map_or(u64::MAX, |step| step.outputs.serial());
+            u128::from(world.ghost.serial()) << 64 | u128::from(outputs)
+        })
+    }
+}
