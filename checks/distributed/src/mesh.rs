@@ -12,7 +12,7 @@ use std::io;
 use std::mem::ManuallyDrop;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use timely::communication::allocator::ProcessBuilder;
 use timely::communication::allocator::zero_copy::initialize::initialize_networking_from_sockets;
 use timely::communication::{Allocator, Hooks};
@@ -61,7 +61,8 @@ impl Mesh {
             initialize_networking_from_sockets(threads, links.streams(), links.index, 1, hooks)?;
         std::mem::forget(guard);
         let allocator = Allocator::Tcp(builders.remove(0).build());
-        let mut worker = ManuallyDrop::new(Worker::new(Config::default(), allocator, None));
+        // Without a clock, a timely worker spins instead of parking.
+        let mut worker = ManuallyDrop::new(Worker::new(Config::default(), allocator, Some(Instant::now())));
         let (mut input, inbox) = (
             ManuallyDrop::new(Handle::<u64, CapacityContainerBuilder<Vec<Message>>>::new()),
             Rc::<RefCell<Inbox>>::default(),

@@ -37,7 +37,12 @@ fn a_loss_cuts_random_runs() {
 
 #[test]
 fn a_silent_worker_is_lost_after_the_timeout() {
-    assert_lost(&check("lost --scope silent --processes 3 --peer-timeout 10"), "2 (127.0.0.1:");
+    let checked = check("lost --scope silent --processes 3 --peer-timeout 10");
+    assert_lost(&checked, "2 (127.0.0.1:");
+    // Without this file, wall time is reported instead.
+    if std::path::Path::new("/proc/thread-self/schedstat").exists() {
+        assert!(checked.cpu_seconds < 3.0, "expected a waiting process not to spin: {}", checked.cpu_seconds);
+    }
 }
 
 #[test]

@@ -14,6 +14,8 @@ pub(crate) struct Checked {
     pub(crate) text: String,
     /// The JSON lines, without times.
     pub(crate) results: Vec<Value>,
+    /// The most CPU time that a check reported.
+    pub(crate) cpu_seconds: f64,
     /// The states of each trace, by file name.
     pub(crate) traces: BTreeMap<String, Value>,
 }
@@ -40,13 +42,14 @@ fn check_with_file(arguments: &str, hosts: &str) -> Checked {
     let parse = |text: &str| serde_json::from_str::<Value>(text).unwrap();
     let mut results: Vec<_> =
         fs::read_to_string(folder.path().join("results")).unwrap_or_default().lines().map(parse).collect();
-    results.iter_mut().for_each(|result| result["cpu_seconds"] = Value::Null);
+    let cpu_seconds =
+        results.iter_mut().filter_map(|result| result["cpu_seconds"].take().as_f64()).fold(0.0, f64::max);
     let states = |file: &str| {
         (file.to_owned(), parse(&fs::read_to_string(folder.path().join(file)).unwrap())["states"].take())
     };
     let traces = results.iter().filter_map(|result| result["trace"].as_str()).map(states).collect();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    Checked { code: output.status.code(), text, results, traces }
+    Checked { code: output.status.code(), text, results, cpu_seconds, traces }
 }
 
 impl Checked {
