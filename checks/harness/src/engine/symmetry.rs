@@ -14,6 +14,7 @@
 //! with the values of the step claims on the way there. The two states may still differ further ahead, so the
 //! sampled state must also be a permutation of the first: an image of it, an image of an image, and so on.
 
+use super::expand::Buffers;
 use super::fingerprint::fingerprint;
 use super::keep::{Flaws, Keep};
 use super::sample::{Store, lock};
@@ -313,6 +314,19 @@ where
 
     fn is_exact(&self) -> bool {
         false
+    }
+
+    fn follow(
+        &self,
+        model: &M,
+        (depth, path): (usize, &[u32]),
+        buffers: &mut Buffers<M>,
+        queue: &mut Self::Queue,
+    ) -> Option<u128> {
+        let state = buffers.ancestors.follow(model, depth, path)?;
+        let print = self.print(&state);
+        queue.push_back(self.keep(state));
+        Some(print)
     }
 
     fn is_quotient(&self) -> bool {

@@ -1,13 +1,13 @@
 //! Rebuilds and examines the states that are assigned to this process.
 
-use super::replay::{follow, repeat};
+use super::replay::repeat;
 use super::summary::{End, Flaws, Location, Merged, Summary};
 use crate::distributed::{Next, SearchShare, decode, encode, take_evidence};
 use crate::engine::clock::thread_nanoseconds;
 use crate::engine::conclude::{MAX_SEARCHES, once};
 use crate::engine::control::Control;
 use crate::engine::expand::{Buffers, Notes, Rules, Visit};
-use crate::engine::frontier::{Chunk, Queue, unlink};
+use crate::engine::frontier::{Queue, unlink};
 use crate::engine::keep::Keep;
 use crate::engine::options::{Options, Stop};
 use crate::engine::purity::{self, Examiner, Initial, Purity};
@@ -15,6 +15,7 @@ use crate::engine::sample;
 use crate::engine::search::{Progress, Search};
 use crate::engine::subject::Subject;
 use crate::engine::tally::{Position, Tally};
+use crate::expansion::Expansion;
 use crate::guard::{caught, quietly};
 use crate::plural::plural;
 use quorate_spec::Shape;
@@ -50,12 +51,9 @@ pub(super) struct Share<'a, M: Model, K: Keep<M>, S> {
     level: Level,
     notes: Notes,
     buffers: Buffers<M>,
-    initial: Vec<M::State>,
-    /// The states along the most recent path.
-    trail: Vec<M::State>,
+    /// The end of the most recent path, reversed.
+    suffix: Vec<u32>,
     queue: K::Queue,
-    /// An empty chunk, for `Keep::store`.
-    unused: Chunk<K::Queue>,
     /// The rest of the previous level, followed by the expanded states of this one, if they are retained.
     parents: VecDeque<M::State>,
 }
@@ -69,22 +67,22 @@ where
     pub(super) fn new(model: &'a M, keep: &'a K, subject: S, options: &'a Options, process: usize) -> Self {
         let claims = subject.claims(model);
         let tally = Tally::new(claims.len(), &subject.kinds(model));
+        let mut notes = Notes::new(tally.clone());
+        notes.policy.discards = true;
         Share {
             search: Search { model, keep, subject, claims, options, purity: Purity::new() },
             control: Control::new(options, 0),
             progress: None,
-            merged: Merged::new(tally.clone()),
+            merged: Merged::new(tally),
             flaws: Flaws::default(),
             began: thread_nanoseconds(),
             process,
             attempts: 1,
             level: Level::default(),
-            notes: Notes::new(tally),
+            notes,
             buffers: Buffers::<M>::new(),
-            initial: Vec::new(),
-            trail: Vec::new(),
+            suffix: Vec::new(),
             queue: K::Queue::default(),
-            unused: Chunk::new(),
             parents: VecDeque::new(),
         }
     }
@@ -98,6 +96,8 @@ where
         if self.level.has_diverged || self.level.panic.is_some() {
             return;
         }
+        // These steps use the same caches as those of an expansion.
+        let _expansion = Expansion::of(&());
         match caught(|| push(self)) {
             Ok(Some(sum)) => {
                 self.level.checksum = self.level.checksum.wrapping_add(sum);
@@ -142,10 +142,6 @@ where
                 }
                 self.parents.extend(level.retains.then_some(state));
             }
-            if index % 8 == 0 {
-                // Drop the successors while their memory is still hot.
-                keep.store(model, &mut self.buffers, &[], &mut self.unused);
-            }
             if take_evidence() {
                 level.evidence.push(index);
             }
@@ -188,17 +184,15 @@ where
     fn begin(&mut self) -> Vec<(u128, u32)> {
         let Search { model, keep, subject, .. } = self.search;
         let roots = quietly(|| {
+            let _expansion = Expansion::of(&());
             subject.before(model);
             let progress = self.progress.insert(self.search.begin().ok()?);
             progress.frontier.chunks.clear();
-            (self.initial, self.merged) = (model.init_states(), Merged::new(progress.total.clone()));
+            self.merged = Merged::new(progress.total.clone());
+            let initial = model.init_states();
             let table = progress.table.get_mut().ok()?;
             let numbers = progress.frontier.order.iter().map(|id| unlink(table.link(*id)).1);
-            Some(
-                numbers
-                    .map(|number| (keep.fingerprint(model, &self.initial[number as usize]), number))
-                    .collect(),
-            )
+            Some(numbers.map(|number| (keep.fingerprint(model, &initial[number as usize]), number)).collect())
         });
         let roots = roots.ok().flatten();
         self.level.has_diverged = roots.is_none();
@@ -226,11 +220,12 @@ where
     }
 
     fn push_path(&mut self, shared: usize, path: &[u32]) {
-        self.rebuild(1, |Share { search, initial, trail, queue, .. }| {
-            let state = follow(search.model, initial, trail, shared, path)?;
-            let print = search.keep.fingerprint(search.model, &state);
-            queue.push(search.keep.keep(state));
-            Some(print)
+        self.rebuild(1, |Share { search, suffix, buffers, queue, .. }| {
+            suffix.clear();
+            for number in path[shared..].iter().rev() {
+                suffix.push(*number);
+            }
+            search.keep.follow(search.model, (shared, suffix), buffers, queue)
         });
     }
 
@@ -306,7 +301,7 @@ where
         let before = self.merged.total.found;
         for (process, summary) in (0..).zip(summaries) {
             if self.process == 0 && process > 0 && !self.merged.is_partial {
-                repeat(&self.search, &self.initial, &summary.evidence);
+                repeat(&self.search, &summary.evidence);
             }
             let shape = |claim: usize| self.search.claims[claim].shape();
             self.merged.add(process, summary, &|claim| {
