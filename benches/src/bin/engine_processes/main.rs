@@ -5,13 +5,14 @@
 
 use quorate::prelude::*;
 use quorate_allocator as _;
+use quorate_checks_lock::frontend::scopes::{lagging, model};
 use quorate_checks_lock::{expiry::scopes::long_term, refine::expiry::refining};
 use quorate_model_checks::calibration::two_phase_commit::{TwoPhaseCommit, packed::PackedTwoPhaseCommit};
 use serde_json::Value;
 use std::process::{Command, ExitCode};
 use std::time::Instant;
 
-const SCOPES: [&str; 4] = ["2pc-9", "2pc-9-u64", "long-term", "2pc-7-planted"];
+const SCOPES: [&str; 5] = ["2pc-9", "2pc-9-u64", "lagging", "long-term", "2pc-7-planted"];
 
 fn registry() -> Registry {
     let rich = |scope, model| Search::new("bench", "2pc", model, Form::debug()).scope(scope, "");
@@ -20,8 +21,9 @@ fn registry() -> Registry {
     registry
         .add(rich(SCOPES[0], TwoPhaseCommit::new(9)))
         .add(Search::new("bench", "packed", packed, Form::debug()).scope(SCOPES[1], ""))
-        .add(Search::new("bench", "expiry", refining(long_term()), Form::debug()).scope(SCOPES[2], ""))
-        .add(rich(SCOPES[3], TwoPhaseCommit::planted(7)).violated("2PC-1", None));
+        .add(Search::new("bench", "frontend", model(lagging()), Form::debug()).scope(SCOPES[2], ""))
+        .add(Search::new("bench", "expiry", refining(long_term()), Form::debug()).scope(SCOPES[3], ""))
+        .add(rich(SCOPES[4], TwoPhaseCommit::planted(7)).violated("2PC-1", None));
     quorate_distributed::enable(&mut registry);
     registry
 }
