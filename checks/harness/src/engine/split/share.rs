@@ -220,12 +220,15 @@ where
     }
 
     fn push_path(&mut self, shared: usize, path: &[u32]) {
-        self.rebuild(1, |Share { search, suffix, buffers, queue, .. }| {
+        self.rebuild(1, |Share { search, suffix, buffers, queue, notes, .. }| {
             suffix.clear();
             for number in path[shared..].iter().rev() {
                 suffix.push(*number);
             }
-            search.keep.follow(search.model, (shared, suffix), buffers, queue)
+            let print = search.keep.follow(search.model, (shared, suffix), buffers, queue)?;
+            // A step that leads back to this state then needs no lookup.
+            notes.recent.knew(print, 0);
+            Some(print)
         });
     }
 
