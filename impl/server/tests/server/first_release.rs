@@ -11,7 +11,7 @@ use crate::zookeeper::installed::{require, succeeds};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-const COMMIT: &str = "8d9a49a5a3f4e113fe42f431bda7adf4ec0901ae";
+const COMMIT: &str = "093f4ee486fef3f3c9b9aaf53928545ce15e44d0";
 
 pub(crate) fn program() -> Option<PathBuf> {
     if let Some(path) = std::env::var_os("QUORATE_FIRST_RELEASE") {

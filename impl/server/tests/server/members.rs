@@ -99,8 +99,8 @@ fn a_change_that_is_unsafe_or_invalid_is_refused_with_its_reason() {
         (format!("add 4 --peer-addr {taken}"), "servers 2 and 4 would have the same peer address"),
         (format!("add 2 --peer-addr {}", absent.peer_addr()), "server 2 is already a member"),
         ("add 4 --peer-addr nowhere".to_owned(), "expected HOST:PORT"),
-        ("add 4 --peer-addr 127.0.0.1:0".to_owned(), "give its real host and port"),
-        ("add 4 --peer-addr d.invalid:2888".to_owned(), "must prove a shared secret"),
+        ("add 4 --observer --peer-addr 127.0.0.1:0".to_owned(), "give its real host and port"),
+        ("add 4 --observer --peer-addr d.invalid:2888".to_owned(), "must prove a shared secret"),
     ];
     cases.iter().for_each(|(command, reason)| assert_fails(member(&cluster[0], command), reason));
     wait_for_list(&cluster[0], "configuration 0:");
