@@ -34,6 +34,10 @@ struct Liveness;
 struct Locks;
 
 #[cfg(doctest)]
+#[doc = include_str!("reasons.md")]
+struct Reasons;
+
+#[cfg(doctest)]
 #[doc = include_str!("paxos.md")]
 struct Paxos;
 

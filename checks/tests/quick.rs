@@ -74,3 +74,16 @@ fn every_kind_of_check_is_in_the_quick_tier() {
         assert!(registry.checks().iter().any(is_quick), "{kind}");
     }
 }
+
+#[test]
+fn every_property_that_a_run_can_violate_gives_a_reason() {
+    let registry = quorate_checks::registry();
+    let mut silent = std::collections::BTreeSet::new();
+    for live in registry.models() {
+        let own = live.identity();
+        silent.extend(
+            live.without_reason().into_iter().map(|id| format!("{}/{} {id}", own.protocol, own.model)),
+        );
+    }
+    assert!(silent.is_empty(), "return a `Result` from these properties, or add `.because(..)`: {silent:#?}");
+}

@@ -24,19 +24,40 @@ struct PropertyResult {
     property: String,
     verdict: String,
     unique_states: u64,
+    trace: Option<String>,
 }
 
 /// The state count and verdicts of each check as text, by the identity of the check.
 type Table = BTreeMap<String, String>;
 
-/// Fails if the results in the file `json` differ from the pinned ones.
+/// Fails if the results in the file `json` differ from the pinned ones, or if a violation has no reason.
 pub(crate) fn compare(root: &Path, json: &Path) -> Result<()> {
     let pinned = fs::read_to_string(root.join(FILE)).with_context(|| format!("cannot read {FILE}"))?;
     let mut problems = differences(&parse(&pinned), &summarise(&root.join(json))?);
     if !problems.is_empty() {
         problems.push(format!("if this is intended, rewrite {FILE}: cargo run --bin quorate-ci -- pin"));
     }
+    for result in read(&root.join(json))?.into_iter().filter(|result| result.verdict == "violated") {
+        let Some(trace) = &result.trace else { continue };
+        if lacks_reason(&root.join(trace))? {
+            problems.push(format!(
+                "{trace}: {} gives no reason for its violation, so it is guessed",
+                result.property
+            ));
+        }
+    }
     fail_on(&problems)
+}
+
+/// Whether the trace in `file` violates its property without a reason. A panic is its own reason.
+fn lacks_reason(file: &Path) -> Result<bool> {
+    let text = fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
+    let trace: serde_json::Value =
+        serde_json::from_str(&text).with_context(|| format!("invalid trace {}", file.display()))?;
+    let (check, rows) = (&trace["harness"]["check"], trace["harness"]["properties"].as_array());
+    let row = rows.into_iter().flatten().find(|row| row["name"] == check["property"]);
+    Ok(check["verdict"] != "panicked"
+        && !row.is_some_and(|row| row["why"][check["at"].to_string()].is_string()))
 }
 
 /// Replaces the pinned results by those in the file `json`, and prints the differences.
@@ -66,12 +87,16 @@ fn parse(text: &str) -> Table {
     rows.map(|(check, result)| (check.to_owned(), result.to_owned())).collect()
 }
 
-fn summarise(json: &Path) -> Result<Table> {
+fn read(json: &Path) -> Result<Vec<PropertyResult>> {
     let text = fs::read_to_string(json).with_context(|| format!("cannot read {}", json.display()))?;
+    text.lines()
+        .map(|line| serde_json::from_str(line).with_context(|| format!("invalid result {line}")))
+        .collect()
+}
+
+fn summarise(json: &Path) -> Result<Table> {
     let mut checks: BTreeMap<String, Vec<PropertyResult>> = BTreeMap::new();
-    for line in text.lines() {
-        let result: PropertyResult =
-            serde_json::from_str(line).with_context(|| format!("invalid result {line}"))?;
+    for result in read(json)? {
         let identity = format!("{}/{}/{}/{}", result.protocol, result.check, result.model, result.scope);
         checks.entry(identity).or_default().push(result);
     }
@@ -114,6 +139,22 @@ mod tests {
             "property": property, "verdict": verdict, "unique_states": 120,
         });
         format!("{line}\n")
+    }
+
+    #[test]
+    fn a_violation_without_a_reason_fails() {
+        let (fixture, line) =
+            (Fixture::new(), result("a", "S1", "violated").replace('{', r#"{"trace":"t.json","#));
+        pin(&fixture.write(FILE, "").write("run.json", &line).root, "run.json".as_ref()).unwrap();
+        let check = |name: &str, step: &str| {
+            let check = serde_json::json!({ "verdict": "violated", "property": "S1", "at": 2 });
+            let row = serde_json::json!({ "name": name, "why": { step: "1 is not 2" } });
+            let trace = serde_json::json!({ "harness": { "check": check, "properties": [row] } });
+            compare(&fixture.write("t.json", &trace.to_string()).root, "run.json".as_ref())
+        };
+        check("S1", "2").unwrap();
+        assert_fails(check("S1", "1"), "t.json: S1 gives no reason");
+        assert_fails(check("S2", "2"), "t.json: S1 gives no reason");
     }
 
     #[test]

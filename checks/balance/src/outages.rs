@@ -17,7 +17,8 @@ use quorate_core::balance::{
     },
 };
 use quorate_machine::{Driver, NodeId, Output, RequestId};
-use quorate_spec::{Claims, Kind, Spec, Tier};
+use quorate_spec::words::{list, plural};
+use quorate_spec::{Claims, Kind, Spec, Tier, Violation};
 use serde::Serialize;
 use stateright::Model;
 use std::collections::VecDeque;
@@ -314,6 +315,7 @@ impl Spec for Outages {
         let says = "while a healthy host is alive, no request fails because others refuse connections";
         claims
             .always("RB-S20", says, |_, state| state.lost_to_refusals == 0)
+            .because(why_refused)
             .when(|_, state| state.refused > 0);
         if self.hosts > 3 {
             return;
@@ -321,15 +323,20 @@ impl Spec for Outages {
         let says = "the first outage loses no idempotent request in flight while another host is up";
         claims
             .always("RB-S21", says, |_, state| !state.is_first_outage() || state.lost_in_flight == 0)
+            .because(why_lost)
             .when(|_, state| state.is_first_outage() && state.interrupted > 0);
         let says =
             "the fifth failure in a row, or a timeout of a silent host, ejects at once if the bound allows";
-        claims.always("RB-S22", says, |_, state| state.missed_ejections == 0).when(|_, state| state.due > 0);
+        claims
+            .always("RB-S22", says, |_, state| state.missed_ejections == 0)
+            .because(why_not_ejected)
+            .when(|_, state| state.due > 0);
         let says = "each ejection of a host lasts longer than its previous one";
         claims
             .always("RB-S23", says, |_, state| {
                 state.ejections.iter().all(|ticks| ticks.is_sorted_by(u32::lt))
             })
+            .because(why_not_longer)
             .when(|_, state| state.ejections.iter().any(|ticks| ticks.len() > 1));
     }
 }
@@ -339,4 +346,35 @@ impl State {
     fn is_first_outage(&self) -> bool {
         self.events.iter().rev().skip(1).all(|event| !matches!(event, Event::Dead(1..) | Event::Hang))
     }
+}
+
+fn why_refused(run: &Violation<Outages>) -> Option<String> {
+    let state = run.last;
+    Some(format!(
+        "{} failed on refused connections, although a healthy host was alive",
+        plural(state.lost_to_refusals, "request")
+    ))
+}
+
+fn why_lost(run: &Violation<Outages>) -> Option<String> {
+    let state = run.last;
+    Some(format!(
+        "the first outage interrupted {} idempotent requests, and {} failed although a host was up",
+        state.interrupted, state.lost_in_flight
+    ))
+}
+
+fn why_not_ejected(run: &Violation<Outages>) -> Option<String> {
+    let state = run.last;
+    Some(format!(
+        "{} had to eject a host, but {} did not",
+        plural(state.due, "failure"),
+        state.missed_ejections
+    ))
+}
+
+fn why_not_longer(run: &Violation<Outages>) -> Option<String> {
+    let state = run.last;
+    let (host, ticks) = (0..).zip(&state.ejections).find(|(_, ticks)| !ticks.is_sorted_by(u32::lt))?;
+    Some(format!("the ejections of host {host} last {} ticks", list(ticks)))
 }

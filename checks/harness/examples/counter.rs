@@ -78,7 +78,10 @@ impl Spec for Counting {
 
     fn claims(&self, claims: &mut Claims<Self>) {
         claims.at_end("counted", "in the end, every thread is counted", |model, state| {
-            state.counter == model.threads
+            if state.counter == model.threads {
+                return Ok(());
+            }
+            Err(format!("{} threads have finished, but the counter is {}", model.threads, state.counter))
         });
     }
 }

@@ -114,7 +114,15 @@ impl Foreign for Connection {
 
     fn claims(&self, claims: &mut Claims<Replayed<Self>>) {
         claims.at_end("arrives", "every message arrives", |_, past| {
-            past.projection().received == MESSAGES.concat()
+            let (received, sent) = (&past.projection().received, MESSAGES.concat());
+            if *received == sent {
+                return Ok(());
+            }
+            Err(format!(
+                "the {} bytes that arrived are not the {} that were sent",
+                received.len(),
+                sent.len()
+            ))
         });
     }
 }

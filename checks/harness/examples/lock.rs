@@ -196,7 +196,9 @@ fn scope<G: Default>(is_hasty: bool, uses: u8) -> Scope<Party, G> {
 fn world(scope: Scope<Party, Holders>) -> WorldModel<Party, Holders> {
     scope.claim(|claims| {
         claims
-            .always("exclusion", "at most one client holds the lock", |_, world| world.ghost().0.len() <= 1)
+            .always("exclusion", "at most one client holds the lock", |_, world| {
+                quorate::spec::property::mutual_exclusion("node", "the lock", &world.ghost().0)
+            })
             .when(|_, world| !world.ghost().0.is_empty());
     })
 }

@@ -47,7 +47,7 @@ pub use crate::registry::{LockstepTest, ProptestCheck, Registry, Sampling, Searc
 pub use crate::trace::Form;
 pub use crate::world::{Calls, Ghost, Linearizable, Observation, Role, Scope, Step, World, WorldModel};
 pub use quorate_machine::{Driver, Effects, Input, Machine, NodeId, RequestId};
-pub use quorate_spec::{Claims, Fairness, Kind, Spec, Tier};
+pub use quorate_spec::{Claims, Fairness, Kind, Spec, Tier, property};
 pub use stateright::Model;
 
 #[doc(hidden)]

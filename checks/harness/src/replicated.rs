@@ -27,6 +27,7 @@
 //!
 //! Add a [`crate::refine::Mapping`] to check that every command does what a specification says.
 
+use crate::plural::plural;
 use quorate_machine::Replicated;
 use quorate_spec::{Claims, Kind, Spec};
 use serde::Serialize;
@@ -134,8 +135,13 @@ impl<A: Replicated> Spec for Sequences<A> {
     }
 }
 
-fn is_restored<A: Replicated>(_: &Sequences<A>, applied: &Applied<A>) -> bool {
+fn is_restored<A: Replicated>(_: &Sequences<A>, applied: &Applied<A>) -> Result<(), String> {
     let view = applied.machine.view();
     let chunks: Vec<A::Chunk> = (0..A::chunks(&view)).map(|at| A::chunk(&view, at)).collect();
-    A::restore(&chunks).as_ref() == Some(&applied.machine)
+    let fault = match A::restore(&chunks) {
+        Some(restored) if restored == applied.machine => return Ok(()),
+        Some(_) => "is restored as a different state",
+        None => "cannot be restored",
+    };
+    Err(format!("the snapshot at index {}, of {}, {fault}", applied.index, plural(chunks.len(), "chunk")))
 }

@@ -92,7 +92,13 @@ pub(crate) fn close(claims: &mut Claims<Model>) {
 
 pub(crate) fn answered(claims: &mut Claims<Model>) {
     let text = "if no message is lost, every request is answered without a timer";
-    claims.at_end("ND-L1", text, |_, world| world.ghost().connections.is_all_answered());
+    claims.at_end("ND-L1", text, |_, world| world.ghost().connections.is_all_answered()).because(|run| {
+        let (on, xid) = run.last.ghost().connections.unanswered()?;
+        Some(format!(
+            "no further step is possible, and request {xid} of {} has no reply",
+            run.model.scope().name_of(on.client)
+        ))
+    });
 }
 
 pub(crate) fn reaches_batch(claims: &mut Claims<Model>) {
@@ -163,10 +169,15 @@ fn is_on_a_quorum(model: &Model, world: &State) -> Result<(), String> {
     Ok(())
 }
 
-fn no_expired_session_is_connected(_: &Model, world: &State) -> Result<(), String> {
+fn no_expired_session_is_connected(model: &Model, world: &State) -> Result<(), String> {
     let history = world.ghost();
     match history.connections.open().find(|(_, session)| history.expired.contains(session)) {
-        Some((on, session)) => Err(format!("{on} is open, but its session {} has expired", session.0)),
+        Some((on, session)) => Err(format!(
+            "session {} has expired, but the server of {} keeps its connection open, so the client still \
+         relies on the session",
+            session.0,
+            model.scope().name_of(on.client)
+        )),
         None => Ok(()),
     }
 }

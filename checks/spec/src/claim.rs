@@ -3,6 +3,7 @@
 use crate::predicate::{Answer, OfState, OfStep, StateFn, StepFn};
 use crate::reason::Reason;
 use crate::step::Step;
+use crate::violation::{Explainer, Violation};
 use stateright::Model;
 use std::panic::Location;
 
@@ -67,6 +68,7 @@ pub struct Claim<M: Model> {
     trigger: Trigger<M>,
     liveness: Option<Liveness>,
     place: &'static Location<'static>,
+    pub(crate) explainer: Option<Explainer<M>>,
 }
 
 impl<M: Model> Claim<M> {
@@ -169,16 +171,13 @@ impl<M: Model> Claim<M> {
         Truth::of(triggered, || holds.holds(model, before, action, after))
     }
 
-    /// The reason why the claim is broken in a state, if its predicate gives one. For a step claim use
+    /// The reason why the claim is broken in a state, if it gives one. For a step claim use
     /// [`Claim::why_step`].
     pub fn why(&self, model: &M, state: &M::State) -> Option<Reason> {
-        match self.shape {
-            Shape::Always(says) | Shape::AtEnd(says) => says.why(model, state),
-            Shape::AlwaysStep(_) | Shape::Sometimes(_) => None,
-        }
+        self.reason(&Violation::end(model, &[state], None))
     }
 
-    /// The reason why the claim is broken by a step, if its predicate gives one.
+    /// The reason why the claim is broken by a step, if it gives one.
     pub fn why_step(
         &self,
         model: &M,
@@ -186,10 +185,7 @@ impl<M: Model> Claim<M> {
         action: &M::Action,
         after: &M::State,
     ) -> Option<Reason> {
-        match self.shape {
-            Shape::AlwaysStep(says) => says.why(model, before, action, after),
-            Shape::Always(_) | Shape::AtEnd(_) | Shape::Sometimes(_) => self.why(model, after),
-        }
+        self.reason(&Violation::end(model, &[before, after], Some(action)))
     }
 
     /// Evaluates an [`Shape::AtEnd`] claim in a state whose only successors are faults.
@@ -301,7 +297,7 @@ impl<M: Model> Claims<M> {
     /// If no claim was added yet, if it has a trigger already, or if a step trigger is given and it is not
     /// [`Shape::AlwaysStep`].
     pub fn triggered(&mut self, trigger: Trigger<M>) -> &mut Self {
-        let claim = self.list.last_mut().expect("expected a claim for this trigger; add the claim first");
+        let claim = self.last("trigger");
         let fits = !matches!(trigger, Trigger::Step(_)) || matches!(claim.shape, Shape::AlwaysStep(_));
         assert!(fits, "{}: a step trigger needs a step claim, but this is a state claim", claim.id);
         // A second trigger would replace the first instead of restricting the claim further.
@@ -324,7 +320,7 @@ impl<M: Model> Claims<M> {
     /// # Panics
     /// If no claim was added yet, or if a form is given and the claim is not [`Shape::Always`].
     pub fn with_liveness(&mut self, form: Option<Liveness>) -> &mut Self {
-        let claim = self.list.last_mut().expect("expected a claim for this form; add the claim first");
+        let claim = self.last("form");
         let fits = form.is_none() || matches!(claim.shape, Shape::Always(_));
         assert!(fits, "{}: the goal of a liveness claim must have the shape `Always`", claim.id);
         claim.liveness = form;
@@ -336,8 +332,15 @@ impl<M: Model> Claims<M> {
     /// # Panics
     /// If no claim was added yet.
     pub fn stated_at(&mut self, place: &'static Location<'static>) -> &mut Self {
-        self.list.last_mut().expect("expected a claim for this location; add the claim first").place = place;
+        self.last("location").place = place;
         self
+    }
+
+    /// The last added claim, which is about to get `part`.
+    pub(crate) fn last(&mut self, part: &str) -> &mut Claim<M> {
+        self.list
+            .last_mut()
+            .unwrap_or_else(|| panic!("expected a claim for this {part}; add the claim first"))
     }
 
     /// The claims so far.
@@ -357,7 +360,15 @@ impl<M: Model> Claims<M> {
             panic!("{model}: two claims have the id {id:?}: {:?} and {text:?}", other.text);
         }
         let place = Location::caller();
-        self.list.push(Claim { id, text, shape, trigger: Trigger::Everywhere, liveness: None, place });
+        self.list.push(Claim {
+            id,
+            text,
+            shape,
+            trigger: Trigger::Everywhere,
+            liveness: None,
+            place,
+            explainer: None,
+        });
         self
     }
 }

@@ -34,16 +34,20 @@
 
 use stateright::Model;
 
+mod because;
 mod claim;
 mod diagram;
 mod fairness;
 mod liveness;
 mod predicate;
+pub mod property;
 mod reason;
 mod renamed;
 pub mod set;
 mod step;
 mod tier;
+mod violation;
+pub mod words;
 pub use claim::{Claim, Claims, Liveness, Shape, Trigger, Truth};
 pub use diagram::{Actor, Diagram, DiagramMessage, short};
 pub use fairness::Fairness;
@@ -51,6 +55,7 @@ pub use predicate::{Answer, OfState, OfStep, StateAtFn, StateFn, StepAtFn, StepF
 pub use reason::Reason;
 pub use step::{Observable, Step};
 pub use tier::Tier;
+pub use violation::{ReasonFn, Violation};
 
 /// A category of actions, usually named as in the protocol's paper, such as `Prepare`. Coverage is counted per
 /// kind.
@@ -210,6 +215,18 @@ pub trait Spec: Model + Sized {
     /// step that caused it. The slice holds all states of the run; the last two are the states before and after
     /// the violating step.
     fn hindsight(&self, _claim: &str, _states: &[&Self::State], _action: &Self::Action) -> Option<String> {
+        None
+    }
+
+    /// Why `action` is not allowed in `state`, in one sentence. A refinement check gives this as the reason when the
+    /// code takes the action there. Without it, the check prints the action.
+    fn refusal(&self, _state: &Self::State, _action: &Self::Action) -> Option<String> {
+        None
+    }
+
+    /// What is wrong with the state `found`, in one sentence. A refinement check gives this as the reason when a step
+    /// of the code leads there instead of to `expected`. Without it, the check prints the fields that differ.
+    fn difference(&self, _expected: &Self::State, _found: &Self::State) -> Option<String> {
         None
     }
 

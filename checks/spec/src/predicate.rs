@@ -162,6 +162,10 @@ impl<M: Model> OfState<M> {
         }
     }
 
+    pub(crate) fn gives_reason(&self) -> bool {
+        !matches!(self.0, InState::Plain(_) | InState::At(..))
+    }
+
     /// The underlying function pointer, if the predicate is a plain function that returns `bool`.
     pub fn as_fn(&self) -> Option<StateFn<M>> {
         match self.0 {
@@ -176,6 +180,10 @@ impl<M: Model> OfStep<M> {
     /// is expensive to compute: a search calls only `holds`.
     pub fn explained(holds: StepFn<M>, why: ExplainFn<M>) -> Self {
         OfStep(InStep::Explained(holds, why))
+    }
+
+    pub(crate) fn gives_reason(&self) -> bool {
+        !matches!(self.0, InStep::Plain(_) | InStep::Whole(_) | InStep::At(..))
     }
 
     /// Like [`OfState::at`], for steps.

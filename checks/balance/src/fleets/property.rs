@@ -9,11 +9,18 @@ use quorate_core::balance::{
     watch,
 };
 use quorate_spec::Claims;
+use quorate_spec::words::{list, named};
 use std::collections::BTreeSet;
 
 impl Fleets {
-    fn holds(&self, fleet: &[Profile], claim: fn(Config, &[Profile]) -> bool) -> bool {
-        self.configs.iter().all(|config| claim(*config, fleet))
+    fn holds(
+        &self,
+        fleet: &[Profile],
+        claim: fn(Config, &[Profile]) -> Result<(), String>,
+    ) -> Result<(), String> {
+        (0..).zip(&self.configs).try_for_each(|(at, config)| {
+            claim(*config, fleet).map_err(|why| format!("in configuration {at}, {why}"))
+        })
     }
 }
 
@@ -25,6 +32,13 @@ fn having(fleet: &[Profile], wanted: impl Fn(&Profile) -> bool) -> BTreeSet<usiz
     (0..fleet.len()).filter(|host| wanted(&fleet[*host])).collect()
 }
 
+fn uses(used: BTreeSet<usize>, due: BTreeSet<usize>) -> Result<(), String> {
+    if used == due {
+        return Ok(());
+    }
+    Err(format!("requests should go to {}, but go to {}", named("host", due), named("host", used)))
+}
+
 pub(super) fn zones(claims: &mut Claims<Fleets>) {
     let says = "zones: requests stay in the zone exactly while enough of its hosts are up and one has room";
     claims
@@ -32,7 +46,7 @@ pub(super) fn zones(claims: &mut Claims<Fleets>) {
         .when(|_, fleet| fleet.iter().any(|host| host.zone != fleet[0].zone));
 }
 
-fn prefers_the_zone(config: Config, fleet: &[Profile]) -> bool {
+fn prefers_the_zone(config: Config, fleet: &[Profile]) -> Result<(), String> {
     let near = config.near.expect("the scope has a preferred zone");
     let zone = having(fleet, |host| host.zone == near.zone);
     let up = &zone & &having(fleet, |host| host.is_healthy);
@@ -40,7 +54,7 @@ fn prefers_the_zone(config: Config, fleet: &[Profile]) -> bool {
     let stays = 100 * up.len() >= near.threshold as usize * zone.len() && !zone.is_disjoint(&free);
     let (mut picker, _running) = balancer(config, fleet);
     let used: BTreeSet<_> = picks(&mut picker, 32).flatten().map(|(host, _)| host).collect();
-    used == if stays { &zone & &free } else { free }
+    uses(used, if stays { &zone & &free } else { free })
 }
 
 pub(super) fn limits(claims: &mut Claims<Fleets>) {
@@ -50,10 +64,19 @@ pub(super) fn limits(claims: &mut Claims<Fleets>) {
         .when(|model, fleet| fleet.iter().any(|host| host.requests == model.configs[0].limit));
 }
 
-fn keeps_the_limit(config: Config, fleet: &[Profile]) -> bool {
+fn keeps_the_limit(config: Config, fleet: &[Profile]) -> Result<(), String> {
     let free = having(fleet, |host| host.is_healthy && host.requests < config.limit);
     let (mut picker, _running) = balancer(config, fleet);
-    picks(&mut picker, 32).all(|pick| pick.map_or(free.is_empty(), |(host, _)| free.contains(&host)))
+    let mut picked = picks(&mut picker, 32).map(|pick| pick.ok().map(|(host, _)| host));
+    let Some(wrong) = picked.find(|host| !host.map_or(free.is_empty(), |host| free.contains(&host))) else {
+        return Ok(());
+    };
+    Err(format!(
+        "a pick takes {}, but the limit of {} leaves room at {}",
+        named("host", wrong),
+        config.limit,
+        named("host", free)
+    ))
 }
 
 pub(super) fn shares(claims: &mut Claims<Fleets>) {
@@ -63,7 +86,7 @@ pub(super) fn shares(claims: &mut Claims<Fleets>) {
         .when(|_, fleet| is_mixed(fleet));
 }
 
-fn follows_the_weights(config: Config, fleet: &[Profile]) -> bool {
+fn follows_the_weights(config: Config, fleet: &[Profile]) -> Result<(), String> {
     const PICKS: u64 = 1_024;
     let weight = |host: &Profile| {
         let weight = if config.policy == Policy::RoundRobin { host.weight.min(1) } else { host.weight };
@@ -73,10 +96,15 @@ fn follows_the_weights(config: Config, fleet: &[Profile]) -> bool {
     picks(&mut picker, PICKS).flatten().for_each(|(host, _)| counts[host] += 1);
     let total: f64 = fleet.iter().map(weight).sum();
     let tolerance = if matches!(config.policy, Policy::Hash { .. }) { 0.06 } else { 0.01 };
-    fleet.iter().zip(counts).all(|(host, count)| match host.weight {
-        0 => count == 0,
-        _ => (f64::from(count) / PICKS as f64 - weight(host) / total).abs() < tolerance,
-    })
+    for (at, (host, count)) in fleet.iter().zip(counts).enumerate() {
+        let (share, due) =
+            (f64::from(count) / PICKS as f64, if host.weight == 0 { 0.0 } else { weight(host) / total });
+        let is_fair = if host.weight == 0 { count == 0 } else { (share - due).abs() < tolerance };
+        if !is_fair {
+            return Err(format!("host {at} gets {share:.3} of the picks, but has {due:.3} of the weight"));
+        }
+    }
+    Ok(())
 }
 
 pub(super) fn loads(claims: &mut Claims<Fleets>) {
@@ -87,16 +115,33 @@ pub(super) fn loads(claims: &mut Claims<Fleets>) {
 }
 
 /// All weights are equal, and the half-life is a second.
-fn takes_the_least(config: Config, fleet: &[Profile]) -> bool {
+fn takes_the_least(config: Config, fleet: &[Profile]) -> Result<(), String> {
     let cost =
         |host: &Profile| u64::from(host.requests + 1) * (u64::from(host.latency_us) >> (host.age_ms / 1_000));
     let up = having(fleet, |host| host.is_healthy).len();
     let compared = up.min(if config.policy == Policy::LeastRequests { 5 } else { 2 });
     let (mut picker, _running) = balancer(config, fleet);
-    picks(&mut picker, 32).all(|pick| {
-        let Ok((picked, why)) = pick else { return up == 0 };
+    picks(&mut picker, 32).try_for_each(|pick| {
+        let Ok((picked, why)) = pick else {
+            return if up == 0 {
+                Ok(())
+            } else {
+                Err(format!("a pick is refused, with {up} of the hosts up"))
+            };
+        };
         let beaten = having(fleet, |host| host.is_healthy && cost(host) >= cost(&fleet[picked]));
-        beaten.len() >= compared && matches!(why, PickReason::Sampled { .. }) == (compared < up)
+        if beaten.len() < compared {
+            return Err(format!(
+                "the hosts cost {}, so host {picked} cannot be the best of {compared}",
+                list(fleet.iter().map(cost))
+            ));
+        }
+        match matches!(why, PickReason::Sampled { .. }) == (compared < up) {
+            true => Ok(()),
+            false => Err(format!(
+                "a pick compares {compared} of {up} hosts, but misreports whether that is a sample"
+            )),
+        }
     })
 }
 
@@ -108,7 +153,7 @@ pub(super) fn ring(claims: &mut Claims<Fleets>) {
 }
 
 /// The second balancer discovers only the healthy hosts, one at a time and in reverse, and has other random numbers.
-fn agrees_on_keys(config: Config, fleet: &[Profile]) -> bool {
+fn agrees_on_keys(config: Config, fleet: &[Profile]) -> Result<(), String> {
     const KEYS: u64 = 128;
     let (mut publisher, mut second) = open(config).expect("expected a valid configuration");
     let (mut known, mut owners) = (Vec::new(), [None; KEYS as usize]);
@@ -119,11 +164,20 @@ fn agrees_on_keys(config: Config, fleet: &[Profile]) -> bool {
             let now =
                 second.peek(PickRequest { random: !key, key, now_ms: 0 }).ok().map(|host| host.0 as usize);
             if std::mem::replace(owner, now) != now && now != Some(new) {
-                return false;
+                return Err(format!("host {new} joins, but key {key} moves to {}", named("host", now)));
             }
         }
     }
-    picks(&mut balancer(config, fleet).0, KEYS).map(|pick| pick.ok().map(|(host, _)| host)).eq(owners)
+    let mut first = balancer(config, fleet);
+    let picked = picks(&mut first.0, KEYS).map(|pick| pick.ok().map(|(host, _)| host));
+    let Some((key, (one, other))) = picked.zip(owners).enumerate().find(|(_, it)| it.0 != it.1) else {
+        return Ok(());
+    };
+    Err(format!(
+        "one balancer sends key {key} to {}, and the other to {}",
+        named("host", one),
+        named("host", other)
+    ))
 }
 
 pub(super) fn maintenance(claims: &mut Claims<Fleets>) {
@@ -133,7 +187,7 @@ pub(super) fn maintenance(claims: &mut Claims<Fleets>) {
         .when(|_, fleet| fleet.iter().any(|host| host.is_maintained || host.is_new));
 }
 
-fn spares_withheld_instances(config: Config, fleet: &[Profile]) -> bool {
+fn spares_withheld_instances(config: Config, fleet: &[Profile]) -> Result<(), String> {
     let record = |(id, host): (u64, &Profile)| Record {
         instance: Instance::new(Name::new("web", &id.to_string()), "host", 80).check("http").into(),
         incarnation: Incarnation(id),
@@ -149,5 +203,5 @@ fn spares_withheld_instances(config: Config, fleet: &[Profile]) -> bool {
     let members = having(fleet, |host| !host.is_maintained && !host.is_new);
     let up = &members & &having(fleet, |host| host.is_healthy);
     let used: BTreeSet<_> = picks(&mut picker, 32).flatten().map(|(host, _)| host).collect();
-    used == if 2 * up.len() < members.len() { members } else { up }
+    uses(used, if 2 * up.len() < members.len() { members } else { up })
 }

@@ -47,7 +47,7 @@ pub fn asked(request: &HealthRequest) -> String {
     }
 }
 
-fn label(status: Status) -> &'static str {
+pub(crate) fn label(status: Status) -> &'static str {
     match status {
         Status::Passing => "passing",
         Status::Warning => "in warning",

@@ -6,7 +6,7 @@ use super::{
 };
 use quorate::world::{World, WorldModel};
 use quorate_core::balance::health::{self, Source, Status};
-use quorate_spec::Claims;
+use quorate_spec::{Claims, Violation};
 
 type Model = WorldModel<Party, History>;
 
@@ -18,6 +18,7 @@ pub(super) fn of_probes(claims: &mut Claims<Model>) {
             "a registered instance keeps being probed: a probe is in flight, or the next one is scheduled",
             goes_on,
         )
+        .because(why_stopped)
         .when(is_registered);
 }
 
@@ -25,6 +26,7 @@ pub(super) fn of_probes(claims: &mut Claims<Model>) {
 pub(super) fn claims(claims: &mut Claims<Model>) {
     claims
         .always("removal", "the removal timer runs exactly while the instance is critical", removal_is_timed)
+        .because(why_mistimed)
         .when(is_registered);
 }
 
@@ -54,4 +56,28 @@ fn status(world: &World<Party, History>) -> Option<Status> {
 
 fn is_armed(world: &World<Party, History>, timer: health::Timer) -> bool {
     world.node(CHECK).driver().is_some_and(|driver| driver.armed().contains(&Timer::Check(timer)))
+}
+
+fn why_stopped(run: &Violation<Model>) -> Option<String> {
+    let world = run.last;
+    let timers = match is_armed(world, health::Timer::Next) {
+        true => "both a probe in flight and",
+        false => "neither a probe in flight nor",
+    };
+    Some(format!(
+        "the instance is registered and {}, but its check has {timers} a timer for the next one",
+        super::diagram::label(status(world)?)
+    ))
+}
+
+fn why_mistimed(run: &Violation<Model>) -> Option<String> {
+    let world = run.last;
+    let timer = match is_armed(world, health::Timer::Reap) {
+        true => format!(
+            "the removal timer that started {} still runs",
+            run.when(|it| is_armed(it, health::Timer::Reap))
+        ),
+        false => "no removal timer runs".to_owned(),
+    };
+    Some(format!("the instance is {}, but {timer}", super::diagram::label(status(world)?)))
 }

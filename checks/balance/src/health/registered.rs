@@ -8,6 +8,8 @@
 //!
 //! A probe and its answer are one step here. The world of `machine.rs` covers late answers.
 
+mod reason;
+
 use super::scopes::config;
 use quorate_core::balance::{
     Reporter,
@@ -320,18 +322,21 @@ impl Spec for Registered {
                 "readmission: an instance that stays healthy is eventually passing in the registry",
                 is_admitted,
             )
+            .because(reason::is_settled)
             .when(|_, state| state.stays == Some(Status::Passing) && !state.is_given_up)
             .at_end(
                 "RB-L4",
                 "reaping: the registry eventually removes an instance that stays down",
                 is_reaped,
             )
+            .because(reason::is_settled)
             .when(|_, state| state.stays == Some(Status::Critical))
             .always_step(
                 "RB-S14-command",
                 "a late command of a check does not affect a later incarnation",
                 keeps_the_record,
             )
+            .because(reason::keeps_the_record)
             .when_step(is_late);
         if self.0 == Source::Reports {
             claims
@@ -340,6 +345,7 @@ impl Spec for Registered {
                     "a deadline from before the last report has no effect",
                     keeps_the_status,
                 )
+                .because(reason::keeps_the_status)
                 .when_step(|_, before, event, _| {
                     *event == Event::Fail && before.check.machine().status() == Some(Status::Passing)
                 });

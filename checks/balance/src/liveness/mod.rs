@@ -24,7 +24,7 @@ use quorate_core::balance::{
     registry::Record,
 };
 use quorate_machine::NodeId;
-use quorate_spec::{Claims, Tier};
+use quorate_spec::{Claims, Tier, Violation};
 
 type Model = WorldModel<Party, ()>;
 
@@ -105,16 +105,19 @@ fn readmission(claims: &mut Claims<Model>) {
             "readmission: an instance that stays up eventually stays passing in the registry",
             |_, world| !is_up(world) || status(world) == Some(Status::Passing),
         )
+        .because(why_misjudged)
         .when(|_, world| is_up(world) && status(world) == Some(Status::Critical));
 }
 
 fn reaping(claims: &mut Claims<Model>) {
-    claims.leads_to(
-        REAPING,
-        "reaping: an instance that stays down is eventually removed from the registry",
-        |_, world| !is_up(world),
-        |_, world| is_up(world) || status(world).is_none(),
-    );
+    claims
+        .leads_to(
+            REAPING,
+            "reaping: an instance that stays down is eventually removed from the registry",
+            |_, world| !is_up(world),
+            |_, world| is_up(world) || status(world).is_none(),
+        )
+        .because(why_misjudged);
 }
 
 fn is_up(world: &World<Party>) -> bool {
@@ -125,4 +128,14 @@ fn is_up(world: &World<Party>) -> bool {
 fn status(world: &World<Party>) -> Option<Status> {
     let Some(Party::Registry { registry, .. }) = world.machine(REGISTRY) else { return None };
     registry.instance(&machine::name()).map(Record::status)
+}
+
+fn why_misjudged(run: &Violation<Model>) -> Option<String> {
+    let world = run.last;
+    let (up, when) =
+        (if is_up(world) { "is up" } else { "goes down" }, run.when(|it| is_up(it) == is_up(world)));
+    Some(format!(
+        "the instance {up} {when} and stays so, but the registry keeps listing it as {}",
+        status(world).map_or("removed", crate::health::diagram::label)
+    ))
 }

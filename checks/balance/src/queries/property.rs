@@ -8,6 +8,8 @@
 //! | RB-L3 servers agree | |
 //! | RB-L5 no lost wake-up | |
 
+mod reason;
+
 use super::{
     history::History,
     machine::{Of, Serving},
@@ -32,11 +34,13 @@ pub fn claims<S: Serving>(claims: &mut Claims<Model<S>>) {
         .at_end("RB-L3", "convergence: every server eventually applies the whole log", |_, world| {
             servers(world).all(|server| server.log().applied() == world.ghost().index)
         })
+        .because(reason::converges)
         .at_end(
             "RB-L5",
             "no lost wake-up: every watching client eventually has the latest result",
             everybody_has_the_last_answer,
-        );
+        )
+        .because(reason::has_the_last_answer);
 }
 
 /// Adds the safety claims, which must hold in every state and step.
@@ -47,24 +51,28 @@ pub fn always<S: Serving>(claims: &mut Claims<Model<S>>) {
             "a blocking query returns only a result that is newer than the client's",
             answers_are_newer,
         )
+        .because(reason::answers_are_newer)
         .when_step(|_, before, event, _| answered(before, event).is_some())
         .always_step(
             "RB-S18-watch",
             "an answer matches the log at its index, and the entry at that index changed it",
             answers_are_those_of_their_index,
         )
+        .because(reason::answers_are_those_of_their_index)
         .when_step(|_, before, event, _| answered(before, event).is_some())
         .always(
             "RB-L3-state",
             "a server that has applied the whole log has the state that the log defines",
             has_the_state_of_the_log,
         )
+        .because(reason::has_the_state_of_the_log)
         .when(|_, world| servers(world).any(|server| server.log().applied() == world.ghost().index))
         .always(
             "RB-L5-wait",
             "no query waits at a server that has a newer answer",
             nobody_waits_for_what_is_known,
         )
+        .because(reason::nobody_waits_for_what_is_known)
         .when(|_, world| servers(world).any(|server| server.waiting().next().is_some()));
 }
 
@@ -76,6 +84,7 @@ pub fn bounds<S: Serving>(claims: &mut Claims<Model<S>>) {
             "a reply reflects every change that is older than the client's maximum age",
             answers_have_what_was_before,
         )
+        .because(reason::answers_have_what_was_before)
         .when_step(|_, before, event, _| heard(before, event).is_some());
 }
 
@@ -85,6 +94,7 @@ pub fn ages<S: Serving>(claims: &mut Claims<Model<S>>) {
         .always("RB-age", "an answer reflects every change older than its reported age", |_, world| {
             world.ghost().ages.are_true != Some(false)
         })
+        .because(reason::ages_are_true)
         .when(|_, world| world.ghost().ages.are_true.is_some());
 }
 

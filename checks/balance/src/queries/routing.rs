@@ -19,7 +19,8 @@ use quorate_core::balance::{
 };
 use quorate_flat::Set;
 use quorate_machine::{NodeId, Replicated};
-use quorate_spec::Claims;
+use quorate_spec::words::{named, or_none};
+use quorate_spec::{Claims, Violation};
 use std::{cell::RefCell, collections::BTreeMap, rc::Rc, sync::Arc};
 
 type Model<S> = WorldModel<Of<S>, History>;
@@ -40,6 +41,7 @@ pub fn claims<S: Serving>(claims: &mut Claims<Model<S>>) {
             "a balancer that follows the registry uses each answer as soon as it arrives",
             |_, _, event, after| balanced(event, after).is_none_or(|balanced| balanced.old == balanced.new),
         )
+        .because(why_misrouted)
         .when_step(|_, _, event, after| {
             balanced(event, after).is_some_and(|balanced| !balanced.new.is_empty())
         })
@@ -50,6 +52,7 @@ pub fn claims<S: Serving>(claims: &mut Claims<Model<S>>) {
                 balanced(event, after).is_none_or(|balanced| balanced.uses_only_healthy_hosts())
             },
         )
+        .because(why_misrouted)
         .when_step(|_, _, event, after| {
             balanced(event, after).is_some_and(|balanced| !balanced.new.is_empty())
         })
@@ -58,6 +61,7 @@ pub fn claims<S: Serving>(claims: &mut Claims<Model<S>>) {
             "a balancer that follows the registry stops using an instance that has failed or was removed",
             |_, _, event, after| balanced(event, after).is_none_or(|balanced| balanced.avoids_failed_hosts()),
         )
+        .because(why_misrouted)
         .when_step(|_, _, event, after| {
             balanced(event, after).is_some_and(|balanced| !balanced.failed.is_empty())
         })
@@ -68,6 +72,7 @@ pub fn claims<S: Serving>(claims: &mut Claims<Model<S>>) {
                 balanced(event, after).is_none_or(|balanced| balanced.shown == balanced.listed)
             },
         )
+        .because(why_mixed)
         .when_step(|_, _, event, after| balanced(event, after).is_some())
         .at_end(
             "RB-L2-registry",
@@ -76,7 +81,8 @@ pub fn claims<S: Serving>(claims: &mut Claims<Model<S>>) {
                 let healthy = healthy(&records(&world.ghost().store));
                 clients(world).all(|client| used(world, client).is_some_and(|used| used.new == healthy))
             },
-        );
+        )
+        .because(why_unused);
 }
 
 /// The hosts that a client's balancer can pick, and the hosts that the registry's answers list.
@@ -171,4 +177,35 @@ fn instances(answer: &store::Answer) -> &[Record] {
         store::Answer::Registry(registry::Answer { found: Found::Instances(instances), .. }) => instances,
         _ => &[],
     }
+}
+
+fn why_misrouted<S: Serving>(run: &Violation<Model<S>>) -> Option<String> {
+    let (event, after) = (run.step()?.event, run.last);
+    let Balanced { healthy, old, new, .. } = &*balanced(event, after)?;
+    let [healthy, old, new] = [healthy, old, new].map(|hosts| named("host", hosts.iter()));
+    Some(format!(
+        "the last answer has {healthy} as healthy, but a picker in use picks {old}, and a new picker \
+         {new}"
+    ))
+}
+
+fn why_mixed<S: Serving>(run: &Violation<Model<S>>) -> Option<String> {
+    let (event, after) = (run.step()?.event, run.last);
+    let Balanced { listed, shown, .. } = &*balanced(event, after)?;
+    let [listed, shown] = [listed, shown]
+        .map(|hosts| named("host", hosts.iter().map(|it| format!("{} (weight {})", it.0, or_none(it.1)))));
+    Some(format!("the last answer lists {listed}, but the balancer has {shown}"))
+}
+
+fn why_unused<S: Serving>(run: &Violation<Model<S>>) -> Option<String> {
+    let (model, world) = (run.model, run.last);
+    let healthy = healthy(&records(&world.ghost().store));
+    let picked = |client| used(world, client).map(|used| used.new);
+    let client = clients(world).find(|client| picked(*client).as_ref() != Some(&healthy))?;
+    Some(format!(
+        "the registry has {}, but {} ends up using {}",
+        named("healthy host", healthy),
+        model.scope().name_of(client),
+        named("host", picked(client).unwrap_or_default())
+    ))
 }

@@ -6,7 +6,7 @@ use super::{
 };
 use quorate::world::{World, WorldModel};
 use quorate_core::balance::requests;
-use quorate_spec::Claims;
+use quorate_spec::{Claims, Violation};
 
 type Model = WorldModel<Party, History>;
 
@@ -18,12 +18,14 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
             "an attempt's deadline is armed exactly while the attempt is in flight",
             tries_have_a_deadline,
         )
+        .because(why_no_deadline)
         .when(was_attempted)
         .always(
             "total-deadline",
             "a request's total deadline is armed exactly while its client waits",
             requests_have_a_deadline,
         )
+        .because(why_no_total_deadline)
         .when(was_attempted);
 }
 
@@ -50,4 +52,36 @@ fn was_attempted(_: &Model, world: &World<Party, History>) -> bool {
 
 fn is_armed(world: &World<Party, History>, timer: Timer) -> bool {
     world.node(PROXY).driver().is_some_and(|driver| driver.armed().contains(&timer))
+}
+
+fn why_no_deadline(run: &Violation<Model>) -> Option<String> {
+    let world = run.last;
+    world.ghost().requests.iter().find_map(|(request, asked)| {
+        let is_running = asked.tries.last().is_some_and(|tried| tried.outcome.is_none());
+        match (is_running, is_armed(world, (*request, requests::Timer::Try))) {
+            (true, false) => Some(format!(
+                "attempt {} of request {request} is in flight, but no deadline is armed for it",
+                asked.tries.len()
+            )),
+            (false, true) => Some(format!(
+                "request {request} has no attempt in flight, but an attempt's deadline is armed"
+            )),
+            _ => None,
+        }
+    })
+}
+
+fn why_no_total_deadline(run: &Violation<Model>) -> Option<String> {
+    let world = run.last;
+    world.ghost().requests.iter().find_map(|(request, asked)| {
+        match (asked.client == Client::Waits, is_armed(world, (*request, requests::Timer::Total))) {
+            (true, false) => {
+                Some(format!("the client of request {request} waits, but no total deadline is armed"))
+            }
+            (false, true) => {
+                Some(format!("request {request} is over, but its total deadline is still armed"))
+            }
+            _ => None,
+        }
+    })
 }

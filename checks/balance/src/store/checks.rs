@@ -1,6 +1,7 @@
 //! An instance with two health checks.
 
 use super::{Applied, Sequences, Step, kind};
+use crate::health::diagram::label;
 use crate::registry::scopes::{SERVICE, name};
 use quorate_core::balance::{
     Reporter,
@@ -9,7 +10,8 @@ use quorate_core::balance::{
     registry::{Checked, Command, Instance, Output, Record, Set},
     store,
 };
-use quorate_spec::{Claims, Kind};
+use quorate_spec::words::{named, plural};
+use quorate_spec::{Claims, Kind, Violation};
 
 const CHECKS: [&str; 2] = ["disk", "http"];
 /// The incarnation that the first entry registers.
@@ -63,18 +65,21 @@ fn of_updates(claims: &mut Claims<Sequences>) {
                     == usize::from(CHECKS.into_iter().all(passes))
             },
         )
+        .because(why_mislisted)
         .when(|_, applied| CHECKS.iter().all(|check| result(applied, check).is_some()))
         .every_step(
             "RB-S14-checks",
             "a report sets the result of its check, and of no other",
             has_expected_results,
         )
+        .because(why_other_results)
         .on(|step| kind(step.event) == Kind("Report"))
         .every_step(
             "RB-S13-checks",
             "a registration keeps the results of the checks that stay, and a new check is critical",
             has_expected_results,
         )
+        .because(why_other_results)
         .on(|step| kind(step.event) == Kind("Register"));
 }
 
@@ -139,9 +144,38 @@ fn of_removals(claims: &mut Claims<Sequences>) {
             "a removal has no effect if its check is not critical, has reported since, or has a new registration",
             |step| step.before.machine == step.after.machine && step.after.output != DONE,
         )
+        .because(why_misreaped)
         .on(|step| is_due(step) == Some(false))
         .every_step("RB-L4-due", "a removal deregisters an instance whose check has stayed critical", |step| {
             record(step.after).is_none() && step.after.output == DONE
         })
+        .because(why_misreaped)
         .on(|step| is_due(step) == Some(true));
+}
+
+/// The results of the instance's checks, in words.
+fn results(applied: &Applied) -> String {
+    let describe = |check| {
+        result(applied, check).map(|it| format!("{check} ({} by result {})", label(it.status), it.number))
+    };
+    named("check", CHECKS.into_iter().filter_map(describe))
+}
+
+fn why_mislisted(run: &Violation<Sequences>) -> Option<String> {
+    let state = run.last;
+    let passing = Set { service: SERVICE.into(), tag: None, is_passing: true };
+    let listed = plural(state.machine.store.registry.members(&passing).count(), "instance");
+    Some(format!("the only instance has {}, but the passing list has {listed}", results(state)))
+}
+
+fn why_other_results(run: &Violation<Sequences>) -> Option<String> {
+    let (before, after) = (run.step()?.before, run.last);
+    Some(format!("the instance had {}, and this entry leaves it with {}", results(before), results(after)))
+}
+
+fn why_misreaped(run: &Violation<Sequences>) -> Option<String> {
+    let step = &run.step()?;
+    let outcome =
+        if is_due(step)? { "is due, but is not carried out" } else { "is outdated, but is accepted" };
+    Some(format!("the removal of an instance with {} {outcome}", results(step.before)))
 }

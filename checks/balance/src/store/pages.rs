@@ -9,7 +9,7 @@ use quorate_core::balance::{
     registry::{Chunk, Command, Instance, Name, Registry, Set},
 };
 use quorate_machine::Replicated;
-use quorate_spec::{Claims, Kind};
+use quorate_spec::{Claims, Kind, Violation};
 
 /// The number of entries in a full page. As many lock-delays are enough for a sweep.
 const PAGE: usize = 256;
@@ -52,12 +52,14 @@ fn claims(claims: &mut Claims<Sequences>) {
             let all = Set { service: SERVICE.into(), tag: None, is_passing: false };
             applied.machine.store.registry.members(&all).count() == applied.machine.store.registry.len()
         })
+        .because(why_incomplete)
         .when(|_, applied| matches!(Registry::chunk(&applied.machine.store.registry, 2), Chunk::Instances(_)))
         .every_step("RB-S19-sweep", "a sweep removes exactly the lock-delays that have ended", |step| {
             names().all(|key| {
                 step.after.machine.store.keys.is_resting(&key) == (swept_at(step) < Some(UNTIL_MS))
             })
         })
+        .because(why_misswept)
         .on(|step| swept_at(step).is_some());
 }
 
@@ -65,4 +67,24 @@ fn claims(claims: &mut Claims<Sequences>) {
 fn swept_at(step: &Step) -> Option<u64> {
     let Entry::Keys(keys::Command::End { session, at_ms }) = step.event else { return None };
     step.before.machine.store.keys.session(*session).map(|_| *at_ms)
+}
+
+fn why_incomplete(run: &Violation<Sequences>) -> Option<String> {
+    let state = run.last;
+    let (registry, all) =
+        (&state.machine.store.registry, Set { service: SERVICE.into(), tag: None, is_passing: false });
+    Some(format!(
+        "the service has {} instances, but its list has {}",
+        registry.len(),
+        registry.members(&all).count()
+    ))
+}
+
+fn why_misswept(run: &Violation<Sequences>) -> Option<String> {
+    let step = &run.step()?;
+    let left = names().filter(|key| step.after.machine.store.keys.is_resting(key)).count();
+    Some(format!(
+        "{PAGE} lock-delays end at {UNTIL_MS} ms, but a sweep at {} ms leaves {left}",
+        swept_at(step)?
+    ))
 }

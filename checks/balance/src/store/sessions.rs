@@ -8,7 +8,8 @@ use quorate_core::balance::{
     store,
 };
 use quorate_machine::Replicated;
-use quorate_spec::{Claims, Kind};
+use quorate_spec::words::named;
+use quorate_spec::{Claims, Kind, Violation};
 use std::sync::Arc;
 
 const KEYS: [&str; 2] = ["a", "b"];
@@ -17,6 +18,9 @@ const DELAY_MS: u32 = 730;
 pub(super) const ENDED_MS: u64 = 1_700_000_000_123;
 /// The end of every lock-delay.
 pub(super) const UNTIL_MS: u64 = ENDED_MS + DELAY_MS as u64;
+
+/// The times at which a lock-delay is tested.
+const CLOCKS_MS: [u64; 4] = [ENDED_MS - 5_000, UNTIL_MS - 1, UNTIL_MS, UNTIL_MS + 1];
 
 /// Two sessions lock two keys and end. The second deletes its keys then. A third session stays open.
 pub(super) fn two_keys() -> Sequences {
@@ -50,17 +54,18 @@ fn claims(claims: &mut Claims<Sequences>) {
         .every_step("RB-S19-keys", "a session that ends gives up all its keys", |step| {
             lost(step).iter().all(|key| holder(step.after, key).is_none())
         })
+        .because(why_held)
         .on(|step| lost(step).len() > 1)
         .every_step(
             "RB-S19-clock",
             "each key of an ended session is blocked for exactly its lock-delay",
             |step| {
-                let clocks = [ENDED_MS - 5_000, UNTIL_MS - 1, UNTIL_MS, UNTIL_MS + 1];
                 lost(step).iter().all(|key| {
-                    clocks.map(|at_ms| is_delayed(step.after, key, at_ms)) == [true, true, false, false]
+                    CLOCKS_MS.map(|at_ms| is_delayed(step.after, key, at_ms)) == [true, true, false, false]
                 })
             },
         )
+        .because(why_mistimed)
         .on(|step| !lost(step).is_empty());
 }
 
@@ -78,4 +83,21 @@ fn lost(step: &Step) -> Vec<&'static str> {
 fn is_delayed(applied: &Applied, key: &str, at_ms: u64) -> bool {
     let output = applied.machine.clone().apply(applied.index, &acquire(session(2), key, at_ms));
     output == store::Output::Keys(Output::Refused(Refused::Delayed))
+}
+
+fn why_held(run: &Violation<Sequences>) -> Option<String> {
+    let step = &run.step()?;
+    let kept = lost(step).into_iter().filter(|key| holder(step.after, key).is_some());
+    Some(format!("the session has ended, but still holds {}", named("key", kept)))
+}
+
+fn why_mistimed(run: &Violation<Sequences>) -> Option<String> {
+    let step = &run.step()?;
+    let mut tries = lost(step).into_iter().flat_map(|key| CLOCKS_MS.map(|at_ms| (key, at_ms)));
+    let (key, at_ms) =
+        tries.find(|(key, at_ms)| is_delayed(step.after, key, *at_ms) != (*at_ms < UNTIL_MS))?;
+    let found = if at_ms < UNTIL_MS { "free" } else { "blocked" };
+    Some(format!(
+        "the lock-delay of key {key} must end at {UNTIL_MS} ms, but the key is {found} at {at_ms} ms"
+    ))
 }

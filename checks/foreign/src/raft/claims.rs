@@ -1,6 +1,8 @@
 //! The properties of a cluster of raft nodes with correct disks: those of the Raft paper's figure 3, linearizable
 //! reads, and the absence of panics.
 
+mod reason;
+
 use super::cluster::Cluster;
 use super::events::Event;
 use super::server::NodeView;
@@ -103,20 +105,26 @@ fn config_changed(_: &Model, past: &State) -> bool {
 pub(super) fn add(cluster: &Cluster, claims: &mut Claims<Model>) {
     claims
         .always("election-safety", "a term has at most one leader, ever", one_leader)
+        .because(reason::one_leader)
         .when(a_leader_was_elected)
         .always("agreement", "at most one entry is ever applied at an index", agreement)
+        .because(reason::agreement)
         .when(something_is_applied)
         .always("log-matching", "logs with a common entry are the same up to it", log_matching)
+        .because(reason::log_matching)
         .when(something_is_applied)
         .always(
             "leader-completeness",
             "the leader of the latest term has every entry that was ever applied",
             leader_completeness,
         )
+        .because(reason::leader_completeness)
         .when(something_is_applied)
         .always_step("voters-lead", "only a voter of its own configuration is elected", voters_are_elected)
+        .because(reason::voters_are_elected)
         .when_step(a_node_is_elected)
-        .always("no-panic", "no node panics", no_panic);
+        .always("no-panic", "no node panics", no_panic)
+        .because(reason::no_panic);
     if cluster.budgets.reads > 0 {
         claims
             .always(
@@ -124,6 +132,7 @@ pub(super) fn add(cluster: &Cluster, claims: &mut Claims<Model>) {
                 "a read index is at least the highest commit index at the time of its request",
                 reads_are_fresh,
             )
+            .because(reason::reads_are_fresh)
             .when(something_is_read);
     }
     claims.sometimes("applied", "an entry is applied", something_is_applied);

@@ -81,6 +81,14 @@ impl Spec for Learners {
                 false => Err(Reason::new("").rests_on("lerned.0")),
             }
         });
+        claims.always("dated", "all learn the same", agree).because(|run| {
+            run.disagreement("slot", |state| state.learned.into_iter().flatten().map(|value| (0, value)))
+        });
+        claims
+            .always_step("ticked", "no tick follows a mark", |_, before, act, _| {
+                before.marks.is_empty() || *act != Act::Tick
+            })
+            .because(|run| Some(format!("a mark was made {}", run.when(|state| !state.marks.is_empty()))));
         claims.always("marks", "not both marks", |_, state| state.marks.len() < 2);
     }
 }
@@ -164,4 +172,39 @@ fn tampered_evidence_does_not_verify() {
     trace.harness.as_mut().unwrap().evidence[0].since = 1;
     let divergence = verify(&trace).unwrap_err().to_string();
     assert!(divergence.contains("evidence"), "{divergence}");
+}
+
+#[test]
+fn a_reason_from_the_whole_run_names_steps() {
+    for (property, reason) in [
+        ("dated", ": slot 0 was decided as 1 at step 2 and as 2 at step 5"),
+        ("ticked", ": a mark was made at step 3"),
+    ] {
+        let (trace, _) = recorded(&RUN, property);
+        assert!(trace.description.ends_with(reason), "{}", trace.description);
+        quorate::trace::verify(&Learners, &Form::serde(), &trace).unwrap();
+    }
+}
+
+#[test]
+fn a_reason_from_one_state_names_no_steps() {
+    let mut claims = Claims::default();
+    Learners.claims(&mut claims);
+    let dated = claims.as_slice().iter().find(|claim| claim.id() == "dated").unwrap();
+    let why = |learned| dated.why(&Learners, &State { learned, ..State::default() });
+    assert_eq!(why([Some(1), Some(2)]), Some("slot 0 was decided as 1 and as 2".into()));
+    assert_eq!(why([Some(1), Some(1)]), None);
+}
+
+#[test]
+fn only_the_evidence_for_a_claim_without_a_reason_is_marked_as_guessed() {
+    let is_guessed = |property| harness(&recorded(&RUN, property).0).extra.contains_key("guessed");
+    assert_eq!(["silent", "explained", "dated"].map(is_guessed), [true, false, false]);
+}
+
+#[test]
+fn a_registered_model_lists_its_claims_without_a_reason() {
+    let mut registry = quorate::registry::Registry::new("test", "");
+    registry.add(quorate::registry::Search::new("toy", "learners", Learners, Form::serde()));
+    assert_eq!(registry.models().next().unwrap().without_reason(), ["silent", "marks"]);
 }

@@ -7,7 +7,7 @@
 
 use super::{Mapping, Refinement};
 use crate::stated;
-use quorate_spec::{Claim, Claims, OfState, OfStep, Reason, Shape, Trigger};
+use quorate_spec::{Claim, Claims, OfState, OfStep, Reason, Shape, Trigger, Violation};
 use stateright::Model;
 
 type State<R> = <<R as Mapping>::Concrete as Model>::State;
@@ -25,7 +25,8 @@ fn lifted<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> Says {
     if !image.broken.contains(at) {
         return Ok(());
     }
-    Err(m.abstract_claims()[at].why(m.mapping().specification(), &image.state))
+    let Shape::Always(says) = m.abstract_claims()[at].shape() else { return Err(None) };
+    Err(says.why(m.mapping().specification(), &image.state))
 }
 
 fn is_reached<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> Says {
@@ -51,7 +52,7 @@ fn own<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> Says {
     let (Shape::Always(says) | Shape::AtEnd(says) | Shape::Sometimes(says)) = claim.shape() else {
         return Ok(());
     };
-    if says.holds(m.concrete(), state) { Ok(()) } else { Err(claim.why(m.concrete(), state)) }
+    if says.holds(m.concrete(), state) { Ok(()) } else { Err(says.why(m.concrete(), state)) }
 }
 
 fn own_triggered<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> Says {
@@ -80,6 +81,19 @@ fn own_step_triggered<R: Mapping>(
     at: usize,
 ) -> Says {
     or_silent(m.concrete_claims()[at].triggered_by(m.concrete(), before, action, after))
+}
+
+fn lifted_reason<R: Mapping>(run: &Violation<Refinement<R>>, at: usize) -> Option<String> {
+    let m = run.model;
+    let images: Vec<_> = run.states().into_iter().map(|state| m.abstraction(state)).collect();
+    let states: Vec<_> = images.iter().collect();
+    let reason = m.abstract_claims()[at].reason(&run.in_model(m.mapping().specification(), &states, None))?;
+    Some(m.mapping().translate(reason.text))
+}
+
+fn own_reason<R: Mapping>(run: &Violation<Refinement<R>>, at: usize) -> Option<String> {
+    let (m, states, action) = (run.model, run.states(), run.step().map(|step| step.event));
+    Some(m.concrete_claims()[at].reason(&run.in_model(m.concrete(), &states, action))?.text)
 }
 
 /// Whether a claim demands progress, which code may lack within the bounds of a scope.
@@ -121,6 +135,9 @@ pub(super) fn claims<R: Mapping>(m: &Refinement<R>, claims: &mut Claims<Refineme
         let id = stated::free_id(claims, claim.id());
         claims.add(id, claim.text(), shape).triggered(Trigger::State(trigger)).stated_at(claim.place());
         claims.with_liveness(claim.liveness());
+        if claim.gives_reason() {
+            claims.because_at(at, lifted_reason);
+        }
     }
     own_claims(m, claims);
 }
@@ -142,5 +159,8 @@ fn own_claims<R: Mapping>(m: &Refinement<R>, claims: &mut Claims<Refinement<R>>)
         let id = stated::free_id(claims, claim.id());
         claims.add(id, claim.text(), shape).triggered(trigger).stated_at(claim.place());
         claims.with_liveness(claim.liveness());
+        if claim.gives_reason() {
+            claims.because_at(at, own_reason);
+        }
     }
 }

@@ -60,6 +60,12 @@ pub trait Mapping: Sync {
         named: &<Self::Abstract as Model>::Action,
     ) -> bool;
 
+    /// Rewrites a reason that the specification gives in the terms of the code, for a mapping that renames or
+    /// renumbers things.
+    fn translate(&self, reason: String) -> String {
+        reason
+    }
+
     /// Actions of the specification that this scope need not perform, each with its reason.
     fn waived(&self) -> Vec<Waiver> {
         Vec::new()

@@ -49,6 +49,12 @@ pub trait Refines: Sync {
         named: &<Self::Abstract as Model>::Action,
     ) -> bool;
 
+    /// Rewrites a reason that the specification gives in the terms of the code, for a mapping that renames or
+    /// renumbers things.
+    fn translate(&self, reason: String) -> String {
+        reason
+    }
+
     /// Actions of the specification that this scope need not perform, each with its reason.
     fn waived(&self) -> Vec<Waiver> {
         Vec::new()
@@ -122,6 +128,10 @@ impl<R: Refines> Mapping for OnWorld<R> {
 
     fn waived(&self) -> Vec<Waiver> {
         self.0.waived()
+    }
+
+    fn translate(&self, reason: String) -> String {
+        self.0.translate(reason)
     }
 
     fn unevaluated(&self) -> Vec<(&'static str, &'static str)> {

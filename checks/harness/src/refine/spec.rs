@@ -2,7 +2,8 @@
 //! runs.
 
 use super::model::Refinement;
-use super::{Mapping, explain::disabling_changes, lifted};
+use super::{Mapping, Mismatch, explain::disabling_changes, lifted};
+use crate::guard::quietly;
 use crate::trace::from_debug;
 use quorate_spec::{
     Actor, Claims, Counterpart, Diagram, DiagramMessage, Fairness, Kind, OfStep, Reason, Remarks, Shape, Spec,
@@ -12,6 +13,7 @@ use std::fmt;
 
 type State<R> = <<R as Mapping>::Concrete as Model>::State;
 type Action<R> = <<R as Mapping>::Concrete as Model>::Action;
+type MismatchOf<M> = Mismatch<<M as Model>::Action, <M as Model>::State>;
 
 /// The id of the claim that every step of the code is a step of the specification.
 pub(crate) const REFINES: &str = "refines";
@@ -26,7 +28,49 @@ fn why_not<R: Mapping>(
     action: &Action<R>,
     after: &State<R>,
 ) -> Option<Reason> {
-    m.explain(before, action, after).map(|mismatch| mismatch.to_string().into())
+    let mismatch = m.explain(before, action, after)?;
+    Some(in_own_words(m, before, &mismatch).unwrap_or_else(|| mismatch.to_string()).into())
+}
+
+/// The specification's own sentence for a mismatch of a step from `before`, if it has one.
+fn in_own_words<R: Mapping>(
+    m: &Refinement<R>,
+    before: &State<R>,
+    mismatch: &MismatchOf<R::Abstract>,
+) -> Option<String> {
+    let model = m.mapping().specification();
+    let reason = match mismatch {
+        Mismatch::Differs { expected, found, .. } => model.difference(expected, found),
+        Mismatch::Refused { taken, action, .. } => {
+            let mut state = m.abstraction(before);
+            for action in taken {
+                state = model.next_state(&state, action.clone())?;
+            }
+            // An action that passes its guard was refused by a step claim, whose reason the mismatch has.
+            if model.next_state(&state, action.clone()).is_some() && model.is_guarded() {
+                return None;
+            }
+            model.refusal(&state, action)
+        }
+    };
+    Some(m.mapping().translate(reason?))
+}
+
+/// The specification's diagram of a step that stands for one of its actions.
+fn abstract_picture<R: Mapping>(
+    m: &Refinement<R>,
+    before: &State<R>,
+    action: &Action<R>,
+    after: &State<R>,
+) -> Option<Diagram> {
+    let mut actions = m.witness(before, action, after);
+    if let Some(Mismatch::Refused { action, .. }) = m.explain(before, action, after) {
+        actions.push(action);
+    }
+    let [action] = &actions[..] else { return None };
+    // The model may panic on a step that it does not allow.
+    quietly(|| m.mapping().specification().picture(&m.abstraction(before), action, &m.abstraction(after)))
+        .ok()
 }
 
 impl<R: Mapping> Refinement<R> {
@@ -147,12 +191,18 @@ impl<R: Mapping> Spec for Refinement<R> {
     }
 
     fn hindsight(&self, claim: &str, states: &[&Self::State], action: &Self::Action) -> Option<String> {
+        let [.., before, after] = states else { return None };
+        if in_own_words(self, before, &self.explain(before, action, after)?).is_some() {
+            return None;
+        }
         let (step, states) = self.allowed_until(states, action).filter(|_| claim == REFINES)?;
         Some(disabling_changes(step, states.map(|state| from_debug(&state))))
     }
 
+    /// Code without lanes of its own is drawn on those of the specification.
     fn actors(&self, init: &Self::State) -> Vec<Actor> {
-        self.concrete.actors(init)
+        let own = self.concrete.actors(init);
+        if own.is_empty() { self.mapping().specification().actors(&self.abstraction(init)) } else { own }
     }
 
     fn initial_messages(&self, init: &Self::State) -> Vec<DiagramMessage> {
@@ -164,6 +214,13 @@ impl<R: Mapping> Spec for Refinement<R> {
         Self::Action: fmt::Debug,
     {
         let mut picture = self.concrete.picture(before, action, after);
+        if picture.actor.is_none()
+            && self.concrete.actors(before).is_empty()
+            && let Some(Diagram { actor: Some(actor), label, .. }) =
+                abstract_picture(self, before, action, after)
+        {
+            (picture.actor, picture.label) = (Some(actor), label);
+        }
         picture.refines = Some(self.says(before, action, after));
         picture
     }

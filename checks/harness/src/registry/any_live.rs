@@ -15,7 +15,7 @@ use crate::trace::{
     CheckInfo, Divergence, Form, Recorder, Trace, Verified, is_named_by_value, replay, verify,
 };
 use crate::verdict::Run;
-use quorate_spec::Spec;
+use quorate_spec::{Shape, Spec};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
@@ -107,6 +107,13 @@ impl LiveModel for AnyLive {
 
     fn claims(&self) -> Vec<ClaimInfo> {
         claims_of(&self.model)
+    }
+
+    fn without_reason(&self) -> Vec<&'static str> {
+        let claims = crate::stated::claims(&self.model);
+        let refutable =
+            claims.as_slice().iter().filter(|claim| !matches!(claim.shape(), Shape::Sometimes(_)));
+        refutable.filter(|claim| !claim.gives_reason()).map(|claim| claim.id()).collect()
     }
 
     fn kinds(&self) -> Vec<&'static str> {

@@ -11,7 +11,9 @@ use super::result::{Conclusion, Expect, PropertyResult};
 use crate::engine::{Induction, ThreadBudget, inductive};
 use crate::trace::{CheckInfo, Form};
 use crate::verdict::Run;
-use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Kind, Spec, StateFn, Tier};
+use quorate_spec::{
+    Actor, Claim, Claims, Diagram, DiagramMessage, Kind, Spec, StateFn, Tier, Truth, Violation,
+};
 use serde::Serialize;
 use stateright::Model;
 use std::fmt::Debug;
@@ -110,7 +112,9 @@ impl<M: Spec> Spec for FromAnywhere<M> {
 
     fn claims(&self, claims: &mut Claims<Self>) {
         let (id, text) = self.0.property;
-        claims.always(id, text, |induced, state| (induced.0.invariant)(&induced.0.model, state));
+        claims
+            .always(id, text, |induced, state| (induced.0.invariant)(&induced.0.model, state))
+            .because(newly_broken);
     }
 
     fn actors(&self, init: &M::State) -> Vec<Actor> {
@@ -199,4 +203,16 @@ where
     let (file, sentence) = live.save(&run, about, context, stem, &id);
     (result.trace, result.sentence) = (file, Some(sentence));
     result.judge(false)
+}
+
+/// The reason of an invariant of the model that the last step breaks too.
+fn newly_broken<M: Spec>(run: &Violation<FromAnywhere<M>>) -> Option<String> {
+    let (inner, states) = (&run.model.0.model, run.states());
+    let claims = crate::stated::claims(inner);
+    let is_broken = |claim: &Claim<M>, it| claim.at_state(inner, it) == Truth::Broken;
+    let is_new = |claim: &&Claim<M>| {
+        is_broken(claim, run.last) && run.step().is_none_or(|it| !is_broken(claim, it.before))
+    };
+    let run = run.in_model(inner, &states, None);
+    Some(claims.as_slice().iter().filter(is_new).find_map(|claim| claim.reason(&run))?.text)
 }

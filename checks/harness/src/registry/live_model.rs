@@ -47,6 +47,11 @@ pub trait LiveModel: Send + Sync {
     /// Its claims.
     fn claims(&self) -> Vec<ClaimInfo>;
 
+    /// The ids of the claims that a run can violate, and that [give no reason](quorate_spec::Claim::gives_reason).
+    fn without_reason(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
     /// Its kinds of action.
     fn kinds(&self) -> Vec<&'static str>;
 

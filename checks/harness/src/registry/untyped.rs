@@ -1,6 +1,7 @@
 //! [`Untyped`], a type-erased model. The code that replays, shortens, draws and exports runs is compiled once for
 //! this type instead of once per model. Searches use the typed model, which is faster.
 
+mod form;
 mod model;
 
 use crate::engine::fingerprint;
@@ -10,7 +11,7 @@ use crate::trace::{Expected, Form, Mark};
 use crate::verdict::Run;
 use quorate_spec::{
     Actor, Claim, Counterpart, Diagram, DiagramMessage, Fairness, Kind, Liveness, OfState, OfStep, Reason,
-    Remarks, Shape, Spec, Trigger,
+    Remarks, Shape, Spec, Trigger, Violation,
 };
 use serde_json::Value;
 use stateright::Model;
@@ -110,6 +111,8 @@ trait Object: Send + Sync {
     fn listed(&self) -> Vec<Listed>;
     fn says(&self, at: usize, state: &State) -> Says;
     fn says_step(&self, at: usize, before: &State, action: &Action, after: &State) -> Says;
+    fn gives_reason(&self, at: usize) -> bool;
+    fn reason(&self, at: usize, run: &Violation<Untyped>) -> Option<String>;
     fn is_triggered(&self, at: usize, state: &State) -> bool;
     fn is_triggered_by(&self, at: usize, before: &State, action: &Action, after: &State) -> bool;
     fn before_search(&self);
@@ -235,7 +238,7 @@ where
         let claim = &self.claims()[at];
         match claim.shape() {
             Shape::Always(says) | Shape::AtEnd(says) | Shape::Sometimes(says) => {
-                or_else(says.holds(&self.model, state.typed()), || claim.why(&self.model, state.typed()))
+                or_else(says.holds(&self.model, state.typed()), || says.why(&self.model, state.typed()))
             }
             Shape::AlwaysStep(_) => Ok(()),
         }
@@ -245,6 +248,16 @@ where
         let Shape::AlwaysStep(says) = self.claims()[at].shape() else { return Ok(()) };
         let (model, before, action, after) = (&*self.model, before.typed(), action.typed(), after.typed());
         or_else(says.holds(model, before, action, after), || says.why(model, before, action, after))
+    }
+
+    fn gives_reason(&self, at: usize) -> bool {
+        self.claims()[at].gives_reason()
+    }
+
+    fn reason(&self, at: usize, run: &Violation<Untyped>) -> Option<String> {
+        let (states, action) =
+            (converted(run.states(), State::typed), run.step().map(|step| step.event.typed()));
+        Some(self.claims()[at].reason(&run.in_model(&*self.model, &states, action))?.text)
     }
 
     fn is_triggered(&self, at: usize, state: &State) -> bool {
@@ -354,7 +367,7 @@ impl Untyped {
         M::State: Clone + Hash + Send + Sync + 'static,
         M::Action: Clone + Debug + Send + Sync + 'static,
     {
-        let untyped = untyped_form(form.marks.is_some(), form.beside.is_some(), form.fidelity);
+        let untyped = form::untyped_form(form.marks.is_some(), form.beside.is_some(), form.fidelity);
         (Untyped(Arc::new(Typed { model, form, claims: OnceLock::new() })), untyped)
     }
 
@@ -369,26 +382,4 @@ impl Untyped {
         let steps = steps.map(|(action, next)| (Action::of(action.clone()), State::of(next.clone())));
         Run { init: State::of(run.init.clone()), steps: steps.collect() }
     }
-}
-
-/// A [`Form`] (trace format) that delegates every call to the typed model's [`Form`].
-fn untyped_form(has_marks: bool, has_beside: bool, fidelity: &'static str) -> Form<Untyped> {
-    Form {
-        names: |model: &Untyped| model.0.names(),
-        state: |model: &Untyped, state| model.0.state_value(state),
-        written: |_| None,
-        action: |model: &Untyped, action| model.0.action_value(action),
-        event: |model: &Untyped, action| model.0.event(action),
-        marks: has_marks.then_some(marks),
-        beside: has_beside.then_some(beside),
-        fidelity,
-    }
-}
-
-fn marks(model: &Untyped, before: &State, action: &Action, after: &State) -> Vec<Mark> {
-    model.0.marks(before, action, after)
-}
-
-fn beside(model: &Untyped, step: Option<(&State, &Action)>, state: &State) -> Option<Expected> {
-    model.0.beside(step, state)
 }

@@ -42,10 +42,11 @@ where
         let loop_start = builder.note_lassos((init, steps), &about.property);
         let mut trace = Trace { loop_start, ..builder.finish(about) };
         let run = Run { init: init.clone(), steps: steps.to_vec() };
+        self.note_reasons(&run, &mut trace);
         self.look_back(&run, &mut trace);
         self.note_ending(&run, &mut trace);
-        let is_guess = self.explain(&run, &mut trace, MAX_EXPLAINED_STEPS);
-        trace.description = describe(&trace, is_guess);
+        self.explain(&run, &mut trace, MAX_EXPLAINED_STEPS);
+        trace.description = describe(&trace);
         trace
     }
 }
@@ -64,8 +65,6 @@ struct Written {
     messages: Messages,
     lanes: Vec<Lane>,
     values: Vec<String>,
-    /// For each claim: the reasons why it fails, by state.
-    whys: Vec<BTreeMap<usize, String>>,
     alternatives: Option<Vec<Vec<Alternative>>>,
     annotations: Vec<Annotation>,
     intervals: Intervals,
@@ -126,8 +125,6 @@ where
             let Some(start) = self.recorder.loop_start(claim, run) else { continue };
             self.written.values[index].pop();
             self.written.values[index].push('F');
-            let why = self.recorder.why(claim, None, &self.now).map(|why| why.text);
-            self.written.whys[index].extend(why.filter(|why| !why.is_empty()).map(|why| (run.1.len(), why)));
             own = own.or((claim.id() == property).then_some(start));
         }
         own
@@ -199,17 +196,8 @@ where
     }
 
     fn note_values(&mut self, step: Option<(&M::State, &M::Action)>, state: &M::State) {
-        let recorder = self.recorder;
-        let at = self.written.values.first().map_or(0, String::len);
-        let values = recorder.values(step, state);
-        for (index, claim) in recorder.claims.as_slice().iter().enumerate() {
-            self.written.values[index].push(values[index]);
-            if values[index] == 'F'
-                && let Some(why) = recorder.why(claim, step, state)
-                && !why.text.is_empty()
-            {
-                self.written.whys[index].insert(at, why.text);
-            }
+        for (row, value) in self.written.values.iter_mut().zip(self.recorder.values(step, state)) {
+            row.push(value);
         }
     }
 }
@@ -224,7 +212,6 @@ impl Written {
             messages: Messages::default(),
             lanes: actors.into_iter().map(|a| Lane { id: a.id, name: a.name, role: a.role }).collect(),
             values: vec![String::new(); claims],
-            whys: vec![BTreeMap::new(); claims],
             alternatives: (length <= WITH_ALTERNATIVES).then(Vec::new),
             annotations: Vec::new(),
             intervals: Intervals::default(),
@@ -274,9 +261,9 @@ impl Written {
     /// Finishes the trace of the model named `source`. Each entry of `claims` holds a claim's id, description
     /// and kind.
     fn finish(self, mut about: CheckInfo, claims: &[[&str; 3]], source: &str) -> Trace {
-        let rows = claims.iter().zip(self.values.into_iter().zip(self.whys)).map(|(claim, (values, why))| {
+        let rows = claims.iter().zip(self.values).map(|(claim, values)| {
             let [name, text, kind] = claim.map(str::to_owned);
-            PropertyRow { name, text, kind, values, why }
+            PropertyRow { name, text, kind, values, why: BTreeMap::new() }
         });
         let properties: Vec<PropertyRow> = rows.collect();
         settle(&mut about, &properties);

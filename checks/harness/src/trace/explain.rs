@@ -15,7 +15,7 @@ use crate::stated::titled;
 use crate::steps;
 use crate::verdict::Run;
 use quorate_flat::Set;
-use quorate_spec::{Counterpart, Reason, Spec};
+use quorate_spec::{Counterpart, Reason, Spec, Violation};
 use serde_json::{Map, Value};
 use std::fmt::Debug;
 
@@ -25,6 +25,9 @@ pub(crate) const MAX_EXPLAINED_STEPS: usize = 200;
 /// The variables of a world that describe the environment of the nodes. Omitting almost any step changes them,
 /// so they count as evidence only if no other variable differs.
 const ENVIRONMENT: [&str; 4] = ["network", "connections", "clocks", "left"];
+
+/// The key in [`Harness::extra`](super::Harness::extra) that marks the evidence as a guess: the claim gave no reason.
+const GUESSED: &str = "guessed";
 
 /// The run with some steps left out.
 struct Without<M: Spec> {
@@ -39,13 +42,10 @@ where
     M::State: Clone,
 {
     /// Marks the steps that are needed to reproduce the finding of `trace`, and records the state values that
-    /// cause a violation. Does nothing if there is no finding within `max_steps` steps, or if it is a lasso. Returns `true` if the
-    /// values were guessed because the claim gave no reason.
-    pub(crate) fn explain(&self, run: &Run<M>, trace: &mut Trace, max_steps: usize) -> bool {
-        let Some(check) = trace.harness.as_ref().map(|harness| harness.check.clone()) else { return false };
-        let Some(at) = check.at.filter(|at| *at <= max_steps && trace.loop_start.is_none()) else {
-            return false;
-        };
+    /// cause a violation. Does nothing if there is no finding within `max_steps` steps, or if it is a lasso.
+    pub(crate) fn explain(&self, run: &Run<M>, trace: &mut Trace, max_steps: usize) {
+        let Some(check) = trace.harness.as_ref().map(|harness| harness.check.clone()) else { return };
+        let Some(at) = check.at.filter(|at| *at <= max_steps && trace.loop_start.is_none()) else { return };
         let actions: Vec<M::Action> = run.actions().take(at).cloned().collect();
         let all: Vec<usize> = (0..at).collect();
         let mut needed = all.clone();
@@ -64,9 +64,7 @@ where
         } else {
             Vec::new()
         };
-        let is_guess = reason.is_none();
         mark(trace, at, &needed, reason, evidence);
-        is_guess
     }
 
     fn evidence(
@@ -87,9 +85,24 @@ where
     /// The reason why `property` does not hold in the state `at` of `run`.
     fn reason(&self, run: &Run<M>, at: usize, property: &str) -> Option<Reason> {
         let claim = self.claims.as_slice().iter().find(|claim| claim.id() == property)?;
-        let before =
-            at.checked_sub(1).and_then(|before| Some((run.states().nth(before)?, &run.steps[before].0)));
-        self.why(claim, before, run.states().nth(at)?)
+        let states: Vec<&M::State> = run.states().take(at + 1).collect();
+        let action = at.checked_sub(1).map(|before| &run.steps[before].0);
+        quietly(|| claim.reason(&Violation::new(self.model, &states, action))).ok().flatten()
+    }
+
+    /// Records the reason of each claim in each state in which it fails.
+    pub(super) fn note_reasons(&self, run: &Run<M>, trace: &mut Trace) {
+        let Some(harness) = &mut trace.harness else { return };
+        for (row, claim) in harness.properties.iter_mut().zip(self.claims.as_slice()) {
+            for (at, _) in row.values.match_indices('F') {
+                // The goal of a liveness claim may hold in a part of the loop.
+                let first = claim.liveness().and(trace.loop_start).map_or(at, |start| start.min(at));
+                let reason = (first..=at).rev().find_map(|at| self.reason(run, at, claim.id()));
+                if let Some(reason) = reason.filter(|reason| !reason.text.is_empty()) {
+                    row.why.insert(at, reason.text);
+                }
+            }
+        }
     }
 
     /// Appends the model's [`Spec::hindsight`] remark to the reason for a violation.
@@ -217,6 +230,9 @@ fn mark(trace: &mut Trace, at: usize, needed: &[usize], reason: Option<Reason>, 
     for (index, step) in harness.steps.iter_mut().enumerate().take(at + 1).skip(1) {
         step.necessary = Some(needed.contains(&(index - 1)));
     }
+    if reason.is_none() && !evidence.is_empty() {
+        harness.extra.insert(GUESSED.to_owned(), true.into());
+    }
     let refused = reason.map(|reason| reason.operations).unwrap_or_default();
     for operation in harness.ops.iter_mut().filter(|operation| refused.contains(&operation.id)) {
         operation.refused = Some(true);
@@ -253,8 +269,8 @@ fn informative(locations: Vec<Location>, trace: &Trace, at: usize) -> Vec<Locati
     if informative.is_empty() { locations } else { informative }
 }
 
-/// The finding in one sentence. `is_guess` means that the evidence was inferred, not named by the claim.
-pub(super) fn describe(trace: &Trace, is_guess: bool) -> String {
+/// The finding in one sentence.
+pub(super) fn describe(trace: &Trace) -> String {
     let Some(harness) = &trace.harness else { return String::new() };
     let (check, steps) = (&harness.check, &harness.steps);
     let step = |at: usize| match steps.get(at) {
@@ -271,7 +287,7 @@ pub(super) fn describe(trace: &Trace, is_guess: bool) -> String {
                 let parts: Vec<String> = std::iter::once(forever).chain(why).chain(waits).collect();
                 return format!("{title} is broken: {}", parts.join("; "));
             }
-            let doubt = if is_guess && !harness.evidence.is_empty() { "perhaps because " } else { "" };
+            let doubt = if harness.extra.contains_key(GUESSED) { "perhaps because " } else { "" };
             let why = why.unwrap_or_else(|| doubt.to_owned() + &in_words(&harness.evidence));
             let why = if why.is_empty() { why } else { format!(": {why}") };
             format!("{title} is broken at {}{why}", step(at))

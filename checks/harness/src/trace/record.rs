@@ -9,7 +9,7 @@ use crate::engine::fingerprint;
 use crate::guard::quietly;
 use crate::stated;
 use crate::steps::{self, Attempt};
-use quorate_spec::{Claim, Claims, Diagram, Reason, Shape, Spec, Truth};
+use quorate_spec::{Claim, Claims, Diagram, Shape, Spec, Truth};
 use serde_json::{Map, Value};
 use std::cell::RefCell;
 use std::fmt::Debug;
@@ -147,20 +147,6 @@ where
         // A claim that panics counts as not evaluated. Recording continues, because a trace is most useful when
         // something panics.
         quietly(value).unwrap_or('?')
-    }
-
-    /// The reason that `claim` gives, if any, for failing in `state` or on the `step` that led there.
-    pub(crate) fn why(
-        &self,
-        claim: &Claim<M>,
-        step: Option<(&M::State, &M::Action)>,
-        state: &M::State,
-    ) -> Option<Reason> {
-        let why = || match step {
-            Some((before, action)) => claim.why_step(self.model, before, action, state),
-            None => claim.why(self.model, state),
-        };
-        quietly(why).ok().flatten()
     }
 
     /// The ids of the claims that fail when `action` is taken from `before` to `after`.

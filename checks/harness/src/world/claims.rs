@@ -3,13 +3,15 @@
 use super::{Calls, Checkable, Event, Ghost, Observation, Step, World, WorldModel};
 use crate::linear::{Sequential, check};
 use quorate_machine::Machine;
-use quorate_spec::Claims;
+use quorate_spec::words::plural;
+use quorate_spec::{Claims, Violation};
 
 /// Adds the claim `suffix-lost`: a crash loses exactly a suffix of the unsynced writes. The claim is triggered
 /// only by a crash that loses a write, so it fails as vacuous in a scope without such a crash.
 pub fn suffix_lost<M: Checkable, G: Ghost<M>>(claims: &mut Claims<WorldModel<M, G>>) {
     claims
         .every_step("suffix-lost", "a crash loses only unsynced writes", loses_the_suffix)
+        .because(why_not_the_suffix)
         .on(some_suffix_is_lost);
 }
 
@@ -159,4 +161,14 @@ where
     G: Ghost<M> + AsRef<Calls<M::Request, M::Response>>,
 {
     G::as_ref(world.ghost()).iter().any(|(_, reply)| reply.is_some())
+}
+
+fn why_not_the_suffix<M: Checkable, G: Ghost<M>>(run: &Violation<WorldModel<M, G>>) -> Option<String> {
+    let step = &run.step()?;
+    let Event::Crash { node, keep } = step.event else { return None };
+    let (name, unsynced) = (run.model.scope().name_of(*node), step.before.node(*node).unsynced().len());
+    Some(format!(
+        "the disk of {name} should keep exactly {keep} of {}, but holds something else",
+        plural(unsynced, "unsynced write")
+    ))
 }

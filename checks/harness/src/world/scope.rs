@@ -279,7 +279,7 @@ impl<M: Machine, G> Scope<M, G> {
     }
 
     /// The display name of a node, such as "client 0".
-    pub(super) fn name_of(&self, id: NodeId) -> String {
+    pub fn name_of(&self, id: NodeId) -> String {
         format!("{} {}", self.role_of(id).name, self.number_of(id))
     }
 

@@ -2,7 +2,7 @@
 
 use super::{history::History, machine::Server};
 use quorate::world::{World, WorldModel};
-use quorate_spec::Claims;
+use quorate_spec::{Claims, Violation};
 
 type Model = WorldModel<Server, History>;
 
@@ -14,6 +14,7 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
             "no success after expiry: a server refuses a session exactly while its proposal to expire it is pending",
             refuses_in_time,
         )
+        .because(why_mistimed)
         .when(|model, world| a_server_refuses(model, world) || world.ghost().servers.values().any(|watch| watch.closing));
 }
 
@@ -33,4 +34,20 @@ fn a_server_refuses(_: &Model, world: &World<Server, History>) -> bool {
         .nodes()
         .iter()
         .any(|node| node.driver().is_some_and(|driver| driver.machine().refuses() == Some(true)))
+}
+
+fn why_mistimed(run: &Violation<Model>) -> Option<String> {
+    let (model, world) = (run.model, run.last);
+    model.ids().find_map(|id| {
+        let has_proposed = world.ghost().servers.get(&id).is_some_and(|watch| watch.closing);
+        match (world.machine(id)?.refuses()?, has_proposed) {
+            (false, true) => {
+                Some(format!("replica {id} has proposed to expire the session, but still serves it"))
+            }
+            (true, false) => {
+                Some(format!("replica {id} refuses the session without a pending proposal to expire it"))
+            }
+            _ => None,
+        }
+    })
 }

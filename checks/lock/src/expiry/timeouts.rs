@@ -3,7 +3,7 @@
 use quorate::prelude::Model;
 use quorate_core::lock::{Event, Expiry, ExpiryConfig, ExpiryRequest, ExpiryTimer, SessionId};
 use quorate_machine::{Driver, NodeId, RequestId};
-use quorate_spec::{Claims, Kind, Spec};
+use quorate_spec::{Claims, Kind, Spec, Violation};
 use serde::{Serialize, Serializer};
 
 const TICK_MS: u32 = 70;
@@ -109,8 +109,22 @@ impl Spec for Timeouts {
         let late = "timely expiry: an expiry is proposed as soon as whole ticks of silence cover the timeout";
         claims
             .always("LK-S10", early, |_, state| (0..2).all(|at| !state.is_closing(at) || state.is_due(at)))
+            .because(why_mistimed)
             .when(|_, state| (0..2).any(|at| state.is_closing(at)))
             .always("LK-L2", late, |_, state| (0..2).all(|at| !state.is_due(at) || state.is_closing(at)))
+            .because(why_mistimed)
             .when(|_, state| (0..2).any(|at| state.is_due(at)));
     }
+}
+
+fn why_mistimed(run: &Violation<Timeouts>) -> Option<String> {
+    let state = run.last;
+    let at = (0..2).find(|at| state.is_closing(*at) != state.is_due(*at))?;
+    let how = if state.is_closing(at) { "already" } else { "not yet" };
+    Some(format!(
+        "the expiry of a session with a timeout of {} ms is {how} proposed after {} ms of certain \
+         silence",
+        state.timeouts_ms[at],
+        state.ticks[at].saturating_sub(1) * TICK_MS
+    ))
 }

@@ -9,6 +9,7 @@ use super::{
 };
 use quorate::world::{Member, Step, World, WorldModel};
 use quorate_core::lock::frontend::FrontendRequest;
+use quorate_spec::Violation;
 
 /// The readings of the clock. Those after the first do not fit in 32 bits, and the clock is set back once.
 const CLOCK_MS: [u64; 3] = [0, 1_700_000_000_123, 1_699_999_999_871];
@@ -29,6 +30,7 @@ pub(super) fn model(scope: InScope) -> Model {
                 "a new node or lock holder carries the time of its server's clock",
                 |step| new_time(step) == Some(CLOCK_MS[step.before.left().next_request as usize]),
             )
+            .because(why_misdated)
             .on(|step| step.before.left().next_request > 0 && new_time(step).is_some());
     })
 }
@@ -45,4 +47,13 @@ fn times(world: &World<Party, History>) -> [Option<u64>; 2] {
     let (service, folder) = (&world.ghost().service, world.ghost().folder);
     let holder = service.locks.get(LOCK).and_then(|lock| lock.holders.first());
     [service.tree.children(folder).next().map(|(_, node)| node.changed_ms), holder.map(|hold| hold.asked_ms)]
+}
+
+fn why_misdated(run: &Violation<Model>) -> Option<String> {
+    let step = &run.step()?;
+    Some(format!(
+        "the server's clock reads {} ms, but the timestamp is {} ms",
+        CLOCK_MS[step.before.left().next_request as usize],
+        new_time(step)?
+    ))
 }

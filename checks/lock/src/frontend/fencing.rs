@@ -16,6 +16,8 @@ use quorate_core::lock::{
     Caller, Data, Entry, LockRequest, Operation, Operations, Zxid,
     frontend::{Call, ClientRequest, FrontendMessage, FrontendRequest},
 };
+use quorate_spec::Violation;
+use quorate_spec::words::or_none;
 
 /// The maximum number of requests in a run: enough to break the lock, and for a write by each client.
 pub(super) const REQUESTS: u16 = 3;
@@ -43,6 +45,7 @@ pub fn model(scope: InScope) -> Model {
                 "fencing: a guarded write takes effect exactly if its token is that of the lock's current holder",
                 is_fenced,
             )
+            .because(why_not_fenced)
             .on(|step| arriving(step.event).is_some())
             .sometimes(
                 "late-write",
@@ -109,4 +112,14 @@ fn ask(world: &World<Party, History>, asks: &mut Vec<Member<FrontendRequest, ()>
         asks.push(Member::Client(()));
         asks.extend(holder(world).map(|(_, entry)| Member::Server(FrontendRequest::Propose(entry))));
     }
+}
+
+fn why_not_fenced(run: &Violation<Model>) -> Option<String> {
+    let (before, event) = (run.step()?.before, run.step()?.event);
+    let (token, current) = (arriving(event)?.0, holder(before).map(|(token, _)| token.0));
+    let outcome = if Some(token) == current { "has no effect" } else { "takes effect" };
+    Some(format!(
+        "a write with token {token} {outcome}, although the token of the lock's holder is {}",
+        or_none(current)
+    ))
 }

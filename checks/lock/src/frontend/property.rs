@@ -12,6 +12,8 @@
 //! | LK-L1 every waiter gets the lock or loses its session | |
 //! | LK-L4 every server catches up | |
 
+pub(crate) mod reason;
+
 use super::{
     clients::{ABSENT, Application, Behaviour, LOCK, LOOKING, OWNER, Reader, User},
     history::History,
@@ -38,19 +40,23 @@ pub fn of_users<S: Serving>(claims: &mut Claims<Model<S>>) {
             "the holder owns a node: it is first in the queue while the holder's session is open",
             holder_is_first,
         )
+        .because(reason::holder_is_first)
         .when(a_client_holds)
         .always("LK-S7", "no orphan: no session has two nodes in the queue", no_orphan)
+        .because(reason::no_orphan)
         .when(a_client_queues)
         .at_end(
             "LK-S7-end",
             "a client that has released or abandoned the lock eventually owns no node",
             nothing_is_left,
         )
+        .because(reason::nothing_is_left)
         .at_end(
             "LK-L1",
             "a free lock is granted: every client eventually holds it, or learns that its session has ended",
             everybody_is_done,
-        );
+        )
+        .because(reason::everybody_is_done);
     of_servers(claims);
 }
 
@@ -62,6 +68,7 @@ pub fn exclusion<S: Serving>(claims: &mut Claims<Model<S>>) {
             "mutual exclusion: at most one client whose session is open believes that it holds the lock",
             one_holder,
         )
+        .because(reason::one_holder)
         .when(a_client_holds);
 }
 
@@ -78,6 +85,7 @@ pub fn of_several<S: Serving>(claims: &mut Claims<Model<S>>) {
 pub fn of_expiry<S: Serving>(claims: &mut Claims<Model<S>>) {
     claims
         .at_end("LK-S12", "expiry is reported: a client whose session has ended knows it", expiry_is_reported)
+        .because(reason::expiry_is_reported)
         .when(a_session_expired)
         .sometimes(
             "LK-R2",
@@ -98,18 +106,21 @@ pub fn of_readers<S: Serving>(claims: &mut Claims<Model<S>>) {
         .always("LK-S13", "a client gets a watch event before any reply that shows the change", |_, world| {
             readers(world).all(|reader| !reader.is_fooled())
         })
+        .because(reason::event_comes_first)
         .when(|_, world| readers(world).any(|reader| reader.known().is_some()))
         .every_step(
             "LK-S17-sync",
             "a read after a sync sees every write that took effect before the sync was sent",
             synced_reads_are_current,
         )
+        .because(reason::synced_reads_are_current)
         .on(|step| synced_read(step.event).is_some())
         .at_end(
             "LK-S13-end",
             "a client that watches a node eventually sees its last change",
             last_change_known,
-        );
+        )
+        .because(reason::last_change_known);
     of_servers(claims);
 }
 
@@ -122,11 +133,13 @@ pub fn of_sharers<S: Serving>(claims: &mut Claims<Model<S>>) {
             "a native lock that all clients have released leaves no state",
             no_lock_is_left,
         )
+        .because(reason::no_lock_is_left)
         .at_end(
             "LK-L1",
             "a free lock is granted: every client eventually holds it, or learns that its session has ended",
             everybody_is_done,
-        );
+        )
+        .because(reason::everybody_is_done);
     of_servers(claims);
 }
 
@@ -143,6 +156,7 @@ pub fn sharers<S: Serving>(claims: &mut Claims<Model<S>>) {
             "a client with an open session that believes that it holds a native lock holds it in the log",
             holds_in_the_log,
         )
+        .because(reason::holds_in_the_log)
         .when(|_, world| using(world, Behaviour::Lock).any(|user| user.token().is_some()));
 }
 
@@ -154,6 +168,7 @@ pub fn waiting<S: Serving>(claims: &mut Claims<Model<S>>) {
             "a client learns that it waits for a native lock before it learns that the wait has ended",
             waits_before_it_is_over,
         )
+        .because(reason::waits_before_it_is_over)
         .on(|step| settled(step.event).is_some());
 }
 
@@ -161,15 +176,18 @@ pub fn waiting<S: Serving>(claims: &mut Claims<Model<S>>) {
 fn of_servers<S: Serving>(claims: &mut Claims<Model<S>>) {
     claims
         .always("LK-S16", "servers that have applied the whole log agree with it", has_the_state_of_the_log)
+        .because(reason::follows_the_log)
         .when(|_, world| servers(world).any(|(applied, _)| applied == world.ghost().index))
         .at_end("LK-L4", "every server eventually applies the whole log", |_, world| {
             servers(world).all(|(applied, _)| applied == world.ghost().index)
         })
+        .because(reason::follows_the_log)
         .every_step(
             "LK-S17",
             "monotonic reads: a client never sees a state older than one that it has seen",
             reads_never_go_back,
         )
+        .because(reason::reads_never_go_back)
         .on(|step| reply(step.event).is_some());
 }
 

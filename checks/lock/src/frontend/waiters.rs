@@ -10,7 +10,8 @@ use super::{
 };
 use quorate::world::{Observation, World};
 use quorate_core::lock::frontend::FrontendMessage;
-use quorate_spec::Claims;
+use quorate_spec::words::list;
+use quorate_spec::{Claims, Violation};
 
 /// The shortest session timeout in the scopes with a cut connection. Clients ask for 1 ms.
 const MIN_TIMEOUT_MS: u32 = 730;
@@ -49,6 +50,7 @@ fn of_herds(claims: &mut Claims<Model>) {
             };
             step.seen().into_iter().filter(is_event).count() <= 1
         })
+        .because(why_a_herd)
         .on(|step| {
             let queued = |world: &World<Party, History>| {
                 world.ghost().service.tree.children(world.ghost().folder).count()
@@ -71,5 +73,23 @@ fn of_timeouts(claims: &mut Claims<Model>) {
                 })
             },
         )
+        .because(why_another_timeout)
         .when(|_, world| users(world).any(|user| is_open(world, user)));
+}
+
+fn why_a_herd(run: &Violation<Model>) -> Option<String> {
+    let step = &run.step()?;
+    let woken = step.seen().into_iter().filter_map(|seen| match seen {
+        Observation::Sent { to, message: FrontendMessage::Event(..) } => Some(step.model.scope().name_of(to)),
+        _ => None,
+    });
+    Some(format!("one release wakes {}", list(woken)))
+}
+
+fn why_another_timeout(run: &Violation<Model>) -> Option<String> {
+    let world = run.last;
+    users(world).filter_map(User::client).find_map(|client| {
+    let (own, told) = (world.ghost().service.tree.session(client.session()?)?.timeout_ms, client.timeout_ms());
+    ([own, told] != [MIN_TIMEOUT_MS; 2]).then(|| format!("the minimum is {MIN_TIMEOUT_MS} ms, but a session has {own} ms and its client assumes {told} \
+         ms")) })
 }

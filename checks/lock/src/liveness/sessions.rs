@@ -13,6 +13,8 @@ use quorate_core::lock::{
     Lifetime, Operation, Operations, SessionId, Tree,
 };
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
+use quorate_spec::Violation;
+use quorate_spec::words::named;
 use serde::{Deserialize, Serialize};
 
 pub(super) const CLAIM: &str = "LK-L2-fair";
@@ -242,7 +244,7 @@ pub(super) fn model(scope: Scope<Server>) -> WorldModel<Server, ()> {
                     |server: &Server| server.tree.session(DEAD).is_none() && server.tree.node(NODE).is_none();
                 [ORDERER, OTHER].into_iter().all(|id| world.machine(id).is_some_and(is_gone))
             },
-        );
+        ).because(why_open);
     })
 }
 
@@ -253,4 +255,18 @@ fn label(message: &Message) -> String {
         Message::Clock(ExpiryMessage::Life { session, .. }) => format!("Heartbeat of session {}", session.0),
         Message::Clock(ExpiryMessage::Counted { session, .. }) => format!("Ack for session {}", session.0),
     }
+}
+
+fn why_open(run: &Violation<WorldModel<Server, ()>>) -> Option<String> {
+    let world = run.last;
+    let keeps = |server: &Server| server.tree.session(DEAD).is_some() || server.tree.node(NODE).is_some();
+    let servers = [ORDERER, OTHER].into_iter().filter(|id| world.machine(*id).is_none_or(keeps));
+    Some(format!(
+        "the client of session {} is dead, and only that of session {} sends heartbeats, but session \
+         {} with its node {NODE} is never removed at {}",
+        DEAD.0,
+        ALIVE.0,
+        DEAD.0,
+        named("server", servers)
+    ))
 }

@@ -44,7 +44,7 @@ pub(super) fn model(scope: InScope) -> Model {
                     Some(Member::Server(_)) | None => true,
                 })
             },
-        );
+        ).because(crate::frontend::property::reason::everybody_is_done);
     });
     if has_expiries { model.not_assuming("request") } else { model }
 }

@@ -10,7 +10,8 @@ use quorate_core::lock::{
     Query, ReadRequest,
 };
 use quorate_machine::Replicated;
-use quorate_spec::Claims;
+use quorate_spec::words::named;
+use quorate_spec::{Claims, Violation};
 
 const NODE: &str = "/n";
 const CHILD: &str = "/n/c";
@@ -60,10 +61,12 @@ fn claims(claims: &mut Claims<Sequences>) {
             "a write without its permission is refused, and changes no node",
             |step| refusal(step) == Some(Error::NoAuth) && keeps_nodes(step),
         )
+        .because(why_misjudged)
         .on(|step| is_permitted(step) == Some(false))
         .every_step("access-granted", "a write with its permission is not refused for lack of one", |step| {
             refusal(step) != Some(Error::NoAuth)
         })
+        .because(why_misjudged)
         .on(|step| is_permitted(step) == Some(true))
         .always(
             "access-read",
@@ -99,15 +102,32 @@ fn is_permitted(step: &Step) -> Option<bool> {
     Some(permits(step.before, &caller.identities, needed))
 }
 
-fn reads_obey(_: &Sequences, applied: &Applied) -> bool {
-    CALLERS.into_iter().map(identities).all(|identities| {
-        [Query::Data(NODE.to_owned()), Query::Children(NODE.to_owned())].into_iter().all(
-            |query| match applied.machine.query(&ReadRequest { query, identities: identities.clone() }) {
-                Answer::Refused(error) => {
-                    error == Error::NoAuth && !permits(applied, &identities, Permissions::READ)
-                }
-                _ => permits(applied, &identities, Permissions::READ),
-            },
-        )
-    })
+fn reads_obey(_: &Sequences, applied: &Applied) -> Result<(), String> {
+    for identities in CALLERS.map(identities) {
+        let may_read = permits(applied, &identities, Permissions::READ);
+        for (query, what) in
+            [(Query::Data(NODE.to_owned()), "data"), (Query::Children(NODE.to_owned()), "children")]
+        {
+            let outcome = match applied.machine.query(&ReadRequest { query, identities: identities.clone() })
+            {
+                Answer::Refused(Error::NoAuth) if !may_read => continue,
+                Answer::Refused(error) => format!("is wrongly refused the {what} of {NODE}: {error}"),
+                _ if may_read => continue,
+                _ => format!("gets the {what} of {NODE} without the permission"),
+            };
+            return Err(format!("a caller with {} {outcome}", named("identity", identities)));
+        }
+    }
+    Ok(())
+}
+
+fn why_misjudged(run: &Violation<Sequences>) -> Option<String> {
+    let step = &run.step()?;
+    let Entry::Tree(Command::Write { caller, .. }) = step.event else { return None };
+    let has = if is_permitted(step)? { "has" } else { "lacks" };
+    Some(format!(
+        "a caller with {} {has} the permission, but its write {}",
+        named("identity", &caller.identities),
+        super::entries::outcome(step)
+    ))
 }

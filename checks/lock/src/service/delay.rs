@@ -7,7 +7,8 @@ use super::{
 };
 use quorate_core::lock::{Command, Delay, Demand, Entry, Lock};
 use quorate_machine::NodeId;
-use quorate_spec::Claims;
+use quorate_spec::words::{named, plural};
+use quorate_spec::{Claims, Violation};
 
 const NAME: &str = "lock";
 const DELAY_MS: u32 = 730;
@@ -42,6 +43,7 @@ fn claims(claims: &mut Claims<Sequences>) {
             "the expiry of a holder blocks its lock for the holder's lock-delay",
             is_blocked,
         )
+        .because(why_mistimed)
         .on(|step| match step.event {
             Entry::Tree(Command::Expire { session, .. }) => {
                 step.before.machine.locks.holds(*session, NAME).is_some()
@@ -53,12 +55,15 @@ fn claims(claims: &mut Claims<Sequences>) {
             "lock-delay: the lock stays blocked until a leader's clock reaches the end",
             is_blocked,
         )
+        .because(why_mistimed)
         .on(|step| is_delayed(step.before) && !reaches_the_end(step) && !changes_the_leader(step))
         .every_step("LK-S18-leader", "a leader change neither ends nor extends a lock-delay", is_blocked)
+        .because(why_mistimed)
         .on(|step| is_delayed(step.before) && changes_the_leader(step))
         .every_step("LK-S18-end", "a lock-delay ends when a leader's clock reaches its end", |step| {
             !is_delayed(step.after)
         })
+        .because(why_mistimed)
         .on(|step| is_delayed(step.before) && reaches_the_end(step));
     consistent(claims);
 }
@@ -83,4 +88,19 @@ fn reaches_the_end(step: &Step) -> bool {
 
 fn changes_the_leader(step: &Step) -> bool {
     matches!(step.event, Entry::Tree(Command::Lead { .. }))
+}
+
+fn why_mistimed(run: &Violation<Sequences>) -> Option<String> {
+    let step = &run.step()?;
+    let ends = lock(step.after)
+        .into_iter()
+        .flat_map(|lock| &lock.delays)
+        .map(|delay| format!("until {} ms", delay.until_ms));
+    let holders = plural(lock(step.after).map_or(0, |lock| lock.holders.len()), "holder");
+    let clock = if reaches_the_end(step) { "the leader's" } else { "no leader's" };
+    Some(format!(
+        "{clock} clock has reached the end of the lock-delay at {UNTIL_MS} ms, but the lock has \
+         {holders} and {}",
+        named("delay", ends)
+    ))
 }

@@ -79,3 +79,9 @@ pub(super) fn refusal(step: &Step) -> Option<Error> {
 pub(super) fn keeps_nodes(step: &Step) -> bool {
     step.before.machine.tree.nodes().eq(step.after.machine.tree.nodes())
 }
+
+/// What became of the step's entry, as the end of a sentence.
+pub(super) fn outcome(step: &Step) -> String {
+    let effect = if keeps_nodes(step) { "changes no node" } else { "changes a node" };
+    refusal(step).map_or(effect.to_owned(), |error| format!("is refused ({error}) and {effect}"))
+}

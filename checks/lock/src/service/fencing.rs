@@ -7,7 +7,8 @@ use super::{
     kinds,
 };
 use quorate_core::lock::{Demand, Entry, Operations, Output, ServiceOutput, Zxid};
-use quorate_spec::Claims;
+use quorate_spec::words::named;
+use quorate_spec::{Claims, Violation};
 
 /// A mutex, and a semaphore that both sessions can hold at once.
 const LOCKS: [(&str, Demand); 2] = [("mutex", MUTEX), ("semaphore", Demand { capacity: 2, ..MUTEX })];
@@ -44,10 +45,12 @@ fn claims(claims: &mut Claims<Sequences>) {
             "fencing: a guarded write is refused and changes no node, unless its sender holds the lock with its token",
             is_refused,
         )
+        .because(why_misjudged)
         .on(|step| has_valid_token(step) == Some(false))
         .every_step("LK-S2-holder", "a guarded write with the sender's current token takes effect", |step| {
             matches!(step.after.output, Some(ServiceOutput::Tree(Output::One(_)))) && !keeps_nodes(step)
         })
+        .because(why_misjudged)
         .on(|step| has_valid_token(step) == Some(true));
     consistent(claims);
 }
@@ -63,4 +66,16 @@ fn is_refused(step: &Step) -> bool {
     let output = &step.after.output;
     matches!(output, Some(ServiceOutput::NotHeld | ServiceOutput::Tree(Output::Refused(_))))
         && keeps_nodes(step)
+}
+
+fn why_misjudged(run: &Violation<Sequences>) -> Option<String> {
+    let step = &run.step()?;
+    let Entry::Guarded { caller, name, token, .. } = step.event else { return None };
+    let held = named("token", step.before.machine.locks.holds(caller.session, name).map(|token| token.0));
+    Some(format!(
+        "session {} holds {held} of the {name}, but its write with token {} {}",
+        caller.session.0,
+        token.0,
+        super::entries::outcome(step)
+    ))
 }

@@ -10,7 +10,8 @@ use quorate_core::lock::{
     ServiceOutput,
 };
 use quorate_machine::Replicated;
-use quorate_spec::Claims;
+use quorate_spec::words::{list, plural};
+use quorate_spec::{Claims, Violation};
 
 const LIMITS: Limits =
     Limits { path_bytes: 3, data_bytes: 9, nodes: 3, sessions: 3, ephemerals: 1, answer_bytes: 1 << 20 };
@@ -62,6 +63,7 @@ fn claims(claims: &mut Claims<Sequences>) {
                 is_refused && has_same_contents(&step.before.machine, &step.after.machine)
             },
         )
+        .because(why_misjudged)
         .on(|step| !fits(&unlimited(step).0))
         .every_step(
             "limit-kept",
@@ -71,6 +73,7 @@ fn claims(claims: &mut Claims<Sequences>) {
                 step.after.output == Some(output) && has_same_contents(&service, &step.after.machine)
             },
         )
+        .because(why_misjudged)
         .on(|step| fits(&unlimited(step).0));
     consistent(claims);
 }
@@ -101,4 +104,21 @@ fn has_same_contents(one: &Service, other: &Service) -> bool {
     one.tree.nodes().eq(other.tree.nodes())
         && one.locks.iter().eq(other.locks.iter())
         && one.tree.sessions().map(|(id, _)| id).eq(other.tree.sessions().map(|(id, _)| id))
+}
+
+fn why_misjudged(run: &Violation<Sequences>) -> Option<String> {
+    let step = &run.step()?;
+    let (free, _) = unlimited(step);
+    let [free_sizes, sizes] = [&free, &step.after.machine].map(|Service { tree, locks }| {
+        list([
+            plural(tree.node_count(), "node"),
+            plural(tree.sessions().count(), "session"),
+            plural(locks.uses(), "lock user"),
+        ])
+    });
+    let verdict = if fits(&free) { "keeps every" } else { "exceeds a" };
+    Some(format!(
+        "the entry {verdict} limit and would lead to {free_sizes}, but it {}, which leaves {sizes}",
+        super::entries::outcome(step)
+    ))
 }

@@ -8,7 +8,8 @@ use super::{
 };
 use quorate_core::lock::{Command, Entry, Lifetime, Service};
 use quorate_machine::Replicated;
-use quorate_spec::Claims;
+use quorate_spec::words::plural;
+use quorate_spec::{Claims, Violation};
 
 /// The number of entries in a full page.
 const PAGE: usize = 256;
@@ -46,10 +47,21 @@ fn claims(claims: &mut Claims<Sequences>) {
                 step.after.machine.locks.iter().next().is_none() && step.after.machine.tree.node_count() == 1
             },
         )
+        .because(why_left)
         // A snapshot has a head, and a chunk for each page of the three maps.
         .on(|step| {
             matches!(step.event, Entry::Tree(Command::Close { .. }))
                 && Service::chunks(&step.before.machine) > 4
         });
     consistent(claims);
+}
+
+fn why_left(run: &Violation<Sequences>) -> Option<String> {
+    let state = run.last;
+    let Service { tree, locks } = &state.machine;
+    Some(format!(
+        "the session has ended, but leaves {} and {}",
+        plural(locks.iter().count(), "lock"),
+        plural(tree.node_count().saturating_sub(1), "node")
+    ))
 }

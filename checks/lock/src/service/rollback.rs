@@ -7,7 +7,7 @@ use super::{
 };
 use quorate_core::lock::{Command, Entry, Lifetime, Operation, Operations, Output, ServiceOutput};
 use quorate_machine::Replicated;
-use quorate_spec::Claims;
+use quorate_spec::{Claims, Violation};
 
 /// The nodes of the initial state, one of each kind.
 const NODES: [(&str, Lifetime); 4] = [
@@ -62,6 +62,7 @@ fn claims(claims: &mut Claims<Sequences>) {
                 expected == step.after.machine
             },
         )
+        .because(why_not_rolled_back)
         .on(rolls_back_a_delete);
     consistent(claims);
 }
@@ -75,4 +76,14 @@ fn rolls_back_a_delete(step: &Step) -> bool {
         return false;
     };
     operations.iter().take(*at as usize).any(|operation| matches!(operation, Operation::Delete { .. }))
+}
+
+fn why_not_rolled_back(run: &Violation<Sequences>) -> Option<String> {
+    let (before, after) = (run.step()?.before, run.last);
+    let (old, new) = (&before.machine.tree, &after.machine.tree);
+    let changed = NODES.iter().map(|it| it.0).chain(["/"]).find(|path| old.node(path) != new.node(path));
+    Some(format!(
+        "the transaction is refused, but it has changed {}",
+        changed.unwrap_or("the tree's counts or indices")
+    ))
 }

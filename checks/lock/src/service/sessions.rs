@@ -6,7 +6,8 @@ use super::{
     kinds,
 };
 use quorate_core::lock::{Command, Entry, Kind, Lifetime, SessionId};
-use quorate_spec::Claims;
+use quorate_spec::words::plural;
+use quorate_spec::{Claims, Violation};
 
 const NAMES: [&str; 2] = ["a", "b"];
 
@@ -35,15 +36,18 @@ fn claims(claims: &mut Claims<Sequences>) {
         .every_step("LK-S6-locks", "a session that ends gives up all its locks and all its waits", |step| {
             ended(step).is_none_or(|session| locks_of(step.after, session) == 0)
         })
+        .because(why_left)
         .on(|step| ended(step).is_some_and(|session| locks_of(step.before, session) > 1))
         .every_step("LK-S6-nodes", "a session that ends loses all its ephemeral nodes", |step| {
             ended(step).is_none_or(|session| nodes_of(step.after, session) == 0)
         })
+        .because(why_left)
         .on(|step| ended(step).is_some_and(|session| nodes_of(step.before, session) > 1))
         .every_step("LK-S8-names", "a request to one lock leaves every other lock unchanged", |step| {
             let (before, after) = (&step.before.machine.locks, &step.after.machine.locks);
             other_name(step).is_none_or(|name| before.get(name) == after.get(name))
         })
+        .because(why_changed)
         .on(|step| other_name(step).is_some_and(|name| step.before.machine.locks.get(name).is_some()));
     consistent(claims);
 }
@@ -73,4 +77,21 @@ fn locks_of(applied: &Applied, session: SessionId) -> usize {
 
 fn nodes_of(applied: &Applied, session: SessionId) -> usize {
     applied.machine.tree.nodes().filter(|(_, node)| node.kind == Kind::Ephemeral(session)).count()
+}
+
+fn why_left(run: &Violation<Sequences>) -> Option<String> {
+    let step = &run.step()?;
+    let session = ended(step)?;
+    Some(format!(
+        "session {} has ended, but still uses {} and owns {}",
+        session.0,
+        plural(locks_of(step.after, session), "lock"),
+        plural(nodes_of(step.after, session), "node")
+    ))
+}
+
+fn why_changed(run: &Violation<Sequences>) -> Option<String> {
+    let step = &run.step()?;
+    let Entry::Lock { name, .. } = step.event else { return None };
+    Some(format!("a request to lock {name} changes lock {}", other_name(step)?))
 }

@@ -101,8 +101,7 @@ impl Agents {
             (Some(it), None) => {
                 // A tick is a millisecond, and the first one may follow the start at once.
                 let ms = self.ticks.into_iter().fold(1, u64::max) - 1;
-                let why =
-                    || format!("{:?} lasts {} ms, but elapses {ms} ms after its last start", it.timer, it.ms);
+                let why = || format!("a timer of {} ms elapses {ms} ms after its last start", it.ms);
                 verdicts.judge(Rule::Timer, ms >= it.ms, why);
             }
             (None, Some(_)) => self.ticks = [0; 3],
@@ -118,7 +117,7 @@ impl Agents {
                 .is_some_and(|old| (old.status, &old.output) != (new.status, &new.output))
             {
                 let why =
-                    || format!("the check of {} stores the result {:?}", new.definition.http, new.output);
+                    || format!("the check of {} stores the result '{}'", new.definition.http, new.output);
                 verdicts.judge(Rule::Probe, new.output == new.definition.http, why);
             }
         }

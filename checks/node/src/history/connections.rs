@@ -62,6 +62,11 @@ impl Connections {
         self.all.values().all(|traffic| traffic.unanswered.is_empty())
     }
 
+    /// A request without a reply: its connection and its xid.
+    pub(crate) fn unanswered(&self) -> Option<(Connection, i32)> {
+        self.all.iter().find_map(|(on, traffic)| Some((*on, traffic.unanswered.front()?.0)))
+    }
+
     pub(super) fn crash(&mut self, server: NodeId) {
         self.all.values_mut().for_each(|traffic| _ = traffic.server.take_if(|own| *own == server));
     }
@@ -117,7 +122,12 @@ impl Connections {
     pub(super) fn take_effect(&mut self, WriteId { on, xid }: WriteId, verdicts: &mut Verdicts) {
         let traffic = self.all.entry(on).or_default();
         let next = traffic.unexecuted.pop_front();
-        let why = || format!("write {xid} of {on} takes effect, but its next write is {next:?}");
+        let why = || {
+            format!(
+                "write {xid} of {on} takes effect, but its next write is {}",
+                quorate_spec::words::or_none(next)
+            )
+        };
         verdicts.judge(Rule::WriteOrder, next == Some(xid), why);
         let why = || format!("write {xid} of {on} takes effect after its session has moved");
         verdicts.judge(Rule::WriteOrder, !traffic.is_superseded, why);

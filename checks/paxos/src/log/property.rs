@@ -28,7 +28,8 @@ use super::{
 use quorate::world::{NetworkKind, Persistence};
 use quorate_core::paxos::{Ballot, Config, Message, Notice, Request, Response, Slot, TimerKind, Write};
 use quorate_machine::NodeId;
-use quorate_spec::Claims;
+use quorate_spec::words::list;
+use quorate_spec::{Claims, Violation};
 
 type AddClaims = fn(&mut Claims<Model>);
 
@@ -105,6 +106,7 @@ fn execution(world: &World) -> Option<&Execution> {
 fn observes(claims: &mut Claims<Model>) {
     claims
         .every_step("observes", "an observer only learns the log and helps others catch up", only_learns)
+        .because(why_no_observer)
         .on(observer_learns);
 }
 
@@ -161,7 +163,7 @@ fn proposes(step: &Step) -> bool {
     step.seen().iter().any(is_accept)
 }
 
-fn in_window(step: &Step) -> bool {
+fn in_window(step: &Step) -> Result<(), String> {
     let window = u64::from(step.model.scope().config.core.peer_window);
     // The window starts no lower than `floor`, the first slot that the ballot proposes. Earlier slots are
     // chosen, and the leader does not know which replicas have them.
@@ -172,13 +174,18 @@ fn in_window(step: &Step) -> bool {
             execution(step.after).and_then(|execution| execution.replica(node)).map(|replica| replica.taught);
         held.max(caught_up).unwrap_or(floor)
     };
-    step.seen().iter().all(|seen| match seen {
-        Observation::Sent { to, message: Message::Accept { floor, first, values, .. } } => {
-            let has = has(*to, *floor);
-            *first <= has || first.after(values.len()).since(has) <= window
+    for seen in step.seen() {
+        let Observation::Sent { to, message: Message::Accept { floor, first, values, .. } } = seen else {
+            continue;
+        };
+        let (has, end) = (has(to, floor), first.after(values.len()));
+        if first > has && end.since(has) > window {
+            return Err(format!(
+                "replica {to} lacks slot {has}, but is sent the slots up to {end} with a window of {window}"
+            ));
         }
-        _ => true,
-    })
+    }
+    Ok(())
 }
 
 /// Adds the claim about pre-votes: a replica that rejoins after a partition must not depose a leader that the
@@ -191,6 +198,7 @@ fn pre_votes(claims: &mut Claims<Model>) {
             "a replica campaigns only if a quorum has lost contact with the leader, or in a transfer",
             is_granted,
         )
+        .because(why_not_granted)
         .on(campaigns);
 }
 
@@ -223,6 +231,7 @@ fn is_granted(step: &Step) -> bool {
 fn back_pressure(claims: &mut Claims<Model>) {
     claims
         .every_step("full", "a request that is refused as `Full` changes nothing", changes_nothing)
+        .because(why_changed)
         .on(is_full);
 }
 
@@ -242,4 +251,58 @@ fn resumes(claims: &mut Claims<Model>) {
 
 fn votes_after_restart(_: &Model, world: &World) -> bool {
     execution(world).is_some_and(|execution| execution.resumed)
+}
+
+/// What the replica of the last step sends and stores, for a claim that it must not vote.
+fn activity(step: &Step) -> String {
+    let acts = step.seen().into_iter().filter_map(|seen| match seen {
+        Observation::Sent { to, message } => {
+            Some(format!("sends {} to replica {to}", step.model.scope().call?(&message)))
+        }
+        Observation::Durable(Write::Promise(ballot)) => Some(format!("promises ballot {ballot}")),
+        Observation::Durable(Write::Accept { ballot, .. }) => Some(format!("votes at ballot {ballot}")),
+        Observation::Published(Notice::Role(_)) => Some("changes its role".to_owned()),
+        _ => None,
+    });
+    list(acts)
+}
+
+/// The requests that wait for a reply, and the leaders that wait for a slot.
+fn pending(world: &World) -> Option<String> {
+    let execution = execution(world)?;
+    let requests = execution
+        .waiting
+        .iter()
+        .map(|(id, asked)| format!("replica {} never answers request {id}", asked.at));
+    let slots = execution.queued.iter().filter_map(|(ballot, end)| {
+        let core =
+            replica(world, ballot.node).filter(|core| core.promised() == *ballot && core.chosen() < *end)?;
+        Some(format!("replica {} never gets its command in slot {} chosen", ballot.node, core.chosen()))
+    });
+    Some(list(requests.chain(slots)))
+}
+
+fn why_no_observer(run: &Violation<Model>) -> Option<String> {
+    let step = &run.step()?;
+    Some(format!("replica {} is an observer, but {}", step.event.node()?, activity(step)))
+}
+
+fn why_not_granted(run: &Violation<Model>) -> Option<String> {
+    let step = &run.step()?;
+    let ballot = started(step)?;
+    let grants = execution(step.after)?
+        .granted
+        .get(&ballot)
+        .map_or(0, |it| it.values().filter(|misses| **misses).count());
+    Some(format!(
+        "replica {} starts ballot {ballot} with {} of the {QUORUM} pre-votes that it needs from \
+         replicas without a leader",
+        ballot.node,
+        grants + 1
+    ))
+}
+
+fn why_changed(run: &Violation<Model>) -> Option<String> {
+    let event = run.step()?.event;
+    Some(format!("replica {} refuses the request as full, but its state changes", event.node()?))
 }

@@ -22,10 +22,10 @@
 //! Heartbeats, hints, catch-up, flow control, elections and leadership transfers are not steps of the model.
 //!
 //! A ballot (round, replica, incarnation) is mapped to one small number, preserving order: with three
-//! replicas and no crash, 2.1.1 is 5. If the model refuses a step because a guard does not hold, look for the
-//! guard in `Log::apply` (`model/src/paxos/log/step.rs`).
+//! replicas and no crash, 2.1.1 is 5. Reasons are translated back, in `log/words.rs`.
 
 mod execution;
+mod words;
 
 use crate::log::{
     core::Part,
@@ -270,6 +270,10 @@ impl Refines for RefinesLog {
             }
             _ => wanted == named,
         }
+    }
+
+    fn translate(&self, reason: String) -> String {
+        words::translate(self.numbering, &reason)
     }
 
     fn waived(&self) -> Vec<Waiver> {

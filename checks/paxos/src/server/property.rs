@@ -7,6 +7,8 @@
 //! contain exactly their slots (PX-S15; *Paxos Made Live*, section 5.5), and an answered command is on the disks of a quorum
 //! (PX-S16; *Paxos Made Simple*, section 2.5). PX-L7 adds that requests are answered at all.
 
+mod reason;
+
 use super::{
     core::{Chunk, Command, Core, Disk},
     history::{History, Model, State, Step, World},
@@ -32,6 +34,7 @@ const BUDGET: u64 = 400_000;
 pub fn claims<A: Workload>(claims: &mut Claims<Model<A>>) {
     claims
         .always("PX-S1", "agreement: no two servers ever announce different values for one slot", agree)
+        .because(reason::agree)
         .when(something_is_chosen)
         .every_step(
             "PX-S14",
@@ -43,20 +46,24 @@ pub fn claims<A: Workload>(claims: &mut Claims<Model<A>>) {
             "exact snapshots: a snapshot at slot i is the state after i slots, client table included",
             snapshot_is_exact,
         )
+        .because(reason::snapshot_is_exact)
         .on(has_another_snapshot)
         .every_step(
             "PX-S13",
             "executed prefix: each server's state is the result of the chosen slots that it has executed",
             executes_the_prefix,
         )
+        .because(reason::executes_the_prefix)
         .on(executes)
         .always(
             "PX-S24",
             "no session in use is evicted while at least an eighth of all sessions were never used",
             is_fair,
         )
+        .because(reason::is_fair)
         .when(has_a_choice)
         .every_step("PX-S16", "durability: a quorum holds every acknowledged command on disk", is_durable)
+        .because(reason::is_durable)
         .on(a_client_is_answered)
         .every_step("PX-S17", "client histories are linearizable", is_linearizable)
         .on(a_client_is_answered);
@@ -70,6 +77,7 @@ pub fn at_last<A: Workload>(claims: &mut Claims<Model<A>>) {
             "every request is answered: once faults stop, a leader is elected, and all servers catch up",
             settles,
         )
+        .because(reason::settles)
         .on(network_heals);
 }
 
@@ -82,9 +90,13 @@ fn network_heals<A: Workload>(step: &Step<A>) -> bool {
     matches!(step.event, Event::Heal) && step.after.ghost().counts.told.is_multiple_of(4) && !is_stopped
 }
 
+/// The settings for continuing a run without faults.
+fn fault_free<A: Workload>() -> LivenessTimers<Wrapped<A>, History<A>> {
+    LivenessTimers { rounds: ROUNDS, seldom: TimerKind::Election, links_stay_down: false, is_settled }
+}
+
 fn settles<A: Workload>(step: &Step<A>) -> bool {
-    let fault_free =
-        LivenessTimers { rounds: ROUNDS, seldom: TimerKind::Election, links_stay_down: false, is_settled };
+    let fault_free = fault_free();
     if !network_heals(step) {
         return true;
     }
@@ -270,6 +282,7 @@ fn is_linearizable<A: Workload>(step: &Step<A>) -> Result<(), Reason> {
             Observation::Replied { id, .. } => Some(id),
             _ => None,
         });
-        answered.fold(Reason::new(why), |reason, id| reason.refuses(operation(id)))
+        let legend = if why.contains("Add(") { "; an Add returns the sum before it" } else { "" };
+        answered.fold(Reason::new(why + legend), |reason, id| reason.refuses(operation(id)))
     })
 }

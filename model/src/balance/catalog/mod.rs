@@ -27,6 +27,7 @@
 //! | RB-R8 | a session loses its key through a critical check |
 
 pub mod action;
+mod display;
 pub mod planted;
 mod property;
 pub mod scopes;
@@ -35,7 +36,7 @@ mod step;
 
 use action::{Action, Operation};
 use planted::Defect;
-use quorate_spec::{Claims, Kind, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec, words::list};
 use state::{Query, State};
 use stateright::{Model, Property};
 
@@ -83,6 +84,9 @@ impl Model for Catalog {
     }
 }
 
+/// The only lane of the diagram.
+const LANE: &str = "catalog";
+
 impl Spec for Catalog {
     fn is_guarded(&self) -> bool {
         true
@@ -98,5 +102,18 @@ impl Spec for Catalog {
 
     fn claims(&self, claims: &mut Claims<Self>) {
         property::claims(claims);
+    }
+
+    fn actors(&self, _: &State) -> Vec<Actor> {
+        vec![Actor { id: LANE.to_owned(), name: LANE.to_owned(), role: LANE.to_owned() }]
+    }
+
+    fn picture(&self, _: &State, action: &Action, _: &State) -> Diagram {
+        Diagram {
+            actor: Some(LANE.to_owned()),
+            kind: self.kind(action).to_string(),
+            label: list(action),
+            ..Diagram::default()
+        }
     }
 }

@@ -3,7 +3,8 @@
 use super::Catalog;
 use super::action::{Action, Operation};
 use super::state::{Id, Query, State, Timer, Value};
-use quorate_spec::Claims;
+use quorate_spec::words::or_none;
+use quorate_spec::{Claims, Step, Violation};
 
 type Verdict = Result<(), String>;
 
@@ -22,10 +23,12 @@ pub(super) fn claims(claims: &mut Claims<Catalog>) {
         .always_step("RB-S33-renewed", "a renewal or a report restarts the TTL", renewal_restarts)
         .when_step(|_, _, action, after| renewed(action, after).is_some())
         .always_step("RB-S33-late", "the expiry of a timer that was restarted has no effect", nothing_changes)
+        .because(why_void)
         .when_step(|_, before, action, _| {
             matches!(action[..], [Operation::Elapse(timer, since)] if before.timers.get(&timer) != Some(&since))
         })
         .always_step("RB-S34-atomic", "a transaction with a refused operation changes nothing", nothing_changes)
+        .because(why_void)
         .when_step(|_, _, _, after| !after.refused.is_empty())
         .always_step("RB-S35-index", "a query's index is that of the last transaction that changed its result", indexes_follow)
         .sometimes("RB-R8", "a check is critical, and the key of its session is in its lock-delay", |_, state| {
@@ -36,9 +39,9 @@ pub(super) fn claims(claims: &mut Claims<Catalog>) {
 fn parents_are_alive(_: &Catalog, state: &State) -> Verdict {
     state.records.iter().try_for_each(|(id, value)| {
         match id.parent(*value).map(|parent| (parent, state.get(parent))) {
-            Some((parent, None)) => Err(format!("{id:?} exists, but its parent {parent:?} does not")),
+            Some((parent, None)) => Err(format!("{id} exists, but its parent {parent} does not")),
             Some((parent, Some(Value::Critical))) => {
-                Err(format!("{id:?} is open, but its {parent:?} is critical"))
+                Err(format!("{id} is still open, but {parent}, to which it is bound, is critical"))
             }
             _ => Ok(()),
         }
@@ -84,12 +87,12 @@ fn delay_is_honoured(_: &Catalog, before: &State, action: &Action, after: &State
 
 fn timers_run(_: &Catalog, state: &State) -> Verdict {
     let expect = |timer: Timer, id: Id, must_run: bool| {
-        let value = || state.get(id).map_or("missing".to_owned(), |value| format!("{value:?}"));
+        let value = || state.get(id).map_or("missing".to_owned(), |value| value.to_string());
         match (state.timers.get(&timer), must_run) {
             (Some(since), false) => {
-                Err(format!("{id:?} is {}, but {timer:?} runs since index {since}", value()))
+                Err(format!("{id} is {}, but {timer} still runs from index {since}", value()))
             }
-            (None, true) => Err(format!("{id:?} is {}, but {timer:?} does not run", value())),
+            (None, true) => Err(format!("{id} is {}, but {timer} does not run", value())),
             _ => Ok(()),
         }
     };
@@ -119,18 +122,24 @@ fn renewal_restarts(_: &Catalog, _: &State, action: &Action, after: &State) -> V
     match after.timers.get(&Timer::Ttl(id)) {
         Some(since) if *since == after.now => Ok(()),
         Some(since) => {
-            Err(format!("{id:?} is renewed at index {}, but its TTL runs since {since}", after.now))
+            Err(format!("{id} is renewed at index {}, but its TTL still runs from index {since}", after.now))
         }
-        None => Err(format!("{id:?} is renewed at index {}, but its TTL does not run", after.now)),
+        None => Err(format!("{id} is renewed at index {}, but its TTL does not run", after.now)),
     }
 }
 
 fn nothing_changes(_: &Catalog, before: &State, _: &Action, after: &State) -> Verdict {
     if let Some(id) = Id::all().find(|id| before.get(*id) != after.get(*id)) {
-        return Err(format!("{id:?} changes from {:?} to {:?}", before.get(id), after.get(id)));
+        let [old, new] =
+            [before, after].map(|state| state.get(id).map_or("missing".to_owned(), |it| it.to_string()));
+        return Err(format!("{id} changes from {old} to {new}"));
     }
-    let [old, new] = [before, after].map(|state| (&state.timers, &state.indexes));
-    if old == new { Ok(()) } else { Err(format!("the timers and indexes change from {old:?} to {new:?}")) }
+    let mut timers = before.timers.keys().chain(after.timers.keys());
+    if let Some(timer) = timers.find(|timer| before.timers.get(timer) != after.timers.get(timer)) {
+        return Err(format!("{timer} is started or stopped"));
+    }
+    let changed = Query::ALL.into_iter().find(|query| before.indexes.get(query) != after.indexes.get(query));
+    changed.map_or(Ok(()), |query| Err(format!("the index of {query} changes")))
 }
 
 /// The second operation of a transaction may undo the change of the first.
@@ -138,13 +147,26 @@ fn indexes_follow(_: &Catalog, before: &State, action: &Action, after: &State) -
     Query::ALL.into_iter().try_for_each(|query| {
         let (old, new, now) = (before.indexes[&query], after.indexes[&query], after.now);
         match before.result(query).ne(after.result(query)) {
-            true if new != now => {
-                Err(format!("the result of {query:?} changes at index {now}, but its index is {new}"))
-            }
+            true if new != now => Err(format!(
+                "the result of {query} changes at index {now}, but the query still reports index {new}"
+            )),
             false if new != old && (new != now || action.len() == 1) => {
-                Err(format!("the index of {query:?} moves from {old} to {new}, but its result is the same"))
+                Err(format!("the index of {query} moves from {old} to {new}, but its result is the same"))
             }
             _ => Ok(()),
         }
     })
+}
+
+fn why_void(run: &Violation<Catalog>) -> Option<String> {
+    let Step { before, event, after, .. } = run.step()?;
+    let model = run.model;
+    let cause = match event[..] {
+        [Operation::Elapse(timer, since)] => format!(
+            "this expiry is outdated: it counts from index {since}, and the timer was restarted at index {}",
+            or_none(before.timers.get(&timer))
+        ),
+        _ => format!("operation {} of the transaction is refused", after.refused.first()? + 1),
+    };
+    Some(format!("{}, although {cause}", nothing_changes(model, before, event, after).err()?))
 }

@@ -61,6 +61,7 @@
 
 pub mod action;
 mod diagram;
+mod mismatch;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -197,6 +198,14 @@ impl Spec for Choose {
 
     fn kind(&self, action: &Action) -> Kind {
         kind(action)
+    }
+
+    fn difference(&self, expected: &State, found: &State) -> Option<String> {
+        mismatch::difference(expected, found)
+    }
+
+    fn refusal(&self, state: &State, action: &Action) -> Option<String> {
+        mismatch::refusal(state, action)
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {

@@ -1,5 +1,7 @@
 //! The properties of the model.
 
+mod reason;
+
 use super::action::Action;
 use super::state::{Candidate, Host, HostStatus, Request, State};
 use super::{Choose, Panic, Policy};
@@ -9,14 +11,17 @@ use quorate_spec::Claims;
 pub(super) fn claims(model: &Choose, claims: &mut Claims<Choose>) {
     claims
         .always_step("RB-S3", "availability: a pick returns a host whenever one is eligible", picks_if_it_can)
+        .because(reason::availability)
         .when_step(a_pick_begins)
         .always_step("RB-S6", "a host with weight zero is never picked", weight_zero_gets_nothing)
+        .because(reason::weight_zero_gets_nothing)
         .when_step(a_pick_begins)
         .always(
             "RB-S9",
             "in-flight accounting: each host's counter equals the number of requests that it is serving",
             in_flight_is_conserved,
         )
+        .because(reason::in_flight_is_conserved)
         .when(a_request_was_served)
         .sometimes("RB-R4", "a request is cancelled in flight", cancelled_in_flight);
     if model.policy != Policy::Random {
@@ -26,6 +31,7 @@ pub(super) fn claims(model: &Choose, claims: &mut Claims<Choose>) {
                 "least load: a pick compares distinct hosts and takes the one whose load it read as lowest",
                 least_loaded,
             )
+            .because(reason::least_loaded)
             .when_step(a_pick_compares);
     }
     if model.changes > 0 {
@@ -35,24 +41,28 @@ pub(super) fn claims(model: &Choose, claims: &mut Claims<Choose>) {
                 "fresh snapshots: a pick that begins after a publish uses the published snapshot",
                 no_replaced_snapshot,
             )
+            .because(reason::no_replaced_snapshot)
             .when_step(a_pick_begins)
             .always_step(
                 "RB-S2",
                 "no host that is known to be down is picked while others are available",
                 no_host_that_is_down,
             )
+            .because(reason::no_host_that_is_down)
             .when_step(a_host_is_down)
             .always_step(
                 "RB-S4",
                 "panic threshold: only panic mode picks a down host, or refuses while a host is up",
                 panics_by_the_threshold,
             )
+            .because(reason::availability)
             .when_step(a_host_is_down)
             .always_step(
                 "RB-S18",
                 "consistent snapshots: a pick sees the members, health and weights of a single version",
                 is_of_one_version,
             )
+            .because(reason::is_of_one_version)
             .when_step(a_pick_begins)
             .sometimes("RB-R3", "a host that was down is readmitted", admitted_again);
     }
@@ -68,6 +78,7 @@ fn admission_claims(model: &Choose, claims: &mut Claims<Choose>) {
                 "slow start: an admitted host starts at the lowest weight and gains at most one step at a time",
                 starts_slowly,
             )
+            .because(reason::starts_slowly)
             .when_step(a_host_is_admitted_or_warms);
     }
     if model.threshold > 0 && model.changes > 1 {
@@ -80,6 +91,7 @@ fn admission_claims(model: &Choose, claims: &mut Claims<Choose>) {
                 "ejection bound: at most the configured percentage is ejected, and never the last host",
                 few_are_ejected,
             )
+            .because(reason::few_are_ejected)
             .when(a_host_is_ejected);
     }
     if model.failures > 0 && model.ticks > 1 {
@@ -89,6 +101,7 @@ fn admission_claims(model: &Choose, claims: &mut Claims<Choose>) {
                 "no starvation: each tick shortens the remaining ejection time of every ejected host",
                 ejected_hosts_return,
             )
+            .because(reason::ejected_hosts_return)
             .when_step(a_host_awaits_readmission);
     }
 }

@@ -43,7 +43,7 @@ pub(super) fn picture(model: &Check, action: &Action, after: &State) -> Diagram 
     Diagram { actor: Some(actor.to_owned()), kind, label, sends, ..Diagram::default() }
 }
 
-fn status_name(status: Status) -> &'static str {
+pub(super) fn status_name(status: Status) -> &'static str {
     match status {
         Status::Passing => "passing",
         Status::Warning => "warning",

@@ -42,6 +42,7 @@
 
 pub mod action;
 mod diagram;
+pub(super) mod mismatch;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -172,6 +173,14 @@ impl Spec for Check {
             Action::Calm => "Calm",
             Action::Reap => "Reap",
         })
+    }
+
+    fn difference(&self, expected: &State, found: &State) -> Option<String> {
+        mismatch::difference(self, expected, found)
+    }
+
+    fn refusal(&self, state: &State, action: &Action) -> Option<String> {
+        mismatch::refusal(self, state, action)
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {

@@ -1,5 +1,7 @@
 //! The properties of the model.
 
+mod reason;
+
 use super::Check;
 use super::action::Action;
 use super::state::{State, Status};
@@ -13,38 +15,45 @@ pub(super) fn claims(model: &Check, claims: &mut Claims<Check>) {
             "thresholds: critical after exactly F failures in a row; recovery takes S successes in a row",
             honours_thresholds,
         )
+        .because(reason::thresholds)
         .when_step(a_result_counts)
         .always_step("RB-S13", "registering a health check twice changes nothing", registered_twice_is_once)
+        .because(reason::registered_twice_is_once)
         .when_step(is_registered_twice)
         .always_step(
             "RB-S14",
             "no stale results: only the probe in flight and the latest TTL deadline affect the status",
             no_stale_result,
         )
+        .because(reason::no_stale_result)
         .when_step(a_result_counts)
         .always_step(
             "RB-S15",
             "no early reaping: removal is requested only after the full period in critical",
             reaped_in_time,
         )
+        .because(reason::reaped_in_time)
         .when_step(is_reap)
         .always_step(
             "RB-S16",
             "no resurrection: a late registration does not bring back a deregistered check",
             no_resurrection,
         )
+        .because(reason::no_resurrection)
         .when_step(is_registered_late)
         .always_step(
             "RB-L1",
             "readmission: an instance recovers after S successes in a row, unless it is flapping",
             admitted_in_time,
         )
+        .because(reason::thresholds)
         .when_step(a_good_result_counts)
         .at_end(
             "RB-L4",
             "reaping: removal is eventually requested for an instance that stays critical",
             is_reaped,
         )
+        .because(reason::is_reaped)
         .when(is_critical)
         .sometimes("RB-R3", "a host that was down is readmitted", admitted_again)
         .sometimes("RB-R5", "removal of a critical instance is requested", is_reaped);

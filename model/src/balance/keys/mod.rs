@@ -33,6 +33,7 @@
 
 pub mod action;
 mod diagram;
+mod mismatch;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -125,6 +126,10 @@ impl Spec for Keys {
 
     fn kind(&self, action: &Action) -> Kind {
         kind(action)
+    }
+
+    fn difference(&self, expected: &State, found: &State) -> Option<String> {
+        mismatch::difference(expected, found)
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {

@@ -1,5 +1,7 @@
 //! The properties of the model.
 
+mod reason;
+
 use super::Keys;
 use super::action::Action;
 use super::state::State;
@@ -13,26 +15,31 @@ pub(super) fn claims(claims: &mut Claims<Keys>) {
             "a key's index increases when the key changes, and never decreases",
             index_grows,
         )
+        .because(reason::index_grows)
         .when_step(changes)
         .always("RB-S19-open", "the session that holds a key is open", holder_is_open)
+        .because(reason::holder_is_open)
         .when(|_, state| state.holder().is_some())
         .always_step(
             "RB-S19-free",
             "a session acquires a key only if no other session holds it",
             only_free_keys_are_taken,
         )
+        .because(reason::only_free_keys_are_taken)
         .when_step(wants_what_is_held)
         .always_step(
             "RB-S19-delay",
             "lock-delay: a key whose holder's session ended cannot be acquired until the delay is over",
             delay_honoured,
         )
+        .because(reason::delay_honoured)
         .when_step(|_, before, action, _| loses(before, action) || before.is_resting)
         .always_step(
             "RB-S19-token",
             "monotonic tokens: a holder's fencing token is the index of the entry that granted it the key",
             tokens_grow,
         )
+        .because(reason::tokens_grow)
         .when_step(is_granted)
         .sometimes("RB-R7", "a session holds the key after another session has ended", taken_over);
 }

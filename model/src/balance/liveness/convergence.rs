@@ -13,7 +13,7 @@ use crate::balance::queries::{
     planted, property,
     state::{Call, Index, State},
 };
-use quorate_spec::{Actor, Claims, Diagram, Fairness, Kind, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Fairness, Kind, Spec, Violation};
 use stateright::Model;
 
 /// A planted defect.
@@ -116,11 +116,13 @@ impl Spec for Convergence {
                 "convergence: once updates stop, every replica eventually keeps the whole log",
                 |model, state| property::replicas_converge(&model.queries, state),
             )
+            .because(why_behind)
             .eventually_always(
                 "RB-L5-fair",
                 "no lost wake-up: once updates stop, every watcher eventually keeps the latest result",
                 |model, state| property::watchers_have_the_last_answer(&model.queries, state),
-            );
+            )
+            .because(why_outdated);
     }
 
     fn actors(&self, init: &State) -> Vec<Actor> {
@@ -130,4 +132,12 @@ impl Spec for Convergence {
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
         self.queries.picture(before, action, after)
     }
+}
+
+fn why_behind(run: &Violation<Convergence>) -> Option<String> {
+    property::reason::replicas_converge(&run.in_model(&run.model.queries, &run.states(), None))
+}
+
+fn why_outdated(run: &Violation<Convergence>) -> Option<String> {
+    property::reason::watchers_have_the_last_answer(&run.in_model(&run.model.queries, &run.states(), None))
 }

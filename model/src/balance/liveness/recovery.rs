@@ -11,7 +11,7 @@
 
 use crate::balance::health::{self, Check, planted, state::Status};
 use health::action::Action::{Calm, Count, Probe, Reap, Register, Restart};
-use quorate_spec::{Actor, Claims, Diagram, Fairness, Kind, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Fairness, Kind, Spec, Violation};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
 
@@ -156,13 +156,15 @@ impl Spec for Recovery {
                 "readmission: an instance that stays up eventually stays passing",
                 |_, state| state.check.status == Some(Status::Passing),
             )
+            .because(why_not_admitted)
             .when(|_, state| state.settled == Some(Status::Passing))
             .leads_to(
                 "RB-L4-fair",
                 "reaping: removal is eventually requested for an instance that stays down",
                 |_, state| state.settled == Some(Status::Critical),
                 |_, state| state.check.is_reaped,
-            );
+            )
+            .because(why_not_reaped);
     }
 
     fn actors(&self, init: &State) -> Vec<Actor> {
@@ -183,4 +185,21 @@ impl Spec for Recovery {
             },
         }
     }
+}
+
+fn why_not_admitted(run: &Violation<Recovery>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    let held = if model.check.is_held(&state.check) { ", because its flap damping never ends" } else { "" };
+    Some(format!(
+        "the instance came up for good {} and passes every probe, but stays {}{held}",
+        run.when(|it| it.settled.is_some()),
+        health::mismatch::status(&state.check)
+    ))
+}
+
+fn why_not_reaped(run: &Violation<Recovery>) -> Option<String> {
+    Some(format!(
+        "the instance went down for good {} and fails every probe, but its removal is never requested",
+        run.when(|it| it.settled.is_some())
+    ))
 }

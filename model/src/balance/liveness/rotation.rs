@@ -8,7 +8,7 @@
 //! position again and again draws each one. Independent random numbers do that with probability 1.
 
 use crate::balance::schedule::{self, Schedule, action::Action::Turn, state::Host};
-use quorate_spec::{Actor, Claims, Diagram, Fairness, Kind, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Fairness, Kind, Spec, Violation};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
 
@@ -147,13 +147,16 @@ impl Spec for Rotation {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.always_eventually(
-            "RB-L2-fair",
-            "no starvation: a host that stays healthy, with a positive weight, is picked again and again",
-            |_, state| {
-                state.schedule.last == Some(state.watched) || state.weights()[usize::from(state.watched)] == 0
-            },
-        );
+        claims
+            .always_eventually(
+                "RB-L2-fair",
+                "no starvation: a host that stays healthy, with a positive weight, is picked again and again",
+                |_, state| {
+                    state.schedule.last == Some(state.watched)
+                        || state.weights()[usize::from(state.watched)] == 0
+                },
+            )
+            .because(why_starved);
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
@@ -181,4 +184,13 @@ impl Spec for Rotation {
             ..Diagram::default()
         }
     }
+}
+
+fn why_starved(run: &Violation<Rotation>) -> Option<String> {
+    let state = run.last;
+    Some(format!(
+        "host {} stays up with weight {}, but every request goes to another host",
+        state.watched,
+        state.weights()[usize::from(state.watched)]
+    ))
 }

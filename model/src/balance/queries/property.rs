@@ -1,5 +1,7 @@
 //! The properties of the model.
 
+pub(in crate::balance) mod reason;
+
 use super::Queries;
 use super::action::Action;
 use super::state::State;
@@ -13,24 +15,29 @@ pub(super) fn claims(claims: &mut Claims<Queries>) {
             "a replica's indices never decrease, even when it installs a snapshot",
             indices_grow,
         )
+        .because(reason::indices_grow)
         .when_step(a_replica_moves)
         .always_step(
             "RB-S17-watch",
             "a blocking query returns only a result that is newer than the client's",
             answers_are_newer,
         )
+        .because(reason::answers_are_newer)
         .when_step(a_watcher_gets_a_result)
         .always(
             "RB-L3-index",
             "a replica's indices are determined by the entries that it has applied",
             indices_follow_the_log,
         )
+        .because(reason::indices_follow_the_log)
         .at_end("RB-L3", "convergence: every server eventually applies the whole log", replicas_converge)
+        .because(reason::replicas_converge)
         .at_end(
             "RB-L5",
             "no lost wake-up: every watching client eventually has the latest result",
             watchers_have_the_last_answer,
-        );
+        )
+        .because(reason::watchers_have_the_last_answer);
 }
 
 /// RB-S17 for replicas: a replica's indices never decrease. Compare consul#5358.

@@ -35,6 +35,7 @@
 
 pub mod action;
 mod diagram;
+mod mismatch;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -122,6 +123,10 @@ impl Spec for Registry {
 
     fn kind(&self, action: &Action) -> Kind {
         kind(action)
+    }
+
+    fn difference(&self, expected: &State, found: &State) -> Option<String> {
+        mismatch::difference(expected, found)
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {

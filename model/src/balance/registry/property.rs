@@ -1,5 +1,7 @@
 //! The properties of the model.
 
+mod reason;
+
 use super::Registry;
 use super::action::Action;
 use super::state::{Index, LISTS, Number, Record, Reply, State};
@@ -13,28 +15,34 @@ pub(super) fn claims(claims: &mut Claims<Registry>) {
             "no unchecked instance: an instance is passing only after a successful health check",
             nothing_unchecked_passes,
         )
+        .because(reason::nothing_unchecked_passes)
         .when(|_, state| records(state).next().is_some())
         .always_step("RB-S13-twice", "registering an instance twice changes nothing", twice_is_once)
+        .because(reason::twice_is_once)
         .when_step(is_repeated)
         .always_step(
             "RB-S14-report",
             "a health report for an earlier registration, or older than the last report, has no effect",
             late_results_are_void,
         )
+        .because(reason::late_results_are_void)
         .when_step(is_late)
         .always_step(
             "RB-S16-register",
             "no resurrection: a registration that was sent before the instance was removed has no effect",
             nothing_comes_back,
         )
+        .because(reason::nothing_comes_back)
         .when_step(is_sent_before_removal)
         .always_step("RB-S17", "the index of a service list never decreases", indices_never_go_back)
+        .because(reason::indices_never_go_back)
         .when_step(|_, before, _, _| before.now > Index(1))
         .always_step(
             "RB-S17-change",
             "the index of a service list increases if and only if the list changes",
             an_index_is_that_of_the_last_change,
         )
+        .because(reason::an_index_is_that_of_the_last_change)
         .when_step(|_, before, _, after| before.records != after.records || before.lists != after.lists)
         .sometimes(
             "RB-R6",

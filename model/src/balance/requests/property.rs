@@ -1,5 +1,7 @@
 //! The properties of the model.
 
+mod reason;
+
 use super::Requests;
 use super::action::Action;
 use super::state::{Client, Fate, State};
@@ -13,22 +15,27 @@ pub(super) fn claims(model: &Requests, claims: &mut Claims<Requests>) {
             "bounded retries: a retry goes to a different host, and all retries stay within the budget",
             retries_are_bounded,
         )
+        .because(reason::retries_are_bounded)
         .when(a_request_is_retried)
         .always("executed-once", "a non-idempotent request reaches at most one host", executed_once)
+        .because(reason::executed_once)
         .when(a_non_idempotent_request_is_sent)
         .always("nothing-left", "an attempt is in flight only while its client is waiting", nothing_is_left)
+        .because(reason::nothing_is_left)
         .when(a_request_is_done)
         .always_step(
             "not-given-up",
             "a request fails only when no further attempt is allowed or its deadline has passed",
             not_given_up,
         )
+        .because(reason::not_given_up)
         .when_step(a_request_fails)
         .always(
             "answered",
             "progress: a waiting request has an attempt in flight, or can be attempted or answered now",
             all_go_on,
         )
+        .because(reason::all_go_on)
         .when(a_client_waits)
         .sometimes("RB-R4", "a request is cancelled in flight", cancelled_in_flight)
         .sometimes("saved", "a request fails on one host, and another one answers it", saved);

@@ -3,25 +3,30 @@
 use super::Schedule;
 use super::action::Action;
 use super::state::{Host, State};
-use quorate_spec::Claims;
+use quorate_spec::words::{list, named};
+use quorate_spec::{Claims, Violation};
 
 /// Adds the claims about the schedule.
 pub(super) fn claims(claims: &mut Claims<Schedule>) {
     claims
         .always_step("RB-S3", "availability: a pick returns a host whenever one is eligible", picks_if_it_can)
+        .because(why_misplaced)
         .always("RB-S6", "a host with weight zero is never picked", weight_zero_gets_nothing)
+        .because(why_misplaced)
         .when(a_host_was_picked)
         .always(
             "RB-S7",
             "smooth round robin: credits sum to 0, no host is a full pick ahead, cycles match the weights",
             smooth,
         )
+        .because(why_not_smooth)
         .when(a_host_was_picked)
         .always(
             "RB-L2",
             "no starvation: every healthy host with a positive weight is picked in each cycle",
             everybody_has_a_turn,
         )
+        .because(why_starved)
         .when(is_cycle_over);
 }
 
@@ -68,4 +73,41 @@ fn a_host_was_picked(_: &Schedule, state: &State) -> bool {
 fn is_cycle_over(_: &Schedule, state: &State) -> bool {
     let turns: i8 = state.turns.iter().sum();
     turns > 0 && turns == total(state)
+}
+
+fn why_misplaced(run: &Violation<Schedule>) -> Option<String> {
+    let state = run.last;
+    let hosts = (0..).zip(&state.hosts).map(|(at, host)| match host.is_up {
+        true => format!("host {at} is up with weight {}", host.weight),
+        false => format!("host {at} is down"),
+    });
+    Some(format!("the pick returns {}, although {}", named("host", state.last), list(hosts)))
+}
+
+fn why_not_smooth(run: &Violation<Schedule>) -> Option<String> {
+    let state = run.last;
+    let sum: i8 = state.credits.iter().sum();
+    if sum != 0 {
+        return Some(format!(
+            "the hosts' credits are {}, which sum to {sum} instead of 0",
+            list(&state.credits)
+        ));
+    }
+    Some(format!(
+        "hosts with the weights {} have had {} picks in this cycle, so one is a full pick ahead of \
+         its share",
+        list(state.hosts.iter().map(weight)),
+        list(&state.turns)
+    ))
+}
+
+fn why_starved(run: &Violation<Schedule>) -> Option<String> {
+    let state = run.last;
+    let at =
+        state.hosts.iter().zip(&state.turns).position(|(host, turns)| *turns == 0 && weight(host) != 0)?;
+    Some(format!(
+        "host {at} is up with weight {}, but got none of the {} picks of a whole cycle",
+        state.hosts[at].weight,
+        total(state)
+    ))
 }

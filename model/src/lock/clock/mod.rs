@@ -40,6 +40,7 @@
 
 pub mod action;
 mod diagram;
+mod mismatch;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -128,6 +129,10 @@ impl Spec for Sessions {
 
     fn kind(&self, action: &Action) -> Kind {
         kind(action)
+    }
+
+    fn refusal(&self, state: &State, action: &Action) -> Option<String> {
+        mismatch::refusal(self, state, action)
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {

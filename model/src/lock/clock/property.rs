@@ -3,7 +3,8 @@
 use super::Sessions;
 use super::action::Action;
 use super::state::{Entry, State, Watch};
-use quorate_spec::Claims;
+use quorate_spec::words::plural;
+use quorate_spec::{Claims, Violation};
 
 /// Adds the claims about the clock.
 pub(super) fn claims(claims: &mut Claims<Sessions>) {
@@ -13,12 +14,14 @@ pub(super) fn claims(claims: &mut Claims<Sessions>) {
             "no premature expiry: a session expires only after a full timeout without a heartbeat",
             no_premature_expiry,
         )
+        .because(why_premature)
         .when(has_ended)
         .always_step(
             "LK-L2",
             "timely expiry: the leader proposes a session's expiry at most one tick after its timeout",
             in_time,
         )
+        .because(why_late)
         .when_step(the_clock_ticks)
         .sometimes("LK-R7", "an expiry proposed by a deposed leader has no effect", overruled)
         .sometimes("LK-R8", "a session expires in the second leader term", ended_later);
@@ -55,4 +58,26 @@ fn has_ended(_: &Sessions, state: &State) -> bool {
 
 fn the_clock_ticks(_: &Sessions, _: &State, action: &Action, _: &State) -> bool {
     matches!(action, Action::Tick(_))
+}
+
+fn why_premature(run: &Violation<Sessions>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    Some(format!(
+        "the session expires after {} of its leader without a heartbeat, but it takes {} to be sure \
+         that a full timeout of {} has passed",
+        plural(state.ended_after?, "tick"),
+        model.timeout + 1,
+        plural(model.timeout, "tick")
+    ))
+}
+
+fn why_late(run: &Violation<Sessions>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    let waiting = (0..).zip(&state.servers).filter(|(_, it)| !it.closing && state.is_open(it.applied));
+    let (server, watch) = waiting.max_by_key(|(_, it)| it.silence)?;
+    Some(format!(
+        "server {server} has not proposed the expiry after {} ticks without a heartbeat, although the \
+         timeout is {}",
+        watch.silence, model.timeout
+    ))
 }

@@ -14,7 +14,8 @@
 //!
 //! The claim assumes that the leader keeps pinging each learner, and that a message arrives unless a fault loses it.
 
-use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Fairness, Kind, Spec};
+use quorate_spec::words::plural;
+use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Fairness, Kind, Spec, Violation};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
 
@@ -206,11 +207,13 @@ impl Spec for CatchUp {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.eventually_always(
-            "LK-L4-fair",
-            "catch-up: once writes stop, every follower and observer applies the whole log",
-            |_, state| state.learners.iter().all(|learner| learner.applied == state.committed),
-        );
+        claims
+            .eventually_always(
+                "LK-L4-fair",
+                "catch-up: once writes stop, every follower and observer applies the whole log",
+                |_, state| state.learners.iter().all(|learner| learner.applied == state.committed),
+            )
+            .because(why_behind);
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
@@ -278,4 +281,16 @@ fn to_leader(at: usize, applied: u8) -> DiagramMessage {
 fn arrow(kind: &str, label: String, from: &str, to: &str) -> DiagramMessage {
     let key = format!("{from} {to} {label}");
     DiagramMessage { key, kind: kind.to_owned(), label, from: from.to_owned(), to: to.to_owned() }
+}
+
+fn why_behind(run: &Violation<CatchUp>) -> Option<String> {
+    let state = run.last;
+    let (name, learner) =
+        LEARNERS.iter().zip(&state.learners).find(|(_, it)| it.applied != state.committed)?;
+    Some(format!(
+        "the leader has committed {}, but the {name} stays at {}, because entry {} never reaches it",
+        plural(state.committed, "entry"),
+        learner.applied,
+        learner.applied + 1
+    ))
 }

@@ -15,7 +15,8 @@ use crate::lock::clock::{
     state::{Entry, Server},
 };
 use clock::action::Action::{Apply, Hear, Order, Propose, Tick};
-use quorate_spec::{Actor, Claims, Diagram, Fairness, Kind, Spec};
+use quorate_spec::words::named;
+use quorate_spec::{Actor, Claims, Diagram, Fairness, Kind, Spec, Violation};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
 
@@ -136,12 +137,14 @@ impl Spec for DeadSession {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.leads_to(
-            "LK-L2-fair",
-            "eventual expiry: the session of a dead client ends at every server",
-            |_, state| state.is_dead,
-            |_, state| state.clock.servers.iter().all(|watch| !state.clock.is_open(watch.applied)),
-        );
+        claims
+            .leads_to(
+                "LK-L2-fair",
+                "eventual expiry: the session of a dead client ends at every server",
+                |_, state| state.is_dead,
+                |_, state| state.clock.servers.iter().all(|watch| !state.clock.is_open(watch.applied)),
+            )
+            .because(why_open);
     }
 
     fn actors(&self, init: &State) -> Vec<Actor> {
@@ -166,4 +169,15 @@ impl Spec for DeadSession {
         };
         Diagram { kind: self.kind(action).to_string(), ..diagram }
     }
+}
+
+fn why_open(run: &Violation<DeadSession>) -> Option<String> {
+    let state = run.last;
+    let open =
+        (0..).zip(&state.clock.servers).filter(|(_, it)| state.clock.is_open(it.applied)).map(|it| it.0);
+    Some(format!(
+        "the client died {}, but its session stays open at {}",
+        run.when(|it| it.is_dead),
+        named("server", open)
+    ))
 }

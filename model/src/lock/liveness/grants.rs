@@ -14,7 +14,8 @@ use crate::lock::native::{
     planted,
     state::{Client, Patience, Reply, State, Token},
 };
-use quorate_spec::{Actor, Claims, Diagram, Fairness, Kind, Spec};
+use quorate_spec::words::or_none;
+use quorate_spec::{Actor, Claims, Diagram, Fairness, Kind, Spec, Violation};
 use stateright::Model;
 
 /// The client that never gives up.
@@ -92,12 +93,14 @@ impl Spec for Grants {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.leads_to(
-            "LK-L1-fair",
-            "no starvation: a client that keeps waiting for a lock eventually holds it",
-            |_, state| state.standing(PATIENT) == Reply::Waits,
-            |_, state| matches!(state.standing(PATIENT), Reply::Holds(_)),
-        );
+        claims
+            .leads_to(
+                "LK-L1-fair",
+                "no starvation: a client that keeps waiting for a lock eventually holds it",
+                |_, state| state.standing(PATIENT) == Reply::Waits,
+                |_, state| matches!(state.standing(PATIENT), Reply::Holds(_)),
+            )
+            .because(why_waiting);
     }
 
     fn actors(&self, init: &State) -> Vec<Actor> {
@@ -132,4 +135,15 @@ fn client(action: &Action) -> Option<Client> {
 fn without_tokens(mut state: State) -> State {
     state.holders.iter_mut().for_each(|hold| hold.token = Token(0));
     State { now: Token(0), reply: None, ..state }
+}
+
+fn why_waiting(run: &Violation<Grants>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    let when = run.when(|it| it.standing(PATIENT) == Reply::Waits);
+    Some(format!(
+        "client {} began to wait {when} for {} of the lock's {} shares, and is passed over forever",
+        PATIENT.0,
+        or_none(state.share(PATIENT)),
+        model.native.capacity
+    ))
 }

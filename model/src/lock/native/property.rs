@@ -1,5 +1,7 @@
 //! The properties of the model.
 
+mod reason;
+
 use super::Native;
 use super::action::Action;
 use super::state::{Client, Reply, State, Token};
@@ -19,32 +21,38 @@ pub(super) fn claims(claims: &mut Claims<Native>) {
             "a client whose acquire is granted or queued has exactly the share that it requested",
             told_right,
         )
+        .because(reason::told_right)
         .when_step(an_acquire_is_accepted)
         .always_step(
             "LK-S3",
             "monotonic tokens: a grant's fencing token is greater than the index of every earlier entry",
             tokens_grow,
         )
+        .because(reason::tokens_grow)
         .when_step(a_client_is_granted)
         .always_step(
             "LK-S5",
             "FIFO order: no client is granted the lock before a client that has waited longer",
             first_come_first_served,
         )
+        .because(reason::first_come_first_served)
         .when_step(a_client_is_granted)
         .always_step("LK-S8", "only the holder of a lock can release it", released_by_its_holder)
+        .because(reason::released_by_its_holder)
         .when_step(a_client_releases)
         .always_step(
             "LK-S18",
             "lock-delay: an expired session's lock is blocked for the delay; a release frees it at once",
             delay_honoured,
         )
+        .because(reason::delay_honoured)
         .when_step(a_delay_may_apply)
         .always(
             "LK-L1",
             "a free lock is granted: the first waiter gets it as soon as there is enough capacity",
             nobody_waits_in_vain,
         )
+        .because(reason::nobody_waits_in_vain)
         .when(a_client_waits)
         .sometimes("LK-R1", "the lock is handed over from one client to another", handed_over)
         .sometimes("LK-R2", "a session ends while a client is waiting", ended_while_waiting);

@@ -14,12 +14,12 @@ pub(super) fn actors(model: &Recipe) -> Vec<Actor> {
 }
 
 /// The diagram of one step.
-pub(super) fn picture(action: &Action, after: &State) -> Diagram {
+pub(super) fn picture(model: &Recipe, action: &Action, after: &State) -> Diagram {
     let (actor, label) = match *action {
         Action::Create(client) => (lane(client), "joins the queue".to_owned()),
         Action::Lose(client) => (lane(client), "gets no reply".to_owned()),
         Action::Retry(client) => (lane(client), "reconnects and looks for its node".to_owned()),
-        Action::List(client) => (lane(client), list_label(client, after)),
+        Action::List(client) => (lane(client), list_label(model, client, after)),
         Action::Notify(client) => {
             (lane(client), "is notified that its predecessor's node was deleted".to_owned())
         }
@@ -44,9 +44,9 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
     Diagram { actor: Some(actor), kind: kind(action).to_string(), label, fault, ..Diagram::default() }
 }
 
-fn list_label(client: Client, after: &State) -> String {
+fn list_label(model: &Recipe, client: Client, after: &State) -> String {
     let what = match after.clients[usize::from(client.0)].phase {
-        Phase::Holding(token) => format!("holds the lock, with token {}", token.0),
+        Phase::Holding(node) => format!("holds the lock, with token {}", model.token(node).0),
         Phase::Waiting { before, .. } => format!("waits for node {}", before.0),
         _ => "finds that its session has ended".to_owned(),
     };

@@ -158,7 +158,7 @@ impl Spec for Recipe {
     }
 
     fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
-        diagram::picture(action, after)
+        diagram::picture(self, action, after)
     }
 }
 

@@ -1,5 +1,7 @@
 //! The properties of the model.
 
+mod reason;
+
 use super::Recipe;
 use super::action::Action;
 use super::state::{Client, Entry, Phase, State, Token};
@@ -13,26 +15,31 @@ pub(super) fn claims(model: &Recipe, claims: &mut Claims<Recipe>) {
             "mutual exclusion: of the clients that hold the lock, at most one has an open session",
             mutual_exclusion,
         )
+        .because(reason::mutual_exclusion)
         .when(a_client_holds)
         .always_step(
             "LK-S2",
             "fencing: the tokens of the writes that the guarded resource accepts never decrease",
             fenced_writes,
         )
+        .because(reason::fenced_writes)
         .when_step(a_holder_writes)
         .always_step(
             "LK-S3",
             "monotonic tokens: a later grant to an open session has a greater fencing token",
             tokens_grow,
         )
+        .because(reason::tokens_grow)
         .when_step(a_session_is_granted_the_lock)
         .always_step(
             "LK-S4",
             "the holder owns a node: the node exists when the lock is granted",
             holder_has_node,
         )
+        .because(reason::holder_has_node)
         .when_step(the_lock_is_granted)
         .always("LK-S7", "no orphan: a client has at most one node, and none once it is done", no_orphan)
+        .because(reason::no_orphan)
         .when(a_client_is_queued)
         .at_end(
             "LK-L1",
@@ -44,6 +51,7 @@ pub(super) fn claims(model: &Recipe, claims: &mut Claims<Recipe>) {
     if model.clients > 2 {
         claims
             .always("LK-S14", "no herd effect: no two live clients watch the same node", no_herd)
+            .because(reason::no_herd)
             .when(two_live_clients_wait);
     }
     fault_claims(model, claims);
@@ -58,6 +66,7 @@ fn fault_claims(model: &Recipe, claims: &mut Claims<Recipe>) {
                 "expiry is reported: a release succeeds only if the client still owned its node",
                 expiry_is_reported,
             )
+            .because(reason::expiry_is_reported)
             .when(a_client_is_done)
             .sometimes("two-believers", "two clients believe that they hold the lock", two_believe)
             .sometimes(
@@ -77,6 +86,7 @@ fn fault_claims(model: &Recipe, claims: &mut Claims<Recipe>) {
                 "monotonic reads: a client never sees a state older than one that it has seen",
                 monotone_reads,
             )
+            .because(reason::monotone_reads)
             .when_step(a_client_moves)
             .sometimes(
                 "LK-R5",

@@ -44,6 +44,7 @@
 
 pub mod action;
 mod diagram;
+mod mismatch;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -153,6 +154,10 @@ impl Spec for Tree {
 
     fn kind(&self, action: &Action) -> Kind {
         kind(action)
+    }
+
+    fn difference(&self, expected: &State, found: &State) -> Option<String> {
+        mismatch::difference(expected, found)
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {

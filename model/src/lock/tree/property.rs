@@ -1,5 +1,7 @@
 //! The properties of the model.
 
+mod reason;
+
 use super::Tree;
 use super::action::Action;
 use super::state::{Kind, Node, Point, Refusal, Reply, State, parent};
@@ -13,28 +15,34 @@ pub(super) fn claims(claims: &mut Claims<Tree>) {
             "monotonic tokens: a new node's creation index is greater than the index of every earlier entry",
             tokens_grow,
         )
+        .because(reason::tokens_grow)
         .when_step(something_was_created)
         .always("LK-S6", "the session of every ephemeral node is open", owners_live)
+        .because(reason::owners_live)
         .when(something_is_ephemeral)
         .always("LK-S9", "sequential nodes are numbered in the order of their creation", numbers_grow)
+        .because(reason::numbers_grow)
         .when(two_are_numbered)
         .always_step(
             "LK-S10",
             "no premature expiry: an expiry is void after a leader change or a later write of the session",
             expiry_is_due,
         )
+        .because(reason::expiry_is_due)
         .when_step(something_expires)
         .always_step(
             "LK-S11",
             "no success after expiry: every write of a session that has ended is refused",
             no_late_write,
         )
+        .because(reason::no_late_write)
         .when_step(a_session_is_late)
         .always_step(
             "LK-S19",
             "atomic writes: a refused write changes no node, and reaping leaves no node without its parent",
             whole,
         )
+        .because(reason::whole)
         .when_step(a_write_is_refused_or_reaps);
 }
 

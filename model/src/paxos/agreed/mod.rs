@@ -68,6 +68,7 @@
 
 pub mod action;
 mod diagram;
+mod mismatch;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -175,6 +176,10 @@ impl Spec for Agreed {
 
     fn kind(&self, action: &Action) -> Kind {
         kind(action)
+    }
+
+    fn refusal(&self, state: &State, action: &Action) -> Option<String> {
+        mismatch::refusal(state, action)
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {

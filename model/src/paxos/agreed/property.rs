@@ -1,5 +1,7 @@
 //! The properties of the model.
 
+mod reason;
+
 use super::Agreed;
 use super::action::Action;
 use super::state::{Applied, Call, Client, CommandId, Entry, Index, Read, State};
@@ -13,18 +15,21 @@ pub(super) fn claims(model: &Agreed, claims: &mut Claims<Agreed>) {
             "stability: an ordered entry keeps its index, and a server goes back only after a crash",
             stability,
         )
+        .because(reason::stability)
         .when_step(log_is_not_empty)
         .always(
             "PX-S13",
             "executed prefix: every server has applied a prefix of the agreed log",
             executed_prefix,
         )
+        .because(reason::executed_prefix)
         .when(something_is_applied)
         .always(
             "PX-S14",
             "exactly once: a command takes effect at most once, and every reply to it is the same",
             exactly_once,
         )
+        .because(reason::exactly_once)
         .when(a_command_is_ordered)
         .sometimes("PX-R8", "a retried command is answered: the first reply was lost", a_retry_is_answered);
     if model.snapshots {
@@ -34,6 +39,7 @@ pub(super) fn claims(model: &Agreed, claims: &mut Claims<Agreed>) {
                 "exact snapshots: a snapshot at index i is the state after exactly i entries",
                 snapshot_exact,
             )
+            .because(reason::snapshot_exact)
             .when(a_snapshot_is_installed)
             .sometimes("PX-R6", "a snapshot is installed", a_snapshot_is_installed);
     }
@@ -44,6 +50,7 @@ pub(super) fn claims(model: &Agreed, claims: &mut Claims<Agreed>) {
                 "no command of a client takes effect after the client is evicted",
                 evicted_for_good,
             )
+            .because(reason::evicted_for_good)
             .when(a_client_is_evicted)
             .sometimes(
                 "PX-R9",
@@ -58,6 +65,7 @@ pub(super) fn claims(model: &Agreed, claims: &mut Claims<Agreed>) {
                 "client histories are linearizable: a read reflects every reply sent before the read began",
                 reads_see_answers,
             )
+            .because(reason::reads_see_answers)
             .when(a_read_has_to_see_something);
     }
 }

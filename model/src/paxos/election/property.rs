@@ -2,7 +2,8 @@
 
 use super::Election;
 use super::state::{REPLICAS, Role, State};
-use quorate_spec::Claims;
+use quorate_spec::words::named;
+use quorate_spec::{Claims, Violation};
 
 pub(super) fn claims(claims: &mut Claims<Election>) {
     claims
@@ -12,8 +13,11 @@ pub(super) fn claims(claims: &mut Claims<Election>) {
             a_leader_is_cut_off,
             |model, state| !a_leader_is_cut_off(model, state),
         )
+        .because(why_cut_off)
         .always_eventually("PX-L5-fair", "a connected quorum elects a leader", is_led)
-        .eventually_always("LK-L3", "a stable quorum settles on one leader", is_settled);
+        .because(why_not_led)
+        .eventually_always("LK-L3", "a stable quorum settles on one leader", is_settled)
+        .because(why_not_led);
 }
 
 /// Whether a connected peer follows the ballot of `leader`, so that they are a quorum.
@@ -40,4 +44,26 @@ fn is_led(_: &Election, state: &State) -> bool {
 fn is_settled(model: &Election, state: &State) -> bool {
     let contenders = state.with_role(Role::Leader).chain(state.with_role(Role::Candidate));
     no_quorum_is_connected(state) || (is_led(model, state) && contenders.count() == 1)
+}
+
+fn why_cut_off(run: &Violation<Election>) -> Option<String> {
+    let state = run.last;
+    let leader = state.with_role(Role::Leader).find(|leader| !has_quorum(state, *leader))?;
+    let when = run.when(|it| it.replica(leader).role == Role::Leader && !has_quorum(it, leader));
+    Some(format!("replica {leader} lost its last connected follower {when}, but never steps down"))
+}
+
+fn why_not_led(run: &Violation<Election>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    let connected = named("replica", REPLICAS.into_iter().filter(|id| state.connected(*id).next().is_some()));
+    let contenders = state.with_role(Role::Leader).chain(state.with_role(Role::Candidate));
+    Some(match state.with_role(Role::Leader).next() {
+        _ if is_led(model, state) => {
+            format!("{} keep competing for the leadership", named("replica", contenders))
+        }
+        Some(leader) => format!(
+            "{connected} are connected as a quorum, but replica {leader} leads without a connected follower"
+        ),
+        None => format!("{connected} are connected as a quorum, but are left without a leader"),
+    })
 }

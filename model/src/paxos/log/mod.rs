@@ -99,6 +99,7 @@
 
 pub mod action;
 pub mod diagram;
+mod mismatch;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -303,6 +304,14 @@ impl Spec for Log {
 
     fn kind(&self, action: &Action) -> Kind {
         kind(action)
+    }
+
+    fn difference(&self, expected: &State, found: &State) -> Option<String> {
+        mismatch::difference(expected, found)
+    }
+
+    fn refusal(&self, state: &State, action: &Action) -> Option<String> {
+        mismatch::refusal(self, state, action)
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {

@@ -4,6 +4,7 @@
 mod durable;
 mod execution;
 mod linear;
+mod reason;
 
 pub use durable::{acknowledged_is_durable, restart_before_vote, told_is_synced};
 pub use execution::{
@@ -38,11 +39,13 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
         claims.sometimes("PX-R7", "a leader steps down and is elected again", a_leader_returns);
     }
     if model.learners > 0 {
-        claims.at_end(
-            "PX-L2",
-            "holes are filled: at the end of a run, no slot below a learned slot is unlearned",
-            no_hole,
-        );
+        claims
+            .at_end(
+                "PX-L2",
+                "holes are filled: at the end of a run, no slot below a learned slot is unlearned",
+                no_hole,
+            )
+            .because(reason::no_hole);
     }
 }
 
@@ -50,8 +53,10 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
 fn decision_claims(model: &Log, claims: &mut Claims<Log>) {
     claims
         .always("PX-S1", "agreement: in each slot at most one value is chosen or learned", agreement)
+        .because(reason::agreement)
         .when(something_is_chosen)
         .always("PX-S2", "validity: a chosen or learned value was submitted, or is the no-op", validity)
+        .because(reason::validity)
         .when(something_is_chosen);
     if model.learners > 0 || model.executes() {
         claims
@@ -60,10 +65,12 @@ fn decision_claims(model: &Log, claims: &mut Claims<Log>) {
                 "integrity: a quorum voted for every learned value at a single ballot",
                 integrity,
             )
+            .because(reason::integrity)
             .when(something_is_learned);
     }
     claims
         .always_step("PX-S4", "stability: a chosen or learned value never changes", stability)
+        .because(reason::stability)
         .when_step(something_was_chosen);
 }
 
@@ -75,24 +82,28 @@ fn ballot_claims(model: &Log, claims: &mut Claims<Log>) {
             "unique ballots: each ballot belongs to one incarnation of one proposer",
             ballot_unique,
         )
+        .because(reason::ballot_unique)
         .when_step(is_prepare)
         .always(
             "PX-S6",
             "one value per ballot: in a slot, every vote is for the one value that its ballot proposed",
             one_value_per_ballot,
         )
+        .because(reason::one_value_per_ballot)
         .when(something_is_voted_for)
         .always_step(
             "PX-S7",
             "monotonic promises: an acceptor's promised ballot never decreases",
             promise_monotone,
         )
+        .because(reason::promise_monotone)
         .when_step(is_promise_or_accept)
         .always_step(
             "PX-S8",
             "promises are kept: an acceptor never votes below its promised ballot",
             promise_respected,
         )
+        .because(reason::promise_respected)
         .when_step(is_vote);
     if model.ballots > 1 {
         claims
@@ -107,6 +118,7 @@ fn ballot_claims(model: &Log, claims: &mut Claims<Log>) {
                 "SafeAt: if a ballot proposes a value, no other value can be chosen at a lower ballot",
                 safe_at,
             )
+            .because(reason::safe_at)
             .when(proposed_above_another_ballot);
     }
     claims
@@ -115,6 +127,7 @@ fn ballot_claims(model: &Log, claims: &mut Claims<Log>) {
             "distinct quorums: proposing and learning each need enough distinct acceptors at one ballot",
             quorum_distinct,
         )
+        .because(reason::quorum_distinct)
         .when_step(is_propose_or_learn);
 }
 
@@ -123,36 +136,9 @@ pub fn agreement(model: &Log, state: &State) -> Result<(), String> {
     let differs = |(slot, value): &(Slot, Value)| {
         decisions(model, state).any(|(other_slot, other)| other_slot == *slot && other != *value)
     };
-    decisions(model, state).find(differs).map_or(Ok(()), |(slot, _)| Err(decided_in(model, state, slot)))
-}
-
-/// Describes each value that is chosen in `slot`, with its votes, and each value that is learned but not
-/// chosen.
-fn decided_in(model: &Log, state: &State, slot: Slot) -> String {
-    let name = |value: Value| match value {
-        Value::Noop => "the no-op".to_owned(),
-        Value::Command(command) => format!("command {command}"),
-    };
-    let quorum = model.phase2 as usize;
-    let cast = votes(state).filter(|(voted_in, ..)| *voted_in == slot);
-    let cast: Set<(Ballot, Value)> = cast.map(|(_, ballot, value)| (ballot, value)).collect();
-    let is_chosen =
-        |(ballot, value): &(Ballot, Value)| votes_for(model, state, slot, *ballot, *value) >= quorum;
-    let chosen: Vec<(Ballot, Value)> = cast.into_iter().filter(is_chosen).collect();
-    let by = |(ballot, value): &(Ballot, Value)| {
-        let voters = acceptors(model).filter(|acceptor| state.vote(*acceptor, slot, *ballot) == Some(*value));
-        let voters: Vec<String> = voters.map(|acceptor| acceptor.0.to_string()).collect();
-        format!("{} at ballot {} by acceptors {}", name(*value), ballot.0, voters.join(" and "))
-    };
-    let learned: Set<Value> = learned_or_decided(state)
-        .filter(|(other_slot, _)| *other_slot == slot)
-        .map(|(_, value)| value)
-        .collect();
-    let is_only_learned = |value: &Value| chosen.iter().all(|(_, other)| other != value);
-    let only_learned = learned.into_iter().filter(is_only_learned);
-    let only_learned = only_learned.map(|value| format!("{} is learned but not chosen", name(value)));
-    let parts: Vec<String> = chosen.iter().map(by).chain(only_learned).collect();
-    format!("in slot {}, these values are chosen: {}", slot.0, parts.join(", and "))
+    decisions(model, state)
+        .find(differs)
+        .map_or(Ok(()), |(slot, _)| Err(reason::decided_in(model, state, slot, |_| String::new())))
 }
 
 /// PX-S2. *Paxos Made Simple* §2.1: only a proposed value is chosen; §3: or the no-op.
@@ -229,13 +215,15 @@ pub fn accepted_ballot_monotone(_: &Log, before: &State, _: &Action, after: &Sta
 pub fn safe_at(model: &Log, state: &State) -> bool {
     state.proposed.iter().all(|((ballot, slot), value)| {
         let mut below = state.owner.keys().take_while(|lower| *lower < ballot);
-        below.all(|lower| {
-            let voted_otherwise = |acceptor: &Acceptor| match state.vote(*acceptor, *slot, *lower) {
-                Some(vote) => vote != *value,
-                None => state.promised(*acceptor) <= *lower,
-            };
-            state.acceptors().filter(voted_otherwise).count() < model.phase2 as usize
-        })
+        below.all(|lower| dissenters(state, *slot, *lower, *value).count() < model.phase2 as usize)
+    })
+}
+
+/// The acceptors that have voted, or can still vote, for another value than `value` in `slot` at `ballot`.
+fn dissenters(state: &State, slot: Slot, ballot: Ballot, value: Value) -> impl Iterator<Item = Acceptor> {
+    state.acceptors().filter(move |acceptor| match state.vote(*acceptor, slot, ballot) {
+        Some(vote) => vote != value,
+        None => state.promised(*acceptor) <= ballot,
     })
 }
 

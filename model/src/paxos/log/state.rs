@@ -51,6 +51,15 @@ pub enum Value {
     Command(u8),
 }
 
+impl std::fmt::Display for Value {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Value::Noop => f.write_str("the no-op"),
+            Value::Command(command) => write!(f, "command {command}"),
+        }
+    }
+}
+
 /// The whole state. Steps only add to it, except that a crash discards the unsynced writes in `disks` and the
 /// in-memory progress of `replicas`.
 ///

@@ -1,7 +1,8 @@
 //! The claims about the naive Paxos. Real Paxos satisfies them; the table in [`super`] shows which of them
 //! each variant breaks.
 
-use quorate_spec::{Claims, Reason};
+use quorate_spec::words::{list, or_none};
+use quorate_spec::{Claims, Reason, Step, Violation};
 
 use super::Naive;
 use super::action::Action;
@@ -12,12 +13,15 @@ pub(super) fn claims(model: &Naive, claims: &mut Claims<Naive>) {
     if model.learners > 1 {
         claims
             .always("PX-S1", "agreement: no two learners have learned different values", agreement)
+            .because(why_no_agreement)
             .when(two_have_learned);
     }
     claims
         .always("PX-S2", "validity: a learned value was proposed", validity)
+        .because(why_invalid)
         .when(learned)
         .always_step("PX-S4", "stability: a learned value never changes", stability)
+        .because(why_unstable)
         .when_step(learned_before)
         .at_end("PX-L1", "termination: a value is learned by the end of every run", ends_learned)
         .sometimes("PX-R1", "a value is chosen: a learner has learned it", learned);
@@ -61,7 +65,10 @@ pub fn ends_learned(model: &Naive, state: &State) -> Result<(), String> {
         let agreed = if agreed.is_empty() { "nothing".to_owned() } else { agreed };
         format!("learner {number} has received {agreed}")
     });
-    Err(format!("no further step is possible, and {}", known.collect::<Vec<_>>().join("; ")))
+    Err(format!(
+        "no further step is possible, and too few acceptors agree for a value to be learned: {}",
+        known.collect::<Vec<_>>().join("; ")
+    ))
 }
 
 /// PX-R1: a learner has learned a value.
@@ -81,4 +88,34 @@ pub fn learned_before(model: &Naive, before: &State, _: &Action, _: &State) -> b
 
 fn values(state: &State) -> impl Iterator<Item = Number> {
     state.learners.iter().filter_map(|learner| learner.learned)
+}
+
+fn why_no_agreement(run: &Violation<Naive>) -> Option<String> {
+    let state = run.last;
+    let learned = state.learners.iter().enumerate().filter_map(|(at, learner)| {
+        let when = run.when(|it| it.learners[at].learned == learner.learned);
+        Some(format!("learner {at} learned the value {} {when}", learner.learned?))
+    });
+    Some(list(learned))
+}
+
+fn why_invalid(run: &Violation<Naive>) -> Option<String> {
+    let state = run.last;
+    let value = values(state).find(|value| !state.drawn.contains(&Some(*value)))?;
+    Some(format!(
+        "the value {value} is learned, but the proposers have proposed {}",
+        list(state.drawn.iter().flatten())
+    ))
+}
+
+fn why_unstable(run: &Violation<Naive>) -> Option<String> {
+    let Step { before, after, .. } = run.step()?;
+    before.learners.iter().zip(&after.learners).enumerate().find_map(|(at, (old, new))| {
+        let value = old.learned.filter(|_| old.learned != new.learned)?;
+        let when = run.when(|it| it.learners[at].learned == old.learned);
+        Some(format!(
+            "learner {at} learned the value {value} {when}, and now replaces it with {}",
+            or_none(new.learned)
+        ))
+    })
 }

@@ -1,42 +1,53 @@
 //! The properties of the model.
 
+mod reason;
+
 use quorate_flat::Set;
 use quorate_spec::Claims;
+use quorate_spec::words::named;
 
 use super::Paxos;
 use super::action::Action;
-use super::state::{Acceptor, Message, State, Vote};
+use super::state::{Acceptor, Message, State, Value, Vote};
 
 /// Adds the claims that apply to the configured model.
 pub(super) fn claims(model: &Paxos, claims: &mut Claims<Paxos>) {
     claims
         .always("PX-S1", "agreement: at most one value is chosen or learned", agreement)
+        .because(reason::agreement)
         .when(a_value_is_learned)
         .always("PX-S2", "validity: a learned value was proposed", validity)
+        .because(reason::validity)
         .when(a_value_is_learned)
         .always("PX-S3", "integrity: a quorum voted for every learned value at a single ballot", integrity)
+        .because(reason::integrity)
         .when(a_value_is_learned)
         .always_step("PX-S4", "stability: a chosen value stays chosen", stability)
+        .because(reason::stability)
         .when_step(a_value_was_learned)
         .always("PX-S5", "unique ballots: each ballot belongs to one proposer", ballot_unique)
+        .because(reason::ballot_unique)
         .when(a_ballot_is_started)
         .always(
             "PX-S6",
             "one value per ballot: all proposals at one ballot are of one value",
             one_value_per_ballot,
         )
+        .because(reason::one_value_per_ballot)
         .when(a_value_is_proposed)
         .always_step(
             "PX-S7",
             "monotonic promises: an acceptor's promised ballot never decreases",
             promise_monotone,
         )
+        .because(reason::promise_monotone)
         .when_step(an_acceptor_acts)
         .always_step(
             "PX-S8",
             "promises are kept: an acceptor never votes below its promised ballot",
             promise_respected,
         )
+        .because(reason::promise_respected)
         .when_step(is_accept)
         .always_step(
             "PX-S9",
@@ -49,12 +60,14 @@ pub(super) fn claims(model: &Paxos, claims: &mut Claims<Paxos>) {
             "SafeAt: if a ballot proposes a value, no other value can be chosen at a lower ballot",
             safe_at,
         )
+        .because(reason::safe_at)
         .when(proposed_above_the_first_ballot)
         .always_step(
             "PX-S12",
             "distinct quorums: a proposal needs promises from a quorum of distinct acceptors",
             quorum_distinct,
         )
+        .because(reason::quorum_distinct)
         .when_step(is_propose)
         .sometimes("PX-R1", "a value is chosen", a_value_is_chosen)
         .sometimes("PX-R2", "a value is adopted from an earlier ballot", a_value_is_adopted)
@@ -73,11 +86,12 @@ pub(super) fn claims(model: &Paxos, claims: &mut Claims<Paxos>) {
 pub fn agreement(model: &Paxos, state: &State) -> Result<(), String> {
     let mut decided = model.learned(state);
     decided.extend(model.chosen(state));
-    if decided.len() <= 1 { Ok(()) } else { Err(quorums(model, state)) }
+    if decided.len() <= 1 { Ok(()) } else { Err(quorums(model, state, |_| String::new())) }
 }
 
-/// Describes each value that is chosen, with its votes, and each value that is learned but not chosen.
-fn quorums(model: &Paxos, state: &State) -> String {
+/// Describes each value that is chosen, with its votes, and each value that is learned but not chosen. `when` dates a
+/// chosen value.
+fn quorums(model: &Paxos, state: &State, when: impl Fn(Value) -> String) -> String {
     let votes: Set<Vote> = state.votes().map(|(_, vote)| vote).collect();
     let voters = |vote: Vote| {
         let voters = state.acceptors().filter(|acceptor| state.voted(*acceptor, vote));
@@ -85,12 +99,18 @@ fn quorums(model: &Paxos, state: &State) -> String {
     };
     let chosen = votes.into_iter().map(|vote| (vote, voters(vote)));
     let chosen = chosen.filter(|(_, voters)| voters.len() >= model.quorum as usize).map(|(vote, voters)| {
-        let noun = if voters.len() == 1 { "acceptor" } else { "acceptors" };
-        format!("{} is chosen at ballot {} by {noun} {}", vote.value.0, vote.ballot.0, voters.join(" and "))
+        format!(
+            "value {} was chosen{} (by {} at ballot {})",
+            vote.value.0,
+            when(vote.value),
+            named("acceptor", voters),
+            vote.ballot.0
+        )
     });
     let (learned, known) = (model.learned(state), model.chosen(state));
     let learned = learned.difference(&known);
-    let learned = learned.map(|value| format!("{} is learned although it is not chosen", value.0));
+    let learned =
+        learned.map(|value| format!("value {} counts as learned without a quorum of votes", value.0));
     chosen.chain(learned).collect::<Vec<_>>().join(", and ")
 }
 
@@ -145,16 +165,16 @@ pub fn promise_respected(_: &Paxos, before: &State, action: &Action, after: &Sta
 /// a prepare with it.
 pub fn vote_honest(_: &Paxos, before: &State, _: &Action, after: &State) -> Result<(), String> {
     let cast = |vote: Option<Vote>| match vote {
-        Some(vote) => format!("{} at ballot {}", vote.value.0, vote.ballot.0),
+        Some(vote) => format!("value {} at ballot {}", vote.value.0, vote.ballot.0),
         None => "none".to_owned(),
     };
     for acceptor in after.acceptors() {
         let (last, now) = (before.memory(acceptor).accepted, after.memory(acceptor).accepted);
         if now.map(|vote| vote.ballot) < last.map(|vote| vote.ballot) {
             return Err(format!(
-                "after {}, the vote of acceptor {} is {}",
-                cast(last),
+                "the last vote of acceptor {} goes back from {} to {}",
                 acceptor.0,
+                cast(last),
                 cast(now)
             ));
         }
@@ -165,7 +185,7 @@ pub fn vote_honest(_: &Paxos, before: &State, _: &Action, after: &State) -> Resu
         {
             let (own, last) = (cast(Some(*vote)), cast(before.memory(*acceptor).accepted));
             return Err(format!(
-                "acceptor {} reports the vote {own}, but its last vote is {last}",
+                "acceptor {} reports a vote for {own}, but its last vote is {last}",
                 acceptor.0
             ));
         }
@@ -177,17 +197,19 @@ pub fn vote_honest(_: &Paxos, before: &State, _: &Action, after: &State) -> Resu
 /// lower ballot, less than a quorum has voted or can still vote for another value.
 pub fn safe_at(model: &Paxos, state: &State) -> bool {
     state.proposals().all(|(_, proposal)| {
-        (0..proposal.ballot.0).all(|lower| {
-            let may_hurt = |acceptor: &Acceptor| {
-                let mut there =
-                    state.votes().filter(|(voter, vote)| voter == acceptor && vote.ballot.0 == lower);
-                match there.next() {
-                    Some((_, vote)) => vote.value != proposal.value || there.next().is_some(),
-                    None => state.memory(*acceptor).promised.is_none_or(|promised| promised.0 <= lower),
-                }
-            };
-            state.acceptors().filter(may_hurt).count() < model.quorum as usize
-        })
+        (0..proposal.ballot.0)
+            .all(|lower| dissenters(state, lower, proposal.value).count() < model.quorum as usize)
+    })
+}
+
+/// The acceptors that have voted, or can still vote, for another value than `value` at `ballot`.
+fn dissenters(state: &State, ballot: u8, value: Value) -> impl Iterator<Item = Acceptor> {
+    state.acceptors().filter(move |acceptor| {
+        let mut there = state.votes().filter(|(voter, vote)| voter == acceptor && vote.ballot.0 == ballot);
+        match there.next() {
+            Some((_, vote)) => vote.value != value || there.next().is_some(),
+            None => state.memory(*acceptor).promised.is_none_or(|promised| promised.0 <= ballot),
+        }
     })
 }
 

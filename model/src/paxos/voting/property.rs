@@ -1,5 +1,7 @@
 //! The claims, and the invariant that implies them.
 
+mod reason;
+
 use quorate_spec::Claims;
 
 use super::Voting;
@@ -10,31 +12,37 @@ use super::state::{Acceptor, BALLOTS, Ballot, QUORUM, State, VALUES, Value};
 pub(super) fn claims(claims: &mut Claims<Voting>) {
     claims
         .always("PX-S1", "agreement: at most one value is chosen", agreement)
+        .because(reason::agreement)
         .when(a_value_is_chosen)
         .always_step("PX-S4", "stability: a chosen value stays chosen", stability)
+        .because(reason::stability)
         .when_step(a_value_was_chosen)
         .always(
             "PX-S6",
             "one value per ballot: all votes at one ballot are for one value",
             one_value_per_ballot,
         )
+        .because(reason::one_value_per_ballot)
         .when(a_vote_is_cast)
         .always_step(
             "PX-S7",
             "monotonic promises: an acceptor's promised ballot never decreases",
             promise_monotone,
         )
+        .because(reason::promise)
         .always_step(
             "PX-S8",
             "promises are kept: an acceptor never votes below its promised ballot",
             promise_respected,
         )
+        .because(reason::promise)
         .when_step(is_vote)
         .always(
             "PX-S10",
             "SafeAt: if a value has a vote at a ballot, no other value can be chosen at a lower ballot",
             votes_safe,
         )
+        .because(reason::votes_safe)
         .when(a_vote_is_cast)
         .sometimes("PX-R1", "a value is chosen", a_value_is_chosen)
         .sometimes("PX-R2", "a value is adopted from an earlier ballot", a_value_is_adopted);

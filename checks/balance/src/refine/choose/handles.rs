@@ -8,6 +8,8 @@
 //! follow, whose random numbers and keys cover all hosts. That is the fairness assumption under which
 //! RB-L2 is evaluated at the end of a run.
 
+mod reason;
+
 use super::choice::{Choice, Rival};
 use quorate_core::balance::{
     Change, Config, Ejection, Host, HostId, Outcome, Pick, PickRequest, Picker, Policy, Publisher,
@@ -303,23 +305,27 @@ impl Spec for Handles {
                 "least load: a pick follows request counts, latency, or the load bound of the hash ring";
             claims
                 .always("RB-S8", says, |_, state| state.choice.iter().all(Choice::follows_the_loads))
+                .because(reason::choice)
                 .when(compares);
         }
         claims
             .always("RB-S3", "availability: a pick returns a host whenever an eligible one has spare capacity", |_, state| state.choice.iter().all(Choice::is_total))
+            .because(reason::choice)
             .when(|_, state| state.choice.is_some())
             .always("RB-S9", "in-flight accounting: each host counts its requests, and admits new ones up to its limit", is_conserved)
+            .because(reason::is_conserved)
             .when(|_, state| state.calls.contains(&Call::Pick))
             .always("RB-S18", "consistent snapshots: a snapshot has the members, health and weights that were published last", is_of_one_version)
-            .at_end("RB-L2", "no starvation: every healthy host with a positive weight is eventually picked, even under churn", every_host_is_served);
+            .because(reason::is_of_one_version)
+            .at_end("RB-L2", "no starvation: every healthy host with a positive weight is eventually picked, even under churn", every_host_is_served)
+            .because(reason::every_host_is_served);
     }
 }
 
 /// RB-S9: each host counts exactly its requests in flight. Compare linkerd2-proxy#4537, and glommio#147,
 /// where a permit was released twice.
 fn is_conserved(_: &Handles, state: &State) -> bool {
-    let reloads = state.calls.iter().filter(|call| **call == Call::Reload).count() as u64;
-    let limit = u64::from(LIMIT) - reloads % 2;
+    let limit = limit(state);
     // A host may exceed a limit that a reload has lowered, but never the initial limit.
     state.counts.iter().all(|&Count { held, counted, free }| {
         counted == held && held <= u64::from(LIMIT) && free == limit.saturating_sub(held)
@@ -345,4 +351,9 @@ fn is_of_one_version(_: &Handles, state: &State) -> bool {
 fn every_host_is_served(_: &Handles, state: &State) -> bool {
     let mut hosts = VERSIONS[state.version].iter();
     hosts.all(|(id, weight, is_healthy)| state.served.contains(id) == (*weight > 0 && *is_healthy))
+}
+
+/// The current limit on requests in flight at one host.
+fn limit(state: &State) -> u64 {
+    u64::from(LIMIT) - state.calls.iter().filter(|call| **call == Call::Reload).count() as u64 % 2
 }

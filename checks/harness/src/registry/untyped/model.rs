@@ -71,8 +71,11 @@ impl Spec for Untyped {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        for (id, text, shape, trigger, form, place) in self.0.listed() {
+        for (at, (id, text, shape, trigger, form, place)) in self.0.listed().into_iter().enumerate() {
             claims.add(id, text, shape).triggered(trigger).with_liveness(form).stated_at(place);
+            if self.0.gives_reason(at) {
+                claims.because_at(at, |run, at| run.model.0.reason(at, run));
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 //! The register's specification: a total order of writes, and the prefix of it that each client knows.
 
-use quorate_spec::{Claims, Kind, Spec};
+use quorate_spec::words::plural;
+use quorate_spec::{Claims, Diagram, Kind, Spec, Violation, property};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
 
@@ -11,6 +12,12 @@ pub struct Write {
     pub client: u16,
     /// The client's sequence number for the write, from 1.
     pub number: u32,
+}
+
+impl std::fmt::Display for Write {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} of client {}", self.number, self.client)
+    }
 }
 
 /// The state that clients can observe.
@@ -123,8 +130,8 @@ impl Model for CachedRegister {
     }
 }
 
-fn once(_: &CachedRegister, state: &State) -> bool {
-    state.order.iter().enumerate().all(|(at, write)| !state.order[..at].contains(write))
+fn once(_: &CachedRegister, state: &State) -> Result<(), String> {
+    property::uniqueness("among the writes that took effect, write", &state.order)
 }
 
 fn in_order(_: &CachedRegister, state: &State) -> bool {
@@ -133,8 +140,10 @@ fn in_order(_: &CachedRegister, state: &State) -> bool {
     !(0..state.order.len()).any(is_late)
 }
 
-fn never_forgets(_: &CachedRegister, before: &State, _: &Action, after: &State) -> bool {
-    before.known.iter().zip(&after.known).all(|(before, after)| before <= after)
+fn never_forgets(_: &CachedRegister, before: &State, _: &Action, after: &State) -> Result<(), String> {
+    let changes =
+        before.known.iter().zip(&after.known).zip(0..).map(|((old, new), client)| (client, old, new));
+    property::monotonicity("the number of writes known to client", changes)
 }
 
 fn lags(_: &CachedRegister, state: &State) -> bool {
@@ -158,11 +167,50 @@ impl Spec for CachedRegister {
         })
     }
 
+    fn picture(&self, _: &State, action: &Action, _: &State) -> Diagram {
+        let label = match action {
+            Action::Write(write) => format!("write {write} takes effect"),
+            Action::Confirm(write) => format!("write {write} is confirmed"),
+            Action::Read { client, upto } => {
+                format!("client {client} reads the value after {}", plural(upto, "write"))
+            }
+        };
+        Diagram { kind: self.kind(action).to_string(), label, ..Diagram::default() }
+    }
+
+    fn refusal(&self, state: &State, action: &Action) -> Option<String> {
+        match *action {
+            Action::Read { client, upto } if upto < state.knows(client) => Some(format!(
+                "client {client} reads the old value from after {}, although it already knows of {}",
+                plural(upto, "write"),
+                plural(state.knows(client), "write")
+            )),
+            Action::Write(write) if state.order.contains(&write) => {
+                Some(format!("write {write} takes effect a second time"))
+            }
+            _ => None,
+        }
+    }
+
     fn claims(&self, claims: &mut Claims<Self>) {
         claims
             .always("CR-1", "no write takes effect twice", once)
             .always("CR-2", "no write takes effect after a later one of its client", in_order)
+            .because(why_out_of_order)
             .always_step("CR-3", "no client reads a value older than one that it knows", never_forgets)
             .sometimes("CR-4", "a client knows a value that is no longer the newest", lags);
     }
+}
+
+fn why_out_of_order(run: &Violation<CachedRegister>) -> Option<String> {
+    let state = run.last;
+    state.order.iter().enumerate().find_map(|(at, write)| {
+        let later =
+            state.order[..at].iter().find(|it| it.client == write.client && it.number > write.number)?;
+        Some(format!(
+            "write {write} takes effect, although the client's later write {} took effect {}",
+            later.number,
+            run.when(|it| it.order.contains(later))
+        ))
+    })
 }

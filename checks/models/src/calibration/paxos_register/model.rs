@@ -2,7 +2,8 @@
 
 use super::server::{Message, Outbox, Proposal, SERVERS, Server};
 use quorate_flat::Map;
-use quorate_spec::{Claims, Kind, Spec};
+use quorate_spec::words::list;
+use quorate_spec::{Claims, Kind, Spec, Violation};
 use serde::{Deserialize, Serialize};
 use stateright::{Model, Property};
 
@@ -158,7 +159,9 @@ impl Spec for PaxosRegister {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.always("PR-1", "the register is linearizable", |_, state| linearizable(state));
+        claims
+            .always("PR-1", "the register is linearizable", |_, state| linearizable(state))
+            .because(why_not_linearizable);
         claims.sometimes("PR-2", "a value that was written is about to be read", |_, s| a_value_is_read(s));
     }
 }
@@ -201,4 +204,13 @@ fn in_some_order(clients: &[Client], done: &mut [u8], last: Option<usize>) -> bo
         }
     }
     false
+}
+
+fn why_not_linearizable(run: &Violation<PaxosRegister>) -> Option<String> {
+    let state = run.last;
+    let reads = (0..).zip(&state.clients).filter_map(|(number, client)| {
+        let Client::Done { read, .. } = client else { return None };
+        Some(format!("client {number} read the write of client {}", *read - SERVERS))
+    });
+    Some(format!("no order of the operations explains that {}", list(reads)))
 }

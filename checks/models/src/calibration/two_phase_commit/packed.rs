@@ -8,7 +8,7 @@
 use super::Messages;
 use super::model::{Action, RmState, State, TmState, TwoPhaseCommit, kind, kinds};
 use quorate::engine::{Options, Packed, Report, search_packed};
-use quorate_spec::{Claims, Kind, Spec};
+use quorate_spec::{Claims, Kind, Spec, Violation};
 use stateright::{Model, Property};
 
 /// The state, for up to 15 managers.
@@ -167,8 +167,20 @@ impl Spec for PackedTwoPhaseCommit {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.always("2PC-1", "no manager has aborted while another has committed", consistent);
+        claims
+            .always("2PC-1", "no manager has aborted while another has committed", consistent)
+            .because(why_inconsistent);
         claims.sometimes("2PC-2", "all managers abort", all_aborted);
         claims.sometimes("2PC-3", "all managers commit", all_committed);
     }
+}
+
+fn why_inconsistent(run: &Violation<PackedTwoPhaseCommit>) -> Option<String> {
+    let state = run.last;
+    let first = |end: RmState| (0..run.model.0.managers).find(|rm| state.0 >> (4 * rm) & 3 == end as u64);
+    Some(format!(
+        "manager {} aborted, but manager {} committed",
+        first(RmState::Aborted)?,
+        first(RmState::Committed)?
+    ))
 }

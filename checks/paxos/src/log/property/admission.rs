@@ -7,6 +7,7 @@
 
 use super::{Claims, Event, Message, Model, Observation, Step, World, Write, replica};
 use quorate_machine::NodeId;
+use quorate_spec::Violation;
 
 pub(super) fn admits_one_disk(claims: &mut Claims<Model>) {
     claims
@@ -21,6 +22,7 @@ pub(super) fn admits_one_disk(claims: &mut Claims<Model>) {
             "a replica that is not admitted does not vote, campaign or lead",
             is_no_voter,
         )
+        .because(why_a_voter)
         .on(is_not_admitted)
         .sometimes("admitted", "a replica is admitted", a_replica_is_admitted)
         .sometimes("refused", "a replica that lost its disk is refused", is_refused);
@@ -30,12 +32,15 @@ fn a_disk_is_lost(_: &Model, world: &World) -> bool {
     world.nodes().iter().any(|node| node.disks_lost() > 0)
 }
 
-fn one_was_admitted(model: &Model, world: &World) -> bool {
-    model.ids().all(|id| {
+fn one_was_admitted(model: &Model, world: &World) -> Result<(), String> {
+    model.ids().try_for_each(|id| {
         let first = (model.scope().disk)(id, 0);
         let later = world.ghost().disks.admitted.get(&id).into_iter().flatten();
         let others = later.filter(|epoch| !first.admitted || **epoch != first.epoch).count();
-        others + usize::from(first.admitted) <= 1
+        match others + usize::from(first.admitted) {
+            0 | 1 => Ok(()),
+            disks => Err(format!("replica {id} has been admitted with {disks} different disks")),
+        }
     })
 }
 
@@ -72,4 +77,9 @@ fn a_replica_is_admitted(_: &Model, world: &World) -> bool {
 
 fn is_refused(model: &Model, world: &World) -> bool {
     model.ids().any(|id| replica(world, id).is_some_and(|core| core.is_refused()))
+}
+
+fn why_a_voter(run: &Violation<Model>) -> Option<String> {
+    let step = &run.step()?;
+    Some(format!("replica {} is not admitted, but {}", step.event.node()?, super::activity(step)))
 }

@@ -28,26 +28,39 @@ fn confirmed(step: &Step) -> bool {
     step.seen().iter().any(is_confirmed)
 }
 
-fn covers(step: &Step) -> bool {
-    let Some(execution) = execution(step.after) else { return true };
-    step.seen().iter().all(|seen| match seen {
-        Observation::Replied { id, response: Response::Confirmed { index } } => {
-            execution.reads.get(&id.0).is_none_or(|read| read.known <= *index)
+fn covers(step: &Step) -> Result<(), String> {
+    let Some(execution) = execution(step.after) else { return Ok(()) };
+    for seen in step.seen() {
+        if let Observation::Replied { id, response: Response::Confirmed { index } } = seen
+            && let Some(read) = execution.reads.get(&id.0)
+            && read.known > index
+        {
+            return Err(format!(
+                "read {} gets the index {index}, but the slots up to {} were announced before it",
+                id.0, read.known
+            ));
         }
-        _ => true,
-    })
+    }
+    Ok(())
 }
 
 /// PX-S20: a majority, including the leader, has answered a round of probes that began after the read
 /// arrived.
-fn is_of_later_round(step: &Step) -> bool {
-    let Some(execution) = execution(step.after) else { return true };
-    step.seen().iter().all(|seen| match seen {
-        Observation::Replied { id, response: Response::Confirmed { .. } } => {
-            execution.reads.get(&id.0).is_none_or(|read| read.later.len() + 1 >= QUORUM)
+fn is_of_later_round(step: &Step) -> Result<(), String> {
+    let Some(execution) = execution(step.after) else { return Ok(()) };
+    for seen in step.seen() {
+        if let Observation::Replied { id, response: Response::Confirmed { .. } } = seen
+            && let Some(read) = execution.reads.get(&id.0)
+            && read.later.len() + 1 < QUORUM
+        {
+            return Err(format!(
+                "read {} is confirmed by {} of the {QUORUM} replicas that must answer after it arrived",
+                id.0,
+                read.later.len() + 1
+            ));
         }
-        _ => true,
-    })
+    }
+    Ok(())
 }
 
 /// Adds the claim that a leader answers every pending read and leadership transfer when it steps down.
@@ -66,11 +79,17 @@ fn a_request_waits(_: &Model, world: &World) -> bool {
     execution(world).is_some_and(|execution| !execution.waiting.is_empty())
 }
 
-fn waits_for_a_leader(_: &Model, world: &World) -> bool {
-    let Some(execution) = execution(world) else { return true };
-    execution.waiting.values().all(|asked| {
+fn waits_for_a_leader(_: &Model, world: &World) -> Result<(), String> {
+    let Some(execution) = execution(world) else { return Ok(()) };
+    execution.waiting.iter().try_for_each(|(id, asked)| {
         let held =
             world.node(asked.at).driver().is_some_and(|driver| driver.writes_to_next_release().is_some());
-        held || replica(world, asked.at).is_some_and(|core| core.standing() == ReplicaRole::Leader)
+        if held || replica(world, asked.at).is_some_and(|core| core.standing() == ReplicaRole::Leader) {
+            return Ok(());
+        }
+        Err(format!(
+            "request {id} is pending at replica {}, which neither leads nor waits for its disk",
+            asked.at
+        ))
     })
 }

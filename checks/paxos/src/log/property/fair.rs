@@ -3,6 +3,8 @@
 
 use super::{AddClaims, Claims, Core, Model, QUORUM, World, execution, replica};
 use quorate_core::paxos::{ReplicaRole, Request};
+use quorate_spec::Violation;
+use quorate_spec::words::{list, named, plural};
 
 /// Adds the claims that apply to the model's scope.
 pub(in crate::log) fn claims(mut model: Model) -> Model {
@@ -28,7 +30,9 @@ fn cores<'w>(model: &Model, world: &'w World) -> impl Iterator<Item = &'w Core> 
 
 fn commands_are_chosen(claims: &mut Claims<Model>) {
     let text = "with a stable leader, a submitted command is chosen";
-    claims.leads_to("PX-L1-fair", text, a_slot_is_open, |model, world| !a_slot_is_open(model, world));
+    claims
+        .leads_to("PX-L1-fair", text, a_slot_is_open, |model, world| !a_slot_is_open(model, world))
+        .because(why_open);
 }
 
 fn a_slot_is_open(model: &Model, world: &World) -> bool {
@@ -37,7 +41,9 @@ fn a_slot_is_open(model: &Model, world: &World) -> bool {
 
 fn replicas_catch_up(claims: &mut Claims<Model>) {
     let text = "a lagging replica catches up, from the log or a snapshot";
-    claims.leads_to("PX-L3", text, a_replica_lags, |model, world| !a_replica_lags(model, world));
+    claims
+        .leads_to("PX-L3", text, a_replica_lags, |model, world| !a_replica_lags(model, world))
+        .because(why_lagging);
 }
 
 fn a_replica_lags(model: &Model, world: &World) -> bool {
@@ -47,7 +53,9 @@ fn a_replica_lags(model: &Model, world: &World) -> bool {
 
 fn transfers_finish(claims: &mut Claims<Model>) {
     let text = "a snapshot transfer finishes";
-    claims.leads_to("PX-L6-fair", text, is_receiving, |model, world| !is_receiving(model, world));
+    claims
+        .leads_to("PX-L6-fair", text, is_receiving, |model, world| !is_receiving(model, world))
+        .because(why_receiving);
 }
 
 fn is_receiving(model: &Model, world: &World) -> bool {
@@ -57,7 +65,9 @@ fn is_receiving(model: &Model, world: &World) -> bool {
 
 fn reads_are_answered(claims: &mut Claims<Model>) {
     let text = "every request is answered";
-    claims.leads_to("PX-L7-fair", text, a_request_waits, |model, world| !a_request_waits(model, world));
+    claims
+        .leads_to("PX-L7-fair", text, a_request_waits, |model, world| !a_request_waits(model, world))
+        .because(why_waiting);
 }
 
 fn a_request_waits(_: &Model, world: &World) -> bool {
@@ -65,11 +75,11 @@ fn a_request_waits(_: &Model, world: &World) -> bool {
 }
 
 fn a_leader_is_elected(claims: &mut Claims<Model>) {
-    claims.always_eventually("PX-L5-fair", "a connected quorum elects a leader", is_led).eventually_always(
-        "LK-L3",
-        "a stable quorum settles on one leader",
-        is_settled,
-    );
+    claims
+        .always_eventually("PX-L5-fair", "a connected quorum elects a leader", is_led)
+        .because(why_not_led)
+        .eventually_always("LK-L3", "a stable quorum settles on one leader", is_settled)
+        .because(why_not_led);
 }
 
 fn leaders<'w>(model: &Model, world: &'w World) -> impl Iterator<Item = &'w Core> + use<'w> {
@@ -89,4 +99,69 @@ fn is_led(model: &Model, world: &World) -> bool {
 /// throughout a cycle.
 fn is_settled(model: &Model, world: &World) -> bool {
     leaders(model, world).count() == 1 && is_led(model, world)
+}
+
+fn why_open(run: &Violation<Model>) -> Option<String> {
+    let (model, world) = (run.model, run.last);
+    let core =
+        cores(model, world).find(|core| core.proposed().is_some_and(|(_, next)| core.chosen() < next))?;
+    Some(format!(
+        "replica {} stays the leader and has proposed slot {}, but never receives a quorum of votes \
+         for it",
+        core.id(),
+        core.chosen()
+    ))
+}
+
+fn why_lagging(run: &Violation<Model>) -> Option<String> {
+    let (model, world) = (run.model, run.last);
+    let (last, first) = (
+        cores(model, world).min_by_key(|it| it.chosen())?,
+        cores(model, world).max_by_key(|it| it.chosen())?,
+    );
+    Some(format!(
+        "replica {} knows {}, but replica {} stays at {}",
+        first.id(),
+        plural(first.chosen(), "chosen slot"),
+        last.id(),
+        last.chosen()
+    ))
+}
+
+fn why_receiving(run: &Violation<Model>) -> Option<String> {
+    let (model, world) = (run.model, run.last);
+    cores(model, world).find_map(|core| {
+        let part = core.durable().partial.as_ref().filter(|part| part.upto > core.chosen())?;
+        Some(format!(
+            "replica {} began to receive the snapshot of {} {}, but never gets all its chunks",
+            core.id(),
+            plural(part.upto, "slot"),
+            run.when(|it| is_receiving(model, it))
+        ))
+    })
+}
+
+fn why_waiting(run: &Violation<Model>) -> Option<String> {
+    let world = run.last;
+    let (id, asked) = execution(world)?.waiting.iter().next()?;
+    let when = run.when(|it| execution(it).is_some_and(|it| it.waiting.contains_key(id)));
+    Some(format!("replica {} never answers the request that it got {when}", asked.at))
+}
+
+fn why_not_led(run: &Violation<Model>) -> Option<String> {
+    let (model, world) = (run.model, run.last);
+    let leading = leaders(model, world).map(|leader| {
+        let is_connected = |id| !world.is_cut(id, leader.id()) && !world.is_cut(leader.id(), id);
+        let followers = cores(model, world).filter(|it| {
+            it.id() != leader.id() && it.follows() == leader.promised() && is_connected(it.id())
+        });
+        format!("replica {} leads with {}", leader.id(), plural(followers.count(), "connected follower"))
+    });
+    let leading: Vec<_> = leading.collect();
+    let up = named("replica", cores(model, world).map(Core::id));
+    Some(if leading.is_empty() {
+        format!("{up} are up, but none of them becomes the leader")
+    } else {
+        list(leading)
+    })
 }

@@ -12,10 +12,13 @@ use super::{Claims, Core, Event, Model, Observation, Step, World, execution, qui
 use crate::log::{core::Part, history::History};
 use quorate_core::paxos::{Ballot, Config, Durable, Message, Notice, ReplicaRole, Slot, TimerKind};
 use quorate_machine::NodeId;
+use quorate_spec::Violation;
+use quorate_spec::words::named;
 
 pub(super) fn when_done(claims: &mut Claims<Model>) {
     claims
         .every_step("hands-over", "a leader hands over only when all its commands are chosen", is_done)
+        .because(why_not_done)
         .on(hands_over)
         .every_step(
             "PX-S21",
@@ -53,11 +56,14 @@ fn is_finished(world: &World, ballot: Ballot) -> bool {
 
 /// PX-S21: the successor has every slot that the leader proposed. A slot counts if the successor's disk holds
 /// an entry for it, or a snapshot that covers it.
-fn is_ready(step: &Step) -> bool {
+fn is_ready(step: &Step) -> Result<(), String> {
     let holds =
         |disk: &Durable<u8, Part>, slot: Slot| slot.0 < disk.log.offset() || disk.entry(slot).is_some();
-    requests(step).iter().all(|(ballot, to)| {
-        step.after.ghost().slots_of(*ballot).all(|slot| holds(step.after.node(*to).durable(), slot))
+    requests(step).iter().try_for_each(|(ballot, to)| {
+        let missing =
+            step.after.ghost().slots_of(*ballot).find(|slot| !holds(step.after.node(*to).durable(), *slot));
+        missing
+            .map_or(Ok(()), |slot| Err(format!("replica {to} is asked to take over, but lacks slot {slot}")))
     })
 }
 
@@ -68,8 +74,10 @@ pub(super) fn gives_up(claims: &mut Claims<Model>) {
             "a transfer ends at the latest when the election timer of its leader fires",
             is_given_up,
         )
+        .because(why_not_given_up)
         .on(fires_during_transfer)
         .always("transfer-timed", "a leader's election timer is armed while a transfer is pending", is_timed)
+        .because(why_not_timed)
         .when(some_transfer_waits);
 }
 
@@ -123,6 +131,7 @@ pub(super) fn stops_for_good(claims: &mut Claims<Model>) {
             "a leader stops only when its commands are chosen or it has lost its quorum, and never campaigns again",
             is_stopped_well,
         )
+        .because(why_not_stopped_well)
         .on(|step| was_stopped(step) || acts_after_a_stop(step));
 }
 
@@ -170,4 +179,48 @@ fn is_outbid(event: &Event, ballot: Ballot) -> bool {
 /// Whether the step is one of a replica that has been asked to stop.
 fn acts_after_a_stop(step: &Step) -> bool {
     step.event.node().and_then(|node| replica(step.before, node)).is_some_and(Core::is_stopped)
+}
+
+/// The first slot that keeps the leader of `ballot` from being finished.
+fn unfinished(world: &World, ballot: Ballot) -> Slot {
+    let past: &History = world.ghost();
+    let end = past.slots_of(ballot).last().map_or(Slot(0), |last| last.after(1));
+    past.slots_of(ballot).find(|slot| !past.is_chosen(*slot)).unwrap_or(end)
+}
+
+fn why_not_done(run: &Violation<Model>) -> Option<String> {
+    let step = &run.step()?;
+    let (ballot, to) = requests(step).into_iter().find(|it| !is_finished(step.after, it.0))?;
+    Some(format!(
+        "replica {} hands over to replica {to}, but its command in slot {} is not chosen",
+        ballot.node,
+        unfinished(step.after, ballot)
+    ))
+}
+
+fn why_not_given_up(run: &Violation<Model>) -> Option<String> {
+    let event = run.step()?.event;
+    Some(format!(
+        "the election timer of replica {} fires, but its leadership transfer stays pending",
+        event.node()?
+    ))
+}
+
+fn why_not_timed(run: &Violation<Model>) -> Option<String> {
+    let (model, world) = (run.model, run.last);
+    let leaders = named("replica", transfers(model, world).into_iter().map(|it| it.1));
+    Some(format!("a leadership transfer is pending at {leaders}, but no election timer is armed to end it"))
+}
+
+fn why_not_stopped_well(run: &Violation<Model>) -> Option<String> {
+    let (before, event, after) = (run.step()?.before, run.step()?.event, run.last);
+    let node = event.node()?;
+    let (was, is) = (replica(before, node)?.promised(), replica(after, node)?.promised());
+    Some(match is > was && is.node == node {
+        true => format!("replica {node} was stopped, but campaigns with ballot {is}"),
+        false => format!(
+            "replica {node} stops although it has a quorum, and its command in slot {} is not chosen",
+            unfinished(after, was)
+        ),
+    })
 }

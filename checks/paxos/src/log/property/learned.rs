@@ -1,6 +1,7 @@
 //! Values that a replica has learned stay in its log, so that it announces the same values after a restart.
 
 use super::{Model, World, replica};
+use quorate_core::paxos::Value;
 use quorate_spec::Claims;
 
 /// Adds the claim that a learned value stays in the replica's log. *Paxos Made Simple*, section 2.3: once a
@@ -15,9 +16,18 @@ fn something_is_learned(_: &Model, world: &World) -> bool {
     !world.ghost().learned.is_empty()
 }
 
-fn keeps_learned(_: &Model, world: &World) -> bool {
-    world.ghost().learned.iter().all(|((node, slot), value)| {
-        let Some(core) = replica(world, *node).filter(|core| *slot < core.chosen()) else { return true };
-        core.durable().log.get(slot.0).is_none_or(|(_, held)| held == value)
-    })
+fn keeps_learned(_: &Model, world: &World) -> Result<(), String> {
+    for ((node, slot), value) in &world.ghost().learned {
+        let Some(core) = replica(world, *node).filter(|core| *slot < core.chosen()) else { continue };
+        if let Some((_, held)) = core.durable().log.get(slot.0)
+            && held != value
+        {
+            let [value, held] = [value, held].map(|value| match value {
+                Value::Noop => "the no-op".to_owned(),
+                Value::Command(command) => format!("command {command}"),
+            });
+            return Err(format!("replica {node} learned {value} in slot {slot}, but its log has {held}"));
+        }
+    }
+    Ok(())
 }

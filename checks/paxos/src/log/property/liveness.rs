@@ -18,6 +18,8 @@ use crate::log::{
 use quorate::world::LivenessTimers;
 use quorate_core::paxos::{ReplicaRole, Slot, TimerKind};
 use quorate_machine::NodeId;
+use quorate_spec::Violation;
+use quorate_spec::words::{list, named};
 use stateright::Model as _;
 
 /// The number of timer rounds after which a world must have recovered.
@@ -35,8 +37,10 @@ pub(super) fn with_failed_links(claims: &mut Claims<Model>) {
             "whichever links stay down, a leader with a quorum is elected, and its followers learn what is chosen",
             is_led,
         )
+        .because(why_not_led)
         .when(is_terminal)
         .always("PX-L7-end", "whichever links stay down, every request is eventually answered", is_answered)
+        .because(why_not_answered)
         .when(is_terminal_after_a_request);
 }
 
@@ -105,6 +109,7 @@ pub(super) fn of_snapshots(claims: &mut Claims<Model>) {
             "a snapshot transfer eventually finishes, and is not replaced by another",
             is_finished,
         )
+        .because(why_not_finished)
         .when(a_snapshot_is_received);
 }
 
@@ -133,4 +138,31 @@ fn is_finished(model: &Model, world: &World) -> bool {
 
 fn no_snapshot_is_received(model: &Model, world: &World) -> bool {
     !a_snapshot_is_received(model, world)
+}
+
+fn why_not_led(run: &Violation<Model>) -> Option<String> {
+    let (model, world) = (run.model, run.last);
+    let links = model.ids().flat_map(|from| model.ids().map(move |to| (from, to)));
+    let down = links.filter(|(from, to)| world.is_cut(*from, *to)).map(|(from, to)| format!("{from} → {to}"));
+    Some(format!(
+        "with {} down, {ROUNDS} more rounds of timers yield no leader whose followers are a quorum \
+         and up to date",
+        named("link", down)
+    ))
+}
+
+fn why_not_answered(run: &Violation<Model>) -> Option<String> {
+    let world = run.last;
+    Some(format!(
+        "in {ROUNDS} more rounds of timers, at least one of these persists: {}",
+        super::pending(world)?
+    ))
+}
+
+fn why_not_finished(run: &Violation<Model>) -> Option<String> {
+    let world = run.last;
+    let transfers = received(world)
+        .into_iter()
+        .map(|(id, upto)| format!("the snapshot up to slot {upto} for replica {id}"));
+    Some(format!("{ROUNDS} more rounds of timers without a fault do not install {}", list(transfers)))
 }

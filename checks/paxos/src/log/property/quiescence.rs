@@ -14,6 +14,7 @@ use crate::log::history::{Scope, VOTERS, Waiting};
 use quorate::world::NetworkKind;
 use quorate_core::paxos::{Ballot, ReplicaRole, Request, Slot, TimerKind};
 use quorate_machine::NodeId;
+use quorate_spec::Violation;
 use stateright::Model as _;
 use std::borrow::Cow;
 
@@ -103,6 +104,7 @@ pub(super) fn requests_are_answered(claims: &mut Claims<Model>) {
             "every request is answered: at quiescence, if it went to a leader with a majority",
             is_answered,
         )
+        .because(why_not_answered)
         .when(at_rest_after_a_request);
 }
 
@@ -142,4 +144,9 @@ fn is_deserted(model: &Model, world: &World, ballot: Ballot) -> bool {
     let voters = (0..VOTERS).map(NodeId).filter_map(|node| replica(world, node));
     let followers = voters.filter(|core| core.promised() <= ballot).count();
     followers < QUORUM && !model.scope().config.core.rejects
+}
+
+fn why_not_answered(run: &Violation<Model>) -> Option<String> {
+    let world = run.last;
+    Some(format!("no step changes anything any more, and {}", super::pending(world)?))
 }

@@ -10,6 +10,8 @@ use super::{Claims, Core, Event, Model, Observation, Step, World, replica};
 use quorate_core::paxos::{Message, ReplicaRole, TimerKind};
 use quorate_flat::Set;
 use quorate_machine::NodeId;
+use quorate_spec::Violation;
+use quorate_spec::words::named;
 
 pub(super) fn checks_quorum(claims: &mut Claims<Model>) {
     claims
@@ -18,6 +20,7 @@ pub(super) fn checks_quorum(claims: &mut Claims<Model>) {
             "a leader keeps leading after an election period if a quorum answered it, and steps down otherwise",
             continues_if_answered,
         )
+        .because(why_misjudged)
         .on(ends_a_period)
         .every_step(
             "answers",
@@ -80,14 +83,21 @@ fn acts(step: &Step) -> bool {
     step.event.node().is_some_and(|node| leads(step.after, node).is_some())
 }
 
-fn remembers_answers(step: &Step) -> bool {
-    let Some(node) = step.event.node() else { return true };
-    let Some(now) = leads(step.after, node) else { return true };
+fn remembers_answers(step: &Step) -> Result<(), String> {
+    let Some(node) = step.event.node() else { return Ok(()) };
+    let Some(now) = leads(step.after, node) else { return Ok(()) };
     let then = leads(step.before, node).filter(|then| then.promised() == now.promised());
     let is_new = then.is_none() || ends(step.before, step.event).is_some();
     let mut wanted = if is_new { Set::from([node]) } else { then.map(answered).unwrap_or_default() };
     wanted.extend(answer(step.before, step.event).map(|(from, _)| from));
-    answered(now) == wanted
+    if answered(now) == wanted {
+        return Ok(());
+    }
+    Err(format!(
+        "replica {node} should count answers from {}, but counts {}",
+        named("replica", wanted),
+        named("replica", now.answered())
+    ))
 }
 
 /// If `event` fires a leader's heartbeat timer, returns the voters that have not answered it since its last
@@ -103,27 +113,44 @@ fn beats_to_silent(step: &Step) -> bool {
     !silent(step.before, step.event).is_empty()
 }
 
-fn probes(step: &Step) -> bool {
+fn probes(step: &Step) -> Result<(), String> {
     let silent = silent(step.before, step.event);
     if silent.is_empty() {
-        return true;
+        return Ok(());
     }
     let seen = step.seen();
-    silent.iter().all(|silent| {
-        seen.iter().any(|seen| match seen {
-            Observation::Sent { to, message: Message::Probe { .. } } => to == silent,
-            _ => false,
-        })
-    })
+    let is_probed = |silent: &NodeId| {
+        seen.iter().any(
+            |seen| matches!(seen, Observation::Sent { to, message: Message::Probe { .. } } if to == silent),
+        )
+    };
+    let missed = silent.into_iter().find(|silent| !is_probed(silent));
+    missed
+        .map_or(Ok(()), |id| Err(format!("replica {id} has not answered in this period, but is not probed")))
 }
 
 fn a_leader_exists(_: &Model, world: &World) -> bool {
     (0..world.nodes().len() as u16).any(|node| leads(world, NodeId(node)).is_some())
 }
 
-fn is_armed(_: &Model, world: &World) -> bool {
-    world.nodes().iter().filter_map(|node| node.driver()).all(|driver| {
-        let is_leader = driver.machine().inner().standing() == ReplicaRole::Leader;
-        !is_leader || driver.armed().contains(&TimerKind::Election)
-    })
+fn is_armed(_: &Model, world: &World) -> Result<(), String> {
+    for driver in world.nodes().iter().filter_map(|node| node.driver()) {
+        let core = driver.machine().inner();
+        if core.standing() == ReplicaRole::Leader && !driver.armed().contains(&TimerKind::Election) {
+            return Err(format!("replica {} leads, but its election timer is not armed", core.id()));
+        }
+    }
+    Ok(())
+}
+
+fn why_misjudged(run: &Violation<Model>) -> Option<String> {
+    let (before, event) = (run.step()?.before, run.step()?.event);
+    let core = ends(before, event)?;
+    let outcome = if is_answered(core) { "steps down" } else { "keeps leading" };
+    Some(format!(
+        "replica {} {outcome} after answers from {}, where a quorum is {}",
+        core.id(),
+        named("replica", core.answered()),
+        core.config().quorums.accept
+    ))
 }

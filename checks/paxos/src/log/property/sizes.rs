@@ -10,11 +10,14 @@ use super::{Claims, Event, Model, Observation, Step, World};
 use crate::log::core::Part;
 use quorate_core::paxos::{Config, Message, Notice, Slot, Value};
 use quorate_machine::Weigh;
+use quorate_spec::Violation;
+use quorate_spec::words::{list, or_none};
 
 /// PX-S22: a message exceeds `message_bytes` only if it holds a single command.
 pub(super) fn within_weight(claims: &mut Claims<Model>) {
     claims
         .every_step("PX-S22", "no message with several commands exceeds the size limit", is_light)
+        .because(why_heavy)
         .on(sends_at_the_bound);
 }
 
@@ -61,6 +64,7 @@ fn is_light(step: &Step) -> bool {
 pub(super) fn finishes(claims: &mut Claims<Model>) {
     claims
         .every_step("PX-L6", "a snapshot that is being received is never abandoned for a newer one", goes_on)
+        .because(why_abandoned)
         .on(is_overtaken_or_begins_anew);
 }
 
@@ -72,6 +76,7 @@ pub(super) fn pins_within_limit(claims: &mut Claims<Model>) {
             "the log that is pinned for snapshot transfers stays within its limit",
             keeps_within,
         )
+        .because(why_too_much)
         .when(a_snapshot_exists);
 }
 
@@ -109,4 +114,30 @@ fn a_snapshot_exists(_: &Model, world: &World) -> bool {
 
 fn keeps_within(model: &Model, world: &World) -> bool {
     kept(model, world) <= u64::from(model.scope().config.core.pin_bytes)
+}
+
+fn why_heavy(run: &Violation<Model>) -> Option<String> {
+    let step = &run.step()?;
+    let sizes =
+        sent(step).iter().map(weights).filter(|it| it.len() > 1).max_by_key(|it| it.iter().sum::<u64>())?;
+    Some(format!("one message has commands of {} bytes, but the limit is {}", list(sizes), bound(step.model)))
+}
+
+fn why_abandoned(run: &Violation<Model>) -> Option<String> {
+    let (before, event) = (run.step()?.before, run.step()?.event);
+    let node = event.node()?;
+    let upto = before.node(node).durable().partial.as_ref().map(|part| part.upto);
+    Some(format!(
+        "replica {node} starts its transfer again, and drops its chunks of the snapshot up to slot {}",
+        or_none(upto)
+    ))
+}
+
+fn why_too_much(run: &Violation<Model>) -> Option<String> {
+    let (model, world) = (run.model, run.last);
+    Some(format!(
+        "a replica pins {} bytes of its log, but the limit is {}",
+        kept(model, world),
+        model.scope().config.core.pin_bytes
+    ))
 }

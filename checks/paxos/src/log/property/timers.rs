@@ -13,10 +13,12 @@ use crate::log::machine::Wrapped;
 use quorate::world::Envelope;
 use quorate_core::paxos::{Message, ReplicaRole, TimerKind};
 use quorate_machine::Output;
+use quorate_spec::Violation;
 
 pub(super) fn rearms(claims: &mut Claims<Model>) {
     claims
         .every_step("re-arms", "a follower that hears from its leader restarts its election timer", restarts)
+        .because(why_not_restarted)
         .on(hears_of_leader);
 }
 
@@ -43,4 +45,12 @@ fn restarts(step: &Step) -> bool {
     let (mut driver, mut out) = (driver.clone(), Vec::new());
     driver.message(*from, message.clone(), &mut out);
     out.iter().any(|output: &Output<Wrapped>| matches!(output, Output::SetTimer(TimerKind::Election)))
+}
+
+fn why_not_restarted(run: &Violation<Model>) -> Option<String> {
+    let (before, event) = (run.step()?.before, run.step()?.event);
+    let Envelope { from, to, .. } = heard(before, event)?;
+    Some(format!(
+        "replica {to} hears from its leader, replica {from}, but does not restart its election timer"
+    ))
 }

@@ -3,7 +3,8 @@
 use super::{decisions, learned_or_decided};
 use crate::paxos::log::Log;
 use crate::paxos::log::state::{Acceptor, Ballot, Replica, Slot, State, Value};
-use quorate_spec::Claims;
+use quorate_spec::words::only;
+use quorate_spec::{Claims, Violation};
 
 /// Adds the claims about disks, if the model has slow disks or compaction.
 pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
@@ -14,11 +15,13 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
                 "durability: a quorum holds every learned or decided value on disk",
                 acknowledged_is_durable,
             )
+            .because(why_not_durable)
             .when(something_is_acknowledged);
     }
     if model.disks {
         claims
             .always("PX-S19", "no message reveals unsynced state", told_is_synced)
+            .because(why_not_synced)
             .when(something_is_sent_and_more_is_unsynced);
         if model.restarts > 0 {
             claims.sometimes("PX-R4", "an acceptor restarts between promise and vote", restart_before_vote);
@@ -78,5 +81,41 @@ fn something_is_sent_and_more_is_unsynced(_: &Log, state: &State) -> bool {
     state.disks.iter().zip(&state.promised).any(|(disk, promised)| {
         let told = disk.told.promised > Ballot::NONE;
         told && (disk.promised > *promised || !disk.unsynced.is_empty())
+    })
+}
+
+fn why_not_durable(run: &Violation<Log>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    learned_or_decided(state).find_map(|(slot, value)| {
+        let holders = |ballot: &Ballot| {
+            Vec::from_iter(
+                (0..model.acceptors).filter(|at| holds(state, Acceptor(*at), slot, *ballot, value)),
+            )
+        };
+        let most = state.owner.keys().map(holders).max_by_key(Vec::len).unwrap_or_default();
+        (most.len() < model.phase2.into()).then_some(())?;
+        let when = run.when(|it| learned_or_decided(it).any(|one| one == (slot, value)));
+        Some(format!(
+            "{value} was decided in slot {} {when}, so {} acceptors must keep it as a vote or in a \
+         snapshot, but it is on the disk of {}",
+            slot.0,
+            model.phase2,
+            only("acceptor", most)
+        ))
+    })
+}
+
+fn why_not_synced(run: &Violation<Log>) -> Option<String> {
+    let state = run.last;
+    state.acceptors().find_map(|acceptor| {
+        let told = &state.disk(acceptor)?.told;
+        let what = match told.votes.iter().find(|it| state.vote(acceptor, it.0, it.1).is_none()) {
+            Some((slot, ballot)) => format!("vote in slot {} at ballot {}", slot.0, ballot.0),
+            None if told.promised > state.promised(acceptor) => {
+                format!("promise of ballot {}", told.promised.0)
+            }
+            None => return None,
+        };
+        Some(format!("acceptor {} has sent its {what} before syncing it to disk", acceptor.0))
     })
 }

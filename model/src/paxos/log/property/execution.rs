@@ -4,7 +4,8 @@ use super::chosen;
 use crate::paxos::log::Log;
 use crate::paxos::log::state::{Object, Operation, Slot, Snapshot, State, Value};
 use quorate_flat::{Map, Set};
-use quorate_spec::Claims;
+use quorate_spec::words::{list, named, or_none, plural};
+use quorate_spec::{Claims, Violation, property};
 
 /// Adds the claims about executed commands, if any replica executes.
 pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
@@ -17,6 +18,7 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
             "executed prefix: every replica has executed the chosen log in order, without a gap",
             executed_prefix,
         )
+        .because(why_no_prefix)
         .when(something_is_executed);
     if model.commands > 0 && model.slots > 1 {
         claims
@@ -25,6 +27,7 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
                 "exactly once: a command takes effect at most once, and every reply to it is the same",
                 exactly_once,
             )
+            .because(why_not_once)
             .when(a_command_is_executed_again)
             .sometimes(
                 "PX-R8",
@@ -39,6 +42,7 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
                 "exact snapshots: a snapshot at slot i is the state after i slots, client table included",
                 snapshot_exact,
             )
+            .because(why_not_exact)
             .when(a_snapshot_holds_a_command)
             .sometimes("PX-R6", "a snapshot is installed", a_snapshot_is_installed);
     }
@@ -140,4 +144,58 @@ fn a_command_is_executed_again(model: &Log, state: &State) -> bool {
 
 fn a_snapshot_holds_a_command(_: &Log, state: &State) -> bool {
     snapshots(state).any(|snapshot| !snapshot.object.applied.is_empty())
+}
+
+fn why_no_prefix(run: &Violation<Log>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    let chosen = chosen_log(model, state);
+    state.replicas.iter().find_map(|(replica, execution)| {
+    if let Some(gap) = (0..execution.executed.0).find(|slot| !chosen.contains_key(&Slot(*slot))) {
+    return Some(format!("replica {} has executed the log through slot {}, but no value in slot {gap} has the votes of \
+         {} acceptors", replica.0, execution.executed.0 - 1, model.phase2)); }
+    let (applied, due) = (firsts(execution.object.applied.iter().copied()), commands(&chosen, execution.executed));
+    (applied != due).then(|| format!("after {}, the state of replica {} contains {}, but the chosen log up to there has {}", plural(execution.executed.0, "slot"), replica.0, named("command", applied), named("command", due))) })
+}
+
+fn why_not_once(run: &Violation<Log>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    for (replica, execution) in &state.replicas {
+        if let Err(twice) = property::uniqueness("command", &execution.object.applied) {
+            return Some(format!("{twice} among the commands that took effect at replica {}", replica.0));
+        }
+    }
+    let order = commands(&chosen_log(model, state), Slot(u64::MAX));
+    state.calls.iter().find_map(|(operation, call)| {
+        let Operation::Command(command) = operation else { return None };
+        let first = order.iter().position(|other| other == command).map(|index| index as u64);
+        let reply = call.answers.values().find(|reply| Some(**reply) != first)?;
+        Some(format!(
+            "{operation} is answered with {reply}, but the result of its first execution is {}",
+            or_none(first)
+        ))
+    })
+}
+
+fn why_not_exact(run: &Violation<Log>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    snapshots(state).find_map(|Snapshot { upto, object }| {
+        let due = commands(&chosen_log(model, state), *upto);
+        let name = format!("the snapshot of the state after {}", plural(upto.0, "slot"));
+        if object.applied != due {
+            return Some(format!(
+                "{name} contains {}, but the log up to there has {}",
+                named("command", &object.applied),
+                named("command", due)
+            ));
+        }
+        let replies = list(
+            object.table.iter().map(|(command, reply)| format!("the reply {reply} to command {command}")),
+        );
+        (object.table != due.iter().copied().zip(0..).collect()).then(|| {
+            format!(
+                "{name} contains {}, but its client table, which detects retries, has {replies}",
+                named("command", due)
+            )
+        })
+    })
 }

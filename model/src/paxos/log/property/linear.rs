@@ -3,6 +3,7 @@
 use crate::paxos::log::Log;
 use crate::paxos::log::state::{Call, Operation, State};
 use quorate_flat::Set;
+use quorate_spec::words::plural;
 use quorate_spec::{Claims, Reason};
 
 /// Adds the claim about client histories, if clients are answered.
@@ -38,10 +39,18 @@ fn contradiction(calls: &[(Operation, &Call)]) -> Reason {
         let reason = match answers.find(|other| *other != first) {
             Some(other) => format!("{operation} returned {first} and then {other}"),
             None if *first < before => {
-                format!("{operation} returned {first}, but {before} commands were answered before it began")
+                format!(
+                    "{operation} sees {}, but {} had been answered before it began",
+                    plural(first, "executed command"),
+                    plural(before, "command")
+                )
             }
             None if *first > others => {
-                format!("{operation} returned {first}, but there are only {others} other commands")
+                format!(
+                    "the reply to {operation} counts {} executed before it, but the run has {}",
+                    plural(first, "command"),
+                    plural(others, "other command")
+                )
             }
             None => continue,
         };

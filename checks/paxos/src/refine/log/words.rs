@@ -1,0 +1,18 @@
+//! Rewrites the model's reasons with the names and ballots that the diagram of the core shows.
+
+use super::Numbering;
+
+pub(super) fn translate(Numbering { replicas, incarnations }: Numbering, reason: &str) -> String {
+    let reason = ["acceptor", "learner", "proposer"]
+        .iter()
+        .fold(reason.to_owned(), |text, role| text.replace(role, "replica"));
+    let renumber = |part: &str| {
+        let rest = part.trim_start_matches(|letter: char| letter.is_ascii_digit());
+        let Ok(number @ 1..) = part[..part.len() - rest.len()].parse::<u64>() else { return part.to_owned() };
+        let (turn, incarnation) = ((number - 1) / incarnations, (number - 1) % incarnations + 1);
+        format!("{}.{}.{incarnation}{rest}", turn / replicas + 1, turn % replicas)
+    };
+    let mut parts = reason.split("ballot ");
+    let start = parts.next().unwrap_or_default().to_owned();
+    parts.fold(start, |text, part| format!("{text}ballot {}", renumber(part)))
+}

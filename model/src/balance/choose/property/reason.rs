@@ -1,0 +1,148 @@
+//! The reason for a violation of each claim.
+
+use super::*;
+use quorate_spec::words::{list, named, plural};
+use quorate_spec::{Step, Violation, property};
+
+fn names<'h>(hosts: impl IntoIterator<Item = &'h Host>) -> String {
+    named("host", hosts.into_iter().map(|host| format!("h{}", host.0)))
+}
+
+pub(super) fn no_replaced_snapshot(run: &Violation<Choose>) -> Option<String> {
+    Some(format!(
+        "the pick uses the previous snapshot, although a newer one was announced {}, before the pick \
+         began",
+        run.when(|it| it.is_announced)
+    ))
+}
+
+pub(super) fn no_host_that_is_down(run: &Violation<Choose>) -> Option<String> {
+    let Step { before, event, .. } = run.step()?;
+    let model = run.model;
+    let is_down = |snapshot: &[HostStatus], host: &Host| !snapshot[usize::from(host.0)].is_up();
+    let host = look(before, event)?
+        .1
+        .iter()
+        .find(|it| is_down(&before.newest, it) && is_down(&before.previous, it))?;
+    let (when, up) = (run.when(|it| is_down(&it.newest, host)), available(model, &before.newest).count());
+    Some(format!(
+        "the pick considers h{}, which went down {when}, although it has {}",
+        host.0,
+        plural(up, "available host")
+    ))
+}
+
+pub(super) fn availability(run: &Violation<Choose>) -> Option<String> {
+    let Step { before, event, .. } = run.step()?;
+    let model = run.model;
+    let (snapshot, hosts) = look(before, event)?;
+    let (up, all) = (available(model, snapshot).count(), members(model, snapshot).count());
+    let mode = if is_panic(model, snapshot) { "on" } else { "off" };
+    let outcome = match hosts.iter().find(|host| !snapshot[usize::from(host.0)].is_up()) {
+        Some(host) => format!("h{}, which is down", host.0),
+        None => names(hosts),
+    };
+    Some(format!(
+        "the pick finds {outcome}, although panic mode is {mode} ({up} of {} up; it starts below {}%)",
+        plural(all, "host"),
+        model.threshold
+    ))
+}
+
+pub(super) fn few_are_ejected(run: &Violation<Choose>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    let (ejected, all) = (state.newest.iter().filter(|it| it.ejected > 0).count(), model.weights.len());
+    let fault = match ejected * 100 > all * usize::from(model.ejected) {
+        true => format!("is more than the limit of {}%", model.ejected),
+        false => "leaves no host to serve requests".to_owned(),
+    };
+    Some(format!("the balancer has ejected {ejected} of {}, which {fault}", plural(all, "host")))
+}
+
+pub(super) fn weight_zero_gets_nothing(run: &Violation<Choose>) -> Option<String> {
+    let Step { before, event, .. } = run.step()?;
+    let model = run.model;
+    let host = look(before, event)?.1.iter().find(|host| model.weights[usize::from(host.0)] == 0)?;
+    Some(format!("the pick considers h{}, whose weight is 0", host.0))
+}
+
+pub(super) fn least_loaded(run: &Violation<Choose>) -> Option<String> {
+    let Step { before, event, after, .. } = run.step()?;
+    let (candidates, host) = decision(before, event, after)?;
+    if let Err(twice) = property::uniqueness("host", candidates.iter().map(|it| format!("h{}", it.host.0))) {
+        return Some(format!("{twice} among the candidates, so the pick compares a host with itself"));
+    }
+    let loads = candidates
+        .iter()
+        .map(|it| format!("h{} has {} in flight at weight {}", it.host.0, it.load.unwrap_or(0), it.weight));
+    Some(format!(
+        "the pick takes h{}, which does not have the lowest load per weight: {}",
+        host.0,
+        list(loads)
+    ))
+}
+
+pub(super) fn in_flight_is_conserved(run: &Violation<Choose>) -> Option<String> {
+    let state = run.last;
+    (0..).zip(&state.in_flight).find_map(|(host, counted)| {
+        let served = state.requests.iter().filter(|it| **it == Request::Running(Host(host))).count();
+        (usize::try_from(*counted) != Ok(served)).then(|| {
+            format!(
+                "h{host} is serving {}, but its in-flight counter is {counted}",
+                plural(served, "request")
+            )
+        })
+    })
+}
+
+pub(super) fn starts_slowly(run: &Violation<Choose>) -> Option<String> {
+    let Step { before, after, .. } = run.step()?;
+    let model = run.model;
+    before.newest.iter().zip(&after.newest).zip(0..).find_map(|((old, new), host)| {
+        let (most, how) = if old.is_up() { (old.warmth + 1, "jumps to") } else { (0, "is readmitted with") };
+        let parts = model.slow_start + 1;
+        (new.is_up() && new.warmth > most).then(|| {
+            format!(
+                "h{host} {how} {}/{parts} of its weight, but slow start allows only {}/{parts}",
+                new.warmth + 1,
+                most + 1
+            )
+        })
+    })
+}
+
+pub(super) fn is_of_one_version(run: &Violation<Choose>) -> Option<String> {
+    let Step { before, event, after, .. } = run.step()?;
+    let model = run.model;
+    let (Action::Look { request, .. }, (snapshot, _)) = (event, look(before, event)?) else { return None };
+    let Request::Comparing(candidates) = &after.requests[usize::from(*request)] else { return None };
+    let is_panic = is_panic(model, snapshot);
+    candidates.iter().find_map(|Candidate { host, weight, .. }| {
+        let status = snapshot[usize::from(host.0)];
+        let due = model.weights[usize::from(host.0)] * if is_panic { 1 } else { status.warmth + 1 };
+        let fact = if status.is_draining {
+            "is draining".to_owned()
+        } else if !is_panic && !status.is_up() {
+            "is down".to_owned()
+        } else {
+            (due != *weight).then(|| format!("has weight {due}"))?
+        };
+        Some(format!(
+            "the pick sees h{} as available with weight {weight}, but in the version that it took, h{} \
+         {fact}",
+            host.0, host.0
+        ))
+    })
+}
+
+pub(super) fn ejected_hosts_return(run: &Violation<Choose>) -> Option<String> {
+    let Step { before, after, .. } = run.step()?;
+    let mut hosts = before.newest.iter().zip(&after.newest).enumerate();
+    let (host, (old, new)) = hosts.find(|(_, (old, new))| old.ejected > 0 && new.ejected >= old.ejected)?;
+    let when = run.when(|it| it.newest[host].ejected > 0);
+    Some(format!(
+        "h{host} was ejected {when} and had {} left, but after this tick it has {} left",
+        plural(old.ejected, "tick"),
+        new.ejected
+    ))
+}

@@ -1,0 +1,56 @@
+//! The reason for a violation of each claim.
+
+use super::*;
+use crate::balance::health::mismatch::{refusal, status, streak};
+use quorate_spec::words::plural;
+use quorate_spec::{Step, Violation};
+
+pub(super) fn thresholds(run: &Violation<Check>) -> Option<String> {
+    let Step { before, after, .. } = run.step()?;
+    let model = run.model;
+    let rule = match before.status {
+        Some(Status::Critical) => format!("recover after exactly {}", plural(model.successes, "success")),
+        _ => format!("become critical after exactly {}", plural(model.failures, "failure")),
+    };
+    Some(format!("the instance is {} after {}, but must {rule}", status(after), streak(after)))
+}
+
+pub(super) fn registered_twice_is_once(run: &Violation<Check>) -> Option<String> {
+    let Step { before, after, .. } = run.step()?;
+    let [old, new] =
+        [before, after].map(|it| format!("{} with {}", status(it), plural(it.results.len(), "result")));
+    Some(format!("registration {} is repeated, and resets the check from {old} to {new}", before.incarnation))
+}
+
+pub(super) fn no_stale_result(run: &Violation<Check>) -> Option<String> {
+    let Step { before, event, .. } = run.step()?;
+    let model = run.model;
+    refusal(model, before, event)
+}
+
+pub(super) fn reaped_in_time(run: &Violation<Check>) -> Option<String> {
+    let model = run.model;
+    let (timed, fell) = (run.when(|it| it.critical_since.is_some()), run.when(|it| is_critical(model, it)));
+    Some(format!(
+        "removal is requested by a timer that started {timed}, but the instance recovered in between, \
+         and only became critical again {fell}"
+    ))
+}
+
+pub(super) fn no_resurrection(run: &Violation<Check>) -> Option<String> {
+    let after = run.last;
+    let when = run.when(|it| it.status.is_none() && it.incarnation >= after.incarnation);
+    Some(format!(
+        "registration {} was ended {when}, but its late notification brings the instance back as {}",
+        after.incarnation,
+        status(after)
+    ))
+}
+
+pub(super) fn is_reaped(run: &Violation<Check>) -> Option<String> {
+    let model = run.model;
+    Some(format!(
+        "the instance became critical {} and stayed so, but the run ends without a request to remove it",
+        run.when(|it| is_critical(model, it))
+    ))
+}

@@ -1,0 +1,47 @@
+//! The reasons why a step of the code does not refine the model.
+
+use super::{
+    action::Action,
+    state::{Fate, State},
+};
+
+pub(super) fn refusal(state: &State, action: &Action) -> Option<String> {
+    match *action {
+        Action::Try { request, host } => {
+            let own = state.requests.get(usize::from(request))?;
+            let last = own.tries.last()?;
+            let objection = match last.fate {
+                Fate::Running => format!("its attempt on host {} is still in flight", last.host.0),
+                Fate::Broken | Fate::Late if !own.is_safe => {
+                    format!("it is not idempotent, and host {} may have executed it", last.host.0)
+                }
+                _ if own.has_tried(host) => {
+                    "it has already failed there, and a retry must go to another host".to_owned()
+                }
+                Fate::Broken | Fate::Late if state.left < 100 => "the retry budget is spent".to_owned(),
+                _ => return None,
+            };
+            Some(format!("request {request} is retried on host {}, although {objection}", host.0))
+        }
+        Action::End { request, fate: Fate::Running } => {
+            let host = state.requests.get(usize::from(request))?.running()?;
+            Some(format!(
+                "the attempt of request {request} on host {} is ended, although that attempt has neither \
+         failed nor been answered",
+                host.0
+            ))
+        }
+        _ => None,
+    }
+}
+
+pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
+    expected.requests.iter().zip(&found.requests).enumerate().find_map(|(number, (due, own))| {
+        let host = own.running().filter(|_| due.running().is_none())?;
+        Some(format!(
+            "the attempt of request {number} on host {} should end with this step, but the code keeps it \
+         in flight",
+            host.0
+        ))
+    })
+}

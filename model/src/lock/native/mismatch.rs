@@ -1,0 +1,24 @@
+//! The reasons why a step of the code does not refine the model.
+
+use super::state::State;
+use quorate_spec::words::named;
+
+pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
+    let holders = |state: &State| {
+        named("client", state.holders.iter().map(|it| format!("{} (token {})", it.client.0, it.token.0)))
+    };
+    let queue = |state: &State| named("client", state.queue.iter().map(|it| it.client.0));
+    if holders(expected) != holders(found) {
+        return Some(format!(
+            "after this step the lock should be held by {}, but in the code it is held by {}",
+            holders(expected),
+            holders(found)
+        ));
+    }
+    if queue(expected) != queue(found) {
+        return Some(format!("the queue should have {}, but has {}", queue(expected), queue(found)));
+    }
+    (expected.delayed != found.delayed).then(|| {
+        format!("lock-delays should block a share of {}, but block {}", expected.delayed, found.delayed)
+    })
+}

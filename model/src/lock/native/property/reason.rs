@@ -1,0 +1,79 @@
+//! The reason for a violation of each claim.
+
+use super::*;
+use quorate_spec::words::or_none;
+use quorate_spec::{Step, Violation};
+
+pub(super) fn told_right(run: &Violation<Native>) -> Option<String> {
+    let Step { event, after, .. } = run.step()?;
+    let Action::Acquire { client, share, .. } = event else { return None };
+    Some(format!(
+        "client {} is told that its request for a share of {share} is accepted, but its share is {}",
+        client.0,
+        or_none(after.share(*client))
+    ))
+}
+
+pub(super) fn tokens_grow(run: &Violation<Native>) -> Option<String> {
+    let Step { before, after, .. } = run.step()?;
+    let (client, token) = granted(before, after).find(|it| it.1 <= before.now)?;
+    Some(format!(
+        "client {} is granted the lock with token {}, but the log had already reached index {}, so \
+         the token must be greater",
+        client.0, token.0, before.now.0
+    ))
+}
+
+pub(super) fn first_come_first_served(run: &Violation<Native>) -> Option<String> {
+    let Step { before, after, .. } = run.step()?;
+    let (winner, waiter) = (granted(before, after).last()?.0, after.queue.first()?.client);
+    Some(format!(
+        "client {} is granted the lock ahead of client {}, which began to wait {}",
+        winner.0,
+        waiter.0,
+        run.when(|it| it.standing(waiter) == Reply::Waits)
+    ))
+}
+
+pub(super) fn released_by_its_holder(run: &Violation<Native>) -> Option<String> {
+    let Step { before, event, after, .. } = run.step()?;
+    let Action::Release { client, .. } = event else { return None };
+    let hold = before.holders.iter().find(|hold| hold.client != *client && !after.holders.contains(hold))?;
+    Some(format!(
+        "a release by client {} takes the lock from client {}, which held it with token {}",
+        client.0, hold.client.0, hold.token.0
+    ))
+}
+
+pub(super) fn delay_honoured(run: &Violation<Native>) -> Option<String> {
+    let Step { before, event, after, .. } = run.step()?;
+    let cause = match event {
+        Action::Expire { client } => format!(
+            "the session of client {} expires, which must block exactly what it held with a lock-delay",
+            client.0
+        ),
+        Action::Close { client } | Action::Release { client, .. } => {
+            format!("client {} gives up the lock on purpose, which must not start a lock-delay", client.0)
+        }
+        Action::Elapsed { is_over: true } => "every lock-delay is over".to_owned(),
+        Action::Elapsed { .. } => "too little time has passed to end the lock-delay".to_owned(),
+        _ => "no lock-delay is due to start or end".to_owned(),
+    };
+    Some(format!(
+        "{cause}, but the blocked share of the lock goes from {} to {}",
+        before.delayed, after.delayed
+    ))
+}
+
+pub(super) fn nobody_waits_in_vain(run: &Violation<Native>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    let next = state.queue.first()?;
+    Some(format!(
+        "client {} is first in the queue and still waits for a share of {}, although {} of the lock's \
+         capacity of {} is free",
+        next.client.0,
+        next.share,
+        model.capacity - state.taken(),
+        model.capacity
+    ))
+}

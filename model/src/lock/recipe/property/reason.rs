@@ -1,0 +1,106 @@
+//! The reason for a violation of each claim.
+
+use super::*;
+use quorate_spec::words::{named, plural};
+use quorate_spec::{Step, Violation, property};
+
+pub(super) fn mutual_exclusion(run: &Violation<Recipe>) -> Option<String> {
+    let state = run.last;
+    let holders = state.believers().filter(|(client, _)| !state.has_ended(*client, state.end()));
+    let holders = holders.map(|holder| {
+        format!("{} (granted {})", holder.0.0, run.when(|it| it.believers().any(|one| one == holder)))
+    });
+    property::mutual_exclusion("client", "the lock, and both sessions are open", holders).err()
+}
+
+pub(super) fn fenced_writes(run: &Violation<Recipe>) -> Option<String> {
+    let Step { before, after, .. } = run.step()?;
+    let when = run.when(|it| it.accepted == before.accepted);
+    Some(format!(
+        "the resource accepts a write with token {}, although it accepted the greater token {} {when}",
+        after.accepted?.0, before.accepted?.0
+    ))
+}
+
+pub(super) fn tokens_grow(run: &Violation<Recipe>) -> Option<String> {
+    let Step { before, event, after, .. } = run.step()?;
+    let model = run.model;
+    let ((client, node), when) =
+        (granted(before, event, after)?, run.when(|it| it.granted == before.granted));
+    Some(format!(
+        "client {} is granted the lock with token {}, but token {} was already granted {when}",
+        client.0,
+        model.token(node).0,
+        before.granted?.0
+    ))
+}
+
+pub(super) fn holder_has_node(run: &Violation<Recipe>) -> Option<String> {
+    let Step { before, event, after, .. } = run.step()?;
+    let (client, node) = granted(before, event, after)?;
+    Some(format!(
+        "client {} takes the lock, but its node {} was deleted {}",
+        client.0,
+        node.0,
+        run.when(|it| !it.exists(node, it.end()))
+    ))
+}
+
+pub(super) fn no_orphan(run: &Violation<Recipe>) -> Option<String> {
+    let state = run.last;
+    state.members().find_map(|(client, member)| {
+        let own = state.queue(state.end()).filter(|it| it.1 == client);
+        let own: Vec<_> = own
+            .map(|(node, _)| format!("{} (created {})", node.0, run.when(|it| it.end() > node.0)))
+            .collect();
+        match (own.len(), member.phase) {
+            (1.., Phase::Done) => Some(format!(
+                "client {} has released the lock, but the queue still has its {}",
+                client.0,
+                named("node", own)
+            )),
+            (2.., _) => Some(format!(
+                "client {} is in the queue more than once, with {}",
+                client.0,
+                named("node", own)
+            )),
+            _ => None,
+        }
+    })
+}
+
+pub(super) fn no_herd(run: &Violation<Recipe>) -> Option<String> {
+    let state = run.last;
+    let live = || waiting(state).filter(|(client, _)| !state.has_ended(*client, state.end()));
+    live().find_map(|(_, node)| {
+        let watchers = live().filter(|it| it.1 == node).map(|(client, _)| client.0);
+        property::mutual_exclusion("client", &format!("a watch on node {}", node.0), watchers).err()
+    })
+}
+
+pub(super) fn expiry_is_reported(run: &Violation<Recipe>) -> Option<String> {
+    let Step { before, after, .. } = run.step()?;
+    let is_done = |it: &State, client: Client| it.clients[usize::from(client.0)].phase == Phase::Done;
+    let (client, _) =
+        after.members().find(|(client, _)| is_done(after, *client) && !is_done(before, *client))?;
+    let fact = match after.has_ended(client, after.end()) {
+        true => format!(
+            "it lost the lock when its session ended {}",
+            run.when(|it| it.has_ended(client, it.end()))
+        ),
+        false => "its node was not deleted".to_owned(),
+    };
+    Some(format!("client {} is told that its release succeeded, but {fact}", client.0))
+}
+
+pub(super) fn monotone_reads(run: &Violation<Recipe>) -> Option<String> {
+    let Step { event, after, .. } = run.step()?;
+    let Action::Move(client, server) = event else { return None };
+    let seen = plural(after.clients[usize::from(client.0)].seen, "entry");
+    Some(format!(
+        "client {} has seen {seen} of the log, but is accepted by server {}, which has applied only {}",
+        client.0,
+        server.0,
+        after.view(*client)
+    ))
+}

@@ -1,0 +1,43 @@
+//! The reasons why a step of the code does not refine the model.
+
+use super::action::Action;
+use super::state::State;
+use quorate_spec::words::plural;
+
+pub(super) fn refusal(state: &State, action: &Action) -> Option<String> {
+    Some(match *action {
+        Action::ReadIndex { index, .. } if index > state.end() => {
+            format!("a read waits for {}, but the log has only {}", plural(index.0, "entry"), state.end().0)
+        }
+        Action::ReadIndex { read, index } => {
+            let covers = state.reads.get(&read).filter(|read| index < read.covers)?.covers.0;
+            format!(
+                "the read is served from the state after {} of the log, but {} had been acknowledged before \
+         it began",
+                plural(index.0, "entry"),
+                plural(covers, "entry")
+            )
+        }
+        Action::Read { read, server } => {
+            let upto = state.applied(server)?.upto;
+            let index = state.reads.get(&read)?.index.filter(|index| upto < *index)?;
+            format!(
+                "server {} answers a read after {}, but must wait for {}",
+                server.0,
+                plural(upto.0, "entry"),
+                index.0
+            )
+        }
+        Action::Order { stamp } => format!(
+            "command {} of client {} takes effect again, although it is entry {} of the log",
+            stamp.sequence,
+            stamp.client.0,
+            state.place(stamp)?.0
+        ),
+        Action::Answer { stamp, server } if state.applied(server)?.knows(stamp).is_none() => format!(
+            "server {} answers command {} of client {}, which is not in its client table",
+            server.0, stamp.sequence, stamp.client.0
+        ),
+        _ => return None,
+    })
+}

@@ -1,0 +1,112 @@
+//! The reason for a violation of each claim.
+
+use super::*;
+use quorate_spec::words::{list, named, only, or_none};
+use quorate_spec::{Step, Violation, property};
+
+pub(super) fn agreement(run: &Violation<Paxos>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    Some(quorums(model, state, |value| format!(" {}", run.when(|it| model.chosen(it).contains(&value)))))
+}
+
+pub(super) fn validity(run: &Violation<Paxos>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    let value =
+        model.learned(state).into_iter().find(|value| state.proposals().all(|it| it.1.value != *value))?;
+    Some(format!("value {} is learned, but no proposer has proposed it", value.0))
+}
+
+pub(super) fn integrity(run: &Violation<Paxos>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    let value = *model.learned(state).difference(&model.chosen(state)).next()?;
+    let votes = state
+        .votes()
+        .filter(|it| it.1.value == value)
+        .map(|(by, vote)| format!("acceptor {} at ballot {}", by.0, vote.ballot.0));
+    Some(format!(
+        "value {} counts as learned, which takes {} votes at one ballot, but its only votes are by {}",
+        value.0,
+        model.quorum,
+        list(votes)
+    ))
+}
+
+pub(super) fn stability(run: &Violation<Paxos>) -> Option<String> {
+    let Step { before, after, .. } = run.step()?;
+    let model = run.model;
+    let lost = |old: Set<Value>, new: Set<Value>| old.difference(&new).next().copied();
+    let value = lost(model.chosen(before), model.chosen(after))
+        .or(lost(model.learned(before), model.learned(after)))?;
+    Some(format!("value {} was chosen or learned, and no longer is", value.0))
+}
+
+pub(super) fn ballot_unique(run: &Violation<Paxos>) -> Option<String> {
+    let state = run.last;
+    let started = state.messages.iter().filter_map(|message| match message {
+        Message::Prepare { ballot, proposer } => Some((ballot.0, proposer.0)),
+        _ => None,
+    });
+    started.clone().find_map(|(ballot, _)| {
+        let owners = started.clone().filter(|it| it.0 == ballot).map(|it| it.1);
+        property::mutual_exclusion("proposer", &format!("ballot {ballot}"), owners).err()
+    })
+}
+
+pub(super) fn one_value_per_ballot(run: &Violation<Paxos>) -> Option<String> {
+    let state = run.last;
+    state.proposals().find_map(|(first, one)| {
+        let (second, other) = state.proposals().find(|it| it.1.ballot == one.ballot && it.1 != one)?;
+        Some(format!(
+            "at ballot {}, proposer {} proposed value {} and proposer {} proposed value {}",
+            one.ballot.0, first.0, one.value.0, second.0, other.value.0
+        ))
+    })
+}
+
+pub(super) fn promise_monotone(run: &Violation<Paxos>) -> Option<String> {
+    let Step { before, after, .. } = run.step()?;
+    let acceptor = after.acceptors().find(|it| after.memory(*it).promised < before.memory(*it).promised)?;
+    let [old, new] = [before, after].map(|it| or_none(it.memory(acceptor).promised.map(|ballot| ballot.0)));
+    Some(format!("the promised ballot of acceptor {} goes back from {old} to {new}", acceptor.0))
+}
+
+pub(super) fn promise_respected(run: &Violation<Paxos>) -> Option<String> {
+    let Step { before, event, after, .. } = run.step()?;
+    let Action::Accept { acceptor, vote, .. } = event else { return None };
+    let [old, new] = [before, after].map(|it| or_none(it.memory(*acceptor).promised.map(|ballot| ballot.0)));
+    Some(format!(
+        "acceptor {} votes at ballot {}, but its promise is {old} before the vote and {new} after it",
+        acceptor.0, vote.ballot.0
+    ))
+}
+
+pub(super) fn safe_at(run: &Violation<Paxos>) -> Option<String> {
+    let (model, state) = (run.model, run.last);
+    let mut pairs = state.proposals().flat_map(|(_, it)| (0..it.ballot.0).map(move |lower| (it, lower)));
+    let (proposal, lower) =
+        pairs.find(|(it, lower)| dissenters(state, *lower, it.value).count() >= model.quorum.into())?;
+    let quorum = named("acceptor", dissenters(state, lower, proposal.value).map(|it| it.0));
+    let other = state.proposals().find(|(_, it)| it.ballot.0 == lower && it.value != proposal.value);
+    let other = other.map_or("another value".to_owned(), |(_, it)| format!("value {}", it.value.0));
+    let when = run.when(|it| it.proposals().any(|(_, one)| one == proposal));
+    Some(format!(
+        "ballot {} proposed value {} {when}, but a quorum ({quorum}) has voted or can still vote for \
+         {other} at the lower ballot {lower}",
+        proposal.ballot.0, proposal.value.0
+    ))
+}
+
+pub(super) fn quorum_distinct(run: &Violation<Paxos>) -> Option<String> {
+    let Step { before, event, .. } = run.step()?;
+    let model = run.model;
+    let Action::Propose { proposer, vote } = event else { return None };
+    let promised: Set<u8> = before.promises(vote.ballot, *proposer).map(|(by, _)| by.0).collect();
+    Some(format!(
+        "proposer {} proposes at ballot {}, which takes promises from {} different acceptors, but it \
+         has heard from {}",
+        proposer.0,
+        vote.ballot.0,
+        model.quorum,
+        only("acceptor", promised)
+    ))
+}
