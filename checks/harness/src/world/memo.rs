@@ -10,7 +10,7 @@ use std::{
 const SHARDS: usize = 64;
 
 /// The number of slots at which a shard of a bounded table stops growing.
-const MAX_SLOTS: usize = 2048;
+const MAX_SLOTS: usize = 512;
 
 /// A concurrent table from digests to shared values.
 pub(crate) struct Memo<V> {
@@ -120,7 +120,7 @@ impl Shard {
             })
         });
         self.len = entries.len();
-        self.slots = vec![None; (self.len * 3).next_power_of_two().max(size).max(8)];
+        self.slots = vec![None; (self.len * 2).next_power_of_two().max(size).max(8)];
         for (key, value) in entries.into_iter().flatten() {
             let at = self.position(key);
             self.slots[at] = Some((key, value));
@@ -147,7 +147,7 @@ impl Table {
     /// Inserts and returns `value`, or returns the value that another thread inserted in the meantime.
     pub(super) fn keep(&self, key: u128, value: Value) -> Value {
         let mut shard = self.shards[spread(key) % SHARDS].write().unwrap_or_else(PoisonError::into_inner);
-        if shard.len * 8 >= shard.slots.len() * 5 {
+        if shard.len * 8 >= shard.slots.len() * 6 {
             shard.make_room(self.eviction);
         }
         let at = shard.position(key);
