@@ -43,9 +43,12 @@ pub fn register(registry: &mut Registry) {
             .kind("refinement")
             .in_tier(Tier::Full),
     );
-    let reports =
-        search(scopes::reports(), "a TTL check: the instance reports its own health").kind("refinement");
-    registry.add(reports.waive("deliver", "an instance with a TTL check is not probed"));
+    for (tier, scope) in [(Tier::Quick, scopes::reports()), (Tier::Full, scopes::more_reports())] {
+        let reports = search(scope, "a TTL check: the instance reports its own health")
+            .kind("refinement")
+            .in_tier(tier);
+        registry.add(reports.waive("deliver", "an instance with a TTL check is not probed"));
+    }
     registry.add(random(RANDOM).in_tier(Tier::Full));
     for (source, name, says) in [
         (Source::Probes, "probes", "a probing check and the registry, until the instance stays up or down"),

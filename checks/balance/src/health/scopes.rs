@@ -34,6 +34,11 @@ pub fn probes() -> Scope<Party, History> {
     scope
 }
 
+/// Like [`reports`], with one more request and one more crash.
+pub(super) fn more_reports() -> Scope<Party, History> {
+    Scope { name: "more-reports", clients: Some((7, ask)), crashes: 2, ..reports() }
+}
+
 /// A TTL check: the instance reports its own health, or misses its deadline.
 pub fn reports() -> Scope<Party, History> {
     let setup = Setup { health: config(Source::Reports), defect: None };

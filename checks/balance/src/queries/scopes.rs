@@ -76,6 +76,12 @@ pub fn churn() -> InScope {
     scope("churn", 2, &[1], vec![register("web"), register("other"), remove("web"), register("web")])
 }
 
+/// Like [`churn`], with one more client.
+fn churn_of_three() -> InScope {
+    let scope = churn();
+    InScope { name: "churn-of-3", replicas: scope.replicas + 1, ..scope }
+}
+
 /// One client, whose connection is cut twice, and which reconnects to another server each time.
 pub fn moved() -> InScope {
     let mut scope = InScope {
@@ -226,6 +232,7 @@ pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
             Quick,
             (churn(), "two clients watch a service at a server that lags, and another service changes too"),
         ),
+        (Full, (churn_of_three(), "three clients watch a service at a server that lags")),
         (Full, (moved(), "one client watches a service, is cut off twice, and reconnects to another server")),
         (Full, (paced(), "one client limits the rate of its queries, and is cut off once")),
         (Quick, (cancelled(), "two clients wait at one server, and one of them is cut off")),

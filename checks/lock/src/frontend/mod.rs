@@ -99,6 +99,20 @@ pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
                 "two clients queue at a server that lags behind the log, and a session may expire",
             ),
         ),
+        (
+            Full,
+            (
+                InScope { name: "queue-expiries", ..scopes::queue(3, 2) },
+                "three clients queue for the lock at one server, and two sessions may expire",
+            ),
+        ),
+        (
+            Full,
+            (
+                InScope { crashes: 3, ..scopes::crash("log-crashes", 0) },
+                "one client takes the lock, and the server that orders the log crashes three times",
+            ),
+        ),
         (Quick, (scopes::lost(), "one client takes the lock, and its connection is cut at any moment")),
         (Quick, (scopes::moved(), "one client takes the lock, is cut off, and reconnects to another server")),
         (
