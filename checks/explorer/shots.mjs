@@ -17,19 +17,19 @@ const agreement = find((r) => r.model === "single-decree" && r.property === "PX-
 const mismatch = find((r) => r.file.includes("p03-duel")) ?? find((r) => r.property === "refines" && r.verdict === "violated");
 const shots = [
   ["runs", base === undefined ? undefined : `${base}#/`],
-  ["article", ofTrace(article)],
+  ["article", ofTrace(article), 640],
   ["agreement", ofTrace(agreement) ?? ofFixture("paxos-agreement")],
-  ["refinement", ofTrace(mismatch) ?? ofFixture("paxos-refinement")],
+  ["refinement", ofTrace(mismatch, `?s=${runs.find((r) => r.id === mismatch)?.at}`) ?? ofFixture("paxos-refinement"), 1100],
 ];
 
 mkdirSync(out, { recursive: true });
 const browser = await launch();
-for (const [name, url] of shots) {
+for (const [name, url, height = 800] of shots) {
   if (url === undefined) {
     console.log(`${name}: skipped, the server has no matching trace`);
     continue;
   }
-  const { page, seen, close } = await open(browser, url, { width: 1280, height: 800 });
+  const { page, seen, close } = await open(browser, url, { width: 1280, height });
   await page.waitForSelector("[role=slider], .filters, .graph, .defects");
   await page.waitForTimeout(900);
   await page.screenshot({ path: join(out, `${name}.png`) });

@@ -44,7 +44,9 @@ function bars(trace: Trace, i: number, words: string): Phrase[] {
   const isSent = (label: string): boolean => trace.messages.some((m) => m.sent === i && m.label === label);
   const calls = trace.ops.filter((op) => op.call === i && op.ret !== i && !words.includes(op.label) && !isSent(op.label)).map((op) => whose(op.actor) + op.label);
   const returns = trace.ops.filter((op) => op.ret === i && op.result !== "answered").map((op) => `${whose(op.actor)}${op.label} → ${op.result ?? "done"}`);
-  return [...phrases("span", spans), ...phrases("op", [...returns, ...calls])];
+  const said = new Set(words.match(/[\p{L}\d]+/gu));
+  const isNew = (note: string): boolean => note.match(/[\p{L}\d]+/gu)?.some((word) => !said.has(word)) ?? true;
+  return [...phrases("span", spans.filter(isNew)), ...phrases("op", [...returns, ...calls].filter(isNew))];
 }
 
 function verdicts(trace: Trace, i: number): Phrase[] {

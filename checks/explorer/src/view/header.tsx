@@ -110,6 +110,8 @@ function Sentence({ t }: { t: Trace }) {
   const at = verdictStep(t);
   const open = !["violated", "reached", "panicked"].includes(c.verdict);
   const sign = firstSign(t);
+  // A reason with structured values is left to the list of properties.
+  const signReason = sign?.property.why[sign.at]?.match(/^[^{]+$/)?.[0];
   return (
     <div class="sentence">
       {open ? t.description !== "" && <p>{t.description}</p> : <Reason t={t} />}
@@ -119,10 +121,10 @@ function Sentence({ t }: { t: Trace }) {
         {t.waits.length > 0 && <Fact name="Waiting"><details open={because(t) === ""}><summary>what each node waits for</summary>{t.waits.map(sentence).join(" ")}</details></Fact>}
         {sign !== undefined && (
           <Fact name="Earlier">
-            <Linked t={t} text={sentence(`step ${sign.at} violates ${sign.property.name}: ${sign.property.why[sign.at] ?? `“${sign.property.text}”`}`)} />
+            <Linked t={t} text={sentence(`step ${sign.at} violates ${sign.property.name}: ${signReason ?? `“${sign.property.text}”`}`)} />
           </Fact>
         )}
-        {c.says !== "" && (c.planted === undefined ? <Fact name="Scope">{sentence(c.says)}</Fact> : <Fact name="Planted defect" kind="defect">{sentence(c.says)} <span class="muted">({c.planted})</span></Fact>)}
+        {c.says !== "" && (c.planted === undefined ? <Fact name="About" kind="described">{sentence(c.says)}</Fact> : <Fact name="Planted defect" kind="defect">{sentence(c.says)} <span class="muted">({c.planted})</span></Fact>)}
         <Fact name="Run">
           {sentence(origin(t))}{" "}
           {!open && loop.value === null && <Linked t={t} text={`${isEnd(t) ? "Nothing more can happen after" : c.verdict === "reached" ? "The goal is reached at" : c.verdict === "panicked" ? "The code panics after" : "The property fails at"} step ${at}.`} />}

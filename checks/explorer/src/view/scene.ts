@@ -81,8 +81,8 @@ function upright(t: Trace): Scene {
   const axis = 56;
   const actors = t.actors.filter((a) => isShown(a.id));
   const needed = Math.max(0, ...actors.map((a) => nameWidth(a.name))) + 6;
-  const share = (part: number): number => (width.value * part - axis) / Math.max(1, actors.length);
-  const lane = needed <= share(width.value < 700 ? 0.45 : 0.62) ? Math.max(needed, Math.min(116, share(0.42))) : Math.max(22, share(0.42));
+  const share = (part: number): number => ((width.value - rowsOf(t, 0, true).end) * part - axis) / Math.max(1, actors.length);
+  const lane = needed <= share(width.value < 700 ? 0.45 : 0.62) ? Math.max(needed, Math.min(116, share(0.5))) : Math.max(22, share(0.42));
   const { rows, end } = rowsOf(t, axis + lane * actors.length, true);
   const start = end + 14;
   const across = Math.max(width.value, start + 190);
@@ -93,7 +93,7 @@ function upright(t: Trace): Scene {
   const sizes = fitted ? columns.value.map((column) => zoom.value + CAPTION_LINE * (lines(column).length - 1)) : undefined;
   const plan = layout(t, columns.value, zoom.value, isShown, timeScale.value, () => ({ above: lane / 2, below: lane / 2 }), sizes);
   const rotated = [...plan.lanes, ...rows].filter(({ name, size }) => nameWidth(name) > size);
-  const names = Math.min(150, Math.max(plan.lanes.length + rows.length === 0 ? 0 : 38, ...rotated.map(({ name }) => textWidth(name, 11.5, true) + 28)));
+  const names = Math.min(200, Math.max(plan.lanes.length + rows.length === 0 ? 0 : 38, ...rotated.map(({ name }) => textWidth(name, 11.5, true) + 28)));
   return { plan, rows, across, axis, numbers: 0, vertical: true, names, tier: 0, captions: { start, lines } };
 }
 

@@ -115,7 +115,7 @@ export const MEASURED = 400;
 export const zoom = computed(() => {
   const set = zoomWanted.value;
   if (set !== undefined) return Math.max(3, Math.min(120, set));
-  if (vertical.value) return 26;
+  if (vertical.value) return live.value ? 30 : Math.max(26, Math.min(40, Math.floor(480 / columns.value.length)));
   const fit = Math.floor((room.value.width - 240) / Math.max(1, columns.value.length));
   const t = trace.value;
   // In a short run, columns are as wide as the labels need. In a long run, labels are truncated and the panel
