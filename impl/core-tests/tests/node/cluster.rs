@@ -102,17 +102,22 @@ impl Cluster {
 
     /// Nodes with these disks, led by node 0.
     pub(crate) fn on(config: Config, disks: Vec<Durable>) -> Cluster {
-        let mut cluster = Cluster {
+        let mut cluster = Cluster::started(config, disks);
+        cluster.settle();
+        cluster.elect(0);
+        cluster
+    }
+
+    /// Nodes that have just started on these disks.
+    pub(crate) fn started(config: Config, disks: Vec<Durable>) -> Cluster {
+        Cluster {
             inner: cluster::Cluster::on(config, disks),
             isolated: None,
             inboxes: BTreeMap::new(),
             sorted: 0,
             next_connection: 0,
             next_xid: 0,
-        };
-        cluster.settle();
-        cluster.elect(0);
-        cluster
+        }
     }
 
     pub(crate) fn node(&self, node: u16) -> &Node {
@@ -128,7 +133,7 @@ impl Cluster {
         self.node(node).state().applied().0
     }
 
-    fn up(&self) -> Vec<u16> {
+    pub(crate) fn up(&self) -> Vec<u16> {
         self.inner.nodes().filter(|node| self.inner.is_up(*node)).collect()
     }
 
@@ -184,10 +189,15 @@ impl Cluster {
         self.tick(2);
     }
 
+    /// A new connection, on which nothing is sent yet.
+    pub(crate) fn client(&mut self, node: u16) -> Client {
+        self.next_connection += 1;
+        Client { on: Connection { client: CLIENTS, number: self.next_connection - 1 }, node }
+    }
+
     /// Sends a handshake.
     pub(crate) fn dial(&mut self, node: u16, session: Option<SessionId>) -> Client {
-        let client = Client { on: Connection { client: CLIENTS, number: self.next_connection }, node };
-        self.next_connection += 1;
+        let client = self.client(node);
         let request = ConnectRequest::new(session, [7; 16], TIMEOUT_TICKS * self.inner.config.tick_ms);
         self.transmit(client, Message::Connect(client.on, request));
         client

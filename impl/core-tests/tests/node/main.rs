@@ -3,9 +3,13 @@
 mod admission;
 mod cluster;
 mod disk;
+mod fleet;
 mod garbage;
 mod leader;
 mod leases;
+mod members;
 mod order;
+mod read_only;
+mod refusals;
 mod seed;
 mod sessions;
