@@ -9,6 +9,7 @@
 //! | [`voting`] | Lamport's `Voting`: acceptors vote, without messages | why it is safe: an inductive invariant |
 //! | [`log`] | one instance of Paxos per slot, with a common phase 1 | the specification of the production log |
 //! | [`agreed`] | the log as its users see it: commands in one order, each executed once | the specification of the production server, and what a service on it may rely on |
+//! | [`reconfiguration`] | one instance of Paxos per configuration, each ended by a stop entry | the specification of the node's membership changes |
 //!
 //! Production code has two layers, and each must refine a model of its own: the log (`Replica` in `impl/core/src/paxos`)
 //! refines [`log`], and the server that executes it for clients (`Server`) refines [`agreed`].
@@ -67,6 +68,7 @@ pub mod election;
 pub mod log;
 pub mod naive;
 mod ranks;
+pub mod reconfiguration;
 pub mod replication;
 pub mod single_decree;
 pub mod voting;

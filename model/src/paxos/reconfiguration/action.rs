@@ -1,0 +1,42 @@
+//! The actions. Each names its node first.
+
+use super::state::{Entry, Vote};
+use quorate_spec::Kind;
+use serde::Serialize;
+
+/// One step.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+#[non_exhaustive]
+pub enum Action {
+    /// A voter promises not to vote below this ballot in its configuration.
+    Promise(usize, u64),
+    /// A voter votes in its configuration.
+    Vote(usize, Vote),
+    /// A node executes this entry in this slot.
+    Execute(usize, usize, Entry),
+    /// A node leaves its configuration for this later one.
+    Enter(usize, usize),
+    /// A node loses its disk, and starts on an empty one.
+    Wipe(usize),
+}
+
+impl Action {
+    pub(super) fn node(&self) -> usize {
+        let (Action::Promise(node, _)
+        | Action::Vote(node, _)
+        | Action::Execute(node, ..)
+        | Action::Enter(node, _)
+        | Action::Wipe(node)) = self;
+        *node
+    }
+
+    pub(super) fn kind(&self) -> Kind {
+        Kind(match self {
+            Action::Promise(..) => "Promise",
+            Action::Vote(..) => "Vote",
+            Action::Execute(..) => "Execute",
+            Action::Enter(..) => "Enter",
+            Action::Wipe(_) => "Wipe",
+        })
+    }
+}

@@ -1,0 +1,116 @@
+//! The claims.
+
+use super::Reconfiguration;
+use super::action::Action;
+use super::state::{Entry, Node, State};
+use quorate_spec::Claims;
+
+/// A situation that a scope is made to reach.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Witness {
+    /// A configuration has chosen an entry after its stop, and a node has executed another in that slot.
+    DroppedEntry,
+    /// A node that has lost its disk votes again.
+    ReplacedDisk,
+    /// A stop entry is chosen in a later configuration than its own.
+    StaleStop,
+}
+
+pub(super) fn claims(model: &Reconfiguration, claims: &mut Claims<Reconfiguration>) {
+    claims
+        .always("RC-S1", "no two nodes execute different entries in one slot", agreement)
+        .when(has_executed)
+        .always("RC-S2", "an executed entry was chosen by the configuration that decides its slot", validity)
+        .when(has_executed)
+        .always_step(
+            "RC-S3",
+            "a stop entry takes effect only in the configuration for which it was proposed",
+            succession,
+        )
+        .when_step(|_, _, action, _| matches!(action, Action::Execute(_, _, Entry::Stop(_))))
+        .always_step("RC-S4", "a node enters a configuration without a promise or a vote", fresh_start)
+        .when_step(|_, _, action, _| matches!(action, Action::Enter(..)))
+        .sometimes("RC-R1", "an entry of a later configuration is executed", has_continued);
+    match model.witness {
+        Some(Witness::DroppedEntry) => {
+            claims.sometimes("RC-R2", "an entry that was chosen after the stop is dropped", has_dropped)
+        }
+        Some(Witness::ReplacedDisk) => {
+            claims.sometimes("RC-R3", "a node votes with a new disk", |_, state| {
+                state.acceptors.iter().any(|((_, (_, disk)), it)| *disk > 0 && !it.votes.is_empty())
+            })
+        }
+        Some(Witness::StaleStop) => claims.sometimes("RC-R4", "a stale stop entry is skipped", |_, state| {
+            let stops = |node: &Node| node.log.iter().filter(|it| matches!(it, Entry::Stop(_))).count();
+            state.nodes.iter().any(|node| stops(node) >= node.configurations.len())
+        }),
+        None => claims,
+    };
+}
+
+/// Every executed entry, with its node and its slot.
+fn executed(state: &State) -> impl Iterator<Item = (usize, usize, &Entry)> {
+    let nodes = state.nodes.iter().enumerate();
+    nodes.flat_map(|(id, node)| node.log.iter().enumerate().map(move |(slot, entry)| (id, slot, entry)))
+}
+
+fn agreement(_: &Reconfiguration, state: &State) -> Result<(), String> {
+    for (id, slot, entry) in executed(state) {
+        for (other, node) in state.nodes[..id].iter().enumerate() {
+            if let Some(its) = node.log.get(slot).filter(|its| *its != entry) {
+                return Err(format!(
+                    "in slot {slot}, node {other} has executed {its}, but node {id} {entry}"
+                ));
+            }
+        }
+    }
+    Ok(())
+}
+
+fn validity(_: &Reconfiguration, state: &State) -> Result<(), String> {
+    for (id, slot, entry) in executed(state) {
+        let number = state.nodes[id].deciding(slot);
+        if !state.chosen(&state.nodes[id], number, slot).any(|chosen| chosen == entry) {
+            return Err(format!(
+                "node {id} has executed {entry} in slot {slot}, but configuration {number} has not chosen it"
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn succession(_: &Reconfiguration, _: &State, action: &Action, after: &State) -> Result<(), String> {
+    let id = action.node();
+    match &after.nodes[id].configurations[..] {
+        [.., (_, old), (_, new)] if new.number != old.number + 1 => Err(format!(
+            "at node {id}, a stop entry for configuration {} ends configuration {}",
+            new.number, old.number
+        )),
+        _ => Ok(()),
+    }
+}
+
+fn fresh_start(_: &Reconfiguration, _: &State, action: &Action, after: &State) -> Result<(), String> {
+    let Action::Enter(id, number) = *action else { return Ok(()) };
+    let Some(kept) = after.acceptors.get(&(number, (id, after.nodes[id].disk))) else { return Ok(()) };
+    Err(match kept.votes.last() {
+        Some(vote) => format!("node {id} enters configuration {number} with a vote for {vote}"),
+        None => format!("node {id} enters configuration {number} with a promise of ballot {}", kept.promised),
+    })
+}
+
+fn has_executed(_: &Reconfiguration, state: &State) -> bool {
+    executed(state).next().is_some()
+}
+
+fn has_continued(_: &Reconfiguration, state: &State) -> bool {
+    executed(state).any(|(id, slot, _)| state.nodes[id].deciding(slot) > 0)
+}
+
+fn has_dropped(_: &Reconfiguration, state: &State) -> bool {
+    executed(state).any(|(id, slot, entry)| {
+        let node = &state.nodes[id];
+        (0..node.deciding(slot)).any(|old| state.chosen(node, old, slot).any(|chosen| chosen != entry))
+    })
+}

@@ -1,0 +1,62 @@
+//! The bounds of the searches. Each lists its proposals as (configuration, slot, ballot, entry).
+
+use super::state::Entry::{self, Command};
+use super::state::{Configuration, State, Vote};
+use super::{Reconfiguration, Witness};
+use crate::Scope;
+
+/// Every scope. All properties hold in them.
+pub fn all() -> Vec<Scope<Reconfiguration>> {
+    let scope = |name, says, model| Scope { name, says, model, depth: None, expect: Vec::new() };
+    vec![
+        scope(
+            "handover",
+            "one of three voters is exchanged, while the old ones choose past the stop",
+            handover(),
+        ),
+        scope(
+            "rivals",
+            "two ballots propose different changes, the loser is proposed again, and a second change follows",
+            rivals(),
+        ),
+        scope(
+            "replace",
+            "one of three voters loses its disk, and a second ballot proposes its replacement",
+            replace(),
+        ),
+    ]
+}
+
+fn model(start: State, witness: Witness, proposals: Vec<(usize, usize, u64, Entry)>) -> Reconfiguration {
+    let proposals =
+        proposals.into_iter().map(|(number, slot, ballot, entry)| (number, Vote { slot, ballot, entry }));
+    Reconfiguration { proposals: proposals.collect(), ..Reconfiguration::starting_at(start, Some(witness)) }
+}
+
+fn stop(number: usize, voters: &[usize]) -> Entry {
+    Entry::Stop(Configuration::new(number, voters.iter().map(|node| (*node, 0))))
+}
+
+pub(super) fn handover() -> Reconfiguration {
+    let proposals = vec![(0, 0, 0, stop(1, &[1, 2, 3])), (0, 1, 0, Command(1)), (1, 1, 0, Command(2))];
+    model(State::new(4, 3), Witness::DroppedEntry, proposals)
+}
+
+pub(super) fn rivals() -> Reconfiguration {
+    let proposals = vec![
+        (0, 0, 0, stop(1, &[0])),
+        (0, 0, 1, stop(1, &[0])),
+        (0, 0, 1, stop(1, &[1])),
+        (1, 1, 0, stop(1, &[1])),
+        (1, 2, 0, stop(2, &[0, 1])),
+        (2, 3, 0, Command(1)),
+    ];
+    Reconfiguration { wiped: Some(1), ..model(State::new(2, 2), Witness::StaleStop, proposals) }
+}
+
+pub(super) fn replace() -> Reconfiguration {
+    let stop = Entry::Stop(Configuration::new(1, [(0, 0), (1, 0), (2, 1)]));
+    let proposals =
+        vec![(0, 0, 0, Command(1)), (0, 0, 1, Command(1)), (0, 0, 1, stop), (1, 1, 0, Command(2))];
+    Reconfiguration { wiped: Some(2), ..model(State::new(3, 3), Witness::ReplacedDisk, proposals) }
+}

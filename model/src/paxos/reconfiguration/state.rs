@@ -1,0 +1,153 @@
+//! The nodes, and everything that was ever promised or voted.
+
+use quorate_flat::{Map, Set};
+use serde::Serialize;
+use std::fmt;
+use std::sync::Arc;
+
+/// A node and one of its disks, which are numbered from 0.
+pub type Voter = (usize, u8);
+
+/// The voters of one instance of Paxos.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
+pub struct Configuration {
+    pub(super) number: usize,
+    pub(super) voters: Arc<[Voter]>,
+}
+
+impl Configuration {
+    /// The configuration after `number` changes.
+    pub fn new(number: usize, voters: impl IntoIterator<Item = Voter>) -> Configuration {
+        Configuration { number, voters: voters.into_iter().collect() }
+    }
+}
+
+/// An entry of the log.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
+#[non_exhaustive]
+pub enum Entry {
+    /// The command with this name.
+    Command(u32),
+    /// Ends the configuration directly before this one.
+    Stop(Configuration),
+}
+
+impl fmt::Display for Entry {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Entry::Command(name) => write!(f, "command {name}"),
+            Entry::Stop(Configuration { number, voters }) => {
+                let voters: Vec<String> = voters.iter().map(|(node, _)| node.to_string()).collect();
+                write!(f, "the stop entry for configuration {number} (voters {})", voters.join(", "))
+            }
+        }
+    }
+}
+
+/// A vote.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
+pub struct Vote {
+    pub(super) slot: usize,
+    pub(super) ballot: u64,
+    pub(super) entry: Entry,
+}
+
+impl Vote {
+    /// A vote for an entry in a slot.
+    pub fn new(slot: usize, ballot: u64, entry: Entry) -> Vote {
+        Vote { slot, ballot, entry }
+    }
+
+    /// Its ballot.
+    pub fn ballot(&self) -> u64 {
+        self.ballot
+    }
+}
+
+impl fmt::Display for Vote {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} in slot {} at ballot {}", self.entry, self.slot, self.ballot)
+    }
+}
+
+/// What one disk has promised and voted in one configuration.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct Acceptor {
+    /// It votes at no lower ballot.
+    pub promised: u64,
+    /// All its votes.
+    pub votes: Set<Vote>,
+}
+
+/// A node with its present disk.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct Node {
+    /// The number of disks that it has lost.
+    pub disk: u8,
+    /// The entries that it has executed.
+    pub log: Vec<Entry>,
+    /// The configurations that this log has begun, each with its first slot.
+    pub configurations: Vec<(usize, Configuration)>,
+    /// The configuration in which it promises and votes.
+    pub entered: usize,
+}
+
+impl Node {
+    /// The configuration that decides a slot, which is at most the next one of the log.
+    pub(super) fn deciding(&self, slot: usize) -> usize {
+        self.configurations.partition_point(|(first, _)| *first <= slot) - 1
+    }
+}
+
+/// The state.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct State {
+    /// The nodes, whether they are members or not.
+    pub nodes: Vec<Node>,
+    /// The acceptors that have promised or voted, by configuration and disk.
+    pub acceptors: Map<(usize, Voter), Acceptor>,
+}
+
+impl State {
+    /// Empty nodes, of which the first `founders` vote.
+    pub(super) fn new(nodes: usize, founders: usize) -> State {
+        let configurations = vec![(0, Configuration::new(0, (0..founders).map(|node| (node, 0))))];
+        State { nodes: vec![Node { configurations, ..Node::default() }; nodes], acceptors: Map::new() }
+    }
+
+    /// The acceptors of a configuration, each with its node.
+    pub(super) fn acceptors_of(&self, number: usize) -> impl Iterator<Item = (usize, &Acceptor)> {
+        self.acceptors
+            .iter()
+            .filter(move |((of, _), _)| *of == number)
+            .map(|((_, (node, _)), it)| (*node, it))
+    }
+
+    /// The votes of a configuration in one slot.
+    pub(super) fn votes(&self, number: usize, slot: usize) -> impl Iterator<Item = &Vote> {
+        self.acceptors_of(number).flat_map(|(_, it)| it.votes.iter()).filter(move |vote| vote.slot == slot)
+    }
+
+    /// Whether a majority of a configuration that `known_by` knows satisfies `holds`. A message names its node, but not its disk.
+    pub(super) fn has_majority(
+        &self,
+        known_by: &Node,
+        number: usize,
+        holds: impl Fn(&Acceptor) -> bool,
+    ) -> bool {
+        let voters = &known_by.configurations[number].1.voters;
+        let counts =
+            |voter: &&Voter| self.acceptors_of(number).any(|(node, it)| node == voter.0 && holds(it));
+        voters.iter().filter(counts).count() * 2 > voters.len()
+    }
+
+    /// The entries for which a majority of a configuration has voted at one ballot, with repetitions.
+    pub(super) fn chosen(&self, known_by: &Node, number: usize, slot: usize) -> impl Iterator<Item = &Entry> {
+        let is_chosen =
+            move |vote: &&Vote| self.has_majority(known_by, number, |it| it.votes.contains(*vote));
+        self.votes(number, slot).filter(is_chosen).map(|vote| &vote.entry)
+    }
+}
