@@ -1,5 +1,6 @@
 //! A client that never waits for a reply. It follows its script, or the requests of a random run.
 
+use crate::operator::Change;
 use quorate_core::lock::{self, Data, Lifetime, Permissions, SessionId};
 use quorate_core::node::{
     AclEntry, CatalogRequest, ClientRequest, ConnectRequest, ConnectResponse, Message, Operation, Read,
@@ -33,6 +34,8 @@ pub enum Action {
     Ping,
     /// Ends its session.
     Close,
+    /// Asks this server for a change of the membership, on a new connection.
+    Change(NodeId, Change),
 }
 
 /// The name of a write, which it stores in the register.
@@ -93,6 +96,10 @@ impl Client {
                 (self.on, self.server) = (self.on.next(), Some(server));
                 let request = ConnectRequest::new(self.session, lock::Password::default(), self.timeout_ms);
                 return Some((server, Message::Connect(self.on, request)));
+            }
+            Action::Change(server, change) => {
+                self.on = self.on.next();
+                return Some((server, Message::MembershipCall(self.on, change.request().into())));
             }
             Action::Write => ClientRequest::Write(set),
             Action::Create => {

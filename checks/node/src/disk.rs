@@ -1,9 +1,17 @@
 //! A disk that deletes all that a checkpoint allows, beside one that ignores checkpoints.
 
-use quorate_core::node::{Chunk, Durable, Entry, Node, Write};
-use quorate_core::paxos::{self, Slot};
+use quorate_core::node::{Chunk, Durable, Entry, Membership, Node, Write};
+use quorate_core::paxos::{self, Ballot, Slot};
 use quorate_machine::{Machine, NodeId};
 use serde::{Deserialize, Serialize};
+
+/// The difference between the epochs of two consecutive disks of a server.
+const EPOCH_STEP: u64 = 100;
+
+/// The voters of a configuration, each with the [number](Disk::number) of the disk that may vote.
+pub(crate) fn voters(membership: &Membership) -> impl Iterator<Item = (NodeId, u8)> {
+    membership.voters().map(|member| (member.node, member.disk.map_or(0, |epoch| (epoch / EPOCH_STEP) as u8)))
+}
 
 /// The disk of a server.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
@@ -21,12 +29,27 @@ pub struct Disk {
 impl Disk {
     /// The disk on which a server starts for the first time.
     pub(crate) fn blank(server: NodeId) -> Disk {
+        Disk::numbered(server, 0)
+    }
+
+    /// The empty disk of a server that has lost so many.
+    pub(crate) fn numbered(server: NodeId, lost: u8) -> Disk {
         let mut disk = Disk::default();
-        disk.apply(&Write::Log(paxos::Write::Epoch(1 + u64::from(server.0))));
+        disk.apply(&Write::Log(paxos::Write::Epoch(1 + u64::from(server.0) + EPOCH_STEP * u64::from(lost))));
         disk
     }
 
+    /// The number of disks that the server had before this one.
+    pub(crate) fn number(&self) -> u8 {
+        (self.undeleted.epoch / EPOCH_STEP) as u8
+    }
+
+    pub(crate) fn configuration(&self) -> u64 {
+        self.kept.membership().map_or(0, |membership| membership.number())
+    }
+
     pub(crate) fn apply(&mut self, write: &Write) {
+        let configuration = self.configuration();
         match write {
             Write::Log(paxos::Write::Chunk { at: 0, .. }) => self.chunks = vec![write.clone()],
             Write::Log(paxos::Write::Chunk { .. }) => self.chunks.push(write.clone()),
@@ -36,9 +59,20 @@ impl Disk {
                 self.kept = Durable::default();
                 self.chunks.drain(..).for_each(|chunk| Node::persist(&mut self.kept, &chunk));
             }
+            Write::Configured { upto, admitted, .. } => self.leave_configuration(*upto, *admitted),
             other => panic!("the checks do not know the record {other:?}"),
         }
         Node::persist(&mut self.kept, write);
+        if matches!(write, Write::Checkpoint(_)) && self.configuration() > configuration {
+            self.leave_configuration(Slot(0), self.kept.log().admitted);
+        }
+    }
+
+    /// From now on the disk owes no promise and no vote, and only the entries before `upto`.
+    fn leave_configuration(&mut self, upto: Slot, admitted: bool) {
+        let paxos::Durable { epoch, incarnation, log, .. } = std::mem::take(&mut self.undeleted);
+        self.undeleted = paxos::Durable { epoch, incarnation, admitted, chosen: upto, ..Default::default() };
+        log.runs(0..upto.0).for_each(|run| self.undeleted.log.put(run.first, Ballot::ZERO, run.values));
     }
 
     pub(crate) fn has_checkpoint(&self) -> bool {

@@ -1,6 +1,6 @@
 //! Checks of [`quorate_core::node::Node`], the machine that `quorated` runs.
 //!
-//! The node has no model of its own. Its clients write and read one register, the data of the root, and every write stores its own name.
+//! Only its membership changes have a model. Its clients write and read one register, the data of the root, and every write stores its own name.
 //! So a history that executes the chosen entries knows which write took effect when, and judges every reply by that.
 //!
 //! | file | what it holds |
@@ -12,13 +12,17 @@
 //! | `start.rs` | the state in which every scope begins: a leader is elected, and sessions are open |
 //! | `scopes.rs`, `random.rs` | the complete searches, and the random runs |
 //! | `agent/` | the scopes and properties of the catalog's agent |
+//! | `operator.rs`, `members/`, `refine/` | changes of the membership: their requests, their scopes and properties, and the mapping to their model |
 
 mod agent;
 mod client;
 mod disk;
 mod history;
+mod members;
+mod operator;
 mod property;
 pub mod random;
+mod refine;
 pub mod scopes;
 mod server;
 mod start;
@@ -43,6 +47,10 @@ pub fn register(registry: &mut Registry) {
     }
     let refuted = search(scopes::paused()).only(&["ND-S9"]).violated("ND-S9", 5);
     registry.add(refuted.stop(Stop::FirstViolation).in_tier(Tier::Quick));
+    refine::register_model(registry);
+    for (tier, scope, witness) in members::TIERED {
+        registry.add(refine::search(scope(), *witness).in_tier(*tier));
+    }
     for (tier, runs) in random::tiered() {
         registry.add(random::check(runs).in_tier(tier));
     }

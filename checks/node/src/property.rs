@@ -1,6 +1,6 @@
 //! The properties of the node. Each function adds one; a scope lists those that it triggers.
 
-use crate::disk::Disk;
+use crate::disk::{Disk, voters};
 use crate::history::{Mechanism, Rule};
 use crate::start::{Model, State};
 use quorate_core::paxos::Slot;
@@ -152,16 +152,23 @@ fn disks<'w>(model: &Model, world: &'w State) -> impl Iterator<Item = (NodeId, &
     (0..model.scope().config.servers).map(NodeId).map(|id| (id, &world.node(id).durable().0))
 }
 
+/// The quorum is one of the configuration that decided the slot. A disk that was lost since then counts.
 fn is_on_a_quorum(model: &Model, world: &State) -> Result<(), String> {
     let (history, config) = (world.ghost(), &model.scope().config.server.nodes[0].log);
-    let voters = || disks(model, world).take(config.replicas.into()).map(|(_, disk)| disk.kept.log());
-    let first = voters().map(|log| log.snapshot_upto().0).min().unwrap_or(0);
+    let first = disks(model, world).map(|(_, disk)| disk.kept.log().snapshot_upto().0).min().unwrap_or(0);
     for slot in (first..history.connections.acknowledged.0).map(Slot) {
-        let holders = voters().filter(|log| {
-            slot < log.snapshot_upto()
-                || log.log.get(slot.0).map(|(_, value)| value) == history.log.value(slot)
-        });
-        let (holders, quorum) = (holders.count(), config.quorums.accept);
+        let holds = |(server, named): &(NodeId, u8)| {
+            let disk = &world.node(*server).durable().0;
+            disk.number() != *named
+                || slot < disk.kept.log().snapshot_upto()
+                || disk.kept.log().log.get(slot.0).map(|(_, value)| value) == history.log.value(slot)
+        };
+        let (holders, quorum) = match history.changes.as_ref().map(|changes| changes.deciding(slot.0)) {
+            Some(it) => (voters(it).filter(holds).count(), voters(it).count() as u16 / 2 + 1),
+            None => {
+                ((0..config.replicas).map(|id| (NodeId(id), 0)).filter(holds).count(), config.quorums.accept)
+            }
+        };
         if holders < quorum.into() {
             return Err(format!("expected slot {slot} on {quorum} disks, found it on {holders}"));
         }

@@ -1,21 +1,22 @@
-//! Random runs of three nodes with every mechanism of Paxos, three clients, and every fault at once.
+//! Random runs of three nodes with every mechanism of Paxos, three clients, and every fault at once. Some runs also change the members.
 
 use crate::PROTOCOL;
 use crate::client::{Action, Client};
-use crate::history::{Mechanism, Party};
+use crate::history::{History, Mechanism, Party};
+use crate::members::runs as members;
 use crate::property::{self, Property};
 use crate::start::{self, Bounds, Model, Script, State, with_bounded_drift};
 use quorate::registry::{Check, Sampling};
 use quorate::simulate::{Plan, Random};
 use quorate::stateright::Model as _;
 use quorate::trace::Form;
-use quorate::world::{Event, Member, Partition, Role};
+use quorate::world::{CrashLoss, Event, Member, Partition, Role};
 use quorate_core::node::{Config, Request, Timer};
 use quorate_core::paxos::{self, ReplicaRole, TimerKind};
 use quorate_machine::NodeId;
 use quorate_spec::Tier;
 
-const SERVERS: u16 = 3;
+const FOUNDERS: u16 = 3;
 const CLIENTS: usize = 3;
 
 /// A batch of random runs.
@@ -31,11 +32,15 @@ pub fn tiered() -> Vec<(Tier, Runs)> {
     let wild = "three clients at three servers, with every fault at once and clocks that may pause";
     let timed = "as wild, with clocks that drift within their bound";
     let with_drift = |name| model(with_bounded_drift(scope(name))).claim(property::lease);
+    let changed =
+        "as wild-drift, with five servers that are added, promoted, demoted, removed, wiped and replaced";
     vec![
         (Tier::Full, runs(wild, model(scope("wild")), 0..30)),
         (Tier::Full, runs(timed, with_drift("wild-drift"), 0..30)),
         (Tier::Deep, runs(wild, model(scope("wild-long")), 1_000..1_500)),
         (Tier::Deep, runs(timed, with_drift("wild-drift-long"), 1_000..1_500)),
+        (Tier::Full, runs(changed, changing("wild-members"), 0..30)),
+        (Tier::Deep, runs(changed, changing("wild-members-long"), 1_000..1_500)),
     ]
 }
 
@@ -69,7 +74,7 @@ fn model(scope: Bounds) -> Model {
 
 /// Settings so small that windows and queues fill up, sessions end over several entries, and a server that lags needs a snapshot.
 fn settings() -> Config {
-    let mut config = Config::new(SERVERS);
+    let mut config = Config::new(FOUNDERS);
     config.log =
         paxos::Config { window: 4, batch: 2, queue: 4, retain: 2, chunks: 2, chosen_every: 4, ..config.log };
     (config.tick_ms, config.min_session_ms, config.max_session_ms) = (1, 8, 8);
@@ -79,12 +84,28 @@ fn settings() -> Config {
     config
 }
 
+fn changing(name: &'static str) -> Model {
+    let mut nodes = vec![settings(); members::SERVERS.into()];
+    nodes[FOUNDERS.into()..].iter_mut().for_each(|config| config.has_joined = true);
+    let mut scope = with_bounded_drift(scope_of(name, nodes));
+    (scope.crash_takes, scope.past) = (CrashLoss::Either, || History::with_clocks().and_changes());
+    members::PROPERTIES.into_iter().fold(model(scope).claim(property::lease), Model::claim)
+}
+
 fn scope(name: &'static str) -> Bounds {
-    let scope = start::scope(name, vec![settings(); SERVERS.into()], &[Script::default(); CLIENTS]);
+    scope_of(name, vec![settings(); FOUNDERS.into()])
+}
+
+fn servers(world: &State) -> u16 {
+    (world.nodes().len() - CLIENTS) as u16
+}
+
+fn scope_of(name: &'static str, nodes: Vec<Config>) -> Bounds {
+    let scope = start::scope(name, nodes, &[Script::default(); CLIENTS]);
     let scope = scope.slow_disk().crashes(20).restarts_later().lossy(255, 255).partitions(10).links(20);
     let mut scope = scope.connections(20).clients(u16::MAX, requests).roles(|members, id| Role {
         is_asked: true,
-        crashes: id.0 < SERVERS,
+        crashes: id.0 < members.servers,
         ..members.role(id)
     });
     let of_log = [TimerKind::Election, TimerKind::Heartbeat, TimerKind::Resend].map(Timer::Log);
@@ -94,12 +115,13 @@ fn scope(name: &'static str) -> Bounds {
     scope
 }
 
-fn requests(_: &State, requests: &mut Vec<Member<Request, Action>>) {
+fn requests(world: &State, requests: &mut Vec<Member<Request, Action>>) {
     use Action::{Close, Connect, Create, Ping, Read, Sync, Watch, Write};
     requests.extend([Write, Create, Read, Watch, Sync, Ping, Close].map(Member::Client));
-    for server in (0..SERVERS).map(NodeId) {
+    for server in (0..servers(world)).map(NodeId) {
         requests.extend([Member::Client(Connect(server)), Member::Server(Request::Transfer(server))]);
     }
+    requests.extend(members::requests(world).into_iter().map(Member::Client));
 }
 
 /// Frequent events of a real cluster are frequent here.
@@ -130,22 +152,35 @@ fn weight(world: &State, event: &Event<Party>) -> usize {
         Event::Restart { .. } => 50,
         Event::Heal => 15,
         Event::Request { node, request, .. } => match (world.machine(*node), request) {
+            (_, Member::Client(Action::Change(_, change))) if *node == members::OPERATOR => {
+                members::weight_of_change(*change)
+            }
+            _ if *node == members::OPERATOR => 0,
             (Some(Member::Client(client)), Member::Client(action)) => weight_of_action(client, *action),
             (Some(Member::Server(_)), Member::Server(_)) => 2,
             _ => 0,
         },
         Event::Drop(_) | Event::Duplicate(_) => 30,
         Event::Crash { .. } | Event::Cut { .. } => 5,
-        Event::LinkDown { from, to } if from.0.max(to.0) < SERVERS => 3,
+        Event::LinkDown { from, to } if from.0.max(to.0) < servers(world) => 3,
         Event::LinkDown { .. } => 1,
-        Event::Partition(split) => usize::from(leaves_clients_connected(world, *split)) * 8,
-        Event::CrashDuring { .. } | Event::Wipe { .. } => 0,
+        Event::Partition(split) if !leaves_clients_connected(world, *split) => 0,
+        // Five servers can be parted in many more ways.
+        Event::Partition(_) => {
+            if servers(world) == FOUNDERS {
+                8
+            } else {
+                1
+            }
+        }
+        Event::Wipe { node } => members::weight_of_wipe(world, *node),
+        Event::CrashDuring { .. } => 0,
     }
 }
 
 /// Whether the server leads, or messages of a leader reach it.
 fn hears_a_leader(world: &State, server: NodeId) -> bool {
-    (0..SERVERS).map(NodeId).any(|id| {
+    (0..servers(world)).map(NodeId).any(|id| {
         let Some(Member::Server(other)) = world.machine(id) else { return false };
         other.node().replica().standing() == ReplicaRole::Leader && !world.is_cut(id, server)
     })
@@ -157,14 +192,14 @@ fn leaves_clients_connected(world: &State, split: Partition) -> bool {
         Some(Member::Client(client)) => client.server.is_some_and(|server| split.parts(id, server)),
         _ => false,
     };
-    let mut nodes = (0..SERVERS + CLIENTS as u16).map(NodeId);
-    (1..SERVERS).any(|server| split.parts(NodeId(0), NodeId(server))) && !nodes.any(is_parted)
+    let mut nodes = (0..servers(world) + CLIENTS as u16).map(NodeId);
+    (1..servers(world)).any(|server| split.parts(NodeId(0), NodeId(server))) && !nodes.any(is_parted)
 }
 
 fn weight_of_action(client: &Client, action: Action) -> usize {
     match (action, client.server) {
         (Action::Connect(_), None) => 100,
-        (_, None) => 0,
+        (_, None) | (Action::Change(..), _) => 0,
         (Action::Connect(_), _) => 3,
         (Action::Write | Action::Read, _) => 120,
         (Action::Close, _) => 6,
@@ -184,5 +219,14 @@ fn tally(_: &Model, world: &State) -> Vec<(&'static str, u64)> {
         ("runs with a checkpoint", Mechanism::Checkpoint),
         ("runs with an installed snapshot", Mechanism::Install),
     ];
-    mechanisms.map(|(name, mechanism)| (name, world.ghost().verdicts.has_exercised(mechanism).into())).into()
+    let of_changes = [
+        ("runs with a new voter", Mechanism::Promotion),
+        ("runs with a removed voter", Mechanism::Removal),
+        ("runs with a replaced disk", Mechanism::Replacement),
+        ("runs with conflicting changes", Mechanism::Conflict),
+    ];
+    let History { changes, verdicts, .. } = &**world.ghost();
+    let all = mechanisms.into_iter().chain(of_changes.into_iter().filter(|_| changes.is_some()));
+    let stops = changes.as_ref().map(|changes| ("changes of the membership", changes.newest().number()));
+    all.map(|(name, mechanism)| (name, verdicts.has_exercised(mechanism).into())).chain(stops).collect()
 }

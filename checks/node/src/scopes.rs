@@ -33,6 +33,7 @@ impl Checked {
         let Setup { nodes, wiring, .. } = &scope.config.server;
         let (log, mut text) = (&nodes[0].log, scope.to_string());
         text += &format!("; voters: {}, observers: {}, server 0 is elected", log.replicas, log.observers);
+        text.extend((!wiring.has_heartbeats).then_some(", nodes send no heartbeats"));
         text.extend(wiring.dead_link.map(|[one, other]| format!(", no link between {one} and {other}")));
         text.extend(
             nodes
@@ -117,7 +118,11 @@ fn resuming(within: &[Action]) -> Script<'_> {
 }
 
 fn scope(name: &'static str, nodes: Vec<Config>, scripts: &[Script]) -> Bounds {
-    start::scope(name, nodes, scripts).roles(|members, id| {
+    with_roles(start::scope(name, nodes, scripts))
+}
+
+pub(crate) fn with_roles(scope: Bounds) -> Bounds {
+    scope.roles(|members, id| {
         let role = if id.0 < members.servers { role(id) } else { Role::CLIENT };
         Role { crashes: members.server.crashing.contains(&id), ..role }
     })
@@ -139,7 +144,7 @@ pub(crate) fn with_ticks(scope: Bounds, ticks: &[(NodeId, u8)]) -> Bounds {
 }
 
 /// One of these servers crashes, and its disk is slow until then.
-fn with_crash(mut scope: Bounds, servers: &[NodeId]) -> Bounds {
+pub(crate) fn with_crash(mut scope: Bounds, servers: &[NodeId]) -> Bounds {
     (scope.config.server.crashing, scope.foretold) = (servers.to_vec(), true);
     scope.slow_disk().crashes(1)
 }

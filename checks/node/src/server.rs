@@ -1,9 +1,10 @@
 //! The production node as a server of a world. It also announces what the history needs to know.
 
 use crate::disk::Disk;
+use crate::operator::founders;
 use quorate_core::batch::Batch;
 use quorate_core::lock::SessionId;
-use quorate_core::node::{self, Entry, Message, Node, Request, State, Timer, Write};
+use quorate_core::node::{self, Entry, MembershipRequest, Message, Node, Request, Timer, Write};
 use quorate_core::paxos::{self, Slot, Value};
 use quorate_machine::{Connected, Connection, Effect, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
@@ -28,6 +29,8 @@ pub(crate) struct Wiring {
     pub(crate) dead_link: Option<[NodeId; 2]>,
     /// Whether messages to clients do. A scripted client needs none, and the history judges a reply when it is sent.
     pub(crate) reaches_clients: bool,
+    /// Whether the heartbeats of nodes do.
+    pub(crate) has_heartbeats: bool,
 }
 
 /// A server.
@@ -38,6 +41,9 @@ pub struct Server {
     /// The effects of a prepared server's past, which its start repeats.
     #[serde(skip)]
     past: Vec<Effect<Server>>,
+    /// The description of configuration 0, until the node has started.
+    #[serde(skip)]
+    founders: Option<MembershipRequest>,
 }
 
 /// An announcement to the history.
@@ -66,10 +72,10 @@ pub enum Notice {
     Probe(node::Probe),
 }
 
-/// A hash of the whole state.
-pub(crate) fn digest(state: &State) -> u64 {
+/// A hash of a whole state or entry.
+pub(crate) fn digest(value: &impl Hash) -> u64 {
     let mut hasher = DefaultHasher::new();
-    state.hash(&mut hasher);
+    value.hash(&mut hasher);
     hasher.finish()
 }
 
@@ -85,10 +91,14 @@ impl Machine for Server {
 
     fn recover(setup: &Setup, id: NodeId, disk: &Disk) -> Server {
         let at = usize::from(id.0);
+        let mut config = setup.nodes[at];
+        // The new disks of server 0 join the cluster, and the others start as founders. If all did, they could admit each other.
+        config.has_joined |= at == 0 && disk.number() > 0;
         match setup.prepared.get(at) {
             Some(prepared) if *disk == Disk::blank(id) => Server { wiring: setup.wiring, ..prepared.clone() },
             _ => Server {
-                node: Node::recover(&setup.nodes[at], id, &disk.kept),
+                node: Node::recover(&config, id, &disk.kept),
+                founders: Some(founders(&config)),
                 wiring: setup.wiring,
                 past: Vec::new(),
             },
@@ -99,7 +109,9 @@ impl Machine for Server {
         let before = (input != Input::Start).then(|| self.node.state().applied());
         let input = match input {
             Input::Start if !self.past.is_empty() => {
-                return self.past.drain(..).for_each(|effect| effects.push(effect));
+                let past = std::mem::take(&mut self.past).into_iter();
+                let is_lost = |effect: &Effect<Server>| matches!(effect, Effect::Send { to, .. } if self.is_cut_from(*to));
+                return past.filter(|effect| !is_lost(effect)).for_each(|effect| effects.push(effect));
             }
             Input::Start => Input::Start,
             Input::Message { from, message } => {
@@ -123,6 +135,12 @@ impl Machine for Server {
         };
         let mut own = Effects::default();
         self.node.handle(input, &mut own);
+        if let Some(request) = self.founders.take() {
+            let from = NodeId(u16::MAX);
+            let message = Message::MembershipCall(Connection { client: from, number: 0 }, request.into());
+            effects.publish(Notice::Received(message.clone()));
+            self.node.handle(Input::Message { from, message }, &mut own);
+        }
         // The history must know an entry before it judges a reply that shows it.
         own.as_slice().iter().filter_map(notice_of).for_each(|notice| effects.publish(notice));
         let state = self.node.state();
@@ -161,8 +179,12 @@ impl Server {
         Server { past, ..self.clone() }
     }
 
+    fn is_cut_from(&self, peer: NodeId) -> bool {
+        let id = self.node.id();
+        [Some([id, peer]), Some([peer, id])].contains(&self.wiring.dead_link)
+    }
+
     fn pass_on(&self, effect: Effect<Node>, effects: &mut Effects<Server>) {
-        let id = self.node.replica().id();
         match effect {
             Effect::Send { to, message } if message.connection().is_some() => {
                 effects.publish(Notice::Answered(message.clone()));
@@ -170,7 +192,8 @@ impl Server {
                     effects.send(to, message);
                 }
             }
-            Effect::Send { to, .. } if [Some([id, to]), Some([to, id])].contains(&self.wiring.dead_link) => {}
+            Effect::Send { to, .. } if self.is_cut_from(to) => {}
+            Effect::Send { message, .. } if !self.wiring.has_heartbeats && is_heartbeat(&message) => {}
             Effect::Send { to, message } => effects.send(to, message),
             Effect::Persist(write) => effects.persist(write),
             Effect::Barrier => effects.barrier(),
@@ -179,6 +202,11 @@ impl Server {
             Effect::Reply { .. } | Effect::Publish(_) => {}
         }
     }
+}
+
+/// The kind of a peer's message is private, so it is read from its text.
+fn is_heartbeat(message: &Message) -> bool {
+    message.paxos().is_none() && format!("{message:?}").contains("Heartbeat {")
 }
 
 /// # Panics

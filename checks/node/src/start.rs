@@ -51,7 +51,7 @@ pub(crate) fn scope(name: &'static str, nodes: Vec<node::Config>, scripts: &[Scr
 /// Ready servers, led by server 0.
 pub(crate) fn elected(nodes: Vec<node::Config>) -> Cluster<Server> {
     let disks = (0..nodes.len() as u16).map(NodeId).map(Disk::blank).collect();
-    let wiring = Wiring { dead_link: None, reaches_clients: true };
+    let wiring = Wiring { dead_link: None, reaches_clients: true, has_heartbeats: true };
     let mut cluster = Cluster::on(Setup { nodes, wiring, crashing: Vec::new(), prepared: Vec::new() }, disks);
     elect(&mut cluster);
     cluster
@@ -65,7 +65,7 @@ pub(crate) fn scope_from(name: &'static str, cluster: &Cluster<Server>, clients:
     setup.wiring.reaches_clients = false;
     let members = Members { servers, server: setup, client: clients };
     let mut scope = Scope::new(name, parties, members).no_other_timers().connections(0);
-    (scope.disk, scope.reduced) = (|id, _| (Disk::blank(id), ()), false);
+    (scope.disk, scope.reduced) = (|id, lost| (Disk::numbered(id, lost), ()), false);
     scope
 }
 
@@ -79,7 +79,9 @@ fn elect(cluster: &mut Cluster<Server>) {
     }
     cluster.timer(0, election);
     cluster.deliver_all();
-    assert!(cluster.nodes().all(|server| cluster.machine(server).node().is_ready()), "a server is not ready");
+    let mut founders =
+        cluster.nodes().filter(|server| !cluster.config.nodes[usize::from(*server)].has_joined);
+    assert!(founders.all(|server| cluster.machine(server).node().is_ready()), "a server is not ready");
 }
 
 /// Server 0 starts first, and repeats the announcements of all servers, so that the history gets them in their order.
@@ -90,6 +92,8 @@ fn prepared(cluster: &Cluster<Server>, server: u16) -> Server {
     let writes = cluster.written.iter().filter(|(by, _)| *by == server);
     past.extend(writes.map(|(_, write)| Effect::Persist(write.clone())));
     past.extend(cluster.driver(server).armed().iter().copied().map(Effect::SetTimer));
+    let in_flight = cluster.network.iter().filter(|(from, ..)| from.0 == server);
+    past.extend(in_flight.map(|(_, to, message)| Effect::Send { to: *to, message: message.clone() }));
     cluster.machine(server).with_past(past)
 }
 

@@ -7,7 +7,7 @@
 use quorate_machine::NodeId;
 use serde::Serialize;
 
-const SERVERS: usize = 3;
+const SERVERS: usize = 5;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub(crate) struct Clocks {

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub(crate) struct Log {
-    values: Vec<Value<Entry>>,
+    pub(crate) values: Vec<Value<Entry>>,
     #[serde(skip)]
     pub(super) state: State,
     /// The digest of the state before each slot, and after the last.

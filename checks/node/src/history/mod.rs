@@ -4,15 +4,18 @@
 //! order than that.
 
 mod agents;
+mod changes;
 mod clocks;
 mod connections;
 mod log;
 mod verdicts;
 
 pub(crate) use agents::{Agents, Pending};
+pub(crate) use changes::Changes;
 pub(crate) use verdicts::{Mechanism, Rule};
 
 use crate::client::Client;
+use crate::refine::Observed;
 use crate::server::{Notice, Server};
 use clocks::Clocks;
 use connections::Connections;
@@ -41,6 +44,12 @@ pub struct History {
     /// `None` in a scope without the catalog.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) agents: Option<Box<Agents>>,
+    /// `None` in a scope with a fixed membership.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) changes: Option<Box<Changes>>,
+    /// `None` unless the scope is searched as a refinement, whose traces show it as the model's state.
+    #[serde(skip)]
+    pub(crate) observed: Option<Shared<Observed>>,
     pub(crate) verdicts: Verdicts,
 }
 
@@ -52,6 +61,8 @@ impl Default for History {
             expired: Set::new(),
             clocks: None,
             agents: None,
+            changes: None,
+            observed: None,
             verdicts: Verdicts::default(),
         }
     }
@@ -68,7 +79,24 @@ impl History {
         History { agents: Some(Box::default()), ..History::default() }
     }
 
+    /// This history, which also follows the membership.
+    pub(crate) fn and_changes(self) -> History {
+        History { changes: Some(Box::default()), ..self }
+    }
+
+    /// An empty history with all that the mapping to the model needs.
+    pub(crate) fn refining() -> History {
+        History { observed: Some(Shared::new(Observed::new())), ..History::default() }.and_changes()
+    }
+
+    pub(crate) fn changes(&self) -> &Changes {
+        self.changes.as_ref().expect("the scope follows the membership")
+    }
+
     fn note(&mut self, server: NodeId, notice: &Notice) {
+        if let Some(changes) = &mut self.changes {
+            changes.note(server, notice, &mut self.verdicts);
+        }
         if let Some(agents) = &mut self.agents {
             agents.note(server, notice, &mut self.verdicts);
         }
@@ -89,6 +117,11 @@ impl History {
                                 log.state.catalog(),
                                 &mut self.verdicts,
                             );
+                        }
+                        if let (Some(changes), Some(next)) = (&mut self.changes, log.state.membership())
+                            && next.version() == log.state.zxid()
+                        {
+                            changes.begin(next, &mut self.verdicts);
                         }
                         self.log = Shared::new(log);
                     }
@@ -114,6 +147,7 @@ impl History {
 
 impl Ghost<Party> for History {
     fn observe(&mut self, at: NodeId, seen: &Observation<Party>) {
+        self.record_actions(at, seen);
         if let (Some(agents), Observation::Durable(write)) = (&mut self.agents, seen)
             && agents.first_writer.is_none()
             && format!("{write:?}").contains("Catalog(")
@@ -130,6 +164,7 @@ impl Ghost<Party> for History {
             {
                 self.verdicts.note(Mechanism::Batch);
             }
+            Observation::DiskLost(_) => self.changes.iter_mut().for_each(|changes| changes.wipe(at)),
             Observation::Crashed => self.connections.crash(at),
             _ => return,
         }

@@ -19,6 +19,8 @@ pub(crate) enum Rule {
     Index,
     Timer,
     Probe,
+    CaughtUp,
+    Quorum,
 }
 
 /// A mechanism of the node that a run has exercised.
@@ -39,6 +41,12 @@ pub(crate) enum Mechanism {
     Sweep,
     Checkpoint,
     Install,
+    Promotion,
+    /// A voter was removed.
+    Removal,
+    Replacement,
+    /// A change was refused, because another came first.
+    Conflict,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]

@@ -1,0 +1,271 @@
+//! The scopes in which the membership changes. Each is searched as a refinement of the model.
+//!
+//! Unless a scope says otherwise, servers send no heartbeats, so that a new leader sends no probes.
+
+mod property;
+mod recovery;
+pub(crate) mod runs;
+
+use crate::client::Action::{self, Connect, Read, Sync, Write};
+use crate::client::Client;
+use crate::history::History;
+use crate::operator::Change::{self, Observer, Remove, Replace, Swap, Voter};
+use crate::property::{checkpoint, durability, reaches_install, replies, sync, write_order};
+use crate::refine::Witness;
+use crate::scopes::{
+    CANDIDATE, Checked, FOLLOWER, LEADER, chain, checked, role, settings, snapshotting, with_crash,
+    with_election, with_roles, with_ticks,
+};
+use crate::server::Server;
+use crate::start::{self, Bounds};
+use property::{caught_up, established, quorum, reaches_write};
+use quorate::world::{CrashLoss, Member};
+use quorate_core::lock::Zxid;
+use quorate_core::node::{Config, Timer};
+use quorate_core::paxos::TimerKind;
+use quorate_machine::{NodeId, cluster::Cluster};
+use quorate_spec::Tier::{self, Full, Quick};
+
+/// A scope with its tier, and with the situation of the model that it must reach.
+type Listed = (Tier, fn() -> Checked, Option<Witness>);
+
+pub(crate) const TIERED: &[Listed] = &[
+    (Quick, promote, None),
+    (Full, join, None),
+    (Full, demote, Some(Witness::DroppedEntry)),
+    (Full, remove_leader, Some(Witness::DroppedEntry)),
+    (Full, remove_observer, Some(Witness::DroppedEntry)),
+    (Full, lagging, None),
+    (Full, failover, None),
+    (Full, rivals, Some(Witness::StaleStop)),
+    (Full, swap, None),
+    (Full, crash, None),
+    (Full, wiped, None),
+    (Full, replace, Some(Witness::ReplacedDisk)),
+    (Full, missed_by_log, None),
+    (Full, missed_by_snapshot, None),
+];
+
+/// The version of configuration 0.
+const FIRST: Zxid = Zxid(0);
+
+/// The servers and clients before a scope begins.
+struct Prelude {
+    cluster: Cluster<Server>,
+    clients: Vec<Client>,
+    /// The server that gets no messages meanwhile.
+    deaf: Option<NodeId>,
+}
+
+impl Prelude {
+    fn new(mut nodes: Vec<Config>, deaf: Option<NodeId>) -> Prelude {
+        nodes.iter_mut().for_each(|config| config.log.heartbeats = true);
+        Prelude { cluster: start::elected(nodes), clients: Vec::new(), deaf }
+    }
+
+    /// Adds a client with the actions that it completes now, and those within the scope.
+    fn client(mut self, before: &[Action], within: &[Action]) -> Prelude {
+        let id = NodeId(self.cluster.nodes().end + self.clients.len() as u16);
+        let mut client = Client::new(id, 0);
+        for (server, message) in before.iter().filter_map(|action| client.act(*action)) {
+            self.cluster.deliver((id, server, message));
+            self.cluster.deliver_where(|(_, to, _)| Some(*to) != self.deaf);
+            self.cluster.lose_all();
+        }
+        client.script = within.to_vec();
+        self.clients.push(client);
+        self
+    }
+
+    fn requesting(self, server: NodeId, change: Change) -> Prelude {
+        self.client(&[], &[Action::Change(server, change)])
+    }
+
+    /// The leader has polled the members, and its stop entry is in flight.
+    fn stopping(mut self, change: Change) -> Prelude {
+        let id = NodeId(100);
+        let (_, message) =
+            Client::new(id, 0).act(Action::Change(LEADER, change)).expect("it needs no session");
+        self.cluster.deliver((id, LEADER, message));
+        self.cluster.deliver_where(|(_, _, message)| message.paxos().is_none());
+        self
+    }
+
+    /// Every message arrives at most once, in any order.
+    fn scope(self, name: &'static str) -> Bounds {
+        let mut scope = with_roles(start::scope_from(name, &self.cluster, self.clients)).lossy(0, 0);
+        (scope.past, scope.config.server.wiring.has_heartbeats) = (History::refining, false);
+        scope
+    }
+}
+
+/// The first leader tells the members so many more times what is chosen.
+fn with_commits(times: u8, scope: Bounds) -> Bounds {
+    scope.timer_of(role(LEADER), Member::Server(Timer::Log(TimerKind::Heartbeat)), times)
+}
+
+/// The observer has missed the entry that opened a session.
+fn promote() -> Checked {
+    let prelude = Prelude::new(settings(2, 1), Some(CANDIDATE)).client(&[Connect(LEADER)], &[]);
+    checked(
+        with_commits(1, prelude.requesting(LEADER, Voter(CANDIDATE, FIRST)).scope("promote")).fifo(1),
+        "an observer that lags behind is promoted",
+        &[caught_up, established],
+    )
+}
+
+fn join() -> Checked {
+    let mut nodes = vec![settings(1, 0)[0]; 2];
+    nodes[1].has_joined = true;
+    let scope = Prelude::new(nodes, None).requesting(LEADER, Voter(FOLLOWER, FIRST)).scope("join");
+    checked(
+        with_ticks(with_commits(1, scope), &[(LEADER, 1)]),
+        "an empty server joins a single voter: as an observer, and then as a voter",
+        &[caught_up, established],
+    )
+}
+
+/// The write may be chosen together with the stop entry.
+fn demote() -> Checked {
+    let prelude = Prelude::new(settings(2, 0), None).client(&[Connect(LEADER)], &[Write]);
+    checked(
+        prelude.stopping(Observer(LEADER, FIRST)).scope("demote").lossy(0, 1),
+        "the leader of two voters demotes itself, while its client writes",
+        &[write_order, replies, durability, established, reaches_write],
+    )
+}
+
+/// Both followers get new replica ids.
+fn remove_leader() -> Checked {
+    let prelude = Prelude::new(settings(3, 0), None).client(&[Connect(FOLLOWER)], &[Write]);
+    checked(
+        prelude.stopping(Remove(LEADER)).scope("remove-leader").fifo(1),
+        "the leader of three voters removes itself, while the client of a follower writes",
+        &[write_order, replies, durability, established, reaches_write],
+    )
+}
+
+/// The voters keep their replica ids, so the late proposal of the write would be plausible in the next configuration.
+fn remove_observer() -> Checked {
+    let prelude = Prelude::new(settings(2, 1), None).client(&[Connect(LEADER)], &[Write]);
+    checked(
+        chain(prelude.stopping(Remove(CANDIDATE)).scope("remove-observer")),
+        "two voters remove an unreachable observer, while the leader's client writes",
+        &[write_order, replies, durability, established, reaches_write],
+    )
+}
+
+fn lagging() -> Checked {
+    let prelude = Prelude::new(settings(3, 0), Some(CANDIDATE)).client(&[Connect(LEADER)], &[]);
+    checked(
+        with_commits(1, prelude.requesting(LEADER, Remove(FOLLOWER)).scope("lagging")),
+        "one of three voters is removed, while another lags behind",
+        &[quorum, established],
+    )
+}
+
+/// The candidate may find the stop entry, or choose another entry in its slot.
+fn failover() -> Checked {
+    let scope = Prelude::new(settings(3, 0), None).stopping(Remove(CANDIDATE)).scope("stop-failover");
+    checked(with_election(chain(scope)), "a voter campaigns at any moment of its own removal", &[established])
+}
+
+fn rivals() -> Checked {
+    let prelude = Prelude::new(settings(1, 1), None).requesting(FOLLOWER, Swap(LEADER, FOLLOWER));
+    checked(
+        prelude.requesting(LEADER, Voter(FOLLOWER, FIRST)).scope("rival-changes").lossy(0, 1),
+        "two servers are asked for different changes at once",
+        &[established],
+    )
+}
+
+/// The two configurations share no voter.
+fn swap() -> Checked {
+    let prelude = Prelude::new(settings(1, 1), None)
+        .client(&[Connect(FOLLOWER)], &[Write])
+        .client(&[Connect(LEADER)], &[Sync, Read]);
+    let mut scope = prelude.requesting(LEADER, Swap(LEADER, FOLLOWER)).scope("swap");
+    scope.config.server.wiring.has_heartbeats = true;
+    checked(
+        scope,
+        "the only voter and an observer swap roles, while a client syncs and reads at the first and another writes at the second",
+        &[write_order, replies, sync, durability, established, reaches_write],
+    )
+}
+
+/// The stop entry may be executed between the chunks of a snapshot.
+fn crash() -> Checked {
+    let prelude =
+        Prelude::new(snapshotting(settings(1, 1), FOLLOWER), None).client(&[Connect(LEADER)], &[Write]);
+    checked(
+        with_crash(
+            prelude.requesting(LEADER, Voter(FOLLOWER, FIRST)).scope("stop-crash").timer_of(
+                role(LEADER),
+                Member::Server(Timer::Log(TimerKind::Election)),
+                1,
+            ),
+            &[LEADER, FOLLOWER],
+        )
+        .fifo(0),
+        "an observer that takes a snapshot after every entry is promoted, and a server with a slow disk crashes",
+        &[write_order, replies, durability, checkpoint, established, reaches_write],
+    )
+}
+
+/// Three voters, whose disks a stop entry has named. Server 2 has a client.
+fn named() -> Prelude {
+    Prelude::new(settings(2, 1), None)
+        .client(&[Action::Change(LEADER, Voter(CANDIDATE, FIRST))], &[])
+        .client(&[Connect(CANDIDATE)], &[Read])
+}
+
+/// Server 2 reaches only the leader, and may lose its disk.
+fn with_wipe(mut scope: Bounds) -> Bounds {
+    (scope.crash_takes, scope.config.server.crashing) = (CrashLoss::Disk, vec![CANDIDATE]);
+    scope.config.server.wiring.dead_link = Some([FOLLOWER, CANDIDATE]);
+    scope.fifo(0).crashes(1)
+}
+
+fn wiped() -> Checked {
+    checked(
+        with_election(with_commits(1, with_wipe(named().scope("wiped")))),
+        "one of three voters campaigns, before or after it has lost its disk and caught up",
+        &[],
+    )
+}
+
+fn replace() -> Checked {
+    let scope = with_wipe(named().requesting(LEADER, Replace(CANDIDATE)).scope("replace-disk"));
+    checked(
+        with_ticks(with_commits(2, scope), &[(CANDIDATE, 1)]),
+        "one of three voters loses its disk, catches up, and is replaced",
+        &[established],
+    )
+}
+
+/// Server 2 has missed two changes, and its vote is needed: the leader no longer reaches the other voter.
+fn missed(name: &'static str, nodes: Vec<Config>) -> Bounds {
+    let stranger = NodeId(3);
+    let changes = [Observer(stranger, FIRST), Remove(stranger)].map(|change| Action::Change(LEADER, change));
+    let prelude =
+        Prelude::new(nodes, Some(CANDIDATE)).client(&changes, &[]).client(&[Connect(LEADER)], &[Write]);
+    let mut scope = with_election(with_commits(1, prelude.scope(name))).fifo(0);
+    scope.config.server.wiring.dead_link = Some([LEADER, FOLLOWER]);
+    scope
+}
+
+fn missed_by_log() -> Checked {
+    checked(
+        missed("missed-log", settings(3, 0)),
+        "a voter that has missed two configurations campaigns, and catches up from a log",
+        &[write_order, replies, durability, reaches_write],
+    )
+}
+
+fn missed_by_snapshot() -> Checked {
+    checked(
+        missed("missed-snapshot", snapshotting(settings(3, 0), LEADER)),
+        "a voter that has missed two configurations campaigns, and may catch up from a snapshot",
+        &[write_order, replies, durability, checkpoint, reaches_write, reaches_install],
+    )
+}

@@ -1,0 +1,105 @@
+//! Bounded liveness in random runs: a copy of the world goes on without faults, until every member has taken a write.
+
+use crate::client::{Action, Client};
+use crate::disk::{Disk, voters};
+use crate::history::Party;
+use crate::server::Server;
+use crate::start::{Model, State};
+use quorate::world::{Event, Member};
+use quorate_core::node::{Body, Message, Timer};
+use quorate_core::paxos::{ReplicaRole, TimerKind};
+use quorate_flat::Set;
+use quorate_machine::{Effect, NodeId, cluster::Cluster};
+use quorate_spec::Claims;
+
+const TICKS: u16 = 60;
+const ELECTION_TICKS: u16 = 3;
+
+pub(super) fn recovers(claims: &mut Claims<Model>) {
+    let text = "if faults stop after a crash, a partition or a stop entry, every member takes writes again, unless half of the voters' disks are lost";
+    claims
+        .always_step("ND-L2", text, |model, before, event, after| {
+            if is_critical(model, before, event, after) { recover(model, after) } else { Ok(()) }
+        })
+        .when_step(is_critical);
+}
+
+fn is_critical(_: &Model, before: &State, event: &Event<Party>, after: &State) -> bool {
+    let number = |world: &State| world.ghost().changes().newest().number();
+    number(before) != number(after) || matches!(event, Event::Crash { .. } | Event::Wipe { .. } | Event::Heal)
+}
+
+fn recover(model: &Model, world: &State) -> Result<(), String> {
+    let (mut cluster, mut served, mut verdict) = (copy(model, world), Set::new(), Ok(()));
+    for period in 0..TICKS / ELECTION_TICKS {
+        (0..ELECTION_TICKS).for_each(|phase| tick(&mut cluster, phase));
+        let known = cluster.nodes().filter_map(|server| cluster.machine(server).node().state().membership());
+        let newest =
+            known.max_by_key(|it| it.number()).unwrap_or(&world.ghost().changes().memberships[0]).clone();
+        let lost = voters(&newest).filter(|(server, disk)| world.node(*server).disks_lost() != *disk).count();
+        let number = newest.number();
+        let stuck = newest.members().iter().map(|member| member.node).find(|server| {
+            let key = (number, *server);
+            !(served.contains(&key) || (takes_write(&mut cluster, *server, period) && served.insert(key)))
+        });
+        let Some(server) = stuck.filter(|_| lost * 2 < voters(&newest).count()) else { return Ok(()) };
+        let own = cluster.machine(server.0).node().progress().configuration;
+        verdict = Err(format!(
+            "after {TICKS} ticks without faults, server {server} takes no write; it is in configuration {own}, and the newest is {number}"
+        ));
+    }
+    verdict
+}
+
+/// The servers of a world, without the messages in flight. Those that are down start from their disks.
+fn copy(model: &Model, world: &State) -> Cluster<Server> {
+    let (mut setup, mut disks) = (model.scope().config.server.clone(), Vec::new());
+    for (id, prepared) in (0..).map(NodeId).zip(&mut setup.prepared) {
+        let (Some(driver), Some(Member::Server(server))) = (world.node(id).driver(), world.machine(id))
+        else {
+            disks.push(world.node(id).durable().0.clone());
+            continue;
+        };
+        let timers = driver.armed().iter().filter_map(|kind| kind.server()).map(Effect::SetTimer);
+        let held = driver.held().filter_map(|effect| match effect {
+            Effect::Send { to, message } => Some(Effect::Send { to: *to, message: message.clone() }),
+            _ => None,
+        });
+        *prepared = server.with_past(timers.chain(held).collect());
+        disks.push(Disk::blank(id));
+    }
+    Cluster::on(setup, disks)
+}
+
+/// A follower's election timer fires only while its configuration has no leader.
+fn tick(cluster: &mut Cluster<Server>, phase: u16) {
+    for server in cluster.nodes() {
+        for timer in [Timer::Log(TimerKind::Heartbeat), Timer::Log(TimerKind::Resend), Timer::Tick] {
+            cluster.timer(server, timer);
+        }
+        cluster.deliver_all();
+        let own = cluster.machine(server).node().progress().configuration;
+        let mut others = cluster.nodes().filter(|it| *it != server).map(|it| cluster.machine(it).node());
+        let is_led = others
+            .any(|it| it.replica().standing() == ReplicaRole::Leader && it.progress().configuration == own);
+        if server % ELECTION_TICKS == phase && !is_led {
+            cluster.timer(server, Timer::Log(TimerKind::Election));
+            cluster.deliver_all();
+        }
+    }
+}
+
+fn takes_write(cluster: &mut Cluster<Server>, server: NodeId, attempt: u16) -> bool {
+    let id = NodeId(100 + attempt);
+    let mut client = Client::new(id, 0);
+    cluster.sent.clear();
+    for (to, message) in [Action::Connect(server), Action::Write].into_iter().filter_map(|it| client.act(it))
+    {
+        cluster.deliver((id, to, message));
+    }
+    cluster.deliver_all();
+    cluster
+        .sent
+        .iter()
+        .any(|(_, to, message)| *to == id && matches!(message, Message::Reply { body: Body::Written(_), .. }))
+}

@@ -1,0 +1,91 @@
+//! What the servers have executed, promised and voted, in the model's terms. It records each action, whether the model allows it or not.
+
+use crate::disk::voters;
+use crate::history::Changes;
+use crate::server::{Notice, digest};
+use quorate_core::node::{self, Membership, Write};
+use quorate_core::paxos::{self, Ballot, Value};
+use quorate_model::paxos::reconfiguration::{Action, Configuration, Entry, Node, State, Vote};
+use serde::Serialize;
+
+/// The most servers of a scope.
+const SERVERS: usize = 3;
+
+pub(super) fn configuration(membership: &Membership) -> Configuration {
+    Configuration::new(membership.number() as usize, voters(membership).map(|(id, disk)| (id.0.into(), disk)))
+}
+
+pub(super) fn entry(value: &Value<node::Entry>) -> Entry {
+    let stop = if let Value::Command(entry) = value { entry.stop() } else { None };
+    stop.map_or_else(|| Entry::Command(digest(value) as u32), |next| Entry::Stop(configuration(next)))
+}
+
+/// The round, the owner and the incarnation as decimal digits. No scope has ten servers or incarnations.
+pub(super) fn ballot(Ballot { round, node, incarnation }: Ballot) -> u64 {
+    100 * round + 10 * u64::from(node.0) + u64::from(incarnation)
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+pub(crate) struct Observed(pub(super) State);
+
+impl Observed {
+    pub(crate) fn new() -> Observed {
+        let mut state = State::default();
+        state.nodes = vec![Node::default(); SERVERS];
+        Observed(state)
+    }
+
+    /// The actions of an announcement. Executing the same entry again, after a restart, is none.
+    pub(super) fn of_notice(&self, id: usize, notice: &Notice, chosen: &[Value<node::Entry>]) -> Vec<Action> {
+        let log = &self.0.nodes[id].log;
+        let (first, values) = match notice {
+            Notice::Chosen(first, values) => (first.0 as usize, &values[..]),
+            // A snapshot has skipped these entries. ND-S1 checks that it has their effect.
+            Notice::Executed(upto, _) => {
+                (log.len(), chosen.get(log.len()..upto.0 as usize).unwrap_or_default())
+            }
+            Notice::Earlier(by, notice) => return self.of_notice(by.0.into(), notice, chosen),
+            _ => return Vec::new(),
+        };
+        let new =
+            (first..).zip(values.iter().map(entry)).filter(|(slot, entry)| log.get(*slot) != Some(entry));
+        new.map(|(slot, entry)| Action::Execute(id, slot, entry)).collect()
+    }
+
+    /// The actions of a record that has become durable.
+    pub(super) fn of_write(&self, id: usize, write: &Write, changes: &Changes) -> Vec<Action> {
+        match write {
+            Write::Log(paxos::Write::Promise(promised)) => vec![Action::Promise(id, ballot(*promised))],
+            Write::Log(paxos::Write::Accept { ballot: at, first, values }) => {
+                let slots = (first.0 as usize..).zip(values.iter().map(entry));
+                slots.map(|(slot, entry)| Action::Vote(id, Vote::new(slot, ballot(*at), entry))).collect()
+            }
+            Write::Configured { membership, .. } => vec![Action::Enter(id, membership.number() as usize)],
+            Write::Checkpoint(checkpoint) => {
+                let number = changes.deciding(checkpoint.upto().0).number() as usize;
+                Vec::from_iter((number != self.0.nodes[id].entered).then_some(Action::Enter(id, number)))
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    pub(super) fn record(&mut self, action: Action) {
+        let State { nodes, acceptors, .. } = &mut self.0;
+        let key = |id: usize| (nodes[id].entered, (id, nodes[id].disk));
+        match action {
+            Action::Promise(id, ballot) => acceptors.entry(key(id)).or_default().promised = ballot,
+            Action::Vote(id, vote) => {
+                let acceptor = acceptors.entry(key(id)).or_default();
+                acceptor.promised = vote.ballot();
+                acceptor.votes.insert(vote);
+            }
+            Action::Execute(id, slot, entry) => {
+                nodes[id].log.truncate(slot);
+                nodes[id].log.push(entry);
+            }
+            Action::Enter(id, number) => nodes[id].entered = number,
+            Action::Wipe(id) => nodes[id].disk = std::mem::take(&mut nodes[id]).disk + 1,
+            other => panic!("the mapping does not know the action {other:?}"),
+        }
+    }
+}
