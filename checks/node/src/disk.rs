@@ -92,9 +92,14 @@ impl Disk {
         };
         let (found, expected) = (header(kept, self.kept.starts()), header(all, self.starts));
         if found != expected {
-            let [found, expected] = [found, expected].map(|(promised, incarnation, epoch, admitted, known, starts)| {
-format!("promise {promised}, incarnation {incarnation}, epoch {epoch} (admitted: {admitted}), {} \
-         known epochs and {starts} starts", known.len()) });
+            let [found, expected] =
+                [found, expected].map(|(promised, incarnation, epoch, admitted, known, starts)| {
+                    format!(
+                        "promise {promised}, incarnation {incarnation}, epoch {epoch} (admitted: \
+                         {admitted}), {} known epochs and {starts} starts",
+                        known.len()
+                    )
+                });
             return Err(format!("it should have {expected}, but has {found}"));
         }
         if kept.snapshot.as_ref().is_some_and(|snapshot| snapshot.chunks.is_empty()) {

@@ -141,14 +141,17 @@ fn of_removals(claims: &mut Claims<Sequences>) {
     claims
         .every_step(
             "RB-S15-late",
-            "a removal has no effect if its check is not critical, has reported since, or has a new registration",
+            "a removal has no effect if its check is not critical, has reported since, or has a new \
+             registration",
             |step| step.before.machine == step.after.machine && step.after.output != DONE,
         )
         .because(why_misreaped)
         .on(|step| is_due(step) == Some(false))
-        .every_step("RB-L4-due", "a removal deregisters an instance whose check has stayed critical", |step| {
-            record(step.after).is_none() && step.after.output == DONE
-        })
+        .every_step(
+            "RB-L4-due",
+            "a removal deregisters an instance whose check has stayed critical",
+            |step| record(step.after).is_none() && step.after.output == DONE,
+        )
         .because(why_misreaped)
         .on(|step| is_due(step) == Some(true));
 }

@@ -11,11 +11,14 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
     claims
         .always(
             "LK-S11",
-            "no success after expiry: a server refuses a session exactly while its proposal to expire it is pending",
+            "no success after expiry: a server refuses a session exactly while its proposal to expire it is \
+             pending",
             refuses_in_time,
         )
         .because(why_mistimed)
-        .when(|model, world| a_server_refuses(model, world) || world.ghost().servers.values().any(|watch| watch.closing));
+        .when(|model, world| {
+            a_server_refuses(model, world) || world.ghost().servers.values().any(|watch| watch.closing)
+        });
 }
 
 /// LK-S11: a server rejects the session's requests if and only if its own proposal to expire the session is

@@ -42,7 +42,8 @@ pub fn model(scope: InScope) -> Model {
         claims
             .every_step(
                 "LK-S2",
-                "fencing: a guarded write takes effect exactly if its token is that of the lock's current holder",
+                "fencing: a guarded write takes effect exactly if its token is that of the lock's current \
+                 holder",
                 is_fenced,
             )
             .because(why_not_fenced)

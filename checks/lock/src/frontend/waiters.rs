@@ -65,7 +65,8 @@ fn of_timeouts(claims: &mut Claims<Model>) {
     claims
         .always(
             "timeout",
-            "a session that asks for too short a timeout gets the server's minimum, and its client knows that",
+            "a session that asks for too short a timeout gets the server's minimum, and its client knows \
+             that",
             |_, world| {
                 users(world).filter_map(User::client).all(|client| {
                     let session = client.session().and_then(|id| world.ghost().service.tree.session(id));
@@ -89,7 +90,13 @@ fn why_a_herd(run: &Violation<Model>) -> Option<String> {
 fn why_another_timeout(run: &Violation<Model>) -> Option<String> {
     let world = run.last;
     users(world).filter_map(User::client).find_map(|client| {
-    let (own, told) = (world.ghost().service.tree.session(client.session()?)?.timeout_ms, client.timeout_ms());
-    ([own, told] != [MIN_TIMEOUT_MS; 2]).then(|| format!("the minimum is {MIN_TIMEOUT_MS} ms, but a session has {own} ms and its client assumes {told} \
-         ms")) })
+        let (own, told) =
+            (world.ghost().service.tree.session(client.session()?)?.timeout_ms, client.timeout_ms());
+        ([own, told] != [MIN_TIMEOUT_MS; 2]).then(|| {
+            format!(
+                "the minimum is {MIN_TIMEOUT_MS} ms, but a session has {own} ms and its client assumes \
+                 {told} ms"
+            )
+        })
+    })
 }

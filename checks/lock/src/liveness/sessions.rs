@@ -236,15 +236,19 @@ pub(super) fn renewing_all() -> Scope<Server> {
 /// The world with its claim.
 pub(super) fn model(scope: Scope<Server>) -> WorldModel<Server, ()> {
     scope.world().claim(|claims| {
-        claims.eventually_always(
-            CLAIM,
-            "eventual expiry: the session of a dead client ends at every server, and its ephemeral node goes",
-            |_, world| {
-                let is_gone =
-                    |server: &Server| server.tree.session(DEAD).is_none() && server.tree.node(NODE).is_none();
-                [ORDERER, OTHER].into_iter().all(|id| world.machine(id).is_some_and(is_gone))
-            },
-        ).because(why_open);
+        claims
+            .eventually_always(
+                CLAIM,
+                "eventual expiry: the session of a dead client ends at every server, and its ephemeral node \
+                 goes",
+                |_, world| {
+                    let is_gone = |server: &Server| {
+                        server.tree.session(DEAD).is_none() && server.tree.node(NODE).is_none()
+                    };
+                    [ORDERER, OTHER].into_iter().all(|id| world.machine(id).is_some_and(is_gone))
+                },
+            )
+            .because(why_open);
     })
 }
 
@@ -262,8 +266,8 @@ fn why_open(run: &Violation<WorldModel<Server, ()>>) -> Option<String> {
     let keeps = |server: &Server| server.tree.session(DEAD).is_some() || server.tree.node(NODE).is_some();
     let servers = [ORDERER, OTHER].into_iter().filter(|id| world.machine(*id).is_none_or(keeps));
     Some(format!(
-        "the client of session {} is dead, and only that of session {} sends heartbeats, but session \
-         {} with its node {NODE} is never removed at {}",
+        "the client of session {} is dead, and only that of session {} sends heartbeats, but session {} \
+         with its node {NODE} is never removed at {}",
         DEAD.0,
         ALIVE.0,
         DEAD.0,

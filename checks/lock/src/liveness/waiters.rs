@@ -34,17 +34,22 @@ fn endless(scope: InScope) -> InScope {
 pub(super) fn model(scope: InScope) -> Model {
     let has_expiries = scope.clients.is_some();
     let model = scope.world().claim(|claims| {
-        claims.eventually(
-            CLAIM,
-            "no starvation: every client eventually holds and releases the lock, or learns that its session has ended",
-            |_, world| {
-                world.nodes().iter().all(|node| match node.driver().map(|driver| driver.machine()) {
-                    Some(Member::Client(Application::User(User::Done(notice)))) => *notice != Notice::Failed,
-                    Some(Member::Client(_)) => false,
-                    Some(Member::Server(_)) | None => true,
-                })
-            },
-        ).because(crate::frontend::property::reason::everybody_is_done);
+        claims
+            .eventually(
+                CLAIM,
+                "no starvation: every client eventually holds and releases the lock, or learns that its \
+                 session has ended",
+                |_, world| {
+                    world.nodes().iter().all(|node| match node.driver().map(|driver| driver.machine()) {
+                        Some(Member::Client(Application::User(User::Done(notice)))) => {
+                            *notice != Notice::Failed
+                        }
+                        Some(Member::Client(_)) => false,
+                        Some(Member::Server(_)) | None => true,
+                    })
+                },
+            )
+            .because(crate::frontend::property::reason::everybody_is_done);
     });
     if has_expiries { model.not_assuming("request") } else { model }
 }

@@ -42,7 +42,8 @@ fn claims(claims: &mut Claims<Sequences>) {
     claims
         .every_step(
             "LK-S2",
-            "fencing: a guarded write is refused and changes no node, unless its sender holds the lock with its token",
+            "fencing: a guarded write is refused and changes no node, unless its sender holds the lock with \
+             its token",
             is_refused,
         )
         .because(why_misjudged)

@@ -55,7 +55,8 @@ fn claims(claims: &mut Claims<Sequences>) {
     claims
         .every_step(
             "LK-S19",
-            "atomic writes: a transaction that is refused after a delete leaves the same state as an empty one",
+            "atomic writes: a transaction that is refused after a delete leaves the same state as an empty \
+             one",
             |step| {
                 let mut expected = step.before.machine.clone();
                 expected.apply(step.before.index, &transaction(Vec::new()));

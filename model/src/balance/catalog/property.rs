@@ -12,6 +12,7 @@ pub(super) fn claims(claims: &mut Claims<Catalog>) {
     claims
         .always("RB-S31-parent", "no record outlives its parent, and no session a failure of its check", parents_are_alive)
         .always("RB-S32-open", "the session that holds a key of the catalog is open", holders_are_open)
+        .because(why_held)
         .when(|_, state| (0..2).any(|key| state.lock(key).0.is_some()))
         .always_step("RB-S32-free", "nobody acquires a key that another session holds", holder_stays)
         .when_step(|_, before, action, _| {
@@ -54,6 +55,18 @@ fn holders_are_open(_: &Catalog, state: &State) -> Verdict {
             Err(format!("session {holder} has ended, but holds key {key}"))
         }
         _ => Ok(()),
+    })
+}
+
+fn why_held(run: &Violation<Catalog>) -> Option<String> {
+    (0..2).find_map(|key| {
+        let session = Id::Session(run.last.lock(key).0?);
+        let parent = session.parent(run.step()?.before.get(session)?)?;
+        let held = format!("{session} was bound to {parent} and held key {key}");
+        run.last
+            .get(session)
+            .is_none()
+            .then(|| format!("{held}; it has now ended, but the key was not released"))
     })
 }
 

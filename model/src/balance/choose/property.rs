@@ -75,7 +75,8 @@ fn admission_claims(model: &Choose, claims: &mut Claims<Choose>) {
         claims
             .always_step(
                 "RB-S11",
-                "slow start: an admitted host starts at the lowest weight and gains at most one step at a time",
+                "slow start: an admitted host starts at the lowest weight and gains at most one step at a \
+                 time",
                 starts_slowly,
             )
             .because(reason::starts_slowly)

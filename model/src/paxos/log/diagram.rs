@@ -52,17 +52,23 @@ pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &Stat
             let what = in_slot(slot, value);
             diagram.label = format!("ballot {} proposes {what}", ballot.0);
             diagram.reads = before.acceptors().map(|acceptor| promise(before, acceptor, ballot)).collect();
+            let receivers = after.acceptors().map(|it| replica_id(model, Replica(it.0)));
             diagram.sends =
-                acceptors().map(|to| message("Propose", ballot, &what, owner.clone(), to)).collect();
+                receivers.map(|to| message("Propose", ballot, &what, owner.clone(), to)).collect();
             diagram.actor = Some(owner);
         }
         Action::Accept { acceptor, ballot, slot } => {
-            let own = acceptor_id(acceptor);
+            // A defect may let an observer vote.
+            let own = replica_id(model, Replica(acceptor.0));
+            let voter = match acceptor.0.checked_sub(model.acceptors) {
+                None => format!("acceptor {}", acceptor.0),
+                Some(observer) => format!("observer {observer}"),
+            };
             let what =
                 before.proposed.get(&(ballot, slot)).map_or(String::new(), |value| in_slot(slot, *value));
             // With slow disks, a separate step sends the vote.
             let learners = if after.disks.is_empty() { after.learned.len() } else { 0 };
-            diagram.label = format!("acceptor {} votes for {what} at ballot {}", acceptor.0, ballot.0);
+            diagram.label = format!("{voter} votes for {what} at ballot {}", ballot.0);
             diagram.receives = Some(message("Propose", ballot, &what, owner(before, ballot), own.clone()));
             diagram.sends = (0..learners)
                 .map(|to| message("Accept", ballot, &what, own.clone(), format!("l{to}")))

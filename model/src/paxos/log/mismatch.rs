@@ -109,10 +109,22 @@ fn of_decision(model: &Log, state: &State, slot: Slot, value: Value) -> Option<S
 
 pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
     expected.acceptors().find_map(|acceptor| {
-let mut votes = expected.votes[usize::from(acceptor.0)].iter();
-if let Some(((slot, ballot), value)) = votes.find(|(at, value)| found.vote(acceptor, at.0, at.1) != Some(**value)) {
-return Some(format!("acceptor {} has voted for {value} in slot {} at ballot {}, but that vote is not on its disk, \
-         so a crash would lose it", acceptor.0, slot.0, ballot.0)); }
-let (promised, stored) = (expected.promised(acceptor).0, found.promised(acceptor).0);
-(promised != stored).then(|| format!("acceptor {} has promised ballot {promised}, but its disk has ballot {stored}", acceptor.0)) })
+        let mut votes = expected.votes[usize::from(acceptor.0)].iter();
+        if let Some(((slot, ballot), value)) =
+            votes.find(|(at, value)| found.vote(acceptor, at.0, at.1) != Some(**value))
+        {
+            return Some(format!(
+                "acceptor {} has voted for {value} in slot {} at ballot {}, but that vote is not on its \
+                 disk, so a crash would lose it",
+                acceptor.0, slot.0, ballot.0
+            ));
+        }
+        let (promised, stored) = (expected.promised(acceptor).0, found.promised(acceptor).0);
+        (promised != stored).then(|| {
+            format!(
+                "acceptor {} has promised ballot {promised}, but its disk has ballot {stored}",
+                acceptor.0
+            )
+        })
+    })
 }

@@ -43,8 +43,8 @@ pub(super) fn has_the_last_answer<S: Serving>(run: &Violation<Model<S>>) -> Opti
         (known != last(world)).then_some(())?;
         let (name, when) = (model.scope().name_of(id), run.when(|it| last(it) == last(world)));
         Some(format!(
-            "no further step is possible, and {name} still has {}, although the result changed to index \
-         {} {when}",
+            "no further step is possible, and {name} still has {}, although the result changed to index {} \
+             {when}",
             named("answer", (known > 0).then_some(known)),
             last(world)
         ))
@@ -88,8 +88,7 @@ pub(super) fn has_the_state_of_the_log<S: Serving>(run: &Violation<Model<S>>) ->
         )
     });
     Some(format!(
-        "{name} has applied all {} entries, but its state ({own}) is not the one that they produce \
-         ({due})",
+        "{name} has applied all {} entries, but its state ({own}) is not the one that they produce ({due})",
         past.index
     ))
 }
@@ -110,8 +109,8 @@ pub(super) fn answers_have_what_was_before<S: Serving>(run: &Violation<Model<S>>
     let (index, least) = heard(before, event)?;
     let when = run.when(|it| it.ghost().index + 1 >= least);
     Some(format!(
-        "{} gets a reply as of index {index}, but the result changed to index {least} {when}, longer \
-         ago than the client's maximum age",
+        "{} gets a reply as of index {index}, but the result changed to index {least} {when}, longer ago \
+         than the client's maximum age",
         actor(run)?
     ))
 }
@@ -119,10 +118,18 @@ pub(super) fn answers_have_what_was_before<S: Serving>(run: &Violation<Model<S>>
 pub(super) fn ages_are_true<S: Serving>(run: &Violation<Model<S>>) -> Option<String> {
     let step = &run.step()?;
     step.seen().iter().find_map(|seen| {
-    let Observation::Sent { message: QueryMessage::Reply(on, reply), .. } = seen else { return None };
-    let (Reply::Changed { answer, age_ms: Some(age) }, past) = (reply, step.after.ghost()) else { return None };
-    let due = past.index_after(past.ages.question(*on)?, past.ages.length(step.event.node()?, *age));
-    let (name, when) = (actor(run)?, run.when(|it| it.ghost().index + 1 >= due));
-    (answer.index() < due).then(|| format!("{name} says that its answer with index {} is at most {age} ms old, but the result changed to \
-         index {due} before that, {when}", answer.index())) })
+        let Observation::Sent { message: QueryMessage::Reply(on, reply), .. } = seen else { return None };
+        let (Reply::Changed { answer, age_ms: Some(age) }, past) = (reply, step.after.ghost()) else {
+            return None;
+        };
+        let due = past.index_after(past.ages.question(*on)?, past.ages.length(step.event.node()?, *age));
+        let (name, when) = (actor(run)?, run.when(|it| it.ghost().index + 1 >= due));
+        (answer.index() < due).then(|| {
+            format!(
+                "{name} says that its answer with index {} is at most {age} ms old, but the result changed \
+                 to index {due} before that, {when}",
+                answer.index()
+            )
+        })
+    })
 }

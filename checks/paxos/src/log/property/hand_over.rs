@@ -128,7 +128,8 @@ pub(super) fn stops_for_good(claims: &mut Claims<Model>) {
     claims
         .every_step(
             "stops",
-            "a leader stops only when its commands are chosen or it has lost its quorum, and never campaigns again",
+            "a leader stops only when its commands are chosen or it has lost its quorum, and never \
+             campaigns again",
             is_stopped_well,
         )
         .because(why_not_stopped_well)

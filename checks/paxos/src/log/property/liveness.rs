@@ -34,7 +34,8 @@ pub(super) fn with_failed_links(claims: &mut Claims<Model>) {
     claims
         .always(
             "PX-L5-end",
-            "whichever links stay down, a leader with a quorum is elected, and its followers learn what is chosen",
+            "whichever links stay down, a leader with a quorum is elected, and its followers learn what is \
+             chosen",
             is_led,
         )
         .because(why_not_led)
@@ -145,8 +146,8 @@ fn why_not_led(run: &Violation<Model>) -> Option<String> {
     let links = model.ids().flat_map(|from| model.ids().map(move |to| (from, to)));
     let down = links.filter(|(from, to)| world.is_cut(*from, *to)).map(|(from, to)| format!("{from} → {to}"));
     Some(format!(
-        "with {} down, {ROUNDS} more rounds of timers yield no leader whose followers are a quorum \
-         and up to date",
+        "with {} down, {ROUNDS} more rounds of timers yield no leader whose followers are a quorum and up \
+         to date",
         named("link", down)
     ))
 }

@@ -17,7 +17,8 @@ pub(super) fn checks_quorum(claims: &mut Claims<Model>) {
     claims
         .every_step(
             "PX-L5",
-            "a leader keeps leading after an election period if a quorum answered it, and steps down otherwise",
+            "a leader keeps leading after an election period if a quorum answered it, and steps down \
+             otherwise",
             continues_if_answered,
         )
         .because(why_misjudged)

@@ -150,11 +150,27 @@ fn why_no_prefix(run: &Violation<Log>) -> Option<String> {
     let (model, state) = (run.model, run.last);
     let chosen = chosen_log(model, state);
     state.replicas.iter().find_map(|(replica, execution)| {
-    if let Some(gap) = (0..execution.executed.0).find(|slot| !chosen.contains_key(&Slot(*slot))) {
-    return Some(format!("replica {} has executed the log through slot {}, but no value in slot {gap} has the votes of \
-         {} acceptors", replica.0, execution.executed.0 - 1, model.phase2)); }
-    let (applied, due) = (firsts(execution.object.applied.iter().copied()), commands(&chosen, execution.executed));
-    (applied != due).then(|| format!("after {}, the state of replica {} contains {}, but the chosen log up to there has {}", plural(execution.executed.0, "slot"), replica.0, named("command", applied), named("command", due))) })
+        if let Some(gap) = (0..execution.executed.0).find(|slot| !chosen.contains_key(&Slot(*slot))) {
+            return Some(format!(
+                "replica {} has executed the log through slot {}, but no value in slot {gap} has the votes \
+                 of {} acceptors",
+                replica.0,
+                execution.executed.0 - 1,
+                model.phase2
+            ));
+        }
+        let (applied, due) =
+            (firsts(execution.object.applied.iter().copied()), commands(&chosen, execution.executed));
+        (applied != due).then(|| {
+            format!(
+                "after {}, the state of replica {} contains {}, but the chosen log up to there has {}",
+                plural(execution.executed.0, "slot"),
+                replica.0,
+                named("command", applied),
+                named("command", due)
+            )
+        })
+    })
 }
 
 fn why_not_once(run: &Violation<Log>) -> Option<String> {
