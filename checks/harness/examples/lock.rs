@@ -197,7 +197,7 @@ fn world(scope: Scope<Party, Holders>) -> WorldModel<Party, Holders> {
     scope.claim(|claims| {
         claims
             .always("exclusion", "at most one client holds the lock", |_, world| {
-                quorate::spec::property::mutual_exclusion("node", "the lock", &world.ghost().0)
+                property::mutual_exclusion("node", "the lock", &world.ghost().0)
             })
             .when(|_, world| !world.ghost().0.is_empty());
     })

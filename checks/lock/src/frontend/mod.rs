@@ -87,84 +87,74 @@ pub fn all() -> Vec<(InScope, &'static str)> {
 
 /// The scopes of [`all`], each with its tier.
 pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
+    let row = |tier, scope, about| (tier, (scope, about));
     vec![
-        (
+        row(
             Full,
-            (scopes::queue(3, 1), "three clients queue for the lock at one server, and a session may expire"),
+            scopes::queue(3, 1),
+            "three clients queue for the lock at one server, and a session may expire",
         ),
-        (
+        row(
             Full,
-            (
-                scopes::lagging(),
-                "two clients queue at a server that lags behind the log, and a session may expire",
-            ),
+            scopes::lagging(),
+            "two clients queue at a server that lags behind the log, and a session may expire",
         ),
-        (
+        row(
             Full,
-            (
-                InScope { name: "queue-expiries", ..scopes::queue(3, 2) },
-                "three clients queue for the lock at one server, and two sessions may expire",
-            ),
+            InScope { name: "queue-expiries", ..scopes::queue(3, 2) },
+            "three clients queue for the lock at one server, and two sessions may expire",
         ),
-        (
+        row(
             Full,
-            (
-                InScope { crashes: 3, ..scopes::crash("log-crashes", 0) },
-                "one client takes the lock, and the server that orders the log crashes three times",
-            ),
+            InScope { crashes: 3, ..scopes::crash("log-crashes", 0) },
+            "one client takes the lock, and the server that orders the log crashes three times",
         ),
-        (Quick, (scopes::lost(), "one client takes the lock, and its connection is cut at any moment")),
-        (Quick, (scopes::moved(), "one client takes the lock, is cut off, and reconnects to another server")),
-        (
+        row(Quick, scopes::lost(), "one client takes the lock, and its connection is cut at any moment"),
+        row(
             Quick,
-            (
-                scopes::watch(1),
-                "one client watches a node that is written, and its connection is cut at any moment",
-            ),
+            scopes::moved(),
+            "one client takes the lock, is cut off, and reconnects to another server",
         ),
-        (
+        row(
+            Quick,
+            scopes::watch(1),
+            "one client watches a node that is written, and its connection is cut at any moment",
+        ),
+        row(
             Full,
-            (
-                scopes::recreate(),
-                "one client watches a node that is deleted and created again, and may be cut off",
-            ),
+            scopes::recreate(),
+            "one client watches a node that is deleted and created again, and may be cut off",
         ),
-        (Quick, (scopes::jump(), "one client watches a node, and its server catches up by snapshot")),
-        (
+        row(Quick, scopes::jump(), "one client watches a node, and its server catches up by snapshot"),
+        row(
             Quick,
-            (scopes::retried(), "one client takes the lock, and a reply from the log to its server is lost"),
+            scopes::retried(),
+            "one client takes the lock, and a reply from the log to its server is lost",
         ),
-        (
+        row(
             Full,
-            (
-                scopes::share(1, 0),
-                "two clients take a native lock at a server that lags, and a session may expire",
-            ),
+            scopes::share(1, 0),
+            "two clients take a native lock at a server that lags, and a session may expire",
         ),
-        (
+        row(
             Quick,
-            (scopes::share(0, 1), "two clients take a native lock, and their server catches up by snapshot"),
+            scopes::share(0, 1),
+            "two clients take a native lock, and their server catches up by snapshot",
         ),
-        (
+        row(
             Quick,
-            (
-                scopes::share_moved(),
-                "one client takes a native lock, is cut off, and reconnects to another server",
-            ),
+            scopes::share_moved(),
+            "one client takes a native lock, is cut off, and reconnects to another server",
         ),
-        (
+        row(
             Quick,
-            (
-                scopes::crash("log-crash", 0),
-                "one client takes the lock, and the server that orders the log crashes with unsynced writes",
-            ),
+            scopes::crash("log-crash", 0),
+            "one client takes the lock, and the server that orders the log crashes with unsynced writes",
         ),
-        (
+        row(
             Quick,
-            (
-                scopes::crash("frontend-crash", 1),
-                "one client takes the lock, and its server crashes with unsynced writes",
-            ),
+            scopes::crash("frontend-crash", 1),
+            "one client takes the lock, and its server crashes with unsynced writes",
         ),
     ]
 }

@@ -258,6 +258,7 @@ mod snapshot;
 mod state;
 mod status;
 mod step;
+#[cfg(not(feature = "loom"))]
 mod succession;
 mod transfer;
 

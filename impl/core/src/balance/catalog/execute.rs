@@ -39,6 +39,7 @@ impl Catalog {
     }
 
     /// Forgets a server that was removed from the cluster. An unused catalog stays unused.
+    #[cfg_attr(feature = "loom", allow(dead_code, reason = "the build for loom omits `node`"))]
     pub(crate) fn remove_server(
         &mut self,
         now: u64,
