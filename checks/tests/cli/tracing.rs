@@ -55,7 +55,12 @@ fn edited(edit: impl FnOnce(String) -> String, code: i32, message: &str) {
 #[test]
 fn a_corrupted_trace_does_not_pass() {
     let at = |whole: String| whole.len() / 2;
-    edited(|whole| whole.replacen("TTTF", "TTTT", 1), 1, "2PC-1 fails here, the trace says it holds");
+    edited(|whole| whole.replacen("TTTF", "TTTT", 1), 2, "has a reason, but the property does not fail");
+    edited(
+        |whole| whole.replacen("TTTF", "TTTT", 1).replace("\"why\"", "\"unused\""),
+        1,
+        "2PC-1 fails here, the trace says it holds",
+    );
     edited(|whole| whole.replacen("Prepared", "Committed", 1), 1, "the state differs");
     edited(
         |whole| whole.replacen("\"verdict\":\"violated\"", "\"verdict\":\"open\"", 1),
