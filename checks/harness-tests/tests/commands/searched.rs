@@ -88,7 +88,7 @@ fn a_command_stays_within_its_memory_limit() {
     }
 }
 
-/// A model with infinitely many large states.
+/// A model with infinitely many large states. They fill a gigabyte before a level is large enough to be rebuilt instead of stored.
 struct Endless;
 
 impl Model for Endless {
@@ -96,7 +96,7 @@ impl Model for Endless {
     type Action = u64;
 
     fn init_states(&self) -> Vec<Vec<u64>> {
-        vec![vec![1; 2_000]]
+        vec![vec![1; 5_000]]
     }
 
     fn actions(&self, _: &Vec<u64>, actions: &mut Vec<u64>) {
