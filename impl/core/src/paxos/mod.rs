@@ -258,7 +258,7 @@ mod snapshot;
 mod state;
 mod status;
 mod step;
-#[cfg(not(feature = "loom"))]
+#[allow(dead_code, reason = "only `node` uses it, and the build for loom omits that module")]
 mod succession;
 mod transfer;
 
