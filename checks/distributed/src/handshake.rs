@@ -21,7 +21,7 @@ pub(crate) const RETRY: Duration = Duration::from_millis(20);
 /// Digests of the executable and of the registered checks, which may depend on the environment.
 pub(crate) struct Build([blake3::Hash; 2]);
 
-/// Who has opened a connection.
+/// The role of the process that opened a connection.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Caller {
     Coordinator { timeout: Duration },

@@ -35,7 +35,7 @@ impl Observed {
         Observed(state)
     }
 
-    /// The actions of an announcement. Executing the same entry again, after a restart, is none.
+    /// The model actions for a notice. Replaying an entry after a restart maps to no action.
     pub(super) fn of_notice(&self, id: usize, notice: &Notice, chosen: &[Value<node::Entry>]) -> Vec<Action> {
         let log = &self.0.nodes[id].log;
         let (first, values) = match notice {

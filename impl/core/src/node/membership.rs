@@ -95,7 +95,7 @@ impl Membership {
         self.members.iter().find(|member| member.server.id == id)
     }
 
-    /// Whether the node was a member of an earlier configuration, and is none of this one.
+    /// Whether the node was a member of an earlier configuration, but not of this one.
     pub fn has_removed(&self, node: NodeId) -> bool {
         node.0 < self.next_node && self.by_node(node).is_none()
     }
