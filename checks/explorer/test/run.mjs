@@ -1,4 +1,5 @@
-// Runs the tests under Node's own runner: `core` (the pure part, bundled from TypeScript first) or `browser`.
+// Runs the tests under Node's own runner: `core` (the pure part), `terminal` (which compares it with the program
+// that `QUORATE` names) or `browser`. The first two are bundled from TypeScript first.
 // An uncaught failure in any file makes the exit code non-zero, and so does an empty set of tests.
 import { build } from "esbuild";
 import { spawnSync } from "node:child_process";
@@ -10,12 +11,12 @@ const here = dirname(fileURLToPath(import.meta.url));
 const what = process.argv[2] ?? "core";
 const only = process.argv[3] ?? "";
 let files;
-if (what === "core") {
-  const out = join(here, "../node_modules/.cache/core-tests");
+if (what !== "browser") {
+  const out = join(here, `../node_modules/.cache/${what}-tests`);
   rmSync(out, { recursive: true, force: true });
-  const names = readdirSync(join(here, "core")).filter((f) => f.endsWith(".test.ts") && f.includes(only));
+  const names = readdirSync(join(here, what)).filter((f) => f.endsWith(".test.ts") && f.includes(only));
   await build({
-    entryPoints: names.map((f) => join(here, "core", f)),
+    entryPoints: names.map((f) => join(here, what, f)),
     bundle: true,
     platform: "node",
     format: "esm",

@@ -2,5 +2,6 @@
 
 mod checking;
 mod exported;
+mod page;
 mod quorate;
 mod tracing;

@@ -1,6 +1,6 @@
 // Derives lanes for another tool's trace, which has no actors. Each key of one variable becomes a lane.
 
-import type { Span, Trace } from "./itf.ts";
+import { picks, type Span, type Trace } from "./itf.ts";
 import { canonical, children, shape, show, type Value } from "./value.ts";
 
 /** A map with more keys than this is treated as data, not as actors. */
@@ -64,5 +64,5 @@ export function adopt(trace: Trace, name: string): Trace {
 
 /** The values that step `i`'s action chose nondeterministically (`mbt::nondetPicks`), as text. */
 function picked(trace: Trace, i: number): Map<string, string> {
-  return new Map(Object.entries(trace.states.get(i)["mbt::nondetPicks"] ?? {}).map(([name, value]) => [name, show(value, 60)]));
+  return new Map(picks(trace, i).map(([name, value]) => [name, show(value, 60)]));
 }

@@ -20,32 +20,31 @@ export interface Change {
   to?: number;
 }
 
-/** The difference from `a` to `b`, or `null` when they are the same value. */
-export function diff(a: Value, b: Value, name = ""): Change | null {
+/** The difference from `a` to `b`, or `null` when they are the same value. `byIndex` looks for no list elements that moved. */
+export function diff(a: Value, b: Value, name = "", byIndex = false): Change | null {
   if (same(a, b)) return null;
   const x = shape(a);
   const y = shape(b);
   const whole: Change = { name, kind: "changed", before: a, after: b, under: [] };
   const nest = (under: Change[]): Change => ({ name, kind: "inside", before: a, after: b, under });
-  if (x.is === "record" && y.is === "record") return nest(fields(x.fields, y.fields));
-  if (x.is === "map" && y.is === "map") return nest(entries(x.entries, y.entries));
+  if (x.is === "record" && y.is === "record") return nest(fields(x.fields, y.fields, byIndex));
+  if (x.is === "map" && y.is === "map") return nest(entries(x.entries, y.entries, byIndex));
   if (x.is === "set" && y.is === "set") return nest(elements(x.items, y.items));
-  if (x.is === "list" && y.is === "list") return nest(items(x.items, y.items));
-  if (x.is === "tuple" && y.is === "tuple" && x.items.length === y.items.length) return nest(items(x.items, y.items));
+  if ((x.is === "list" || x.is === "tuple") && (y.is === "list" || y.is === "tuple")) return nest(items(x.items, y.items, byIndex));
   if (x.is === "variant" && y.is === "variant" && x.tag === y.tag) {
-    const inner = diff(x.value, y.value, name);
+    const inner = diff(x.value, y.value, name, byIndex);
     return inner === null || inner.kind !== "inside" ? whole : { ...inner, before: a, after: b };
   }
   return whole;
 }
 
-function fields(a: [string, Value][], b: [string, Value][]): Change[] {
+function fields(a: [string, Value][], b: [string, Value][], byIndex: boolean): Change[] {
   const later = new Map(b);
   const earlier = new Map(a);
   const out: Change[] = [];
   for (const [k, v] of a) {
     if (!later.has(k)) out.push({ name: k, kind: "removed", before: v, under: [] });
-    else push(out, diff(v, later.get(k), k));
+    else push(out, diff(v, later.get(k), k, byIndex));
   }
   for (const [k, v] of b) if (!earlier.has(k)) out.push({ name: k, kind: "added", after: v, under: [] });
   return out;
@@ -55,7 +54,7 @@ function push(out: Change[], change: Change | null): void {
   if (change !== null) out.push(change);
 }
 
-function entries(a: [Value, Value][], b: [Value, Value][]): Change[] {
+function entries(a: [Value, Value][], b: [Value, Value][], byIndex: boolean): Change[] {
   const later = new Map(b.map((e) => [canonical(e[0]), e]));
   const earlier = new Set(a.map((e) => canonical(e[0])));
   const out: Change[] = [];
@@ -63,7 +62,7 @@ function entries(a: [Value, Value][], b: [Value, Value][]): Change[] {
     const other = later.get(canonical(k));
     if (!other) out.push({ name: show(k, 60), key: k, kind: "removed", before: v, under: [] });
     else {
-      const change = diff(v, other[1], show(k, 60));
+      const change = diff(v, other[1], show(k, 60), byIndex);
       if (change !== null) out.push({ ...change, key: k });
     }
   }
@@ -86,7 +85,7 @@ const CELLS = 40_000;
 
 // Most list elements keep their order (a log grows, a queue is popped, a bag gains and loses elements), so
 // equal elements are matched first. Between two matches, the remaining elements are compared by position.
-function items(a: Value[], b: Value[]): Change[] {
+function items(a: Value[], b: Value[], byIndex: boolean): Change[] {
   let start = 0;
   while (start < a.length && start < b.length && same(a[start], b[start])) start++;
   let end = 0;
@@ -96,13 +95,13 @@ function items(a: Value[], b: Value[]): Change[] {
   let [i, j] = [start, start];
   // A list of non-record values whose length is unchanged is treated as an array, and compared index by
   // index.
-  const places = m === n && !a.slice(start, m).some((v) => shape(v).is === "record");
+  const places = byIndex || (m === n && !a.slice(start, m).some((v) => shape(v).is === "record"));
   for (const [k, l] of [...(places ? [] : matches(a, b, start, m, n)), [m, n] as const]) {
-    const level = k - i === l - j;
+    const level = byIndex || k - i === l - j;
     for (; i < k || j < l; ) {
       const both = i < k && j < l;
       if (both && (level || alike(a[i], b[j]))) {
-        const change = diff(a[i], b[j], indexName(b, j));
+        const change = diff(a[i], b[j], indexName(b, j), byIndex);
         if (change !== null) out.push({ ...change, from: i, to: j });
         i++;
         j++;

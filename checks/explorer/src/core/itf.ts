@@ -230,10 +230,14 @@ function takenAction(trace: Trace, i: number): Value {
   return state["mbt::actionTaken"] ?? state["action_taken"] ?? state["action"];
 }
 
+/** The arguments of the action that led to state `i`, by name. Quint also lists those of other actions, as `None`. */
+export function picks(trace: Trace, i: number): [string, Value][] {
+  return Object.entries(obj(trace.states.get(i)["mbt::nondetPicks"])).filter(([, v]) => obj(v)["tag"] !== "None").sort(([a], [b]) => (a < b ? -1 : 1));
+}
+
 function describePicks(trace: Trace, i: number, action: string): string {
-  const picks = trace.states.get(i)["mbt::nondetPicks"];
-  const given = Object.entries(obj(picks)).filter(([, v]) => obj(v)["tag"] !== "None").sort(([a], [b]) => (a < b ? -1 : 1));
-  return given.length === 0 ? action : `${action} ${given.map(([k, v]) => `${k} ${show(v, 24)}`).join(", ")}`;
+  const given = picks(trace, i);
+  return given.length === 0 ? action : `${action} ${given.map(([k, v]) => `${k} ${show(v, 200)}`).join(", ")}`;
 }
 
 /** Whether step `i` of a refinement check matches no step of the specification. */

@@ -62,8 +62,8 @@ export function isUnit(v: Value): boolean {
 const canonicalCache = new WeakMap<object, string>();
 
 /**
- * Returns a key that two values share exactly if they are equal. Sets and maps are sorted, and `#bigint` is
- * unwrapped.
+ * Returns a key that two values share exactly if they are equal. Sets and maps are sorted, `#bigint` is
+ * unwrapped, and a tuple equals a list, as in TLA+.
  */
 export function canonical(v: Value): string {
   if (typeof v !== "object" || v === null) return typeof v === "number" ? `#${v}` : JSON.stringify(v) ?? "undefined";
@@ -83,9 +83,8 @@ function canonicalOf(s: Shape, v: Value): string {
     case "record":
       return `{${s.fields.map(([k, x]) => `${JSON.stringify(k)}:${canonical(x)}`).sort().join(",")}}`;
     case "list":
-      return `[${s.items.map(canonical).join(",")}]`;
     case "tuple":
-      return `(${s.items.map(canonical).join(",")})`;
+      return `[${s.items.map(canonical).join(",")}]`;
     case "set":
       return `set{${[...new Set(s.items.map(canonical))].sort().join(",")}}`;
     case "map":
@@ -122,10 +121,10 @@ function showFull(v: Value, limit: number): string {
     case "atom":
       return s.text;
     case "variant": {
-      if (isUnit(s.value)) return s.tag === "None" ? "none" : s.tag;
       if (s.tag === "Some") return showFull(s.value, limit);
+      if (isUnit(s.value)) return s.tag === "None" ? "none" : s.tag;
       const inner = showFull(s.value, limit);
-      return /^[[({]/.test(inner) ? `${s.tag} ${inner}` : `${s.tag}(${inner})`;
+      return inner === "()" ? s.tag : /^[({]/.test(inner) ? `${s.tag} ${inner}` : `${s.tag}(${inner})`;
     }
     case "record":
       return joined(s.fields.map(([k, x]) => `${k}: ${showFull(x, limit)}`), "{", "}", limit);
@@ -136,7 +135,7 @@ function showFull(v: Value, limit: number): string {
     case "set":
       return s.items.length === 0 ? "{}" : joined(s.items.map((x) => showFull(x, limit)), "{", "}", limit);
     case "map":
-      return joined(s.entries.map(([k, x]) => `${showFull(k, limit)} → ${showFull(x, limit)}`), "{", "}", limit);
+      return joined(s.entries.map(([k, x]) => `${showFull(k, limit)}: ${showFull(x, limit)}`), "{", "}", limit);
   }
 }
 

@@ -1,10 +1,10 @@
 // Which variables of a trace are shown, and their changes as text.
 
-import { diff, flat, isElement, size } from "./diff.ts";
+import { diff, size, type Change } from "./diff.ts";
 import type { Trace } from "./itf.ts";
 import { pathText } from "./places.ts";
 import { modelPart } from "./search.ts";
-import { same, show, splitPath } from "./value.ts";
+import { same, shape, show, type Value } from "./value.ts";
 
 /** The variables that have the same value in every state; none if that is true of all. */
 export function constants(trace: Trace): string[] {
@@ -24,22 +24,34 @@ export function changeSize(t: Trace, i: number): number {
 }
 
 /** What step `i` changes in these variables, in the words of `replay`: `pc[2]: idle → cs`. */
-export function changeLines(trace: Trace, i: number, vars: readonly string[] = trace.vars): string[] {
+export function changeLines(trace: Trace, i: number, vars: readonly string[] = trace.vars, width = WIDTH): string[] {
   const [before, after] = [trace.states.get(i - 1), trace.states.get(i)];
-  return vars.flatMap((name) => flat(diff(before[name], after[name], name))).map(({ path, change }) => {
-    const place = pathText(trace, splitPath(path).slice(0, isElement(change) ? -1 : undefined));
-    const [was, is] = contrast(show(change.before, Infinity), show(change.after, Infinity));
-    return `${place}: ${change.before === undefined ? `+ ${is}` : change.after === undefined ? `− ${was}` : `${was} → ${is}`}`;
-  });
+  const lines = (change: Change, names: string[]): string[] => {
+    if (change.kind === "inside") return change.under.flatMap((inner) => lines(inner, isSet(change.before) ? names : [...names, inner.name]));
+    const [was, is] = contrast(...payloads(change.before, change.after), width);
+    return [`${pathText(trace, names)}: ${change.before === undefined ? `+ ${is}` : change.after === undefined ? `− ${was}` : `${was} → ${is}`}`];
+  };
+  return vars.flatMap((name) => diff(before[name], after[name], name, trace.foreign) ?? []).flatMap((change) => lines(change, [change.name]));
+}
+
+function isSet(v: Value): boolean {
+  const s = shape(v);
+  return s.is === "variant" ? isSet(s.value) : s.is === "set";
 }
 
 /** The most characters of a value in a line or a table cell. */
 export const WIDTH = 60;
 
+// Two values as text, without the tags that they share.
+function payloads(a: Value, b: Value): [string, string] {
+  const [x, y] = [shape(a), shape(b)];
+  return x.is === "variant" && y.is === "variant" && x.tag === y.tag ? payloads(x.value, y.value) : [show(a, Infinity), show(b, Infinity)];
+}
+
 // Truncates two texts around their first difference.
-function contrast(a: string, b: string): string[] {
+function contrast(a: string, b: string, width: number): string[] {
   let shared = 0;
   while (shared < a.length && a[shared] === b[shared]) shared++;
-  const from = shared < WIDTH - 10 ? 0 : shared - 10;
-  return [a, b].map((text) => `${from > 0 ? "…" : ""}${text.slice(from, from + WIDTH)}${text.length > from + WIDTH ? "…" : ""}`);
+  const from = shared < width - 10 ? 0 : shared - 10;
+  return [a, b].map((text) => `${from > 0 ? "…" : ""}${text.slice(from, from + width)}${text.length > from + width ? "…" : ""}`);
 }

@@ -106,7 +106,8 @@ export function stepWords(trace: Trace, i: number): string {
   const words = step.fault !== undefined && !step.label.toLowerCase().includes(step.fault.toLowerCase()) ? `${step.label} (${step.fault})` : step.label;
   if (step.actor === undefined) return words;
   const name = actorName(trace, step.actor);
-  return words.toLowerCase().startsWith(name.toLowerCase()) ? words : `${name}: ${words}`;
+  const isNamed = words.toLowerCase().startsWith(name.toLowerCase()) && !/^\w/.test(words.slice(name.length));
+  return isNamed ? words : `${name}: ${words}`;
 }
 
 // Describes a receive step. The model's own label is used if it starts with the actor's name; the sender is

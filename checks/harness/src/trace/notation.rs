@@ -85,8 +85,9 @@ impl Notation {
                 let pair = |pair: &Value| format!("{}: {}", show(&pair[0]), show(&pair[1]));
                 format!("{{{}}}", pairs.iter().map(pair).collect::<Vec<_>>().join(", "))
             }
-            Form::Variant("None", _) => "none".to_owned(),
             Form::Variant("Some", inner) => show(inner),
+            Form::Variant("None", inner) if is_unit(inner) => "none".to_owned(),
+            Form::Variant(tag, inner) if is_unit(inner) => tag.to_owned(),
             Form::Variant(tag, inner) => match show(inner) {
                 inner if inner == "()" => tag.to_owned(),
                 inner if inner.starts_with(['(', '{']) => format!("{tag} {inner}"),
@@ -106,6 +107,15 @@ impl Notation {
                 other => canonical(other),
             },
         }
+    }
+}
+
+/// Whether `value` is the payload of a variant without data. Quint has three spellings of it.
+fn is_unit(value: &Value) -> bool {
+    match Notation::Itf.form(value) {
+        Form::List(items) => items.is_empty() && !value.is_array(),
+        Form::Record(fields) => fields.is_empty(),
+        form => matches!(form, Form::Variant("UNIT", _)),
     }
 }
 
