@@ -1,6 +1,7 @@
 //! Registers the calibration models as checks.
 
 use super::cached_register::{
+    diagram,
     model::CachedRegister,
     scopes::{self, Refining, hoarding, moved, refining, renamed, shared},
 };
@@ -117,13 +118,18 @@ fn clients() -> Vec<Search<Refining>> {
 #[inline]
 fn code(scope: scopes::InScope, says: &str, expression: &str) -> Search<Refining> {
     let uses = "use quorate_checks::calibration::cached_register::scopes::*;";
-    Search::new(PROTOCOL, "cached-register-code", refining(scope.clone()), Form::serde())
-        .kind("refinement")
-        .scope(&expression.replace(['(', ')'], "-").trim_matches('-').replace("--", "-"), says)
-        .bound("clients", scope.replicas - scope.config.servers)
-        .bound("cuts", scope.cuts)
-        .bound("scope", scope.to_string())
-        .rust(uses, &format!("refining({expression})"))
+    Search::new(
+        PROTOCOL,
+        "cached-register-code",
+        refining(scope.clone()),
+        Form::serde().marked(diagram::marks),
+    )
+    .kind("refinement")
+    .scope(&expression.replace(['(', ')'], "-").trim_matches('-').replace("--", "-"), says)
+    .bound("clients", scope.replicas - scope.config.servers)
+    .bound("cuts", scope.cuts)
+    .bound("scope", scope.to_string())
+    .rust(uses, &format!("refining({expression})"))
 }
 
 #[inline]

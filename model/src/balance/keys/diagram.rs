@@ -13,38 +13,60 @@ pub(super) fn actors(model: &Keys) -> Vec<Actor> {
 }
 
 /// The diagram of one step.
-pub(super) fn picture(action: &Action, after: &State) -> Diagram {
+pub(super) fn picture(before: &State, action: &Action, after: &State) -> Diagram {
+    let label = match after.reply {
+        Some(Reply::Refused(why)) => format!("{}: {}", refused(action), refusal(why)),
+        Some(Reply::Done(_)) | None => done(before, action, after),
+    };
+    let actor = match action {
+        Action::Set { .. } | Action::Delete { .. } => "key".to_owned(),
+        Action::Acquire { session, .. } | Action::Release { session } | Action::End { session } => {
+            format!("s{session}")
+        }
+    };
+    Diagram { actor: Some(actor), kind: kind(action).to_string(), label, ..Diagram::default() }
+}
+
+/// The label of a request that succeeds.
+fn done(before: &State, action: &Action, after: &State) -> String {
+    let (index, now) = (after.index().0, after.now.0);
+    match *action {
+        Action::Set { value, .. } => format!("is set to {value}, and has index {index}"),
+        Action::Delete { .. } => format!("is deleted, and has index {index}"),
+        Action::Acquire { is_late, .. } => {
+            let delay = if is_late && before.is_resting { " after the lock-delay" } else { "" };
+            let token = after.holder().map_or(0, |holder| holder.token.0);
+            format!("acquires the key{delay} at index {now}, with token {token}")
+        }
+        Action::Release { .. } => "releases the key".to_owned(),
+        Action::End { .. } if before.holder() == after.holder() => "ends".to_owned(),
+        Action::End { .. } if after.is_resting => "ends and loses the key; a lock-delay starts".to_owned(),
+        Action::End { .. } => "ends and loses the key".to_owned(),
+    }
+}
+
+fn refused(action: &Action) -> String {
     let only = |seen: &Option<Index>| match seen {
         None => String::new(),
-        Some(Index(0)) => ", if it does not exist".to_owned(),
-        Some(seen) => format!(", if its index is {}", seen.0),
+        Some(Index(0)) => " as a new key".to_owned(),
+        Some(seen) => format!(" at index {}", seen.0),
     };
-    let (session, what) = match action {
-        Action::Set { value, seen } => (None, format!("is set to {value}{}", only(seen))),
-        Action::Delete { seen } => (None, format!("is deleted{}", only(seen))),
-        Action::Acquire { session, is_late: false } => (Some(session), "tries to acquire the key".to_owned()),
-        Action::Acquire { session, .. } => {
-            (Some(session), "tries to acquire the key, after any lock-delay".to_owned())
-        }
-        Action::Release { session } => (Some(session), "releases the key".to_owned()),
-        Action::End { session } => (Some(session), "ends".to_owned()),
-    };
-    let outcome = match after.reply {
-        Some(Reply::Refused(why)) => match why {
-            Refusal::Ended => ": the session has ended",
-            Refusal::Unknown => ": the key does not exist",
-            Refusal::Changed => ": the key has changed",
-            Refusal::Taken => ": another session holds it",
-            Refusal::Delayed => ": the lock-delay is not over",
-            Refusal::NotHeld => ": the session does not hold it",
-        },
-        Some(Reply::Done(_)) | None => "",
-    };
-    let actor = session.map_or_else(|| "key".to_owned(), |session| format!("s{session}"));
-    Diagram {
-        actor: Some(actor),
-        kind: kind(action).to_string(),
-        label: format!("{what}{outcome}"),
-        ..Diagram::default()
+    match action {
+        Action::Set { value, seen } => format!("is not set to {value}{}", only(seen)),
+        Action::Delete { seen } => format!("is not deleted{}", only(seen)),
+        Action::Acquire { .. } => "fails to acquire the key".to_owned(),
+        Action::Release { .. } => "fails to release the key".to_owned(),
+        Action::End { .. } => "fails to end".to_owned(),
+    }
+}
+
+fn refusal(why: Refusal) -> &'static str {
+    match why {
+        Refusal::Ended => "the session has ended",
+        Refusal::Unknown => "the key does not exist",
+        Refusal::Changed => "the key has changed",
+        Refusal::Taken => "another session holds it",
+        Refusal::Delayed => "the lock-delay is not over",
+        Refusal::NotHeld => "the session does not hold it",
     }
 }

@@ -140,8 +140,8 @@ impl Spec for Keys {
         diagram::actors(self)
     }
 
-    fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
-        diagram::picture(action, after)
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(before, action, after)
     }
 }
 

@@ -96,6 +96,11 @@ impl Machine for Client {
 }
 
 impl Client {
+    /// The value that a read would return without a request.
+    pub(super) fn cached(&self) -> Option<Option<Write>> {
+        self.kept
+    }
+
     fn begin(&mut self, effects: &mut Effects<Self>) {
         match (self.plan.first(), self.kept) {
             (Some(Operation::Read), Some(value)) => self.finish(Notice::Value(value), effects),

@@ -23,6 +23,7 @@
 //! | CR-4 | a client can know a value that is no longer the newest | |
 
 pub mod client;
+pub(super) mod diagram;
 pub mod message;
 pub mod model;
 pub mod refine;

@@ -2,6 +2,7 @@
 
 use super::{
     client::{self, Next, Operation},
+    diagram,
     model::CachedRegister,
     refine::{History, Party, RefinesRegister},
     server,
@@ -28,6 +29,7 @@ fn scope(name: &'static str, plans: &[&'static [Operation]], cuts: u8) -> InScop
     let mut scope =
         Scope::new(name, SERVERS + clients, Members { servers: SERVERS, server, client }).no_other_timers();
     scope.role = Members::role;
+    scope.call = Some(diagram::label);
     (scope.streams, scope.cuts) = (Some(Streams::of()), cuts);
     scope.timers = [(Member::Client(Next), u8::MAX)].into();
     scope
