@@ -34,6 +34,7 @@ pub mod keys;
 mod liveness;
 pub mod outages;
 pub mod queries;
+mod recent;
 pub mod refine;
 pub mod registry;
 pub mod registry_on_paxos;

@@ -1,5 +1,6 @@
 //! The tests of load balancing: lockstep, random runs, the papers' obligations, and the picker under loom.
 
+mod caches;
 mod chance;
 mod lockstep;
 mod paper;

@@ -8,6 +8,7 @@ use super::{
     history::{History, all},
     machine::{Of, Serving},
 };
+use crate::recent::Recent;
 use quorate::world::{Event, Member, World, WorldModel};
 use quorate_core::balance::{
     Config, Picker,
@@ -21,7 +22,7 @@ use quorate_flat::Set;
 use quorate_machine::{NodeId, Replicated};
 use quorate_spec::words::{named, or_none};
 use quorate_spec::{Claims, Violation};
-use std::{cell::RefCell, collections::BTreeMap, rc::Rc, sync::Arc};
+use std::{rc::Rc, sync::Arc};
 
 type Model<S> = WorldModel<Of<S>, History>;
 type Here<S> = World<Of<S>, History>;
@@ -29,9 +30,6 @@ type Here<S> = World<Of<S>, History>;
 /// Random numbers that together make the picker select every host. The low 32 bits select the first host, so
 /// the values are spread over that range, and there are more values than hosts.
 const RANDOM: [u64; 5] = [0, 1 << 30, 1 << 31, 3 << 30, u32::MAX as u64];
-
-/// The number of balancers that one thread caches.
-const MAX_CACHED: usize = 1_024;
 
 /// Adds the claims about which hosts a client's balancer picks.
 pub fn claims<S: Serving>(claims: &mut Claims<Model<S>>) {
@@ -123,18 +121,12 @@ fn clients<S: Serving>(world: &Here<S>) -> impl Iterator<Item = NodeId> {
 
 /// If `event` delivers a message to a client, the hosts that the client's balancer uses afterwards.
 fn balanced<S: Serving>(event: &Event<Of<S>>, after: &Here<S>) -> Option<Rc<Balanced>> {
-    type Cache = BTreeMap<(u128, NodeId), Option<Rc<Balanced>>>;
     // Eight predicates ask on every step, and the result depends only on the history and the client.
-    thread_local!(static CACHE: RefCell<Cache> = RefCell::default());
+    thread_local!(static BALANCERS: Recent<Option<Rc<Balanced>>> = Recent::new());
     let Event::Deliver(envelope) = event else { return None };
     envelope.message.connection()?;
-    CACHE.with_borrow_mut(|cache| {
-        if cache.len() >= MAX_CACHED {
-            cache.clear();
-        }
-        let entry = cache.entry((after.ghost().digest(), envelope.to));
-        entry.or_insert_with(|| used(after, envelope.to).map(Rc::new)).clone()
-    })
+    BALANCERS
+        .with(|recent| recent.get((after.ghost(), envelope.to), || used(after, envelope.to).map(Rc::new)))
 }
 
 fn used<S: Serving>(world: &Here<S>, client: NodeId) -> Option<Balanced> {

@@ -9,6 +9,7 @@ use crate::queries::{
     planted::Core,
     scopes::{self, InScope},
 };
+use crate::recent::Recent;
 use quorate::{
     engine::fingerprint,
     refine::{Mapping, Refinement, Waiver, Walk},
@@ -38,7 +39,35 @@ pub struct RefinesQueries {
     model: Queries,
     /// For each list of the model, the production query that it stands for.
     lists: Vec<Query>,
+    /// The fingerprint of `lists`, which tells the entries of different mappings in one cache apart.
+    id: u128,
     waived: Vec<Waiver>,
+}
+
+/// All that the mapping reads of an event, besides its node.
+#[derive(Clone, Copy, PartialEq, Hash)]
+enum Cause {
+    Snapshot,
+    Message,
+    Time,
+    Closed { client: NodeId },
+    Other,
+}
+
+impl Cause {
+    fn of(event: &Event<Party>) -> Cause {
+        match event {
+            Event::Deliver(sent) => match sent.message {
+                QueryMessage::Log(sequencer::Message::Snapshot { .. }) => Cause::Snapshot,
+                _ => Cause::Message,
+            },
+            Event::Request { request: Member::Server(ServerRequest::Time(_)), .. } => Cause::Time,
+            Event::Cut { connection } | Event::Close { connection, .. } => {
+                Cause::Closed { client: connection.client }
+            }
+            _ => Cause::Other,
+        }
+    }
 }
 
 /// The claim that the servers and clients of `scope` refine the model.
@@ -64,7 +93,7 @@ pub fn refining(scope: InScope) -> Refining {
     }
     let model =
         Queries { replicas: servers as u8, lists: lists.len() as u8, ..Queries::new(watchers, u8::MAX) };
-    Refinement::new(scopes::model(scope), RefinesQueries { model, lists, waived })
+    Refinement::new(scopes::model(scope), RefinesQueries { model, id: fingerprint(&lists), lists, waived })
 }
 
 impl Mapping for RefinesQueries {
@@ -77,14 +106,30 @@ impl Mapping for RefinesQueries {
 
     fn abstraction(&self, _: &Model, world: &Here) -> State {
         State {
-            log: (0..world.ghost().index).map(|position| self.changes(world, position)).collect(),
+            log: self.log(world),
             replicas: (0..self.model.replicas).map(|replica| self.replica(world, replica)).collect(),
             watchers: (0..self.model.watchers).map(|watcher| self.watcher(world, watcher)).collect(),
         }
     }
 
-    fn view(&self, concrete: &Model, world: &Here) -> u128 {
-        fingerprint(&self.abstraction(concrete, world))
+    fn view(&self, _: &Model, world: &Here) -> u128 {
+        thread_local!(static PARTS: Recent<u128> = Recent::new());
+        let stored = PARTS.with(|recent| {
+            let log = recent.get((self.id, world.ghost()), || fingerprint(&self.log(world)));
+            (0..self.model.replicas).fold(log, |view, replica| {
+                let node = world.node(NodeId(replica.into()));
+                fingerprint(&(
+                    view,
+                    recent.get((self.id, node), || fingerprint(&self.replica(world, replica))),
+                ))
+            })
+        });
+        (0..self.model.watchers)
+            .fold(stored, |view, watcher| fingerprint(&(view, self.watcher(world, watcher))))
+    }
+
+    fn witness_key(&self, _: &Model, _: &Here, event: &Event<Party>) -> Option<u128> {
+        Some(fingerprint(&(event.node(), Cause::of(event))))
     }
 
     fn witness(
@@ -95,21 +140,19 @@ impl Mapping for RefinesQueries {
         after: &Here,
         walk: &mut Walk<'_, Queries>,
     ) {
+        let (node, cause) = (event.node(), Cause::of(event));
         for position in before.ghost().index..after.ghost().index {
             walk.take(Action::Append { changes: self.changes(after, position) });
         }
-        if let Some(replica) =
-            event.node().map(|node| node.0 as u8).filter(|node| *node < self.model.replicas)
-        {
+        if let Some(replica) = node.map(|node| node.0 as u8).filter(|node| *node < self.model.replicas) {
             let [from, length] = [before, after].map(|world| server(world, replica).log().applied() as u8);
-            let is_snapshot = matches!(event, Event::Deliver(sent) if matches!(sent.message, QueryMessage::Log(sequencer::Message::Snapshot { .. })));
-            if is_snapshot && from != length {
+            if cause == Cause::Snapshot && from != length {
                 walk.take(Action::Install { replica, length });
             } else {
                 (from..length).for_each(|_| walk.take(Action::Apply { replica }));
             }
         }
-        (0..self.model.watchers).for_each(|watcher| self.follow(watcher, event, after, walk));
+        (0..self.model.watchers).for_each(|watcher| self.follow(watcher, (node, cause), after, walk));
     }
 
     fn same(&self, wanted: &Action, named: &Action) -> bool {
@@ -128,6 +171,10 @@ impl Mapping for RefinesQueries {
 impl RefinesQueries {
     fn client(&self, watcher: u8) -> NodeId {
         NodeId((self.model.replicas + watcher).into())
+    }
+
+    fn log(&self, world: &Here) -> Vec<[bool; LISTS]> {
+        (0..world.ghost().index).map(|position| self.changes(world, position)).collect()
     }
 
     fn changes(&self, world: &Here, position: u64) -> [bool; LISTS] {
@@ -152,23 +199,28 @@ impl RefinesQueries {
         Watcher { known: Index(client.known() as u8), call }
     }
 
-    /// Takes the model actions that `event` implies for one watcher. A query may end without an answer only
+    /// Takes the model actions that an event at `node` implies for one watcher. A query may end without an answer only
     /// if its connection is cut or it times out at its server.
-    fn follow(&self, watcher: u8, event: &Event<Party>, after: &Here, walk: &mut Walk<'_, Queries>) {
+    fn follow(
+        &self,
+        watcher: u8,
+        (node, cause): (Option<NodeId>, Cause),
+        after: &Here,
+        walk: &mut Walk<'_, Queries>,
+    ) {
         let was = walk.state().watchers[usize::from(watcher)].call;
-        let (now, is_own) = (self.watcher(after, watcher).call, event.node() == Some(self.client(watcher)));
-        let is_time = matches!(event, Event::Request { request: Member::Server(ServerRequest::Time(_)), .. });
-        let is_over = is_time
-            && event.node().is_some_and(
+        let (now, is_own) = (self.watcher(after, watcher).call, node == Some(self.client(watcher)));
+        let is_over = cause == Cause::Time
+            && node.is_some_and(
                 |node| matches!(was, Call::Asking(at) | Call::Waiting(at) if node.0 == u16::from(at)),
             );
-        match (was, event) {
+        match (was, cause) {
             _ if was == now => return,
             (Call::Idle, _) => {}
-            (Call::Answered(_), Event::Deliver(_)) if is_own => walk.take(Action::Hear { watcher }),
-            (_, Event::Cut { connection } | Event::Close { connection, .. })
-                if connection.client == self.client(watcher) =>
-            {
+            (Call::Answered(_), Cause::Message | Cause::Snapshot) if is_own => {
+                walk.take(Action::Hear { watcher })
+            }
+            (_, Cause::Closed { client }) if client == self.client(watcher) => {
                 walk.take(Action::Leave { watcher })
             }
             _ if is_over => walk.take(Action::Leave { watcher }),

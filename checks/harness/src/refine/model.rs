@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     engine::fingerprint,
-    expansion::PerState,
+    expansion::{Expansion, PerState},
     stated,
     world::{Memo, mix},
 };
@@ -16,10 +16,11 @@ use quorate_spec::{Claim, Claims, Kind, Shape, Spec};
 use stateright::Model;
 use std::{
     borrow::Cow,
+    collections::HashSet,
     fmt,
     rc::Rc,
     sync::{
-        Arc,
+        Arc, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
     },
 };
@@ -64,7 +65,7 @@ pub struct Refinement<R: Mapping> {
     allowed: Allowed,
     /// The fingerprints of the distinct abstract states in `images`. Several cache entries may hold the same
     /// state.
-    different: Memo<()>,
+    different: Mutex<HashSet<u128>>,
     /// The number of different abstract states reached before the cache was last cleared.
     met: AtomicU64,
     /// One counter for each kind of specification action, then one for stutters, then one for all steps.
@@ -113,7 +114,7 @@ impl<R: Mapping> Refinement<R> {
             images: Memo::default(),
             current: PerState::default(),
             allowed: Allowed::default(),
-            different: Memo::default(),
+            different: Mutex::default(),
             met: AtomicU64::new(0),
             tally,
             tried: AtomicU64::new(0),
@@ -139,10 +140,14 @@ impl<R: Mapping> Refinement<R> {
 
     /// Clears the cache of abstract states. They are computed again when needed.
     pub fn forget(&self) {
-        self.met.fetch_max(self.different.len() as u64, Relaxed);
+        self.met.fetch_max(self.different().len() as u64, Relaxed);
         self.allowed.clear();
         self.images.clear();
-        self.different.clear();
+        *self.different() = HashSet::new();
+    }
+
+    fn different(&self) -> MutexGuard<'_, HashSet<u128>> {
+        self.different.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Resets all counts.
@@ -170,7 +175,7 @@ impl<R: Mapping> Refinement<R> {
             hits: hits.collect(),
             stutters: self.tally.total(self.kinds.len()),
             steps: self.tally.total(self.kinds.len() + 1),
-            image: self.met.load(Relaxed).max(self.different.len() as u64),
+            image: self.met.load(Relaxed).max(self.different().len() as u64),
             waived: self.mapping.waived(),
         }
     }
@@ -278,7 +283,7 @@ impl<R: Mapping> Refinement<R> {
         self.images.get_or_with_hit(view, || {
             let model = self.mapping.specification();
             let state = self.mapping.abstraction(&self.concrete, state);
-            self.different.get_or(fingerprint(&state), || ());
+            self.different().insert(fingerprint(&state));
             let claims = self.claims.as_slice();
             let broken = IndexSet::of(claims, |claim| match claim.shape() {
                 Shape::Always(says) | Shape::Sometimes(says) => !says.holds(model, &state),
@@ -321,7 +326,7 @@ impl<R: Mapping> Refinement<R> {
             .map(|key| mix(mix(mix(0, key), *from), view));
         // The cache must not hide the steps that `view_is_complete` samples.
         let is_sampled = self.tried.load(Relaxed) < TRIED || view.is_multiple_of(256);
-        let key = key.filter(|_| !is_sampled);
+        let key = key.filter(|_| !is_sampled && Expansion::is_active());
         if let Some(counters) = key.and_then(|key| self.allowed.get(key)) {
             counters.for_each(|counter| self.tally.raise(counter));
             return true;
