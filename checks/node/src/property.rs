@@ -180,10 +180,11 @@ fn no_expired_session_is_connected(model: &Model, world: &State) -> Result<(), S
     let history = world.ghost();
     match history.connections.open().find(|(_, session)| history.expired.contains(session)) {
         Some((on, session)) => Err(format!(
-            "session {} has expired, but the server of {} keeps its connection open, so the client still \
-         relies on the session",
+            "the leader has expired session {} of {} for lack of heartbeats, but {} has not timed it out, and \
+             keeps the client's connection open",
             session.0,
-            model.scope().name_of(on.client)
+            model.scope().name_of(on.client),
+            history.connections.server(on).map_or_else(String::new, |server| model.scope().name_of(server))
         )),
         None => Ok(()),
     }

@@ -252,7 +252,7 @@ pub fn silent() -> Checked {
 pub fn paused() -> Checked {
     checked(
         observed("paused", &[at(FOLLOWER, &[])], 6),
-        "as silent, but the observer may pause: then its client stays connected after the session has expired",
+        "the server of a silent client may pause: then the client stays connected after its session has expired",
         &[lease],
     )
 }

@@ -4,4 +4,5 @@ mod checking;
 mod exported;
 mod page;
 mod quorate;
+mod reasons;
 mod tracing;

@@ -68,6 +68,7 @@ pub mod election;
 pub mod log;
 pub mod naive;
 mod ranks;
+mod reasons;
 pub mod reconfiguration;
 pub mod replication;
 pub mod single_decree;

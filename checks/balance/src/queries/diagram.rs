@@ -34,8 +34,10 @@ pub fn marks(
 pub fn call<M: Debug>(message: &QueryMessage<M>) -> String {
     match message {
         QueryMessage::Log(message) => first_word(message),
-        QueryMessage::Ask(_, ask) => format!("Ask after {}", ask.after),
-        QueryMessage::Reply(_, Reply::Changed { answer, .. }) => format!("Answer {}", answer.index()),
+        QueryMessage::Ask(_, ask) => format!("Query for a result after index {}", ask.after),
+        QueryMessage::Reply(_, Reply::Changed { answer, .. }) => {
+            format!("Answer with index {}", answer.index())
+        }
         QueryMessage::Reply(_, Reply::Unchanged) => "Unchanged".to_owned(),
         QueryMessage::Reply(_, Reply::Behind) => "Behind".to_owned(),
         QueryMessage::Closed(_) => "Closed".to_owned(),
@@ -57,7 +59,7 @@ pub fn ask(request: &Member<ServerRequest, ()>) -> String {
             other => first_word(other).to_lowercase(),
         },
         Member::Server(ServerRequest::Execute(Command::Sync)) => "sync".to_owned(),
-        Member::Server(ServerRequest::Time(ms)) => format!("time {ms}"),
+        Member::Server(ServerRequest::Time(ms)) => format!("advance its clock to {ms} ms"),
         Member::Client(()) => "act".to_owned(),
     }
 }

@@ -33,9 +33,13 @@ pub fn called(call: &Call) -> String {
     };
     match call {
         Call::Request(..) => format!("request {request} to host {to}"),
-        Call::End(_, _, None) => format!("answer of host {to} to request {request}"),
-        Call::End(_, _, Some(Failure::Unreached)) => format!("request {request} not sent to host {to}"),
-        Call::End(_, _, Some(_)) => format!("failure of request {request} at host {to}"),
+        Call::End(_, _, None) => format!("outcome of request {request} at host {to}: answered"),
+        Call::End(_, _, Some(Failure::Unreached)) => {
+            format!("outcome of request {request} at host {to}: connection failed")
+        }
+        Call::End(_, _, Some(_)) => {
+            format!("outcome of request {request} at host {to}: failed after it was sent")
+        }
     }
 }
 

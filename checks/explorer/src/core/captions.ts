@@ -32,7 +32,7 @@ const labels = (messages: Message[]): string => few([...new Set(messages.map((m)
 function sends(trace: Trace, i: number, words: string): Phrase[] {
   const sent = trace.messages.filter((m) => m.sent === i);
   const implicit = sent.filter((m) => isImplicit(trace, m));
-  const unnamed = sent.filter((m) => !isImplicit(trace, m) && !words.includes(m.kind || m.label) && !sent.some((other) => other.label === m.label && other.recv.length > 0));
+  const unnamed = sent.filter((m) => !isImplicit(trace, m) && !words.includes(m.kind || m.label) && !words.includes(m.label) && !sent.some((other) => other.label === m.label && other.recv.length > 0));
   const others = [...new Set(implicit.map((m) => m.src))].map((src) => `${actorName(trace, src)} ${i === 0 ? "has sent" : "sends"} ${labels(implicit.filter((m) => m.src === src))}`);
   return phrases("note", [...(unnamed.length > 0 ? [`sends ${labels(unnamed)}`] : []), ...others]);
 }

@@ -100,7 +100,7 @@ export function message(trace: Trace, id: string | undefined): Message | undefin
 export function stepWords(trace: Trace, i: number): string {
   const step = trace.steps[i];
   if (step === undefined) return "";
-  if (i === 0) return "initial state";
+  if (i === 0) return trace.check.engine === "quorate induction" && trace.length > 1 ? "assumed state: it satisfies the invariant, but may be unreachable" : "initial state";
   const got = message(trace, step.recv);
   if (got) return received(trace, step, got);
   const words = step.fault !== undefined && !step.label.toLowerCase().includes(step.fault.toLowerCase()) ? `${step.label} (${step.fault})` : step.label;
@@ -110,12 +110,16 @@ export function stepWords(trace: Trace, i: number): string {
   return isNamed ? words : `${name}: ${words}`;
 }
 
-// Describes a receive step. The model's own label is used if it starts with the actor's name; the sender is
-// then appended if the label omits it.
+// Describes a receive step. The model's own label is kept unless it only names the message or the action. The
+// sender is added if the label omits it.
 function received(trace: Trace, step: Step, got: Message): string {
   const me = actorName(trace, step.actor ?? got.dst);
   const from = actorName(trace, got.src);
-  if (!step.label.toLowerCase().startsWith(`${me.toLowerCase()} `)) return `${me} receives ${got.label} from ${from}`;
+  if (step.label.startsWith("receives ")) return `${me} ${step.label}${step.label.includes(from) ? "" : ` (from ${from})`}`;
+  if (!step.label.toLowerCase().startsWith(`${me.toLowerCase()} `)) {
+    const addsNothing = !step.label.includes(" ") || step.label.includes(got.label);
+    return `${me} receives ${got.label} from ${from}${addsNothing ? "" : `: ${step.label}`}`;
+  }
   if (step.label.includes(from) && from !== me) return step.label;
   return `${step.label} (from ${from})`;
 }

@@ -128,7 +128,7 @@ function Sentence({ t }: { t: Trace }) {
         <Fact name="Run">
           {sentence(origin(t))}{" "}
           {!open && loop.value === null && <Linked t={t} text={`${isEnd(t) ? "Nothing more can happen after" : c.verdict === "reached" ? "The goal is reached at" : c.verdict === "panicked" ? "The code panics after" : "The property fails at"} step ${at}.`} />}
-          {c.expect === "violated" && c.unmet === undefined && " The check expects this."}
+          {c.expect === "violated" && c.unmet === undefined && " The check is meant to find this violation."}
           {point(t)}
         </Fact>
       </dl>

@@ -8,6 +8,7 @@ import { plain } from "../../src/core/debug.ts";
 import { fromJson, type Step, type Trace } from "../../src/core/itf.ts";
 import { isCut, lineFor, LINES, stepShort, widthForLabels, wrap } from "../../src/core/labels.ts";
 import { placeWords, reading } from "../../src/core/places.ts";
+import { stepWords } from "../../src/core/words.ts";
 import { load, names } from "./fixtures.ts";
 import { Random } from "./random.ts";
 
@@ -42,6 +43,14 @@ test("a short label omits the actor's name and the word receives", () => {
   const messages = [{ id: "m0", kind: "Agree", label: "Agree 1", src: "a0", dst: "l0", sent: 0, recv: 1 }];
   const t = run({ actors, messages, steps: [{}, { actor: "l0", recv: "m0", label: "learner 0 receives Agree 1 and has learned 1" }, { actor: "a0", label: "replica 0 takes a snapshot" }, { actor: "l1", recv: "m0", label: "Deliver" }] });
   assert.deepEqual(t.steps.slice(1).map((step) => stepShort(t, step as Step)), ["Agree 1, has learned 1", "takes a snapshot", "Agree 1"]);
+});
+
+test("a step that receives a message keeps what its label adds", () => {
+  const messages = [{ id: "m0", kind: "Agree", label: "Agree 1", src: "a0", dst: "l0", sent: 0, recv: 1 }];
+  const words = (label: string): string => stepWords(run({ actors, messages, steps: [{}, { actor: "l0", recv: "m0", label }, {}, {}] }), 1);
+  assert.equal(words("learns value 1"), "learner 0 receives Agree 1 from acceptor 0: learns value 1");
+  assert.equal(words("receives Agree 1; has learned 1"), "learner 0 receives Agree 1; has learned 1 (from acceptor 0)");
+  assert.equal(words("Deliver"), "learner 0 receives Agree 1 from acceptor 0");
 });
 
 const check = { verdict: "violated", property: "P", at: 3 };

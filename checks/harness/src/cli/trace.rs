@@ -101,13 +101,8 @@ fn print_steps(trace: &Trace, hide: &[String], out: &mut Out<'_>, paint: Paint) 
         });
         let violated: Vec<String> =
             violated.map(|row| paint.bad(&format!("  ✗ {}", titled(&row.name, &row.text)))).collect();
-        let label = if step.label.is_empty() { &step.kind } else { &step.label };
-        let actor = harness.actors.iter().find(|actor| Some(&actor.id) == step.actor.as_ref());
-        // Omit the actor's name if the label already begins with it.
-        let actor = actor.filter(|actor| !label.starts_with(&actor.name));
-        let actor = actor.map_or_else(String::new, |actor| format!("{}: ", actor.name));
         loop_heading(trace, index).into_iter().for_each(|heading| out.line(paint.strong(heading)));
-        out.line(format!("{index:>4}  {actor}{label}{}", violated.concat()));
+        out.line(format!("{index:>4}  {}{}", harness.caption(step), violated.concat()));
         for change in before.iter().flat_map(|before| step_changes(before, &state, hide)) {
             out.line(paint.faint(&format!("        {change}")));
         }

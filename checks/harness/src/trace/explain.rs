@@ -274,7 +274,7 @@ pub(super) fn describe(trace: &Trace) -> String {
     let Some(harness) = &trace.harness else { return String::new() };
     let (check, steps) = (&harness.check, &harness.steps);
     let step = |at: usize| match steps.get(at) {
-        Some(step) if at > 0 && !step.label.is_empty() => format!("step {at}, {}", step.label),
+        Some(step) if at > 0 && !step.label.is_empty() => format!("step {at}, {}", harness.caption(step)),
         _ => "the first state".to_owned(),
     };
     let (property, title) = (&check.property, titled(&check.property, &check.text));

@@ -18,7 +18,7 @@ pub const SCHEMA: &str = "protocol-trace/1";
 
 /// The key in [`Harness::extra`] that holds the version of labels and sentences, and the current version.
 /// Increase the version whenever these texts or a trigger change: `replay` then tolerates that in older files.
-pub(super) const WORDING: (&str, u64) = ("wording", 5);
+pub(super) const WORDING: (&str, u64) = ("wording", 6);
 
 /// The variable that holds the kind of the action taken, as Quint names it.
 pub const ACTION_TAKEN: &str = "mbt::actionTaken";
@@ -88,6 +88,16 @@ pub struct Harness {
     /// `fairness`, a deadlock's `waits`, and the fields that the explorer adds on request (`risk`, `risk_method`, `rust_test` and `notices`).
     #[serde(flatten)]
     pub extra: Map<String, Value>,
+}
+
+impl Harness {
+    /// The step's label, after the name of its actor unless the label begins with that.
+    pub(crate) fn caption(&self, step: &Step) -> String {
+        let label = if step.label.is_empty() { &step.kind } else { &step.label };
+        let actor = self.actors.iter().find(|actor| Some(&actor.id) == step.actor.as_ref());
+        let actor = actor.filter(|actor| !label.starts_with(&actor.name));
+        actor.map_or_else(|| label.clone(), |actor| format!("{}: {label}", actor.name))
+    }
 }
 
 /// The check that produced a run: its model, its property and its result.

@@ -34,7 +34,7 @@ pub(crate) fn markdown(trace: &Trace, hide: &[String]) -> String {
         if let Some(heading) = loop_heading(trace, index) {
             let _ = writeln!(out, "\n**{heading}**\n");
         }
-        let _ = writeln!(out, "{index}. {} {}", escaped(&step.label), violated.join(" "));
+        let _ = writeln!(out, "{index}. {} {}", escaped(&harness.caption(step)), violated.join(" "));
         for change in before.iter().flat_map(|before| step_changes(before, &state, hide)) {
             let _ = writeln!(out, "{}- {}", indent(index), code(&change.to_string()));
         }

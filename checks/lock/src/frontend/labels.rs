@@ -7,7 +7,7 @@ use quorate_core::lock::{
 };
 use std::fmt::Debug;
 
-/// The label of a message, such as `1: create /lock-` for a client's first request and `Reply 1` for its
+/// The label of a message, such as `1: create /lock-` for a client's first request and `Reply to request 1` for its
 /// reply.
 pub fn call<M: Debug>(line: &FrontendMessage<M>) -> String {
     match line {
@@ -20,9 +20,9 @@ pub fn call<M: Debug>(line: &FrontendMessage<M>) -> String {
         }
         FrontendMessage::Welcome(_, ConnectResponse::Over) => "Session over".to_owned(),
         FrontendMessage::Call(_, call) => format!("{}: {}", call.xid, client_request(&call.wish)),
-        FrontendMessage::Reply(_, reply) => format!("Reply {}", reply.xid),
+        FrontendMessage::Reply(_, reply) => format!("Reply to request {}", reply.xid),
         FrontendMessage::Event(_, Event::Changed(change)) => {
-            format!("{} {}", first_word(change), change.path())
+            format!("Watch event ({}) for {}", first_word(change).to_lowercase(), change.path())
         }
         FrontendMessage::Event(_, event) => first_word(event),
         FrontendMessage::Closed(_) => "Closed".to_owned(),

@@ -266,10 +266,8 @@ fn why_open(run: &Violation<WorldModel<Server, ()>>) -> Option<String> {
     let keeps = |server: &Server| server.tree.session(DEAD).is_some() || server.tree.node(NODE).is_some();
     let servers = [ORDERER, OTHER].into_iter().filter(|id| world.machine(*id).is_none_or(keeps));
     Some(format!(
-        "the client of session {} is dead, and only that of session {} sends heartbeats, but session {} \
+        "the client of session {} is dead, so a server must not forward heartbeats for it, but the session \
          with its node {NODE} is never removed at {}",
-        DEAD.0,
-        ALIVE.0,
         DEAD.0,
         named("server", servers)
     ))

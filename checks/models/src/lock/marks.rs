@@ -21,10 +21,9 @@ pub(super) fn of_recipe(
         if old.phase != new.phase && matches!(new.phase, Phase::Asked(_)) {
             marks.push(Mark::Called { id: id.clone(), actor: actor.clone(), label: "lock".to_owned() });
         }
-        let token = if let Phase::Holding(token) = new.phase { Some(token.0) } else { None };
-        marks.extend(token.map(|token| Mark::Returned { id, result: format!("token {token}") }));
-        marks
-            .push(Mark::Becomes { actor, what: token.map(|token| format!("holds the lock, token {token}")) });
+        let node = if let Phase::Holding(node) = new.phase { Some(node.0) } else { None };
+        marks.extend(node.map(|_| Mark::Returned { id, result: "granted".to_owned() }));
+        marks.push(Mark::Becomes { actor, what: node.map(|node| format!("holds the lock, node {node}")) });
     }
     marks
 }

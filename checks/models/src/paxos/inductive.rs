@@ -19,7 +19,7 @@ pub(super) fn register(registry: &mut Registry) {
 
 #[inline]
 fn inductive(invariant: StateFn<Voting>) -> Inductive<Voting> {
-    let text = "SafeAt: an invariant that implies SafeAt holds initially, and every step preserves it";
+    let text = "induction for SafeAt: every step from any state that satisfies the invariant preserves it";
     Inductive::new(PROTOCOL, "voting", Voting, invariant, || Box::new(State::all()))
         .property("PX-S10", text)
         .typed(property::type_ok)

@@ -58,6 +58,11 @@ impl Connections {
         self.all.iter().filter_map(|(on, traffic)| traffic.server.and(traffic.session).map(|id| (*on, id)))
     }
 
+    /// The server of a connection that has not ended there.
+    pub(crate) fn server(&self, on: Connection) -> Option<NodeId> {
+        self.all.get(&on)?.server
+    }
+
     pub(crate) fn is_all_answered(&self) -> bool {
         self.all.values().all(|traffic| traffic.unanswered.is_empty())
     }

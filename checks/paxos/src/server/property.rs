@@ -196,7 +196,11 @@ fn takes_effect_once<A: Workload>(step: &Step<A>) -> Result<(), String> {
         return Ok(());
     }
     let Some(server) = step.event.node().and_then(|id| server(step.after, id)) else { return Ok(()) };
-    server.state().executed_twice().map_or(Ok(()), |command| Err(format!("{command} took effect twice")))
+    server.state().executed_twice().map_or(Ok(()), |command| {
+        Err(format!(
+            "{command} took effect twice: after this step, the state of this server contains it twice"
+        ))
+    })
 }
 
 /// Whether the server at which the event happens executes a slot, or restores state that was executed

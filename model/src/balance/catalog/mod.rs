@@ -108,11 +108,15 @@ impl Spec for Catalog {
         vec![Actor { id: LANE.to_owned(), name: LANE.to_owned(), role: LANE.to_owned() }]
     }
 
-    fn picture(&self, _: &State, action: &Action, _: &State) -> Diagram {
+    fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
+        let operation = |(at, operation): (u32, &Operation)| {
+            let number = if action.len() > 1 { format!("({}) ", at + 1) } else { String::new() };
+            format!("{number}{operation}{}", if after.refused.contains(&at) { ": refused" } else { "" })
+        };
         Diagram {
             actor: Some(LANE.to_owned()),
             kind: self.kind(action).to_string(),
-            label: list(action),
+            label: list((0..).zip(action).map(operation)),
             ..Diagram::default()
         }
     }

@@ -20,7 +20,7 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
             let which = if *is_behind { "previous" } else { "newest" };
             let considers = match hosts[..] {
                 [] => "finds no host".to_owned(),
-                _ => format!("considers {}", hosts.iter().map(name).collect::<Vec<_>>().join(", ")),
+                _ => format!("will pick among {}", hosts.iter().map(name).collect::<Vec<_>>().join(", ")),
             };
             (lane(*request), format!("{considers} in the {which} snapshot"))
         }
@@ -29,7 +29,7 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
             Request::Chosen(host) => (lane(*request), format!("chooses {}", name(host))),
             _ => (lane(*request), "chooses nothing".to_owned()),
         },
-        Action::Count { request } => (lane(*request), "is counted as in flight".to_owned()),
+        Action::Count { request } => (lane(*request), started(at(*request), after)),
         Action::Finish { request } => (lane(*request), "is answered".to_owned()),
         Action::Fail { request } => (lane(*request), "fails".to_owned()),
         Action::Abandon { request } => (lane(*request), "is abandoned by its client".to_owned()),
@@ -37,13 +37,25 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
         Action::Health { host } => {
             let is_healthy = after.newest[usize::from(host.0)].is_healthy;
             let now = if is_healthy { "healthy" } else { "unhealthy" };
-            ("p".to_owned(), format!("{} is {now}", name(host)))
+            ("p".to_owned(), format!("marks {} as {now} in a new snapshot", name(host)))
         }
-        Action::Drain { host } => ("p".to_owned(), format!("{} is draining", name(host))),
+        Action::Drain { host } => {
+            ("p".to_owned(), format!("marks {} as draining in a new snapshot", name(host)))
+        }
         Action::Tick => ("p".to_owned(), "the clock ticks".to_owned()),
         Action::Announce => ("p".to_owned(), "announces the snapshot".to_owned()),
     };
     Diagram { actor: Some(actor), kind: kind(action).to_string(), label, ..Diagram::default() }
+}
+
+/// The label of a `Count` step.
+fn started(request: &Request, after: &State) -> String {
+    let Request::Running(host) = request else { return "starts".to_owned() };
+    format!(
+        "starts on {}, whose in-flight counter is then {}",
+        name(host),
+        after.in_flight[usize::from(host.0)]
+    )
 }
 
 /// The label of a `Read` step: the load that was read last.

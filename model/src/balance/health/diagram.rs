@@ -12,19 +12,31 @@ pub(super) fn actors() -> Vec<Actor> {
 }
 
 /// The diagram of one step.
-pub(super) fn picture(model: &Check, action: &Action, after: &State) -> Diagram {
+pub(super) fn picture(model: &Check, before: &State, action: &Action, after: &State) -> Diagram {
     let kind = model.kind(action).to_string();
     let now = after.status.map_or("unregistered", status_name);
     let (actor, label) = match action {
-        Action::Register { incarnation, status } => (
-            "registry",
-            format!("has registration {incarnation} as {}; the status is {now}", status_name(*status)),
-        ),
+        Action::Register { incarnation, status } => {
+            let (status, again) =
+                (status_name(*status), if *incarnation <= before.incarnation { " again" } else { "" });
+            (
+                "registry",
+                format!(
+                    "announces registration {incarnation}{again}, as {status}; the check's status is {now}"
+                ),
+            )
+        }
         Action::Remove { incarnation } => ("registry", format!("has ended registration {incarnation}")),
         Action::Restart => ("check", "restarts".to_owned()),
         Action::Probe => ("check", format!("sends probe {}", after.sent)),
-        Action::Count { result, .. } => {
-            ("check", format!("records a {} result; the status is {now}", status_name(*result)))
+        Action::Count { probe, result } => {
+            let what = match (probe, status_name(*result)) {
+                (Some(_), _) if model.reports => "a TTL deadline expires".to_owned(),
+                (Some(probe), result) => format!("records the {result} result of probe {probe}"),
+                (None, result) => format!("records a {result} report, which sets a new TTL deadline"),
+            };
+            let held = if model.is_held(after) { ", and flap damping holds it" } else { "" };
+            ("check", format!("{what}; the status is {now}{held}"))
         }
         Action::Calm => ("check", "resets the flap count".to_owned()),
         Action::Reap => ("check", "requests the removal of the instance".to_owned()),

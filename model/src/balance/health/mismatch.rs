@@ -27,10 +27,13 @@ pub(super) fn refusal(model: &Check, state: &State, action: &Action) -> Option<S
             "an unregistered instance is checked".to_owned()
         }
         Action::Count { probe: Some(set), .. } if model.reports => format!(
-            "an outdated TTL deadline counts as a failure: it was set after {}, and the check has had {} \
-         by now",
+            "the TTL deadline that was set after {} counts as a failure, although result {} has replaced it",
             plural(set, "result"),
             state.results.len()
+        ),
+        Action::Count { probe: Some(probe), .. } if !state.is_awaited => format!(
+            "the late result of probe {probe} is counted, although the check of registration {} is not waiting for a probe",
+            state.incarnation
         ),
         Action::Count { .. } => format!(
             "the late result of an earlier probe is counted, although the check is waiting for {awaited}"

@@ -191,7 +191,7 @@ impl Spec for Check {
         diagram::actors()
     }
 
-    fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
-        diagram::picture(self, action, after)
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(self, before, action, after)
     }
 }

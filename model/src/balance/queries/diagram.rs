@@ -2,8 +2,11 @@
 
 use super::Queries;
 use super::action::Action;
-use super::state::{Call, LISTS, State};
-use quorate_spec::{Actor, Diagram, Spec};
+use super::state::{Call, Index, LISTS, State};
+use quorate_spec::{
+    Actor, Diagram, Spec,
+    words::{list, named, plural},
+};
 
 /// The diagram's lanes: the replicas and the watchers.
 pub(super) fn actors(model: &Queries) -> Vec<Actor> {
@@ -21,17 +24,24 @@ pub(super) fn picture(model: &Queries, before: &State, action: &Action, after: &
     let now = |watcher: u8| after.watchers[usize::from(watcher)];
     let label = match *action {
         Action::Append { changes } => {
-            let lists: Vec<usize> = (0..LISTS).filter(|list| changes[*list]).collect();
-            format!("entry {} changes the lists {lists:?}", before.log.len())
+            let lists = named("list", (0..LISTS).filter(|list| changes[*list]));
+            format!("the log gets {}, which changes {lists}", entry(before.log.len() as u8))
         }
         Action::Apply { replica } => {
-            format!("applies entry {}", before.replicas[usize::from(replica)].applied)
+            format!("applies {}", entry(before.replicas[usize::from(replica)].applied))
         }
-        Action::Install { length, .. } => format!("installs the state before entry {length}"),
+        Action::Install { replica, length } => {
+            let indices = after.replicas[usize::from(replica)].indices.iter().take(model.lists.into());
+            let indices =
+                list(indices.enumerate().map(|(at, index)| format!("list {at} has index {}", index.0)));
+            format!("installs the snapshot after {}, in which {indices}", plural(length, "entry"))
+        }
         Action::Ask { replica, .. } => format!("queries replica {replica}"),
-        Action::Look { watcher } => match now(watcher).call {
-            Call::Answered(index) => format!("is sent the result with index {}", index.0),
-            _ => "has to wait".to_owned(),
+        Action::Look { watcher } => match (before.watchers[usize::from(watcher)].call, now(watcher).call) {
+            (Call::Asking(at) | Call::Waiting(at), Call::Answered(index)) => {
+                format!("is sent the result with index {} by replica {at}", index.0)
+            }
+            _ => "has to wait for a change".to_owned(),
         },
         Action::Hear { watcher } => format!("receives the result with index {}", now(watcher).known.0),
         Action::Leave { .. } => "abandons its query".to_owned(),
@@ -45,4 +55,8 @@ pub(super) fn picture(model: &Queries, before: &State, action: &Action, after: &
         | Action::Leave { watcher } => Some(format!("watcher{watcher}")),
     };
     Diagram { actor, kind: model.kind(action).to_string(), label, ..Diagram::default() }
+}
+
+fn entry(position: u8) -> String {
+    format!("entry {position} (index {})", Index::of(position).0)
 }

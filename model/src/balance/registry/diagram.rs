@@ -17,26 +17,33 @@ pub(super) fn actors(model: &Registry) -> Vec<Actor> {
 pub(super) fn picture(action: &Action, after: &State) -> Diagram {
     let with = |is_tagged: &bool| if *is_tagged { "with the tag" } else { "without the tag" };
     let (instance, what) = match action {
-        Action::Register { instance, is_tagged, seen } => (
-            instance,
-            format!("is registered {}, by an owner that has seen index {}", with(is_tagged), seen.0),
-        ),
+        Action::Register { instance, is_tagged, seen } => {
+            (instance, format!("asks to be registered {}, as of index {}", with(is_tagged), seen.0))
+        }
         Action::Deregister { instance, registration: None } => (instance, "is removed".to_owned()),
         Action::Deregister { instance, registration: Some(registration) } => {
             (instance, format!("is removed, if registration {} is current", registration.0))
         }
         Action::Report { instance, registration, number, is_passing } => {
-            let result = if *is_passing { "passes" } else { "fails" };
+            let result = if *is_passing { "passing" } else { "failing" };
             let (number, registration) = (number.0, registration.0);
-            (instance, format!("{result} check {number} of registration {registration}"))
+            (instance, format!("reports its check {number} as {result}, for registration {registration}"))
         }
         Action::Maintain { instance, is_on: true } => (instance, "is taken out of service".to_owned()),
         Action::Maintain { instance, is_on: false } => (instance, "is put back into service".to_owned()),
     };
-    let outcome = match after.reply {
-        Some(Reply::Unknown) => ": no such instance or registration",
-        Some(Reply::Stale) => ": refused as stale",
-        Some(Reply::Registered | Reply::Done) | None => "",
+    let (at, now) = (usize::from(*instance), after.now.0);
+    let outcome = match (after.reply, after.records[at]) {
+        (Some(Reply::Unknown), None) if after.removed[at] == after.now => {
+            format!(": it is not registered yet, but the removal is recorded at index {now}")
+        }
+        (Some(Reply::Unknown), _) => ": no such instance or registration".to_owned(),
+        (Some(Reply::Stale), _) => ": refused as stale".to_owned(),
+        (_, Some(record)) => {
+            let health = if record.is_passing { "passing" } else { "not passing" };
+            format!("; at index {now} it has registration {}, and is {health}", record.registration.0)
+        }
+        (_, None) => format!("; at index {now} it is not registered"),
     };
     let (kind, label) = (kind(action).to_string(), format!("{what}{outcome}"));
     Diagram { actor: Some(format!("i{instance}")), kind, label, ..Diagram::default() }

@@ -26,8 +26,8 @@ pub(super) fn refusal(state: &State, action: &Action) -> Option<String> {
         Action::End { request, fate: Fate::Running } => {
             let host = state.requests.get(usize::from(request))?.running()?;
             Some(format!(
-                "the attempt of request {request} on host {} is ended, although that attempt has neither \
-         failed nor been answered",
+                "the attempt of request {request} on host {} is ended by this step, although that attempt has \
+         neither failed nor been answered",
                 host.0
             ))
         }

@@ -40,7 +40,7 @@ mod step;
 
 use action::Action;
 use planted::Defect;
-use quorate_spec::{Claims, Kind, Spec};
+use quorate_spec::{Claims, Diagram, Kind, Spec, words::list};
 use state::{Host, State};
 use stateright::{Model, Property};
 
@@ -115,6 +115,12 @@ impl Spec for Schedule {
 
     fn claims(&self, claims: &mut Claims<Self>) {
         property::claims(claims);
+    }
+
+    fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
+        let host = after.last.map_or("no host".to_owned(), |host| format!("host {host}"));
+        let label = format!("the pick returns {host}; the hosts' credits are now {}", list(&after.credits));
+        Diagram { kind: self.kind(action).to_string(), label, ..Diagram::default() }
     }
 }
 

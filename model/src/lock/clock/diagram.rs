@@ -28,8 +28,8 @@ fn ordered(entry: Entry) -> String {
     match entry {
         Entry::Open => "the session begins".to_owned(),
         Entry::Write => "the session writes".to_owned(),
-        Entry::Lead(server) => format!("{} becomes leader", lane(server)),
-        Entry::Expire { reign, .. } => format!("the expiry that was proposed in term {reign}"),
+        Entry::Lead(server) => format!("server {} becomes leader", server.0),
+        Entry::Expire { reign, .. } => format!("appends the expiry that was proposed in term {reign}"),
     }
 }
 

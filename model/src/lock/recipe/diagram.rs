@@ -26,10 +26,10 @@ pub(super) fn picture(model: &Recipe, action: &Action, after: &State) -> Diagram
         Action::Write(client) => (lane(client), "writes to the guarded resource".to_owned()),
         Action::Release(client) => (lane(client), "releases the lock".to_owned()),
         Action::Expire(client) => {
-            (server_lane(after.leader), format!("ends the session of {}", lane(client)))
+            (server_lane(after.leader), format!("ends the session of client {}", client.0))
         }
         Action::Learn(client) => (lane(client), "learns that its session has ended".to_owned()),
-        Action::Move(client, server) => (lane(client), format!("connects to {}", server_lane(server))),
+        Action::Move(client, server) => (lane(client), format!("connects to server {}", server.0)),
         Action::Apply(server) => (server_lane(server), "applies the next entry".to_owned()),
         Action::Failover => {
             (server_lane(after.leader), "becomes leader, because the old leader failed".to_owned())

@@ -22,7 +22,9 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
         }
         Action::Reap { path } => ("leader".to_owned(), format!("removes {path} if it is empty")),
         Action::Lead { reign } => ("leader".to_owned(), format!("begins term {reign}")),
-        Action::Expire { session, .. } => ("leader".to_owned(), format!("expires {}", lane(*session))),
+        Action::Expire { session, .. } => {
+            ("leader".to_owned(), format!("expires the session of client {}", session.0.0))
+        }
     };
     let refusal = match after.reply {
         Some(Reply::Refused(_, why)) => format!(": {why:?}"),

@@ -19,7 +19,7 @@ pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
     };
     let rule = match expected.reply {
         Some(Reply::Void) => {
-            "a later write has outdated this request of the leader, so it must have no effect"
+            "the leader decided on this request before the last write or leader change, so it must have no effect"
         }
         Some(Reply::Refused(..)) => "this write is refused, so it must have no effect",
         _ => "this request takes effect",

@@ -4,7 +4,7 @@ use super::Agreed;
 use super::action::Action;
 use super::kind;
 use super::state::{Client, CommandId, Index, Server};
-use quorate_spec::{Actor, Diagram};
+use quorate_spec::{Actor, Diagram, words::plural};
 
 /// The diagram's lanes: the clients, the log, the servers.
 pub(super) fn actors(model: &Agreed) -> Vec<Actor> {
@@ -14,8 +14,8 @@ pub(super) fn actors(model: &Agreed) -> Vec<Actor> {
     clients.chain([log]).chain(servers).collect()
 }
 
-/// The diagram of one step.
-pub(super) fn picture(action: &Action) -> Diagram {
+/// The diagram of one step. Only a defect shortens the log.
+pub(super) fn picture(action: &Action, is_shortened: bool) -> Diagram {
     let (actor, label) = match *action {
         Action::Ask { stamp } => (client(stamp.client), format!("submits {}", name(stamp))),
         Action::Order { stamp } => ("log".to_owned(), format!("{} is appended to the log", name(stamp))),
@@ -34,6 +34,7 @@ pub(super) fn picture(action: &Action) -> Diagram {
         }
         Action::Read { read, server } => (lane(server), format!("answers read {}", read.0)),
     };
+    let label = if is_shortened { format!("{label}, and the log drops its last entry") } else { label };
     let fault = match action {
         Action::Restart { .. } => Some("restart".to_owned()),
         Action::Lose { .. } => Some("loss".to_owned()),
@@ -47,7 +48,7 @@ fn name(stamp: CommandId) -> String {
 }
 
 fn after(index: Index) -> String {
-    format!("after {} entries", index.0)
+    format!("after {}", plural(index.0, "entry"))
 }
 
 fn client(client: Client) -> String {

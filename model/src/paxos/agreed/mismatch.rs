@@ -12,7 +12,7 @@ pub(super) fn refusal(state: &State, action: &Action) -> Option<String> {
         Action::ReadIndex { read, index } => {
             let covers = state.reads.get(&read).filter(|read| index < read.covers)?.covers.0;
             format!(
-                "the read is served from the state after {} of the log, but {} had been acknowledged before \
+                "the read is served from the state after {} of the log, but a client had been told of {} before \
          it began",
                 plural(index.0, "entry"),
                 plural(covers, "entry")

@@ -190,8 +190,8 @@ impl Spec for Agreed {
         diagram::actors(self)
     }
 
-    fn picture(&self, _: &State, action: &Action, _: &State) -> Diagram {
-        diagram::picture(action)
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(action, after.end() < before.end())
     }
 }
 

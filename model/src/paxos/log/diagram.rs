@@ -25,7 +25,7 @@ pub(super) fn actors(model: &Log) -> Vec<Actor> {
 /// The diagram of the step that `action` takes from `before` to `after`.
 pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &State) -> Diagram {
     let mut diagram = Diagram { kind: kind(action).to_string(), ..Diagram::default() };
-    let acceptors = || after.acceptors().map(acceptor_id);
+    let acceptors = || after.acceptors().map(|it| replica_id(model, Replica(it.0)));
     match *action {
         Action::Submit { command } => {
             diagram.actor = Some(CLIENTS.to_owned());
@@ -38,9 +38,9 @@ pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &Stat
             diagram.sends = acceptors().map(prepare).collect();
         }
         Action::Promise { acceptor, ballot } => {
-            let (own, owner) = (acceptor_id(acceptor), owner(before, ballot));
-            let promise = promise(before, acceptor, ballot);
-            diagram.label = format!("acceptor {} answers {}", acceptor.0, promise.label);
+            let (own, owner) = (replica_id(model, Replica(acceptor.0)), owner(before, ballot));
+            let promise = promise(model, before, acceptor, ballot);
+            diagram.label = format!("{} answers {}", voter(model, acceptor), promise.label);
             diagram.receives = Some(message("Prepare", ballot, "", owner, own.clone()));
             if after.disks.is_empty() {
                 diagram.sends = vec![promise];
@@ -51,19 +51,14 @@ pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &Stat
             let owner = owner(before, ballot);
             let what = in_slot(slot, value);
             diagram.label = format!("ballot {} proposes {what}", ballot.0);
-            diagram.reads = before.acceptors().map(|acceptor| promise(before, acceptor, ballot)).collect();
-            let receivers = after.acceptors().map(|it| replica_id(model, Replica(it.0)));
+            diagram.reads =
+                before.acceptors().map(|acceptor| promise(model, before, acceptor, ballot)).collect();
             diagram.sends =
-                receivers.map(|to| message("Propose", ballot, &what, owner.clone(), to)).collect();
+                acceptors().map(|to| message("Propose", ballot, &what, owner.clone(), to)).collect();
             diagram.actor = Some(owner);
         }
         Action::Accept { acceptor, ballot, slot } => {
-            // A defect may let an observer vote.
-            let own = replica_id(model, Replica(acceptor.0));
-            let voter = match acceptor.0.checked_sub(model.acceptors) {
-                None => format!("acceptor {}", acceptor.0),
-                Some(observer) => format!("observer {observer}"),
-            };
+            let (own, voter) = (replica_id(model, Replica(acceptor.0)), voter(model, acceptor));
             let what =
                 before.proposed.get(&(ballot, slot)).map_or(String::new(), |value| in_slot(slot, *value));
             // With slow disks, a separate step sends the vote.
@@ -99,22 +94,32 @@ fn message(kind: &str, ballot: Ballot, what: &str, from: String, to: String) -> 
 }
 
 /// The promise of `ballot` by `acceptor`, with its report: its last vote in each slot.
-fn promise(state: &State, acceptor: Acceptor, ballot: Ballot) -> DiagramMessage {
-    let base = message("Promise", ballot, "", acceptor_id(acceptor), owner(state, ballot));
+fn promise(model: &Log, state: &State, acceptor: Acceptor, ballot: Ballot) -> DiagramMessage {
+    let base = message("Promise", ballot, "", replica_id(model, Replica(acceptor.0)), owner(state, ballot));
     // A faulty implementation may report a promise from a node that is not an acceptor. The diagram must
     // still be drawn, to explain the violation.
     let votes = state.votes.get(acceptor.0 as usize).into_iter().flat_map(|votes| votes.keys());
     let mut slots: Vec<Slot> = votes.map(|(slot, _)| *slot).collect();
     slots.dedup();
-    let votes = slots.into_iter().filter_map(|slot| {
+    let first = state.reports_from(acceptor, ballot);
+    let votes = slots.into_iter().filter(|slot| *slot >= first).filter_map(|slot| {
         let (voted, value) = state.report(acceptor, slot, ballot)?;
-        Some(format!("{} at {}", in_slot(slot, value), voted.0))
+        Some(format!("{} at ballot {}", in_slot(slot, value), voted.0))
     });
-    let votes: Vec<String> = votes.collect();
+    let compacted = (first > Slot(0)).then(|| format!("votes below slot {} are forgotten", first.0));
+    let votes: Vec<String> = compacted.into_iter().chain(votes).collect();
     let report = if votes.is_empty() { "no vote".to_owned() } else { votes.join(", ") };
     // Only the label includes the reported votes. The message's key must not change when the acceptor votes
     // again.
     DiagramMessage { label: format!("{} ({report})", base.label), ..base }
+}
+
+/// The name of an acceptor. A defect may let an observer act as one.
+fn voter(model: &Log, acceptor: Acceptor) -> String {
+    match acceptor.0.checked_sub(model.acceptors) {
+        None => format!("acceptor {}", acceptor.0),
+        Some(observer) => format!("observer {observer}"),
+    }
 }
 
 fn in_slot(slot: Slot, value: Value) -> String {

@@ -56,7 +56,7 @@ fn of_acceptor(state: &State, acceptor: Acceptor, does: &str, ballot: Ballot) ->
     let objection = match state.believed(acceptor) {
         promised if promised > ballot => format!("it has already promised the higher ballot {}", promised.0),
         _ if !state.owner.contains_key(&ballot) => {
-            "the proposer that owns this ballot has not started it".to_owned()
+            "only the owner of this ballot may start it, and has not".to_owned()
         }
         _ => return None,
     };
@@ -77,7 +77,8 @@ fn of_proposal(model: &Log, state: &State, ballot: Ballot, slot: Slot, value: Va
     }
     if let Some(silent) = promisers().find(|it| slot < state.reports_from(*it, ballot)) {
         return Some(format!(
-            "acceptor {} has compacted that slot, so its promise does not show that the slot is free",
+            "acceptor {} has compacted that slot into a snapshot, so its promise cannot report the votes \
+             there, and no value may be proposed",
             silent.0
         ));
     }
@@ -114,8 +115,8 @@ pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
             votes.find(|(at, value)| found.vote(acceptor, at.0, at.1) != Some(**value))
         {
             return Some(format!(
-                "acceptor {} has voted for {value} in slot {} at ballot {}, but that vote is not on its \
-                 disk, so a crash would lose it",
+                "acceptor {} has voted for {value} in slot {} at ballot {}, but even after this step its \
+                 disk lacks that vote, so a crash would lose it",
                 acceptor.0, slot.0, ballot.0
             ));
         }

@@ -244,7 +244,7 @@ fn snapshots() -> Vec<(Tier, Planted)> {
                 "PX-S15",
                 "a snapshot holds one slot more than its index says",
                 broken(Defect::P21Label, Log::snapshots()),
-                &[("PX-S15", 9), ("PX-S13", 11)],
+                &[("PX-S15", 9), ("PX-S13", 10)],
             ),
         ),
         (

@@ -22,7 +22,7 @@
 //! | RC-S1 | no two nodes execute different entries in one slot |
 //! | RC-S2 | an executed entry was chosen by the configuration that decides its slot |
 //! | RC-S3 | a stop entry takes effect only in the configuration for which it was proposed |
-//! | RC-S4 | a node enters a configuration without a promise or a vote |
+//! | RC-S4 | a node drops its old promise and votes when it enters a configuration |
 //! | RC-R1 to RC-R4 | a later configuration makes progress, and each [`Witness`] is reached |
 
 mod action;

@@ -29,7 +29,11 @@ pub(super) fn claims(model: &Reconfiguration, claims: &mut Claims<Reconfiguratio
             succession,
         )
         .when_step(|_, _, action, _| matches!(action, Action::Execute(_, _, Entry::Stop(_))))
-        .always_step("RC-S4", "a node enters a configuration without a promise or a vote", fresh_start)
+        .always_step(
+            "RC-S4",
+            "a node drops its old promise and votes when it enters a configuration",
+            fresh_start,
+        )
         .when_step(|_, _, action, _| matches!(action, Action::Enter(..)))
         .sometimes("RC-R1", "an entry of a later configuration is executed", has_continued);
     match model.witness {
@@ -84,8 +88,9 @@ fn succession(_: &Reconfiguration, _: &State, action: &Action, after: &State) ->
     let id = action.node();
     match &after.nodes[id].configurations[..] {
         [.., (_, old), (_, new)] if new.number != old.number + 1 => Err(format!(
-            "at node {id}, a stop entry for configuration {} ends configuration {}",
-            new.number, old.number
+            "node {id} is in configuration {}, but obeys a stop entry that was proposed to end configuration {}",
+            old.number,
+            new.number.saturating_sub(1)
         )),
         _ => Ok(()),
     }
@@ -95,8 +100,11 @@ fn fresh_start(_: &Reconfiguration, _: &State, action: &Action, after: &State) -
     let Action::Enter(id, number) = *action else { return Ok(()) };
     let Some(kept) = after.acceptors.get(&(number, (id, after.nodes[id].disk))) else { return Ok(()) };
     Err(match kept.votes.last() {
-        Some(vote) => format!("node {id} enters configuration {number} with a vote for {vote}"),
-        None => format!("node {id} enters configuration {number} with a promise of ballot {}", kept.promised),
+        Some(vote) => format!("node {id} enters configuration {number}, but keeps its old vote for {vote}"),
+        None => format!(
+            "node {id} enters configuration {number}, but keeps its old promise of ballot {}",
+            kept.promised
+        ),
     })
 }
 

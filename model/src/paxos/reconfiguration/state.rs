@@ -1,6 +1,7 @@
 //! The nodes, and everything that was ever promised or voted.
 
 use quorate_flat::{Map, Set};
+use quorate_spec::words::named;
 use serde::Serialize;
 use std::fmt;
 use std::sync::Arc;
@@ -37,8 +38,9 @@ impl fmt::Display for Entry {
         match self {
             Entry::Command(name) => write!(f, "command {name}"),
             Entry::Stop(Configuration { number, voters }) => {
-                let voters: Vec<String> = voters.iter().map(|(node, _)| node.to_string()).collect();
-                write!(f, "the stop entry for configuration {number} (voters {})", voters.join(", "))
+                let (old, voters) =
+                    (number.saturating_sub(1), named("node", voters.iter().map(|(node, _)| node)));
+                write!(f, "the stop entry from configuration {old} to {number} (new voters: {voters})")
             }
         }
     }

@@ -1,11 +1,11 @@
 //! Sequence diagrams of the steps, with one arrow per message. Proposers and acceptors are numbered from 0;
 //! ballots have the same numbers as in the state.
 
-use quorate_spec::{Actor, Diagram, DiagramMessage};
+use quorate_spec::{Actor, Diagram, DiagramMessage, words::named};
 
 use super::Paxos;
 use super::action::Action;
-use super::state::{Acceptor, Ballot, Message, Proposer, State};
+use super::state::{Acceptor, Ballot, Message, Proposer, State, Vote};
 
 /// The diagram's lanes: the proposers, the acceptors, and one lane that stands for all learners.
 pub(super) fn actors(model: &Paxos) -> Vec<Actor> {
@@ -16,7 +16,7 @@ pub(super) fn actors(model: &Paxos) -> Vec<Actor> {
 }
 
 /// The diagram of the step that `action` takes from `before` to `after`.
-pub(super) fn picture(before: &State, action: &Action, after: &State) -> Diagram {
+pub(super) fn picture(model: &Paxos, before: &State, action: &Action, after: &State) -> Diagram {
     let new = after.messages.difference(&before.messages);
     let sends: Vec<DiagramMessage> = new.flat_map(|message| copies(message, after)).collect();
     let kind = super::kind(action).to_string();
@@ -36,7 +36,14 @@ pub(super) fn picture(before: &State, action: &Action, after: &State) -> Diagram
             (proposer_id(proposer), label, None)
         }
         Action::Accept { acceptor, proposer, vote } => {
-            let label = format!("acceptor {} votes: {what}", acceptor.0);
+            let (old, new) = (model.learned(before), model.learned(after));
+            let mut label = format!("acceptor {} votes: {what}", acceptor.0);
+            if new != old {
+                label += &format!(
+                    "; the learner now learns {}",
+                    named("value", new.difference(&old).map(|it| it.0))
+                );
+            }
             (acceptor_id(acceptor), label, received(&Message::Propose { proposer, vote }, acceptor))
         }
         Action::Restart { acceptor } => {
@@ -67,17 +74,16 @@ fn copies(message: &Message, state: &State) -> impl Iterator<Item = DiagramMessa
             ("Prepare", format!("Prepare {}", ballot.0), proposer_id(proposer), all_acceptors(state))
         }
         Message::Promise { acceptor, ballot, proposer, reported } => {
-            let report = reported
-                .map_or("no vote".to_owned(), |vote| format!("{} at {}", vote.value.0, vote.ballot.0));
+            let report = reported.map_or("no vote".to_owned(), |vote| format!("voted for {}", cast(vote)));
             let label = format!("Promise {} ({report})", ballot.0);
             ("Promise", label, acceptor_id(acceptor), vec![proposer_id(proposer)])
         }
         Message::Propose { proposer, vote } => {
-            let label = format!("Propose {} at {}", vote.value.0, vote.ballot.0);
+            let label = format!("Propose {}", cast(vote));
             ("Propose", label, proposer_id(proposer), all_acceptors(state))
         }
         Message::Accept { acceptor, vote } => {
-            let label = format!("Accept {} at {}", vote.value.0, vote.ballot.0);
+            let label = format!("Accept {}", cast(vote));
             ("Accept", label, acceptor_id(acceptor), vec!["l".to_owned()])
         }
     };
@@ -88,6 +94,10 @@ fn copies(message: &Message, state: &State) -> impl Iterator<Item = DiagramMessa
         from: from.clone(),
         to,
     })
+}
+
+fn cast(vote: Vote) -> String {
+    format!("value {} at ballot {}", vote.value.0, vote.ballot.0)
 }
 
 fn all_acceptors(state: &State) -> Vec<String> {

@@ -164,7 +164,7 @@ impl Spec for Paxos {
     }
 
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
-        diagram::picture(before, action, after)
+        diagram::picture(self, before, action, after)
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod reason;
 
+use crate::paxos::reasons::disjoint;
 use quorate_flat::Set;
 use quorate_spec::Claims;
 use quorate_spec::words::named;
@@ -109,9 +110,13 @@ fn quorums(model: &Paxos, state: &State, when: impl Fn(Value) -> String) -> Stri
     });
     let (learned, known) = (model.learned(state), model.chosen(state));
     let learned = learned.difference(&known);
-    let learned =
-        learned.map(|value| format!("value {} counts as learned without a quorum of votes", value.0));
+    let learned: Vec<_> = learned.map(|value| value.0).collect();
+    let learned = (!learned.is_empty()).then(|| {
+        let (values, quorum) = (named("value", learned), model.quorum);
+        format!("the learner learns {values} without {quorum} votes for the same value at one ballot")
+    });
     chosen.chain(learned).collect::<Vec<_>>().join(", and ")
+        + &disjoint(model.quorum, model.quorum, model.acceptors)
 }
 
 /// PX-S2. *Paxos Made Simple* §2.1: only a value that has been proposed is learned.

@@ -4,7 +4,7 @@ use super::*;
 use quorate::world::Observation;
 use quorate_machine::{NodeId, Replicated};
 use quorate_spec::Violation;
-use quorate_spec::words::{named, plural};
+use quorate_spec::words::plural;
 
 /// The name of the node that takes the last step.
 fn actor<S: Serving>(run: &Violation<Model<S>>) -> Option<String> {
@@ -28,7 +28,7 @@ pub(super) fn converges<S: Serving>(run: &Violation<Model<S>>) -> Option<String>
     let world = run.last;
     let (name, server) = server(run, |it| it.log().applied() != world.ghost().index)?;
     Some(format!(
-        "no further step is possible, and {name} has applied only {} of the log's {} entries",
+        "{name} has applied only {} of the log's {} entries, and ignores the messages that are in flight",
         server.log().applied(),
         world.ghost().index
     ))
@@ -43,9 +43,9 @@ pub(super) fn has_the_last_answer<S: Serving>(run: &Violation<Model<S>>) -> Opti
         (known != last(world)).then_some(())?;
         let (name, when) = (model.scope().name_of(id), run.when(|it| last(it) == last(world)));
         Some(format!(
-            "no further step is possible, and {name} still has {}, although the result changed to index {} \
-             {when}",
-            named("answer", (known > 0).then_some(known)),
+            "{name} still has {}, although the result changed to index {} {when}, and no message in flight \
+             changes that",
+            if known > 0 { format!("the answer with index {known}") } else { "no answer".to_owned() },
             last(world)
         ))
     })
@@ -70,7 +70,9 @@ pub(super) fn answers_are_those_of_their_index<S: Serving>(run: &Violation<Model
     let fault = if index == changed {
         "the log has another result at that index".to_owned()
     } else {
-        format!("up to there the result last changed at index {changed}")
+        format!(
+            "the entry at that index does not affect its query, whose result last changed at index {changed}"
+        )
     };
     Some(format!("{} gets an answer with index {index}, but {fault}", actor(run)?))
 }
@@ -82,7 +84,7 @@ pub(super) fn has_the_state_of_the_log<S: Serving>(run: &Violation<Model<S>>) ->
         server(run, |it| it.log().applied() == past.index && *it.log().state() != past.store)?;
     let [own, due] = [server.log().state(), &past.store].map(|store| {
         format!(
-            "{} at index {}",
+            "{}, last changed at index {}",
             plural(store.registry.len(), "instance"),
             store.query(&crate::queries::history::all()).index()
         )
@@ -108,9 +110,11 @@ pub(super) fn answers_have_what_was_before<S: Serving>(run: &Violation<Model<S>>
     let (before, event) = (run.step()?.before, run.step()?.event);
     let (index, least) = heard(before, event)?;
     let when = run.when(|it| it.ghost().index + 1 >= least);
+    let age = (run.model.scope().config.client.max_age_ms)(event.node()?)?;
+    let how_old = if age == 0 { "before".to_owned() } else { format!("more than {age} ms before") };
     Some(format!(
-        "{} gets a reply as of index {index}, but the result changed to index {least} {when}, longer ago \
-         than the client's maximum age",
+        "{} accepts a maximum age of {age} ms, and gets a reply as of index {index}, but the result changed to \
+         index {least} {when}, {how_old} it asked",
         actor(run)?
     ))
 }

@@ -110,8 +110,8 @@ pub(super) fn event_comes_first<S: Serving>(run: &Violation<Model<S>>) -> Option
     let when = run.when(|it| changed(it.ghost()) == changed(world.ghost()));
     clients(run, &|application| match application {
         Application::Reader(reader) if reader.is_fooled() => Some(format!(
-            "watches {}, which last changed {when}, and sees a change in this reply before any watch \
-         event for it",
+            "watches {}, which changed {when}; this reply shows that change, but the watch event for it \
+         has not arrived",
             world.ghost().folder
         )),
         _ => None,

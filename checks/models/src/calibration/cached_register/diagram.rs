@@ -3,10 +3,10 @@
 use super::{
     message::{ClientRequest, Message},
     model::Write,
-    refine::{History, Party},
-    scopes::Refining,
+    refine::{History, Party, RefinesRegister},
 };
 use quorate::{
+    refine::{OnWorld, Refinement},
     trace::Mark,
     world::{Event, Member, World, sequencer},
 };
@@ -36,7 +36,7 @@ fn value_label(value: Option<Write>) -> String {
 
 /// The intervals on the explorer's timeline that begin or end with `event`.
 pub(crate) fn marks(
-    model: &Refining,
+    model: &Refinement<OnWorld<RefinesRegister>>,
     _: &World<Party, History>,
     event: &Event<Party>,
     after: &World<Party, History>,

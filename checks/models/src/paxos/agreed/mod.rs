@@ -22,8 +22,8 @@ use quorate::{
     engine::Stop,
     refine::{OnWorld, Refinement, Refines, Waiver},
     registry::{Expect, Registry, Search},
-    trace::Form,
-    world::{Scope, WorldModel},
+    trace::{Form, Mark},
+    world::{Event, Observation, Scope, World, WorldModel},
 };
 use quorate_spec::{Spec, Tier};
 use serde::Serialize;
@@ -86,8 +86,31 @@ fn search<R: LogReader<Log: Serialize>>(
     waived: &[Waiver],
 ) -> Search<Refining<R>> {
     let (name, servers, bounds) = (scope.name, scope.replicas, scope.to_string());
-    Search::new(PROTOCOL, model, refining(scope, waived), Form::serde().beside_specification())
+    Search::new(PROTOCOL, model, refining(scope, waived), Form::serde().beside_specification().marked(marks))
         .scope(name, says)
         .bound("servers", servers)
         .bound("scope", bounds)
+}
+
+/// Draws each request from its arrival until its reply.
+fn marks<R: LogReader>(
+    model: &Refining<R>,
+    before: &World<R::Log, History<R>>,
+    event: &Event<R::Log>,
+    _: &World<R::Log, History<R>>,
+) -> Vec<Mark> {
+    let Some(node) = event.node() else { return Vec::new() };
+    let mark = |seen| match seen {
+        Observation::Requested { id, .. } => {
+            let id = format!("request {}", id.0);
+            Some(Mark::Called { label: id.clone(), id, actor: format!("r{node}") })
+        }
+        Observation::Replied { id, response } => {
+            let variant: String =
+                format!("{response:?}").chars().take_while(char::is_ascii_alphabetic).collect();
+            Some(Mark::Returned { id: format!("request {}", id.0), result: format!("replies {variant}") })
+        }
+        _ => None,
+    };
+    model.concrete().observations(before, event).into_iter().filter_map(mark).collect()
 }

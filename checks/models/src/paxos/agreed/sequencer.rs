@@ -88,6 +88,10 @@ pub(super) fn scope() -> Named<Snapshots> {
     scope.timers = Map::from([(Timer::Lose, 1), (Timer::Snapshot, 1), (Timer::Evict(0), 1)]);
     scope.clients = Some((3, client_requests));
     scope.crashes = 1;
+    scope.ask = Some(|request| match request {
+        Request::Propose { stamp, .. } => format!("execute the command of client {}", stamp.client),
+        Request::Read => "read".to_owned(),
+    });
     Named {
         scope,
         says: "replies are lost, a server installs a snapshot, a server crashes, and a client is evicted",

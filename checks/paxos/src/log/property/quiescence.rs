@@ -85,7 +85,8 @@ fn no_hole(_: &Model, world: &World) -> Result<(), String> {
     beyond.map_or(Ok(()), |(_, slot, _)| {
         let (hole, slot) = (chosen.0, slot.0);
         Err(format!(
-            "the leader has learned nothing in slot {hole}, although slot {slot} has a quorum's votes"
+            "slot {slot} has a quorum's votes, but the last leader has learned nothing in slot {hole}, \
+             and no message in flight changes that"
         ))
     })
 }

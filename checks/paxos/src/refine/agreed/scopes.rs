@@ -48,6 +48,8 @@ fn server(name: &'static str, window: u32, campaigns: u8) -> Bounds {
             .no_other_timers();
     scope.timers = Map::from([(TimerKind::Election, campaigns)]);
     scope.dead = Some(dead);
+    scope.call = Some(crate::log::scopes::call);
+    scope.ask = Some(crate::server::core::ask);
     scope
 }
 

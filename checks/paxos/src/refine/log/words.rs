@@ -10,7 +10,9 @@ pub(super) fn translate(Numbering { replicas, incarnations }: Numbering, reason:
         let rest = part.trim_start_matches(|letter: char| letter.is_ascii_digit());
         let Ok(number @ 1..) = part[..part.len() - rest.len()].parse::<u64>() else { return part.to_owned() };
         let (turn, incarnation) = ((number - 1) / incarnations, (number - 1) % incarnations + 1);
-        format!("{}.{}.{incarnation}{rest}", turn / replicas + 1, turn % replicas)
+        let (round, owner) = (turn / replicas + 1, turn % replicas);
+        let rest = rest.replace("the owner of this ballot", &format!("its owner, replica {owner},"));
+        format!("{round}.{owner}.{incarnation}{rest}")
     };
     let mut parts = reason.split("ballot ");
     let start = parts.next().unwrap_or_default().to_owned();

@@ -41,7 +41,8 @@ impl<O: fmt::Debug> fmt::Display for Wrong<O> {
                 let (client, sequence) = (client.0, sequence.0);
                 write!(
                     f,
-                    "command {sequence} of client {client} was first answered with {first:?}, and now with {now:?}"
+                    "client {client} retried its command number {sequence}: an earlier attempt was answered \
+                     with {first:?}, and this one with {now:?}"
                 )
             }
             Wrong::Unasked(id) => write!(f, "request {} gets a response, but is not waiting for one", id.0),

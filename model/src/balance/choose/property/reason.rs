@@ -24,11 +24,15 @@ pub(super) fn no_host_that_is_down(run: &Violation<Choose>) -> Option<String> {
         .1
         .iter()
         .find(|it| is_down(&before.newest, it) && is_down(&before.previous, it))?;
-    let (when, up) = (run.when(|it| is_down(&it.newest, host)), available(model, &before.newest).count());
+    let (snapshot, when) = (look(before, event)?.0, run.when(|it| is_down(&it.newest, host)));
+    let up = (0..)
+        .zip(snapshot)
+        .zip(&model.weights)
+        .filter(|((_, status), weight)| **weight > 0 && status.is_up() && !status.is_draining);
     Some(format!(
-        "the pick considers h{}, which went down {when}, although it has {}",
+        "h{} went down {when}, but is a candidate of this pick, whose snapshot lists {} as available",
         host.0,
-        plural(up, "available host")
+        list(up.map(|((host, _), _)| format!("h{host}")))
     ))
 }
 
@@ -37,13 +41,19 @@ pub(super) fn availability(run: &Violation<Choose>) -> Option<String> {
     let model = run.model;
     let (snapshot, hosts) = look(before, event)?;
     let (up, all) = (available(model, snapshot).count(), members(model, snapshot).count());
+    if hosts.is_empty() && !is_panic(model, snapshot) {
+        return Some(format!(
+            "the pick finds no host, although {up} of {} can serve it",
+            plural(all, "host")
+        ));
+    }
     let mode = if is_panic(model, snapshot) { "on" } else { "off" };
     let outcome = match hosts.iter().find(|host| !snapshot[usize::from(host.0)].is_up()) {
         Some(host) => format!("h{}, which is down", host.0),
         None => names(hosts),
     };
     Some(format!(
-        "the pick finds {outcome}, although panic mode is {mode} ({up} of {} up; it starts below {}%)",
+        "the pick finds {outcome}, although panic mode is {mode} ({up} of {} up; the panic threshold is {}%)",
         plural(all, "host"),
         model.threshold
     ))
@@ -63,7 +73,7 @@ pub(super) fn weight_zero_gets_nothing(run: &Violation<Choose>) -> Option<String
     let Step { before, event, .. } = run.step()?;
     let model = run.model;
     let host = look(before, event)?.1.iter().find(|host| model.weights[usize::from(host.0)] == 0)?;
-    Some(format!("the pick considers h{}, whose weight is 0", host.0))
+    Some(format!("h{} has weight 0, but is a candidate of this pick, so it can be picked", host.0))
 }
 
 pub(super) fn least_loaded(run: &Violation<Choose>) -> Option<String> {

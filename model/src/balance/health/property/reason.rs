@@ -19,7 +19,10 @@ pub(super) fn registered_twice_is_once(run: &Violation<Check>) -> Option<String>
     let Step { before, after, .. } = run.step()?;
     let [old, new] =
         [before, after].map(|it| format!("{} with {}", status(it), plural(it.results.len(), "result")));
-    Some(format!("registration {} is repeated, and resets the check from {old} to {new}", before.incarnation))
+    Some(format!(
+        "the check already has registration {} and must ignore it, but is reset from {old} to {new}",
+        before.incarnation
+    ))
 }
 
 pub(super) fn no_stale_result(run: &Violation<Check>) -> Option<String> {

@@ -3,8 +3,8 @@
 use super::{acceptor_id, in_slot, message, owner, promise, replica_id};
 use crate::paxos::log::Log;
 use crate::paxos::log::action::Action;
-use crate::paxos::log::state::{Acceptor, Ballot, Replica, Slot, State};
-use quorate_spec::{Diagram, DiagramMessage};
+use crate::paxos::log::state::{Acceptor, Ballot, Operation, Replica, Slot, State};
+use quorate_spec::{Diagram, DiagramMessage, words::plural};
 
 /// Completes the diagram of the step that `action` takes from `before` to `after`.
 pub(super) fn picture(model: &Log, before: &State, action: Action, after: &State, diagram: &mut Diagram) {
@@ -12,10 +12,12 @@ pub(super) fn picture(model: &Log, before: &State, action: Action, after: &State
         Action::Sync { acceptor } => at_acceptor(diagram, acceptor, "has synced its disk"),
         Action::Tell { acceptor } => {
             at_acceptor(diagram, acceptor, "sends its promises and votes");
-            diagram.sends = newly_sent(before, acceptor, after);
+            diagram.sends = newly_sent(model, before, acceptor, after);
         }
         Action::Restart { replica } => {
-            at_replica(diagram, model, replica, "crashes and restarts");
+            let has_snapshot = after.replicas.get(&replica).is_some_and(|it| it.snapshot.is_some());
+            let from = if has_snapshot { " from its snapshot" } else { "" };
+            at_replica(diagram, model, replica, &format!("crashes and restarts{from}"));
             diagram.fault = Some("restart".to_owned());
         }
         Action::Decide { ballot, slot } => decide(model, before, ballot, slot, diagram),
@@ -27,7 +29,11 @@ pub(super) fn picture(model: &Log, before: &State, action: Action, after: &State
             diagram.receives = Some(message("Decide", ballot, &decided(before, slot), from, to));
         }
         Action::Answer { replica, slot } => {
-            let what = format!("answers the client of {}", decided(before, slot));
+            let is_command = |call: &&Operation| matches!(call, Operation::Command(_));
+            let mut calls = after.calls.iter().filter(|(call, _)| is_command(call));
+            let count = calls.find_map(|(_, call)| call.answers.get(&slot).copied()).unwrap_or_default();
+            let (command, earlier) = (decided(before, slot), plural(count, "command"));
+            let what = format!("answers {command}: {earlier} ran before it");
             at_replica(diagram, model, replica, &what);
         }
         Action::Capture { replica } => at_replica(diagram, model, replica, "takes a snapshot"),
@@ -65,17 +71,17 @@ fn at_acceptor(diagram: &mut Diagram, acceptor: Acceptor, what: &str) {
 fn at_replica(diagram: &mut Diagram, model: &Log, replica: Replica, what: &str) {
     diagram.actor = Some(replica_id(model, replica));
     diagram.label = match replica.0.checked_sub(model.acceptors) {
-        None => format!("replica {} {what}", replica.0),
+        None => format!("acceptor {0} (replica {0}) {what}", replica.0),
         Some(observer) => format!("observer {observer} {what}"),
     };
 }
 
 /// The promises and votes that `acceptor` sends for the first time in this step.
-fn newly_sent(before: &State, acceptor: Acceptor, after: &State) -> Vec<DiagramMessage> {
+fn newly_sent(model: &Log, before: &State, acceptor: Acceptor, after: &State) -> Vec<DiagramMessage> {
     let (Some(earlier), Some(now)) = (before.disk(acceptor), after.disk(acceptor)) else { return Vec::new() };
     let own = acceptor_id(acceptor);
     let promised = now.told.promised;
-    let promise = (promised > earlier.told.promised).then(|| promise(before, acceptor, promised));
+    let promise = (promised > earlier.told.promised).then(|| promise(model, before, acceptor, promised));
     let votes = now.told.votes.difference(&earlier.told.votes).flat_map(|(slot, ballot)| {
         let what =
             before.proposed.get(&(*ballot, *slot)).map_or_else(String::new, |value| in_slot(*slot, *value));

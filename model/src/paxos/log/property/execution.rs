@@ -130,7 +130,7 @@ fn snapshots(state: &State) -> impl Iterator<Item = &Snapshot> {
 }
 
 fn something_is_executed(_: &Log, state: &State) -> bool {
-    state.replicas.values().any(|execution| execution.executed > Slot(0))
+    state.replicas.values().any(|it| it.executed > Slot(0) || !it.object.applied.is_empty())
 }
 
 fn a_command_is_executed_again(model: &Log, state: &State) -> bool {
@@ -162,10 +162,16 @@ fn why_no_prefix(run: &Violation<Log>) -> Option<String> {
         let (applied, due) =
             (firsts(execution.object.applied.iter().copied()), commands(&chosen, execution.executed));
         (applied != due).then(|| {
+            let is_contested = |slot: &Slot| super::chosen(model, state).filter(|it| it.0 == *slot).count() > 1;
+            if let Some(slot) = (0..execution.executed.0).map(Slot).find(is_contested) {
+                let values = list(super::chosen(model, state).filter(|it| it.0 == slot).map(|it| it.1));
+                let (replica, slot) = (replica.0, slot.0);
+                return format!("replica {replica} has executed slot {slot}, but now both {values} are chosen there");
+            }
             format!(
-                "after {}, the state of replica {} contains {}, but the chosen log up to there has {}",
-                plural(execution.executed.0, "slot"),
+                "replica {} counts {} as executed, and its state contains {}, but the chosen log up to there has {}",
                 replica.0,
+                plural(execution.executed.0, "slot"),
                 named("command", applied),
                 named("command", due)
             )

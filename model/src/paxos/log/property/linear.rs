@@ -47,7 +47,7 @@ fn contradiction(calls: &[(Operation, &Call)]) -> Reason {
             }
             None if *first > others => {
                 format!(
-                    "the reply to {operation} counts {} executed before it, but the run has {}",
+                    "a reply to {operation} says that {} ran before it, but clients have submitted {}",
                     plural(first, "command"),
                     plural(others, "other command")
                 )

@@ -1,6 +1,7 @@
 //! The reason for a violation of each claim.
 
 use super::*;
+use crate::paxos::reasons::{choosable, disjoint};
 use quorate_spec::words::{list, named, only};
 use quorate_spec::{Step, Violation, property};
 
@@ -26,7 +27,8 @@ pub(super) fn decided_in(model: &Log, state: &State, slot: Slot, when: impl Fn(V
             None => format!("{value} was learned"),
         }
     };
-    format!("in slot {}, {}", slot.0, list(values.into_iter().map(describe)))
+    let quorums = disjoint(model.phase1, model.phase2, model.acceptors);
+    format!("in slot {}, {}{quorums}", slot.0, list(values.into_iter().map(describe)))
 }
 
 /// Describes the votes for a value that counts as decided without a quorum.
@@ -139,19 +141,14 @@ pub(super) fn safe_at(run: &Violation<Log>) -> Option<String> {
     let (model, state) = (run.model, run.last);
     let mut pairs = state.proposed.iter().flat_map(|it| state.owner.keys().map(move |lower| (it, *lower)));
     pairs.find_map(|((&(ballot, slot), &value), lower)| {
-        let open: Vec<_> = dissenters(state, slot, lower, value).map(|acceptor| acceptor.0).collect();
+        let open: Vec<_> = dissenters(state, slot, lower, value).collect();
         (lower < ballot && open.len() >= model.phase2.into()).then_some(())?;
         let other = state.proposed.get(&(lower, slot)).filter(|other| **other != value);
         let other = other.map_or("another value".to_owned(), Value::to_string);
         let when = run.when(|it| it.proposed.contains_key(&(ballot, slot)));
-        Some(format!(
-            "ballot {} proposed {value} in slot {} {when}, but a quorum ({}) has voted or, by the \
-         promises on disk, can still vote for {other} at the lower ballot {}",
-            ballot.0,
-            slot.0,
-            named("acceptor", open),
-            lower.0
-        ))
+        let quorum = open.into_iter().map(|it| (it.0.into(), state.vote(it, slot, lower).is_some()));
+        let clash = choosable(&other, lower.0, quorum);
+        Some(format!("ballot {} proposed {value} in slot {} {when}, but {clash}", ballot.0, slot.0))
     })
 }
 
@@ -162,9 +159,11 @@ pub(super) fn quorum_distinct(run: &Violation<Log>) -> Option<String> {
         Action::Propose { ballot, .. } => {
             let promised = acceptors(model).filter(|it| before.promised(*it) >= ballot).map(|it| it.0);
             format!(
-                "ballot {} proposes a value, which takes {} promises, but its promise is on the disk of {}",
+                "ballot {} proposes a value, which takes promises from {} acceptors{}, but its promise \
+                 is on the disk of {}",
                 ballot.0,
                 model.phase1,
+                if model.observers > 0 { " (an observer does not count)" } else { "" },
                 only("acceptor", promised)
             )
         }

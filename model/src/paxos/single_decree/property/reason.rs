@@ -1,7 +1,8 @@
 //! The reason for a violation of each claim.
 
 use super::*;
-use quorate_spec::words::{list, named, only, or_none};
+use crate::paxos::reasons::choosable;
+use quorate_spec::words::{list, only, or_none};
 use quorate_spec::{Step, Violation, property};
 
 pub(super) fn agreement(run: &Violation<Paxos>) -> Option<String> {
@@ -85,15 +86,13 @@ pub(super) fn safe_at(run: &Violation<Paxos>) -> Option<String> {
     let mut pairs = state.proposals().flat_map(|(_, it)| (0..it.ballot.0).map(move |lower| (it, lower)));
     let (proposal, lower) =
         pairs.find(|(it, lower)| dissenters(state, *lower, it.value).count() >= model.quorum.into())?;
-    let quorum = named("acceptor", dissenters(state, lower, proposal.value).map(|it| it.0));
+    let has_voted = |acceptor| state.votes().any(|(voter, vote)| voter == acceptor && vote.ballot.0 == lower);
+    let quorum = dissenters(state, lower, proposal.value).map(|it| (it.0.into(), has_voted(it)));
     let other = state.proposals().find(|(_, it)| it.ballot.0 == lower && it.value != proposal.value);
     let other = other.map_or("another value".to_owned(), |(_, it)| format!("value {}", it.value.0));
     let when = run.when(|it| it.proposals().any(|(_, one)| one == proposal));
-    Some(format!(
-        "ballot {} proposed value {} {when}, but a quorum ({quorum}) has voted or can still vote for \
-         {other} at the lower ballot {lower}",
-        proposal.ballot.0, proposal.value.0
-    ))
+    let clash = choosable(&other, lower.into(), quorum);
+    Some(format!("ballot {} proposed value {} {when}, but {clash}", proposal.ballot.0, proposal.value.0))
 }
 
 pub(super) fn quorum_distinct(run: &Violation<Paxos>) -> Option<String> {

@@ -13,9 +13,12 @@ fn votes(state: &State) -> impl Iterator<Item = (Acceptor, Ballot, Value)> {
 pub(super) fn agreement(run: &Violation<Voting>) -> Option<String> {
     let state = run.last;
     let chosen = State::values().filter(|value| is_chosen(state, *value));
-    Some(list(chosen.map(|value| {
-        format!("value {} had the votes of a quorum {}", value.0, run.when(|it| is_chosen(it, value)))
-    })))
+    let both = list(chosen.map(|value| {
+        let voters = votes(state).filter(|it| it.2 == value);
+        let voters = list(voters.map(|(by, at, _)| format!("acceptor {} at ballot {}", by.0, at.0)));
+        format!("value {} was chosen {} (votes: {voters})", value.0, run.when(|it| is_chosen(it, value)))
+    }));
+    Some(format!("at most one value may be chosen, but {both}"))
 }
 
 pub(super) fn stability(run: &Violation<Voting>) -> Option<String> {
@@ -54,8 +57,8 @@ pub(super) fn votes_safe(run: &Violation<Voting>) -> Option<String> {
             .filter(|it| it.1.0 == lower)
             .map(|it| format!("acceptor {} for value {}", it.0.0, it.2.0));
         Some(format!(
-            "acceptor {} has voted for value {} at ballot {}, but another value can be chosen at the \
-         lower ballot {lower} (votes there: {})",
+            "acceptor {} has voted for value {} at ballot {}, which is safe only if no other value can be chosen at a \
+             lower ballot, but one can at ballot {lower} (votes there: {})",
             acceptor.0,
             value.0,
             ballot.0,
