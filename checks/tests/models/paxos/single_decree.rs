@@ -73,9 +73,7 @@ fn counting_votes_across_ballots_breaks_agreement_with_four_ballots_in_20_steps(
     }
     assert_eq!(
         agreement(&model, &state),
-        Err("value 1 counts as learned without a quorum of votes, and value 2 counts as learned without a \
-             quorum of votes"
-            .to_owned())
+        Err("the learner learns values 1 and 2 without 2 votes for the same value at one ballot".to_owned())
     );
     assert!(!integrity(&model, &state));
 }
