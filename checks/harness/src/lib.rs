@@ -82,6 +82,7 @@ pub mod registry;
 mod renamed;
 pub mod replicated;
 pub mod simulate;
+mod sorting;
 mod stated;
 pub mod steps;
 pub mod test;

@@ -11,6 +11,7 @@ use super::{Failure, fail, schedule};
 use crate::engine::{Limits, on_ctrl_c};
 use crate::plural::plural;
 use crate::registry::{Check, Conclusion, Context, Judgement, Registry};
+use crate::sorting::{SharedSort, inserted};
 use quorate_spec::Tier;
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -150,7 +151,9 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check
         return Err(fail(problem.to_owned()));
     }
     let protocols = registry.protocols();
-    selected.sort_by_key(|check| protocols.iter().position(|known| known.name == check.identity().protocol));
+    selected.shared_sort_by_key(|check| {
+        protocols.iter().position(|known| known.name == check.identity().protocol)
+    });
     Ok((selected, left_out))
 }
 
@@ -187,7 +190,7 @@ fn in_scope<'a>(
 /// The error for a scope or property that exists, but only in checks that the other arguments exclude.
 fn unselected(registry: &Registry, what: &str, has: impl Fn(&Check) -> bool) -> Option<Failure> {
     let others = registry.checks().iter().filter(|check| has(check));
-    let protocols: BTreeSet<&str> = others.map(|check| check.identity().protocol.as_str()).collect();
+    let protocols: BTreeSet<&str> = inserted(others.map(|check| check.identity().protocol.as_str()));
     let protocols = Vec::from_iter(protocols).join(", ");
     (!protocols.is_empty())
         .then(|| fail(format!("no selected check has {what}; other checks of {protocols} have it")))

@@ -6,6 +6,7 @@ use super::paint::Paint;
 use super::text::Totals;
 use super::{Failure, fail, schedule};
 use crate::registry::{Check, Conclusion, Context, Expect, PropertyResult, Recorded, Registry};
+use crate::sorting::SharedSort;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -178,7 +179,7 @@ fn found(results: &[&PropertyResult], scope: &str) -> Option<Found> {
         results.into_iter().map(|result| result.property.clone()).collect()
     };
     let mut violated: Vec<&&PropertyResult> = results.iter().filter(is_violated).collect();
-    violated.sort_by_key(|result| result.trace_steps.unwrap_or(usize::MAX));
+    violated.shared_sort_by_key(|result| result.trace_steps.unwrap_or(usize::MAX));
     if let Some(shortest) = violated.first() {
         let file = shortest.trace.as_ref().and_then(|path| path.file_name());
         return Some(Found {

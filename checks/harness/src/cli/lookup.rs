@@ -3,6 +3,7 @@
 use super::names::suggestions;
 use super::{Failure, fail};
 use crate::registry::Untraced;
+use crate::sorting::SharedSort;
 use crate::trace::{Trace, TraceError};
 use std::path::{Path, PathBuf};
 
@@ -49,7 +50,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
     files.retain(|file| {
         file.to_str().is_some_and(|name| name.ends_with(".json") && !name.ends_with(Untraced::ENDING))
     });
-    files.sort();
+    files.shared_sort();
     files
 }
 

@@ -45,6 +45,7 @@ mod trace;
 use crate::escape::visible;
 use crate::guard::caught;
 use crate::registry::{Check, Registry};
+use crate::sorting::inserted;
 use args::{Cli, Command, TraceCommand};
 use clap::{CommandFactory, FromArgMatches};
 use out::Out;
@@ -172,7 +173,7 @@ fn execute(
 /// The error for a property `id` that none of the `checks` has.
 fn unknown_property<'c>(checks: impl IntoIterator<Item = &'c Check>, id: &str) -> Failure {
     let properties = checks.into_iter().flat_map(Check::selectable);
-    let known: BTreeSet<&str> = properties.map(|property| property.id.as_str()).collect();
+    let known: BTreeSet<&str> = inserted(properties.map(|property| property.id.as_str()));
     fail(match known.is_empty() {
         true => "no checks are registered".to_owned(),
         false => {

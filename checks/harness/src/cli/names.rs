@@ -1,5 +1,6 @@
 //! Matches what a user typed against known names and descriptions.
 
+use crate::sorting::SharedSort;
 use std::collections::BTreeSet;
 
 /// An error lists all known names if there are at most this many.
@@ -18,7 +19,7 @@ pub(super) fn suggestions<'a>(wanted: &str, known: impl IntoIterator<Item = &'a 
         1..=MAX_LISTED => format!("expected one of {}", known.join(", ")),
         count => {
             let wanted = wanted.to_lowercase();
-            known.sort_by_cached_key(|name| {
+            known.shared_sort_by_key(|name| {
                 let name = name.to_lowercase();
                 (!name.contains(&wanted), strsim::osa_distance(&name, &wanted))
             });

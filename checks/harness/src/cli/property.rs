@@ -8,6 +8,7 @@ use super::out::Out;
 use super::paint::Paint;
 use crate::plural::plural;
 use crate::registry::{Check, Expect, Property, Recorded, Registry};
+use crate::sorting::{SharedSort, inserted};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -58,7 +59,7 @@ pub(super) fn list_property(
         };
         out.line(partial_match_notice(&properties, wanted, id));
         ids.insert((*id).to_owned());
-        let rest: BTreeSet<&str> = near.iter().take(6).map(|(other, _)| *other).collect();
+        let rest: BTreeSet<&str> = inserted(near.iter().take(6).map(|(other, _)| *other));
         others.extend(rest.into_iter().filter(|other| !ids.contains(*other)));
     }
     let mut found: BTreeMap<(&str, &str), Stated> = BTreeMap::new();
@@ -67,7 +68,7 @@ pub(super) fn list_property(
     }
     // Put the wording that best matches the query first.
     let mut found: Vec<_> = found.into_iter().collect();
-    found.sort_by_key(|((_, says), _)| Reverse(alike(wanted, says)));
+    found.shared_sort_by_key(|((_, says), _)| Reverse(alike(wanted, says)));
     let mut shown = BTreeSet::new();
     for (at, ((id, says), stated)) in found.iter().enumerate() {
         if found[..at].iter().any(|((other, _), _)| other == id) {
@@ -123,7 +124,7 @@ const MAX_DESCRIBED: usize = 6;
 
 fn list_briefly(program: &str, properties: &[(&Check, Property)], wanted: &str, out: &mut Out<'_>) {
     let matching = properties.iter().filter(|(_, own)| has_words(own, wanted));
-    let texts: BTreeMap<&str, &str> = matching.map(|(_, own)| (&*own.id, &*own.text)).collect();
+    let texts: BTreeMap<&str, &str> = inserted(matching.map(|(_, own)| (&*own.id, &*own.text)));
     texts.iter().for_each(|(id, text)| out.line(format!("{id:<8} {text}")));
     out.line(format!("`{program} list --property ID` describes one of these {}.", texts.len()));
 }
@@ -167,7 +168,7 @@ fn properties(check: &Check) -> Vec<Property> {
 /// not a word, and matches only itself.
 fn named(properties: &[(&Check, Property)], wanted: &str) -> BTreeSet<String> {
     let ids = |is_wanted: &dyn Fn(&Property) -> bool| -> BTreeSet<String> {
-        properties.iter().filter(|(_, own)| is_wanted(own)).map(|(_, own)| own.id.clone()).collect()
+        inserted(properties.iter().filter(|(_, own)| is_wanted(own)).map(|(_, own)| own.id.clone()))
     };
     let same = ids(&|own| own.id.eq_ignore_ascii_case(wanted));
     if !same.is_empty() && wanted.contains(|c: char| c.is_ascii_digit()) {
@@ -271,7 +272,7 @@ fn closest<'r>(properties: impl Iterator<Item = &'r Property>, wanted: &str) -> 
         .map(|own| (shared(&own.text), &*own.id, &*own.text))
         .filter(|(shared, ..)| *shared > 0)
         .collect();
-    near.sort_by(|one, other| other.0.cmp(&one.0).then(one.cmp(other)));
+    near.shared_sort_by_key(|(shared, id, text)| (Reverse(*shared), *id, *text));
     near.dedup_by_key(|(_, id, _)| *id);
     near.into_iter().map(|(_, id, text)| (id, text)).collect()
 }
@@ -325,7 +326,7 @@ fn describe_defects(title: &str, says: &str, mut defects: Vec<&Recorded>, out: &
     let order = |defect: &&Recorded| {
         (rule(defect) != defect.property, defect.steps, Reverse(alike(&defect.what, says)))
     };
-    defects.sort_by_key(order);
+    defects.shared_sort_by_key(order);
     if defects.is_empty() {
         return;
     }

@@ -2,6 +2,7 @@
 //! the list of failures that have no trace.
 
 use crate::registry::{Check, Context, Expect, Outcome, PropertyResult, Untraced};
+use crate::sorting::inserted;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -36,7 +37,7 @@ fn set_aside(check: &Check, context: &Context, stem: &str) -> Vec<(PathBuf, Path
     // properties.
     let claims = check.live().map(|live| live.claims()).unwrap_or_default();
     let claims = claims.iter().map(|claim| claim.id.as_str());
-    let ids: BTreeSet<&str> = check.properties().iter().map(|own| own.id.as_str()).chain(claims).collect();
+    let ids: BTreeSet<&str> = inserted(check.properties().iter().map(|own| own.id.as_str()).chain(claims));
     let wanted = ids.into_iter().filter(|id| context.wants(id));
     let files = wanted.chain(["no-panic"]).filter_map(|id| context.trace_file(stem, id));
     let aside = |file: PathBuf| {

@@ -1,6 +1,7 @@
 //! Exports a trace as a self-contained HTML page.
 
 use crate::registry::Registry;
+use crate::sorting::inserted;
 use crate::trace::{Delivery, Harness, Trace};
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -130,7 +131,7 @@ fn tail(trace: &Trace, from: usize) -> Trace {
     for row in properties {
         row.values = row.values.chars().skip(from).collect();
         let whys = std::mem::take(&mut row.why).into_iter();
-        row.why = whys.filter_map(|(at, why)| Some((at.checked_sub(from)?, why))).collect();
+        row.why = inserted(whys.filter_map(|(at, why)| Some((at.checked_sub(from)?, why))));
     }
     if !alternatives.is_empty() {
         alternatives.drain(..from);

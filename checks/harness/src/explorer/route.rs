@@ -7,6 +7,7 @@ use super::site::{HttpRequest, HttpResponse, Site};
 use crate::guard::caught;
 use crate::plural::plural;
 use crate::registry::LiveModel;
+use crate::sorting::SharedSort;
 use crate::trace::{Trace, parse_as_itf};
 use serde_json::json;
 use std::sync::{Arc, MutexGuard, PoisonError};
@@ -77,7 +78,7 @@ impl Site<'_> {
         let mut listed: Vec<_> =
             runs.runs().into_iter().map(|run| run.clone().with_subject(self.registry)).collect();
         // Sort protocols in registration order, with files of other tools last.
-        listed.sort_by_key(|run| order(&run.protocol).unwrap_or(usize::MAX));
+        listed.shared_sort_by_key(|run| order(&run.protocol).unwrap_or(usize::MAX));
         let all = json!({
             "folder": runs.place().display().to_string(),
             "version": runs.version(),

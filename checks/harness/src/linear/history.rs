@@ -1,5 +1,6 @@
 //! Client histories: operations, their responses, and the order of both.
 
+use crate::sorting::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::ops::Index;
 
@@ -184,7 +185,7 @@ impl<O, R> History<O, R> {
         R: Clone,
     {
         let mut operations: Vec<_> = ids.iter().map(|id| self[*id].clone()).collect();
-        operations.sort_by_key(|operation| operation.invoked);
+        operations.shared_sort_by_key(|operation| operation.invoked);
         History { operations, events: self.events }
     }
 

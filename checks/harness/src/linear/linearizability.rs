@@ -2,6 +2,7 @@
 
 use super::history::{History, OperationId};
 use crate::plural::plural;
+use crate::sorting::SharedSort;
 use crate::trace::{from_debug, show};
 use std::fmt::{Debug, Write};
 
@@ -107,7 +108,7 @@ impl<Key: Debug> Refutation<Key> {
     /// If the refutation belongs to another history, with more operations.
     pub fn in_one_sentence<O: Debug, R: Debug>(&self, history: &History<O, R>) -> String {
         let mut core = self.core.clone();
-        core.sort_by_key(|id| history[*id].settled());
+        core.shared_sort_by_key(|id| history[*id].settled());
         let describe = |id: &OperationId, words: fn(&str, &str) -> String| {
             let operation = &history[*id];
             let asked = show(&from_debug(&operation.asked));

@@ -61,6 +61,7 @@ pub use history::{History, HistoryError, Operation, OperationId, Outcome};
 pub use ledger::{Adder, Ledger, LedgerOperation};
 pub use linearizability::{Linearizability, Refutation};
 
+use crate::sorting::SharedSort;
 use part::Part;
 use quorate_flat::Map;
 use rules::Plain;
@@ -173,6 +174,6 @@ fn merge<O, R>(history: &History<O, R>, orders: Vec<Vec<OperationId>>) -> Vec<Op
             points.push((now, id));
         }
     }
-    points.sort_by_key(|(now, _)| *now);
+    points.shared_sort_by_key(|(now, _)| *now);
     points.into_iter().map(|(_, id)| id).collect()
 }

@@ -6,6 +6,7 @@ use super::linearizability::Refutation;
 use super::part::Part;
 use super::rules::Plain;
 use super::search::{Found, Unknowns, search, search_fast};
+use crate::sorting::SharedSort;
 use crate::trace::minimise;
 use quorate_flat::Set;
 
@@ -33,7 +34,7 @@ pub(super) fn refute<S: Sequential>(
     // A definite failure counts as a response, because the contradiction may depend on it.
     let returned = |id: OperationId| history[id].settled();
     let mut responses: Vec<OperationId> = ids.iter().copied().filter(|id| returned(*id).is_some()).collect();
-    responses.sort_by_key(|id| returned(*id));
+    responses.shared_sort_by_key(|id| returned(*id));
     let mut left = budget;
     let mut undecided: Set<Vec<OperationId>> = Set::new();
     let mut contradict = |believed: &[OperationId]| {

@@ -2,6 +2,7 @@
 
 use super::Mismatch;
 use crate::plural::plural;
+use crate::sorting::SharedSort;
 use crate::trace::{Change, changes, from_debug, show};
 use serde_json::Value;
 use std::fmt::{self, Debug};
@@ -98,7 +99,7 @@ pub(super) fn disabling_changes(step: usize, [before, after, now]: [Value; 3]) -
         false => (since, "and since then"),
     };
     // List replaced values first: they disable an action more often than an element added to a set.
-    differences.sort_by_key(|change| change.before.is_none() || change.after.is_none());
+    differences.shared_sort_by_key(|change| change.before.is_none() || change.after.is_none());
     let mut described: Vec<String> = differences.iter().take(MAX_DIFFERENCES).map(changed).collect();
     if let more @ 1.. = differences.len().saturating_sub(MAX_DIFFERENCES) {
         described.push(plural(more, "more change"));

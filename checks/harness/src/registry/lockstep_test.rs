@@ -10,6 +10,7 @@ use crate::lockstep::{Lockstep, Reach, Walks, walks};
 use crate::plural::plural;
 use crate::refine::{Mapping, REFINES, Refinement};
 use crate::simulate::Plan;
+use crate::sorting::SharedSort;
 use crate::stated::not_evaluated;
 use crate::trace::{CheckInfo, Form};
 use crate::verdict::Run;
@@ -206,7 +207,7 @@ fn advice(lockstep: &Lockstep) -> impl Iterator<Item = String> {
 fn unfollowed(lockstep: &Lockstep) -> Option<String> {
     const SHOWN: usize = 4;
     let mut all: Vec<_> = lockstep.actions.iter().filter(|(_, (yes, _))| *yes == 0).collect();
-    all.sort_by_key(|(_, (_, no))| Reverse(*no));
+    all.shared_sort_by_key(|(_, (_, no))| Reverse(*no));
     let mut listed: Vec<_> =
         all.iter().take(SHOWN).map(|(action, (_, no))| format!("{action} 0 of {no}")).collect();
     listed.extend((all.len() > SHOWN).then(|| format!("and {} more", all.len() - SHOWN)));

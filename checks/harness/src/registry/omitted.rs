@@ -6,6 +6,7 @@
 
 use super::untyped::{State, Untyped};
 use crate::engine::{Report, fingerprint};
+use crate::sorting::SharedSort;
 use crate::trace::{Form, canonical, changes};
 use crate::verdict::Verdict;
 use hashbrown::HashMap;
@@ -115,6 +116,6 @@ fn normalise(value: &mut Value, uncompared: &[&str]) {
 
 fn sort(list: &mut Value) {
     if let Some(items) = list.as_array_mut() {
-        items.sort_by_cached_key(canonical);
+        items.shared_sort_by_key(canonical);
     }
 }

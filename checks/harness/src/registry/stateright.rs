@@ -1,7 +1,7 @@
 //! Shows any registered model in stateright's Explorer.
 
 use super::untyped::{Action, State, Untyped};
-use crate::{escape::visible, stated, trace::Form};
+use crate::{escape::visible, sorting::SharedSort, stated, trace::Form};
 use quorate_spec::{Claim, Claims, Shape, Spec, Truth};
 use serde_json::Value;
 use stateright::{Model, Property};
@@ -85,7 +85,7 @@ impl Explorable {
         let mut claims = claims.as_slice().to_vec();
         claims.retain(|claim| matches!(claim.shape(), Shape::Always(_) | Shape::Sometimes(_)));
         claims.retain(|claim| claim.liveness().is_none());
-        claims.sort_by_key(|claim| !is_sometimes(claim));
+        claims.shared_sort_by_key(|claim| !is_sometimes(claim));
         Explorable { model, form, claims }
     }
 

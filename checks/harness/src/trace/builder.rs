@@ -15,6 +15,7 @@ use super::tokens::{init_token, token_at};
 use super::write::fingerprint;
 use crate::engine::Steps;
 use crate::guard::quietly;
+use crate::sorting::inserted;
 use crate::steps;
 use crate::verdict::Run;
 use quorate_spec::{Actor, Claim, Diagram, Liveness, Shape, Spec};
@@ -284,7 +285,7 @@ impl Written {
             spans: self.intervals.spans,
             expected: self.expected,
             evidence: Vec::new(),
-            extra: Map::from_iter([(super::format::WORDING.0.to_owned(), super::format::WORDING.1.into())]),
+            extra: inserted([(super::format::WORDING.0.to_owned(), super::format::WORDING.1.into())]),
         };
         harness.check.signature = signature(&harness);
         Trace {

@@ -1,6 +1,7 @@
 //! The differences between two states, leaf by leaf, as text.
 
 use super::notation::{Form, Notation, identity, same};
+use crate::sorting::inserted;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -156,7 +157,7 @@ impl Differ {
 
 /// The `elements` that the set `from` lacks.
 fn missing<'a>(elements: &'a [Value], from: &[Value]) -> impl Iterator<Item = &'a Value> + use<'a> {
-    let known: BTreeSet<String> = from.iter().map(identity).collect();
+    let known: BTreeSet<String> = inserted(from.iter().map(identity));
     elements.iter().filter(move |element| !known.contains(&identity(element)))
 }
 

@@ -2,6 +2,7 @@
 
 use super::diff::{Change, elements, show, value_at};
 use super::format::{Evidence, Expected, Trace};
+use crate::sorting::SharedSort;
 use serde_json::Value;
 
 /// The maximum number of values in the evidence.
@@ -105,7 +106,7 @@ fn read(locations: &[Location], states: impl Iterator<Item = Value>) -> Vec<Evid
     });
     // Keep absent values as evidence, but drop absent set elements.
     let mut evidence: Vec<Evidence> = evidence.filter(|one| one.value.is_some() || !one.is_element).collect();
-    evidence.sort_by_key(|one| one.since);
+    evidence.shared_sort_by_key(|one| one.since);
     evidence
 }
 

@@ -11,6 +11,7 @@ use super::minimise::minimise;
 use super::record::Recorder;
 use crate::guard::quietly;
 use crate::plural::plural;
+use crate::sorting::SharedSort;
 use crate::stated::titled;
 use crate::steps;
 use crate::verdict::Run;
@@ -205,7 +206,7 @@ fn differing(failing: Map<String, Value>, others: Vec<Map<String, Value>>) -> Ve
     let sets: Vec<Set<Location>> = others.into_iter().map(written).filter(|set| !set.is_empty()).collect();
     let is_least = |set: &&Set<Location>| !sets.iter().any(|other| other != *set && other.is_subset(set));
     let mut least: Vec<&Set<Location>> = sets.iter().filter(is_least).collect();
-    least.sort_by_key(|set| set.len());
+    least.shared_sort_by_key(|set| set.len());
     least.dedup();
     let mut locations: Vec<Location> = Vec::new();
     for set in least {

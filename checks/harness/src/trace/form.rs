@@ -7,6 +7,7 @@ use super::tree::{record, tree_of, variant};
 use super::write::digest;
 use crate::engine::fingerprint;
 use crate::guard::quietly;
+use crate::sorting::SharedSort;
 use crate::stated;
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -228,7 +229,7 @@ fn shape(tree: &Value, text: &mut String) {
                     inner
                 })
                 .collect();
-            shapes.sort();
+            shapes.shared_sort();
             shapes.dedup();
             text.push_str(&format!("[{}]", shapes.join("|")));
         }

@@ -8,6 +8,7 @@ use super::format::{ACTION_TAKEN, PICKS, Trace};
 use super::notation::{Form, Notation, identity, same};
 use super::{lasso, tlc};
 use crate::plural::plural;
+use crate::sorting::inserted;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -113,10 +114,10 @@ impl<'a> Processes<'a> {
                 entries(notation, &state[variable]).into_iter().map(|(key, _)| key).collect()
             };
             let keys = keys_in(states.first()?);
-            let set = BTreeSet::from_iter(keys.clone());
+            let set: BTreeSet<String> = inserted(keys.clone());
             let fits = (2..=MAX_LANES).contains(&keys.len())
                 && (variable == "pc" || selves.iter().all(|own| set.contains(own)))
-                && states.iter().all(|state| BTreeSet::from_iter(keys_in(state)) == set);
+                && states.iter().all(|state| set == inserted(keys_in(state)));
             fits.then_some(Processes { notation, variable, keys })
         })
     }

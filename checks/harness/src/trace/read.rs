@@ -6,6 +6,7 @@ use super::json;
 use super::states::{Edit, Frame, States};
 use super::tlc;
 use crate::plural::plural;
+use crate::sorting::inserted;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
@@ -132,10 +133,10 @@ impl Trace {
                 ));
             }
         }
-        let known: BTreeSet<&String> = harness.messages.iter().map(|message| &message.id).collect();
+        let known: BTreeSet<&str> = inserted(harness.messages.iter().map(|message| message.id.as_str()));
         for (index, step) in harness.steps.iter().enumerate() {
             let mut named = step.recv.iter().chain(&step.sends).chain(&step.drops);
-            if let Some(id) = named.find(|id| !known.contains(id)) {
+            if let Some(id) = named.find(|id| !known.contains(id.as_str())) {
                 return Err(malformed(
                     format!("harness.steps[{index}]"),
                     format!("message {id} does not exist"),

@@ -5,6 +5,7 @@
 
 use super::format::{Harness, Step};
 use super::write::digest;
+use crate::sorting::SharedSort;
 use std::collections::BTreeMap;
 
 /// The signature of a run: 12 hex digits.
@@ -21,7 +22,7 @@ pub fn signature(harness: &Harness) -> String {
             levels.push((depth, format!("{} {}", role(harness, step), step.kind)));
         }
     }
-    levels.sort();
+    levels.shared_sort();
     let skeleton: Vec<String> = levels.into_iter().map(|(depth, text)| format!("{depth} {text}")).collect();
     digest(&format!("{}\n{}", harness.check.property, skeleton.join("\n")))[..12].to_owned()
 }

@@ -6,6 +6,7 @@
 //! readers in the `itf` crate, Quint and the editor plug-in.
 
 use super::captured::{CaptureError, Captured, LEVELS, Shape, Whole, capture};
+use crate::sorting::SharedSort;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::fmt::Display;
@@ -85,14 +86,14 @@ pub(crate) fn variant(tag: &str, value: Value) -> Value {
 
 /// The set of `items`, sorted and without duplicates.
 pub(crate) fn set(mut items: Vec<Value>) -> Value {
-    items.sort_by_cached_key(canonical);
+    items.shared_sort_by_key(canonical);
     items.dedup();
     wrapped("#set", Value::Array(items))
 }
 
 /// The map of `pairs`, sorted by key.
 pub(crate) fn map(mut pairs: Vec<(Value, Value)>) -> Value {
-    pairs.sort_by_cached_key(|(key, _)| canonical(key));
+    pairs.shared_sort_by_key(|(key, _)| canonical(key));
     let pairs = pairs.into_iter().map(|(key, value)| Value::Array(vec![key, value]));
     wrapped("#map", pairs.collect())
 }

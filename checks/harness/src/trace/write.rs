@@ -4,6 +4,7 @@ use super::TraceError;
 use super::format::{ACTION_TAKEN, Harness, PICKS, Trace};
 use super::states::Frame;
 use super::tree::canonical;
+use crate::sorting::inserted;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::path::Path;
@@ -14,7 +15,7 @@ const FORMAT_DESCRIPTION: &str = "https://apalache-mc.org/docs/adr/015adr-trace.
 impl Trace {
     /// The file's text.
     pub fn to_json(&self) -> String {
-        let mut meta = Map::from_iter([
+        let mut meta: Map<String, Value> = inserted([
             ("format".to_owned(), Value::from("ITF")),
             ("format-description".to_owned(), Value::from(FORMAT_DESCRIPTION)),
         ]);
@@ -109,7 +110,7 @@ impl Trace {
 
 /// One state in the file's form, with its `#meta`.
 fn file_state(index: usize, state: &Value) -> Value {
-    let mut fields = Map::from_iter([("#meta".to_owned(), json!({ "index": index }))]);
+    let mut fields: Map<String, Value> = inserted([("#meta".to_owned(), json!({ "index": index }))]);
     match state {
         Value::Object(vars) => fields.extend(vars.clone()),
         other => drop(fields.insert("state".to_owned(), other.clone())),
@@ -134,6 +135,6 @@ pub(crate) fn digest(text: &str) -> String {
 /// The fingerprint of a state: 16 hex digits of the hash of its canonical text.
 pub(crate) fn fingerprint(vars: &Map<String, Value>) -> String {
     let own = vars.iter().filter(|(name, _)| *name != ACTION_TAKEN && *name != PICKS);
-    let own: Map<String, Value> = own.map(|(name, value)| (name.clone(), value.clone())).collect();
+    let own: Map<String, Value> = inserted(own.map(|(name, value)| (name.clone(), value.clone())));
     digest(&canonical(&Value::Object(own)))[..16].to_owned()
 }

@@ -2,6 +2,7 @@
 
 use super::{History, Operation};
 use crate::plural::plural;
+use crate::sorting::SharedSort;
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use std::collections::BTreeMap;
@@ -82,7 +83,7 @@ impl<O, R> Written<O, R> {
                 plural(events, "event")
             ));
         }
-        operations.sort_by_key(|operation| operation.invoked);
+        operations.shared_sort_by_key(|operation| operation.invoked);
         Ok(History { operations, events })
     }
 }

@@ -12,6 +12,7 @@ use crate::linear::merge;
 use crate::linear::part::Part;
 use crate::linear::refute::core_of;
 use crate::linear::search::{Found, search_both};
+use crate::sorting::SharedSort;
 use std::collections::BTreeSet;
 
 /// A core is reported only if it has at most this many responses.
@@ -115,7 +116,7 @@ impl Key<'_> {
         let history = &self.recording.history;
         let mut responses: Vec<_> =
             self.ids.iter().copied().filter(|id| history[*id].settled().is_some()).collect();
-        responses.sort_unstable_by_key(|id| history[*id].settled());
+        responses.shared_sort_by_key(|id| history[*id].settled());
         responses
     }
 
@@ -132,7 +133,7 @@ impl Key<'_> {
         let history = &self.recording.history;
         let until = believed.iter().filter_map(|id| history[*id].settled()).max().unwrap_or(0);
         let mut believed = believed.to_vec();
-        believed.sort_unstable();
+        believed.shared_sort();
         Part::weakened(history, self.ids, until, |id| believed.binary_search(&id).is_ok())
     }
 

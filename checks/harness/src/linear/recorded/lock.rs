@@ -9,6 +9,7 @@ use super::value::Value;
 use crate::linear::part::Part;
 use crate::linear::rules::{Choice, Rules};
 use crate::linear::sets::Done;
+use crate::sorting::SharedSort;
 use hashbrown::{HashMap, HashSet};
 
 pub(super) struct LockRules<'a, 'h> {
@@ -32,7 +33,7 @@ impl<'a, 'h> LockRules<'a, 'h> {
 pub(super) fn tokens_increase(part: &Part<'_, Call, Value>) -> bool {
     let mut grants: Vec<_> =
         part.answered.iter().filter(|operation| *operation.response != Value::Nil).collect();
-    grants.sort_unstable_by_key(|grant| grant.response);
+    grants.shared_sort_by_key(|grant| grant.response);
     let mut now = 0;
     grants.windows(2).all(|pair| {
         now = pair[0].invoked.max(now);

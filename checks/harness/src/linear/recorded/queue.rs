@@ -22,6 +22,7 @@ use crate::linear::part::{Answered, Maybe, Part};
 use crate::linear::rules::{Choice, Rules, keep_first_of_equals};
 use crate::linear::search::Found;
 use crate::linear::sets::Done;
+use crate::sorting::SharedSort;
 use hashbrown::{HashMap, HashSet};
 use std::collections::VecDeque;
 
@@ -58,7 +59,7 @@ struct Schedule<'a, 'h> {
 /// repeat and no linearization was found.
 pub(super) fn schedule(part: &Part<'_, Call, Value>, left: &mut u64) -> Option<Found> {
     let mut by_response: Vec<&Operation<'_>> = part.answered.iter().collect();
-    by_response.sort_unstable_by_key(|operation| operation.returned);
+    by_response.shared_sort_by_key(|operation| operation.returned);
     let mut schedule = Schedule::new(part, &by_response);
     let mut order = Vec::new();
     for due in by_response {
@@ -112,7 +113,7 @@ fn pair<'a, 'h>(
     let mut items = HashMap::new();
     for Copies { mut enqueues, answered, dequeues } in values.into_values() {
         enqueues.truncate(answered.max(dequeues.len()));
-        enqueues.sort_unstable();
+        enqueues.shared_sort();
         for (index, (invoked, enqueue)) in enqueues.into_iter().enumerate() {
             let item = Item { enqueue, invoked, dequeue: dequeues.get(index).copied() };
             items.insert(enqueue, item);

@@ -6,6 +6,7 @@ use super::log;
 use super::syntax::{self, Notation};
 use super::value::{Value, shortened};
 use crate::linear::history::{History, OperationId, Outcome};
+use crate::sorting::SharedSort;
 use std::collections::BTreeMap;
 
 /// A history, with what is needed to find its operations in the file again.
@@ -170,7 +171,7 @@ fn timeline(records: &[Record]) -> Vec<(Time, Kind, usize)> {
             [&record.invocation].into_iter().chain(definite).map(|event| (time(event), event.kind, index)),
         );
     }
-    events.sort_unstable_by_key(|(time, kind, index)| (*time, *kind != Kind::Invoke, *index));
+    events.shared_sort_by_key(|(time, kind, index)| (*time, *kind != Kind::Invoke, *index));
     events
 }
 

@@ -15,6 +15,7 @@ use super::value::Value;
 use crate::linear::part::Part;
 use crate::linear::rules::{Choice, Rules, keep_first_of_equals};
 use crate::linear::sets::Done;
+use crate::sorting::SharedSort;
 use hashbrown::HashSet;
 
 /// The register's value, as far as it can be observed.
@@ -82,7 +83,7 @@ impl<'a, 'h> RegisterRules<'a, 'h> {
             // An append extends nil, so nil differs from the unobserved values.
             None => observed.push(Value::Nil),
         }
-        observed.sort_unstable();
+        observed.shared_sort();
         observed.dedup();
         let (uses, answered, unknown) = (Vec::new(), Vec::new(), Vec::new());
         let mut rules =

@@ -6,6 +6,7 @@ use super::object::Object;
 use super::recording::Recording;
 use super::value::Value;
 use crate::linear::history::OperationId;
+use crate::sorting::{SharedSort, inserted};
 use crate::trace::states::States;
 use crate::trace::{
     ACTION_TAKEN, CheckInfo, Harness, Lane, Operation, PICKS, PropertyRow, SCHEMA, Step, Trace, signature,
@@ -117,7 +118,7 @@ fn moments(
         moments.push((operation.invoked, Moment::Invocation, *id));
         moments.extend(operation.settled().map(|at| (at, Moment::Response, *id)));
     }
-    moments.sort_by_key(|(time, moment, _)| (*time, *moment));
+    moments.shared_sort_by_key(|(time, moment, _)| (*time, *moment));
     moments.into_iter()
 }
 
@@ -206,7 +207,7 @@ impl<'r> Builder<'r> {
         };
         let token = format!("{kind}-{}", id.index());
         self.steps.push(Step { token, kind: kind.to_owned(), label, actor: Some(actor), ..Step::default() });
-        self.push_state(kind, Map::from_iter([("line".to_owned(), json!({ "#bigint": line.to_string() }))]));
+        self.push_state(kind, inserted([("line".to_owned(), json!({ "#bigint": line.to_string() }))]));
     }
 
     fn push_state(&mut self, kind: &str, picks: Map<String, serde_json::Value>) {

@@ -1,5 +1,6 @@
 //! The values in a history, whether it is written in JSON or in EDN.
 
+use crate::sorting::SharedSort;
 use clojure_reader::edn::Edn;
 use std::fmt::{self, Display};
 use std::rc::Rc;
@@ -131,7 +132,7 @@ pub(super) fn shortened(text: &str) -> String {
 
 fn sorted<T: Ord>(items: impl Iterator<Item = Result<T, String>>) -> Result<Rc<[T]>, String> {
     let mut items = items.collect::<Result<Vec<T>, _>>()?;
-    items.sort_unstable();
+    items.shared_sort();
     Ok(items.into())
 }
 
