@@ -86,14 +86,19 @@ impl Spec for Counting {
     }
 }
 
+fn search(name: &str, is_atomic: bool) -> Search<Counting> {
+    Search::new("counter", name, Counting { threads: 3, is_atomic }, Form::serde())
+        .scope("three-threads", "three threads, each with one increment")
+}
+
+/// Expects the planted defect to violate `counted` in six steps.
+fn lost_update() -> Search<Counting> {
+    search("read-then-write", false).planted("lost-update").violated("counted", 6)
+}
+
 fn main() -> ExitCode {
     let mut registry = Registry::new("counter", "Threads that increment a shared counter");
-    let search = |name, is_atomic| {
-        Search::new("counter", name, Counting { threads: 3, is_atomic }, Form::serde())
-            .scope("three-threads", "three threads, each with one increment")
-    };
-    registry.add(search("atomic", true));
-    registry.add(search("read-then-write", false).planted("lost-update").violated("counted", 6));
+    registry.add(search("atomic", true)).add(lost_update());
     quorate::cli::main(registry)
 }
 
@@ -103,7 +108,6 @@ fn every_thread_is_counted() {
 }
 
 #[test]
-#[should_panic(expected = "in the end, every thread is counted")]
 fn a_non_atomic_increment_loses_an_update() {
-    quorate::test::complete(Counting { threads: 3, is_atomic: false });
+    quorate::test::check(lost_update());
 }

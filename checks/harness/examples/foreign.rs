@@ -127,14 +127,19 @@ impl Foreign for Connection {
     }
 }
 
+fn search(scope: &str, is_lazy: bool) -> Search<Replayed<Connection>> {
+    let model = Replayed::new(Connection { is_lazy });
+    Search::new("stream", "flate2", model, Form::serde()).scope(scope, "2 messages, 2 split packets")
+}
+
+/// Expects the planted defect to violate `arrives` in three steps.
+fn lazy() -> Search<Replayed<Connection>> {
+    search("lazy", true).planted("lazy").violated("arrives", 3)
+}
+
 fn main() -> ExitCode {
     let mut registry = Registry::new("foreign", "A connection that flate2 compresses");
-    let search = |scope, is_lazy| {
-        let model = Replayed::new(Connection { is_lazy });
-        Search::new("stream", "flate2", model, Form::serde()).scope(scope, "2 messages, 2 split packets")
-    };
-    registry.add(search("careful", false));
-    registry.add(search("lazy", true).planted("lazy").violated("arrives", 3));
+    registry.add(search("careful", false)).add(lazy());
     quorate::cli::main(registry)
 }
 
@@ -144,7 +149,6 @@ fn every_message_arrives_however_the_packets_are_split() {
 }
 
 #[test]
-#[should_panic(expected = "every message arrives")]
 fn a_message_stays_in_the_compressor_without_a_flush() {
-    quorate::test::complete(Replayed::new(Connection { is_lazy: true }));
+    quorate::test::check(lazy());
 }

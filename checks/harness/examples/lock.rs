@@ -10,6 +10,7 @@
 //! The planted defect: the server sends a grant before it has synced the grant to disk.
 
 use quorate::prelude::*;
+use quorate::registry::Check;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
@@ -335,16 +336,22 @@ fn history(is_hasty: bool) -> WorldModel<Party, Calls<UseIt, Answer>> {
     })
 }
 
+const BOUNDS: &str = "two clients use the lock twice in all, and the server crashes once";
+
+/// Expects the planted defect to violate two properties, each in seven steps.
+fn hasty() -> Check {
+    let search = Search::refinement("lock", "server", world(scope(true, 2)), RefinesLock);
+    let search = search.scope("hasty", BOUNDS).planted("hasty").waive("sync", "nothing waits for the disk");
+    search.violated("exclusion", 7).violated("refines", 7).into()
+}
+
 fn main() -> ExitCode {
     let mut registry = Registry::new("lock", "A lock server and its clients");
-    let says = "two clients use the lock twice in all, and the server crashes once";
-    let search = |is_hasty| Search::refinement("lock", "server", world(scope(is_hasty, 2)), RefinesLock);
-    registry.add(search(false).scope("one-crash", says));
+    let search = Search::refinement("lock", "server", world(scope(false, 2)), RefinesLock);
+    registry.add(search.scope("one-crash", BOUNDS));
     registry.add(random(false)).add(chosen(false)).add(lockstep());
-    registry.add(Search::new("lock", "server", history(false), Form::serde()).scope("history", says));
-    let hasty = search(true).scope("hasty", says).planted("hasty");
-    let hasty = hasty.waive("sync", "nothing waits for the disk").violated("exclusion", 7);
-    registry.add(hasty.violated("refines", 7));
+    registry.add(Search::new("lock", "server", history(false), Form::serde()).scope("history", BOUNDS));
+    registry.add(hasty());
     quorate::cli::main(registry)
 }
 
@@ -354,9 +361,8 @@ fn at_most_one_client_holds_the_lock() {
 }
 
 #[test]
-#[should_panic(expected = "at most one client holds the lock")]
 fn two_clients_hold_the_lock_if_the_server_forgets_a_grant() {
-    quorate::test::complete(world(scope(true, 2)));
+    quorate::test::check(hasty());
 }
 
 #[test]
