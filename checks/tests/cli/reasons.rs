@@ -32,3 +32,11 @@ fn a_pick_of_a_down_host_names_its_request_and_the_available_hosts() {
                     h0 went down at step 1, but is a candidate of this pick, whose snapshot lists h2 as available";
     assert!(text.contains(sentence), "{text}");
 }
+
+#[test]
+fn the_messages_of_the_log_name_the_entry_whose_index_an_answer_carries() {
+    let text = replayed("balance", "wrong-index", "queries-planted-wrong-index-RB-S18-watch");
+    for label in ["server 0 receives Propose (sync)", "server 1 receives Entries (sync)"] {
+        assert!(text.contains(label), "{text}");
+    }
+}

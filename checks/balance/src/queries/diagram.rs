@@ -3,7 +3,10 @@
 use super::{history::History, machine::Party};
 use quorate::{
     trace::Mark,
-    world::{Event, Member, World, WorldModel},
+    world::{
+        Event, Member, World, WorldModel,
+        sequencer::{Entry, Message},
+    },
 };
 use quorate_core::balance::{
     keys,
@@ -11,6 +14,7 @@ use quorate_core::balance::{
     registry,
     store::Command,
 };
+use quorate_spec::words;
 use std::fmt::Debug;
 
 /// The intervals on the explorer's timeline that begin or end with `event`.
@@ -45,22 +49,45 @@ pub fn call<M: Debug>(message: &QueryMessage<M>) -> String {
     }
 }
 
+/// Like [`call`], and names the commands in the messages of a sequencer.
+pub(super) fn call_with_commands<O: Debug, K: Debug>(
+    message: &QueryMessage<Message<Command, O, K>>,
+) -> String {
+    match message {
+        QueryMessage::Log(Message::Propose { command, .. }) => format!("Propose ({})", describe(command)),
+        QueryMessage::Log(Message::Entries { entries, .. }) => {
+            let contents = entries.iter().map(|entry| match entry {
+                Entry::Command { command, .. } => describe(command),
+                other => first_word(other).to_lowercase(),
+            });
+            format!("Entries ({})", words::list(contents))
+        }
+        other => call(other),
+    }
+}
+
 /// The label of a request that a server gets from its host process.
 pub fn ask(request: &Member<ServerRequest, ()>) -> String {
     match request {
-        Member::Server(ServerRequest::Execute(Command::Registry(command))) => match command {
+        Member::Server(ServerRequest::Execute(command)) => describe(command),
+        Member::Server(ServerRequest::Time(ms)) => format!("advance its clock to {ms} ms"),
+        Member::Client(()) => "act".to_owned(),
+    }
+}
+
+fn describe(command: &Command) -> String {
+    match command {
+        Command::Registry(command) => match command {
             registry::Command::Register { instance, .. } => format!("register {}", instance.name.service),
             registry::Command::Deregister { name, .. } => format!("remove {}", name.service),
             other => first_word(other).to_lowercase(),
         },
-        Member::Server(ServerRequest::Execute(Command::Keys(command))) => match command {
+        Command::Keys(command) => match command {
             keys::Command::Set { key, .. } => format!("set {key}"),
             keys::Command::Delete { key, .. } => format!("delete {key}"),
             other => first_word(other).to_lowercase(),
         },
-        Member::Server(ServerRequest::Execute(Command::Sync)) => "sync".to_owned(),
-        Member::Server(ServerRequest::Time(ms)) => format!("advance its clock to {ms} ms"),
-        Member::Client(()) => "act".to_owned(),
+        Command::Sync => "sync".to_owned(),
     }
 }
 

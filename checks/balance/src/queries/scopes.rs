@@ -38,7 +38,7 @@ fn scope(name: &'static str, clients: u16, targets: &[u16], commands: Vec<Comman
     let mut scope = Scope::new(name, servers + clients, setup).no_other_timers();
     scope.role = role;
     scope.streams = Some(Streams::of());
-    scope.call = Some(diagram::call);
+    scope.call = Some(diagram::call_with_commands);
     scope.ask = Some(diagram::ask);
     scope.requests =
         commands.into_iter().map(|command| Member::Server(ServerRequest::Execute(command))).collect();

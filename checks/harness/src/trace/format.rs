@@ -18,7 +18,7 @@ pub const SCHEMA: &str = "protocol-trace/1";
 
 /// The key in [`Harness::extra`] that holds the version of labels and sentences, and the current version.
 /// Increase the version whenever these texts or a trigger change: `replay` then tolerates that in older files.
-pub(super) const WORDING: (&str, u64) = ("wording", 6);
+pub(super) const WORDING: (&str, u64) = ("wording", 7);
 
 /// The variable that holds the kind of the action taken, as Quint names it.
 pub const ACTION_TAKEN: &str = "mbt::actionTaken";
