@@ -17,6 +17,8 @@ const MAGIC: &[u8; 16] = b"quorate cluster\n";
 const MAX_MESSAGE: u32 = 1 << 20;
 /// The pause between two attempts to connect or to accept.
 pub(crate) const RETRY: Duration = Duration::from_millis(20);
+/// How many attempts to connect may fail before the user is told.
+const QUIET_ATTEMPTS: usize = 5;
 
 /// Digests of the executable and of the registered checks, which may depend on the environment.
 pub(crate) struct Build([blake3::Hash; 2]);
@@ -50,6 +52,9 @@ pub(crate) fn cause(error: &io::Error) -> String {
         ErrorKind::WouldBlock | ErrorKind::TimedOut => "it did not answer in time".to_owned(),
         ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset | ErrorKind::BrokenPipe => {
             "it closed the connection".to_owned()
+        }
+        ErrorKind::ConnectionRefused => {
+            "nothing listens there; start this program's `worker` command".to_owned()
         }
         _ => error.to_string(),
     }
@@ -94,14 +99,19 @@ impl Build {
     /// Connects to a worker, which may still be starting.
     pub(crate) fn call(&self, address: &str, caller: &Caller, deadline: Instant) -> io::Result<TcpStream> {
         let left = || deadline.saturating_duration_since(Instant::now()).max(RETRY);
-        for target in address.to_socket_addrs()?.cycle() {
+        for (attempt, target) in address.to_socket_addrs()?.cycle().enumerate() {
             match TcpStream::connect_timeout(&target, left()) {
                 Ok(socket) => {
                     self.compare(&socket, left())?;
                     return send(&socket, caller).map(|()| socket);
                 }
                 Err(error) if Instant::now() >= deadline => return Err(error),
-                Err(_) => std::thread::sleep(RETRY),
+                Err(_) => {
+                    if attempt == QUIET_ATTEMPTS {
+                        eprintln!("waiting up to {:.0} s for a worker at {address}", left().as_secs_f64());
+                    }
+                    std::thread::sleep(RETRY);
+                }
             }
         }
         Err(io::Error::other("its name has no address"))

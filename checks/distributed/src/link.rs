@@ -153,9 +153,12 @@ impl Link {
                 (HEARTBEAT, 0) => {}
                 (HEARTBEAT, _) => self.links.interrupt.store(true, SeqCst),
                 (LOST, process) => {
-                    self.links.lose(process, &format!("process {} cannot reach it", self.peer))
+                    self.links.lose(process, &format!("process {} has lost its connection to it", self.peer))
                 }
-                (EXIT, code) if self.peer == 0 => std::process::exit(code as i32),
+                (EXIT, code) if self.peer == 0 => {
+                    log(if code == 0 { "finished" } else { "stopped, because a process was lost" });
+                    std::process::exit(code as i32)
+                }
                 _ => return Err(io::Error::other(format!("it sent a frame with the unknown tag {tag}"))),
             }
         }
@@ -207,6 +210,11 @@ impl Stream for Link {
     fn shutdown(&self, how: Shutdown) -> io::Result<()> {
         self.links.connection(self.peer).socket.shutdown(how)
     }
+}
+
+/// Prints a line about a worker's progress. Standard output may be closed.
+pub(crate) fn log(line: &str) {
+    drop(writeln!(io::stdout(), "{line}"));
 }
 
 /// Blocks this thread until the process exits.

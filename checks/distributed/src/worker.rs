@@ -2,7 +2,7 @@
 
 use crate::handshake::{Build, Caller, Plan, RETRY, cause, name, receive, send};
 use crate::job::{Announcement, Job};
-use crate::link::{Links, park_forever};
+use crate::link::{Links, log, park_forever};
 use crate::mesh::Mesh;
 use quorate::distributed::WorkerArgs;
 use quorate::engine::Limits;
@@ -29,8 +29,10 @@ pub(crate) fn serve(registry: &Registry, args: &WorkerArgs) -> Result<Infallible
         });
     }
     let build = Build::of(registry)?;
-    let links =
-        listen(&args.listen, &build).map_err(|error| format!("cannot listen on {}: {error}", args.listen))?;
+    let links = listen(&args.listen, &build).map_err(|error| match error.kind() {
+        io::ErrorKind::InvalidInput => format!("--listen: expected HOST:PORT, found {:?}", args.listen),
+        _ => format!("cannot listen on {}: {error}", args.listen),
+    })?;
     let mesh =
         Mesh::new(Arc::clone(&links)).map_err(|error| format!("cannot start the dataflow: {error}"))?;
     let mesh = Rc::new(RefCell::new(mesh));
@@ -42,6 +44,7 @@ pub(crate) fn serve(registry: &Registry, args: &WorkerArgs) -> Result<Infallible
         let context =
             Context { threads: 1, traces: None, property, seeds, limits, interrupt, ..Context::default() };
         let (check, job) = (&registry.checks()[check], Job::new(&mesh, None));
+        log(&format!("checking {}", registry.stem(check)));
         check.run_with(&context, "", Rc::<Job>::clone(&job));
         if job.ending.borrow().is_none() {
             return Err(format!("the check {} did not start in this worker", registry.stem(check)));
@@ -79,6 +82,7 @@ fn join(listener: &TcpListener, coordinator: TcpStream, build: &Build) -> io::Re
     let mut sockets = sockets.map_err(io::Error::other)?;
     // The coordinator confirms that all workers are ready.
     receive::<()>(&coordinator, timeout * 2)?;
+    log(&format!("joined as process {} of {}", plan.index, sockets.len()));
     sockets[0] = Some(coordinator);
     Links::start(sockets, plan.workers, timeout, Arc::default())
 }

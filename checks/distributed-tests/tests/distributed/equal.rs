@@ -3,6 +3,8 @@
 use crate::program::{Checked, check};
 use std::hash::{BuildHasher, RandomState};
 
+const PARTIAL: &str = "(counted in the coordinator only)";
+
 /// Asserts equal results, and that every process had work in each of the `checks`.
 fn compare(alone: &Checked, arguments: &str, processes: usize, checks: usize) -> Checked {
     let split = check(&format!("{arguments} --processes {processes}"));
@@ -41,6 +43,8 @@ fn refinement_and_reductions_take_account_of_steps_in_a_worker() {
         alone.assert(0, words);
         assert_eq!(split.text.matches(words).count(), alone.text.matches(words).count(), "{}", split.text);
     }
+    split.assert(0, &format!("stutters {PARTIAL}"));
+    assert!(!alone.text.contains(PARTIAL), "{}", alone.text);
 }
 
 #[test]
@@ -57,6 +61,8 @@ fn random_runs_split_their_seeds_and_equal_those_of_one_process() {
         let split = compare(&alone, &arguments, processes, 5);
         assert_eq!((counts(&split), counts(&alone).len()), (counts(&alone), 5));
         assert_eq!(split.shares()[0].iter().sum::<u64>(), 200);
+        let performed = split.text.lines().find(|line| line.contains("the code performed: "));
+        assert!(performed.is_some_and(|line| line.ends_with(PARTIAL)), "{}", split.text);
     }
 }
 

@@ -16,6 +16,11 @@ fn the_workers_of_a_hosts_file_give_the_results_of_one_process_and_exit() {
     split.assert(0, "3 processes");
     split.assert_equals(&check(PLANTED));
     assert_eq!(workers.each_mut().map(Worker::exit_code), [Some(0); 2]);
+    let log = workers[1].log();
+    assert!(
+        log.starts_with("joined as process 2 of 3\nchecking models-") && log.ends_with("finished\n"),
+        "{log}"
+    );
 }
 
 #[test]
@@ -75,6 +80,17 @@ fn an_address_that_does_not_answer_is_named() {
 }
 
 #[test]
+fn the_coordinator_says_that_it_waits_for_a_worker_that_is_not_started() {
+    // The port of a connected socket is taken, but nothing listens on it.
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let socket = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+    let address = socket.local_addr().unwrap().to_string();
+    let checked = check_on(&address, "models --peer-timeout 4");
+    checked.assert(2, &format!(" s for a worker at {address}"));
+    checked.assert(2, &format!("process 1 ({address}): nothing listens there"));
+}
+
+#[test]
 fn invalid_usage_is_rejected_with_the_cause() {
     let worker = Worker::start();
     check_on(&format!("{0}\n{0}", worker.address), "models").assert(2, "is listed twice");
@@ -85,6 +101,8 @@ fn invalid_usage_is_rejected_with_the_cause() {
     check("models --hosts missing").assert(2, "--hosts missing");
     check_on("", "models --processes 2").assert(2, "cannot be used with");
     check("models --processes 0").assert(2, "1..=256");
+    let mut worker = Worker::of(&mut Command::new(FIXTURE), &["--listen", "7800"]);
+    assert!(worker.complaint().contains("--listen: expected HOST:PORT, found \"7800\""));
 }
 
 #[test]

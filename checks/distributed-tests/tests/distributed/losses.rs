@@ -23,6 +23,7 @@ fn a_killed_worker_is_named_in_this_check_and_in_the_later_ones() {
     assert_lost(&checked, &format!("2 ({})", second.address));
     assert_eq!(checked.results.iter().filter(|result| result["property"] == "safe").count(), 3);
     assert_eq!(first.exit_code(), Some(3));
+    assert!(first.log().ends_with("stopped, because a process was lost\n"));
 }
 
 #[test]
@@ -75,5 +76,5 @@ fn a_broken_connection_between_two_workers_is_a_loss() {
     });
     let checked = check_on(&hosts, "models --scope sound");
     assert_lost(&checked, "");
-    checked.assert(3, "cannot reach it");
+    checked.assert(3, "has lost its connection to it");
 }

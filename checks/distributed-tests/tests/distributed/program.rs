@@ -106,6 +106,11 @@ impl Worker {
         BufReader::new(self.child.stderr.as_mut().unwrap()).lines().next().unwrap().unwrap()
     }
 
+    /// Waits for the end of standard output, and returns what follows the address.
+    pub(crate) fn log(&mut self) -> String {
+        std::io::read_to_string(self.child.stdout.as_mut().unwrap()).unwrap()
+    }
+
     pub(crate) fn exit_code(&mut self) -> Option<i32> {
         self.child.wait().unwrap().code()
     }

@@ -17,7 +17,7 @@ use super::path::{self, ROOT};
 use super::report::{Ended, Report};
 use super::subject::Subject;
 use super::table::{Ids, Keeping, Table};
-use crate::distributed::{Ending, take_peers};
+use crate::distributed::{Ending, label_counts, take_peers};
 use crate::guard::quietly;
 use crate::verdict::Run;
 use share::Share;
@@ -99,6 +99,7 @@ where
             *own = others;
         }
     }
+    label_counts(&mut report.remarks.lines);
     report.mark_unsound();
     Some(report)
 }

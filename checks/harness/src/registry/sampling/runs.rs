@@ -1,7 +1,7 @@
 //! Runs a [`Sampling`](super::Sampling) check, and turns the sample into results and traces.
 
 use super::counts::{Counts, Exercised};
-use crate::distributed::take_peers;
+use crate::distributed::{label_counts, take_peers};
 use crate::engine::{Limits, full, resident_bytes};
 use crate::guard::{caught, culprit, quietly};
 use crate::plural::plural;
@@ -76,7 +76,10 @@ where
             None => self.after(),
             Some(_) => Remarks::default(),
         };
-        let failures = if failures.is_empty() { remote } else { failures };
+        if remote.is_some() {
+            label_counts(&mut lines);
+        }
+        let failures = if failures.is_empty() { remote.unwrap_or_default() } else { failures };
         let mut idle = [counts.idle(&self.demands.exercised), failures].concat();
         if idle.is_empty() && result.triggers == 0 && self.context.property.is_some() {
             // An exempt claim that was selected by name must not pass without a trigger.
@@ -110,13 +113,16 @@ where
         Outcome { results, lines, ..Outcome::default() }
     }
 
-    /// Makes the runs. Also returns the failures that the model reported in other processes.
-    fn sample(&self) -> (Spread<M>, Vec<String>) {
+    /// Makes the runs. If other processes take part, also returns the failures that the model reported there.
+    fn sample(&self) -> (Spread<M>, Option<Vec<String>>) {
         let (model, stop) = (self.live.model(), self.stopper());
         let threads = (self.context.threads, self.context.crew.as_deref());
         match take_peers() {
-            Some(peers) => runs_together(&*peers, model, &self.plan, &self.steering, &stop),
-            None => (runs_on(threads, model, &self.plan, &self.steering, &stop), Vec::new()),
+            Some(peers) => {
+                let (spread, failures) = runs_together(&*peers, model, &self.plan, &self.steering, &stop);
+                (spread, Some(failures))
+            }
+            None => (runs_on(threads, model, &self.plan, &self.steering, &stop), None),
         }
     }
 
