@@ -8,12 +8,15 @@ const MAX_LANES = 200;
 
 function entries(v: Value): Map<string, Value> | null {
   // TLC writes a function as a record if its keys are strings, and as a sequence if they are 1..n.
-  return ["record", "map", "list", "tuple"].includes(shape(v).is) ? new Map(children(v)) : null;
+  if (!["record", "map", "list", "tuple"].includes(shape(v).is)) return null;
+  const all = children(v);
+  const named = new Map(all);
+  return named.size === all.length ? named : null;
 }
 
 /**
  * The state variables whose keys can serve as diagram lanes: functions that have at least two
- * keys, and the same keys in every state.
+ * keys, no two that look the same, and the same keys in every state.
  */
 export function laneVars(trace: Trace): string[] {
   return trace.vars.filter((name) => {

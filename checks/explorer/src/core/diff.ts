@@ -28,7 +28,7 @@ export function diff(a: Value, b: Value, name = "", byIndex = false): Change | n
   const whole: Change = { name, kind: "changed", before: a, after: b, under: [] };
   const nest = (under: Change[]): Change => ({ name, kind: "inside", before: a, after: b, under });
   if (x.is === "record" && y.is === "record") return nest(fields(x.fields, y.fields, byIndex));
-  if (x.is === "map" && y.is === "map") return nest(entries(x.entries, y.entries, byIndex));
+  if (x.is === "map" && y.is === "map") return [x.entries, y.entries].some(repeatsKey) ? whole : nest(entries(x.entries, y.entries, byIndex));
   if (x.is === "set" && y.is === "set") return nest(elements(x.items, y.items));
   if ((x.is === "list" || x.is === "tuple") && (y.is === "list" || y.is === "tuple")) return nest(items(x.items, y.items, byIndex));
   if (x.is === "variant" && y.is === "variant" && x.tag === y.tag) {
@@ -53,6 +53,9 @@ function fields(a: [string, Value][], b: [string, Value][], byIndex: boolean): C
 function push(out: Change[], change: Change | null): void {
   if (change !== null) out.push(change);
 }
+
+// Entries with equal keys, such as `[]` and `()`, cannot be paired with those of another map.
+const repeatsKey = (pairs: [Value, Value][]): boolean => new Set(pairs.map(([key]) => canonical(key))).size < pairs.length;
 
 function entries(a: [Value, Value][], b: [Value, Value][], byIndex: boolean): Change[] {
   const later = new Map(b.map((e) => [canonical(e[0]), e]));

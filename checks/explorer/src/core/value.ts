@@ -88,7 +88,7 @@ function canonicalOf(s: Shape, v: Value): string {
     case "set":
       return `set{${[...new Set(s.items.map(canonical))].sort().join(",")}}`;
     case "map":
-      return `map{${s.entries.map(([k, x]) => `${canonical(k)}>${canonical(x)}`).sort().join(",")}}`;
+      return `map{${[...new Set(s.entries.map(([k, x]) => `${canonical(k)}>${canonical(x)}`))].sort().join(",")}}`;
     default:
       return JSON.stringify(v);
   }

@@ -53,6 +53,6 @@ test("the page and the terminal read random files alike", (t) => {
     const text = JSON.stringify(randomFile(random));
     writeFileSync(path, text);
     const [page, terminal] = [inPage(text), inTerminal(program, path)];
-    assert.deepEqual(page, terminal, `the page reads\n${JSON.stringify(page)}\nand the terminal\n${JSON.stringify(terminal)}\nin ${text}`);
+    assert.deepEqual(page, terminal, `QUORATE_SEED=${seed}: the page reads\n${JSON.stringify(page)}\nand the terminal\n${JSON.stringify(terminal)}\nin ${text}`);
   }
 });

@@ -105,7 +105,9 @@ impl Differ {
                 missing(old, new).for_each(|element| self.note(path, Some(element), None));
                 missing(new, old).for_each(|element| self.note(path, None, Some(element)));
             }
-            (Form::Map(old), Form::Map(new)) => self.maps(old, new, path),
+            (Form::Map(old), Form::Map(new)) if !repeats_key(old) && !repeats_key(new) => {
+                self.maps(old, new, path);
+            }
             (Form::List(old), Form::List(new)) => self.lists(old, new, path),
             _ if same(before, after) => {}
             _ => self.note(path, Some(before), Some(after)),
@@ -153,6 +155,12 @@ impl Differ {
             );
         }
     }
+}
+
+/// Whether a map has equal keys, such as `[]` and `()`. Their entries cannot be paired with those of another map.
+fn repeats_key(pairs: &[Value]) -> bool {
+    let keys: BTreeSet<String> = inserted(pairs.iter().map(|pair| identity(&pair[0])));
+    keys.len() < pairs.len()
 }
 
 /// The `elements` that the set `from` lacks.

@@ -105,7 +105,8 @@ struct Processes<'a> {
 }
 
 impl<'a> Processes<'a> {
-    /// The variable `pc`, or else the first whose keys include every `self` of an action. Its keys must not change.
+    /// The variable `pc`, or else the first whose keys include every `self` of an action. Its keys must not change, and
+    /// no two may look the same.
     fn find(notation: Notation, variables: &'a BTreeSet<String>, states: &[Value]) -> Option<Self> {
         let selves: Vec<String> = states.iter().filter_map(|state| own_process(notation, state)).collect();
         let others = variables.iter().map(String::as_str).filter(|_| !selves.is_empty());
@@ -115,9 +116,10 @@ impl<'a> Processes<'a> {
             };
             let keys = keys_in(states.first()?);
             let set: BTreeSet<String> = inserted(keys.clone());
+            let has_these = |keys: Vec<String>| keys.len() == set.len() && set == inserted(keys);
             let fits = (2..=MAX_LANES).contains(&keys.len())
                 && (variable == "pc" || selves.iter().all(|own| set.contains(own)))
-                && states.iter().all(|state| set == inserted(keys_in(state)));
+                && states.iter().all(|state| has_these(keys_in(state)));
             fits.then_some(Processes { notation, variable, keys })
         })
     }
