@@ -14,16 +14,20 @@ pub(super) fn count_tests(text: &str) -> (u64, u64) {
 
 /// At most `limit` lines that explain a failure: the output of failed tests and the error lines, or else the last lines.
 pub(super) fn excerpt(text: &str, limit: usize) -> Vec<&str> {
-    let text = text.split_once("✖ failing tests:").map_or(text, |(_, failures)| failures);
     let lines: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
-    let mut in_failed_test = false;
+    let (mut in_failed_test, mut in_test_run) = (false, false);
     let is_relevant = |line: &&str| {
-        if line.starts_with("---- ") && line.ends_with(" ----") {
+        // A Rust test may run node, so node's report may be inside cargo's.
+        if (line.starts_with("---- ") && line.ends_with(" ----")) || *line == "✖ failing tests:" {
             in_failed_test = true;
         } else if *line == "failures:" {
             in_failed_test = false;
+        } else if line.starts_with("running ") || line.starts_with("test result: ") {
+            in_test_run = line.starts_with("running ");
         }
-        in_failed_test || line.starts_with("error") || line.contains(": error") || line.contains(" --> ")
+        let is_error = line.starts_with("error") || line.contains(": error") || line.contains(" --> ");
+        // Passing tests of bad input print errors too.
+        in_failed_test || is_error && !in_test_run || line.starts_with("error: test failed")
     };
     let relevant: Vec<&str> = lines.iter().copied().filter(is_relevant).take(limit).collect();
     if relevant.is_empty() { lines[lines.len().saturating_sub(limit)..].to_vec() } else { relevant }
@@ -58,7 +62,25 @@ test result: ok. 12 passed; 0 failed; 0 ignored
         let error = "error: test failed, to rerun pass `--test driver`";
         assert_eq!(excerpt(FAILED, 9), ["---- bad stdout ----", "seed 7 breaks it", error]);
         assert_eq!(excerpt("Checking a\na.rs:1:1: error: unused\n", 9), ["a.rs:1:1: error: unused"]);
-        assert_eq!(excerpt("✔ fine\n✖ failing tests:\n\ntest at a:1\nwhy\n", 9), ["test at a:1", "why"]);
+        assert_eq!(
+            excerpt("✔ fine\n✖ failing tests:\n\ntest at a:1\nwhy\n", 9),
+            ["✖ failing tests:", "test at a:1", "why"]
+        );
         assert_eq!(excerpt("1\n2\n3\n", 2), ["2", "3"]);
+    }
+
+    #[test]
+    fn a_report_of_node_inside_a_failed_test_keeps_the_name_and_the_seed() {
+        let report = ["---- page stdout ----", "ℹ QUORATE_SEED=7", "✖ failing tests:", "they differ"];
+        let text = format!("failures:\n{}\nfailures:\n    page\nerror: 1 target failed", report.join("\n"));
+        assert_eq!(excerpt(&text, 9), [&report[..], &["error: 1 target failed"]].concat());
+    }
+
+    #[test]
+    fn errors_that_passing_tests_print_are_left_out() {
+        let passed = "running 1 test\nerror: unexpected argument\ntest result: ok. 1 passed; 0 failed\n";
+        assert_eq!(excerpt(&format!("{passed}{FAILED}"), 9), excerpt(FAILED, 9));
+        let crash = "error: test failed, to rerun pass `--lib`";
+        assert_eq!(excerpt(&format!("running 1 test\n{crash}\n"), 9), [crash]);
     }
 }
