@@ -9,6 +9,8 @@ use std::thread;
 fn assert_lost(checked: &Checked, process: &str) {
     let loss = format!("the loss of process {process}");
     checked.assert(3, &loss);
+    let summary = checked.text.split_once("Some checks are undecided").unwrap().1;
+    assert_eq!(summary.matches(&loss).count(), 1, "{}", checked.text);
     assert!(!checked.text.contains("panicked"), "{}", checked.text);
     for result in checked.results.iter().filter(|result| result["property"] != "coverage") {
         assert!(result["verdict"] == "bounded" && result["met"] == false, "{result}");

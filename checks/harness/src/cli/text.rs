@@ -225,6 +225,19 @@ impl Totals {
         lines
     }
 
+    /// The distinct reasons for which checks were cut short, in the order of the checks.
+    fn limits(&self) -> Vec<&str> {
+        let mut limits = Vec::new();
+        for result in &self.results {
+            if let Judgement::Cut(limit) = &result.judgement
+                && !limits.contains(&first(limit))
+            {
+                limits.push(first(limit));
+            }
+        }
+        limits
+    }
+
     fn conclusion(&self, program: &str, paint: Paint) -> Vec<String> {
         let mut lines = Vec::new();
         if self.interrupted {
@@ -236,8 +249,12 @@ impl Totals {
         match self.exit_code() {
             0 => lines.push(paint.good("Everything came out as expected.")),
             1 => lines.push(paint.bad("Not everything came out as expected:")),
-            _ => lines
-                .push(paint.warn("Some checks are undecided: they were cut short, or had too few seeds.")),
+            _ => {
+                lines.push(
+                    paint.warn("Some checks are undecided: they were cut short, or had too few seeds."),
+                );
+                lines.extend(self.limits().into_iter().map(|limit| format!("  CUT at {limit}")));
+            }
         }
         for result in &self.results {
             if let Judgement::Unmet(reason) = &result.judgement {
