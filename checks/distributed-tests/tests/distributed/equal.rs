@@ -44,6 +44,7 @@ fn refinement_and_reductions_take_account_of_steps_in_a_worker() {
         assert_eq!(split.text.matches(words).count(), alone.text.matches(words).count(), "{}", split.text);
     }
     split.assert(0, &format!("stutters {PARTIAL}"));
+    split.assert(0, &format!("checked against claims and bounds {PARTIAL}"));
     assert!(!alone.text.contains(PARTIAL), "{}", alone.text);
 }
 

@@ -100,6 +100,7 @@ where
         }
     }
     label_counts(&mut report.remarks.lines);
+    label_counts(&mut report.remarks.reductions);
     report.mark_unsound();
     Some(report)
 }
