@@ -103,9 +103,7 @@ fn hosts(file: &Path) -> Result<Vec<String>, String> {
         if address.is_empty() {
             continue;
         }
-        let is_valid =
-            |(host, port): (&str, &str)| !host.is_empty() && port.parse::<u16>().is_ok_and(|port| port > 0);
-        if address.contains(char::is_whitespace) || !address.rsplit_once(':').is_some_and(is_valid) {
+        if !is_address(&address) {
             return Err(format!("line {number}: expected HOST:PORT, found {address:?}"));
         }
         if workers.contains(&address) {
@@ -117,6 +115,14 @@ fn hosts(file: &Path) -> Result<Vec<String>, String> {
         workers.push(address);
     }
     if workers.is_empty() { Err("expected at least one line with HOST:PORT".to_owned()) } else { Ok(workers) }
+}
+
+/// Whether `text` is one host name or IP address, and a port.
+fn is_address(text: &str) -> bool {
+    let Some((host, port)) = text.rsplit_once(':') else { return false };
+    !host.is_empty()
+        && host.chars().all(|character| character.is_alphanumeric() || "-._:[]%".contains(character))
+        && port.parse::<u16>().is_ok_and(|port| port > 0)
 }
 
 /// Connects to the workers, and has them connect to each other. An error comes with the index of its process.

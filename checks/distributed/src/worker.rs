@@ -61,7 +61,7 @@ fn listen(address: &str, build: &Build) -> io::Result<Arc<Links>> {
         let (socket, caller) = listener.accept()?;
         match join(&listener, socket, build) {
             Ok(links) => return Ok(links),
-            Err(error) => eprintln!("refused {caller}: {}", cause(&error)),
+            Err(error) => eprintln!("did not join {caller}, and keeps waiting: {}", cause(&error)),
         }
     }
 }

@@ -98,6 +98,9 @@ fn invalid_usage_is_rejected_with_the_cause() {
     for line in ["localhost", ":0", "localhost:0", "localhost:99999"] {
         check_on(&format!("\n{line}"), "models").assert(2, "line 2: expected HOST:PORT");
     }
+    for line in ["ADDRESS ADDRESS", "ADDRESS,ADDRESS", "ADDRESS;ADDRESS", "tcp://ADDRESS"] {
+        check_on(&line.replace("ADDRESS", &worker.address), "models").assert(2, "line 1: expected HOST:PORT");
+    }
     check("models --hosts missing").assert(2, "--hosts missing");
     check_on("", "models --processes 2").assert(2, "cannot be used with");
     check("models --processes 0").assert(2, "1..=256");
