@@ -24,6 +24,8 @@ fn a_killed_worker_is_named_in_this_check_and_in_the_later_ones() {
     let checked = check_on(&format!("{}\n{}", first.address, second.address), "killed");
     assert_lost(&checked, &format!("2 ({})", second.address));
     assert_eq!(checked.results.iter().filter(|result| result["property"] == "safe").count(), 3);
+    checked.assert(3, "cut before the first run");
+    assert!(!checked.text.contains("per run"), "{}", checked.text);
     assert_eq!(first.exit_code(), Some(3));
     assert!(first.log().ends_with("stopped, because a process was lost\n"));
 }
@@ -35,7 +37,10 @@ fn a_loss_does_not_pass_in_the_deep_tier() {
 
 #[test]
 fn a_loss_cuts_random_runs() {
-    assert_lost(&check("lost --scope runs --processes 2"), "1 (127.0.0.1:");
+    let checked = check("lost --scope runs --processes 2");
+    assert_lost(&checked, "1 (127.0.0.1:");
+    checked.assert(3, ", cut ");
+    assert!(!checked.text.contains("unexplored"), "{}", checked.text);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Random runs that are interrupted or run out of memory are reported as cut, wherever they stop.
 
-use quorate::registry::{Check, Conclusion, Context, Judgement, PropertyResult, Sampling};
+use quorate::registry::{Check, Conclusion, Context, Judgement, Outcome, PropertyResult, Sampling};
 use quorate::simulate::Plan;
 use quorate::trace::Form;
 use quorate_spec::{Claims, Kind, Spec};
@@ -53,13 +53,26 @@ impl Spec for Walker {
 const NEVER: u32 = u32::MAX;
 
 fn result(carries: usize, stops_at: u32, plan: Plan, context: &Context) -> PropertyResult {
+    outcome(carries, stops_at, plan, context).results.remove(0)
+}
+
+fn outcome(carries: usize, stops_at: u32, plan: Plan, context: &Context) -> Outcome {
     let flag = Arc::new(AtomicBool::new(false));
     let sampling =
         Sampling::new("toy", "walker", Walker { carries, stops_at, flag: Arc::clone(&flag) }, Form::debug())
             .plan(plan)
             .property("far");
     let context = Context { traces: None, interrupt: Some(flag), ..context.clone() };
-    Check::from(sampling).run(&context, "cut").results.remove(0)
+    Check::from(sampling).run(&context, "cut")
+}
+
+#[test]
+fn a_cut_check_says_how_many_runs_it_made() {
+    let context = Context { threads: 1, ..Context::default() };
+    let summary =
+        |stops_at| outcome(1, stops_at, Plan { seeds: 0..8, steps: 1_000 }, &context).lines.remove(0);
+    assert!(summary(300).starts_with("seeds 0..8, cut after 1 run, "), "{}", summary(300));
+    assert!(!summary(NEVER).contains("cut"), "{}", summary(NEVER));
 }
 
 #[test]

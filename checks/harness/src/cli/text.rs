@@ -100,7 +100,7 @@ fn verdict(result: &PropertyResult) -> String {
             }
         }
         (Judgement::Unmet(reason), _) => format!("FAILED: {}", first(reason)),
-        (Judgement::Cut(limit), Conclusion::Bounded { frontier, .. }) => {
+        (Judgement::Cut(limit), Conclusion::Bounded { frontier: frontier @ 1.., .. }) => {
             format!("CUT at {limit}, {} unexplored", grouped(*frontier))
         }
         (Judgement::Cut(limit), _) => format!("CUT at {limit}"),

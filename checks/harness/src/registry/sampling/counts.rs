@@ -84,13 +84,14 @@ impl Counts<'_> {
         self.untested.iter().any(|(claim, _)| *claim == id)
     }
 
-    pub(super) fn summary(&self, seeds: &Range<u64>, seconds: f64) -> String {
+    pub(super) fn summary(&self, seeds: &Range<u64>, seconds: f64, is_cut: bool) -> String {
+        let cut = if is_cut { format!(", cut after {}", plural(self.runs, "run")) } else { String::new() };
         let kinds = self.coverage.iter().map(|(kind, count)| (kind.0, *count));
         let counted: Vec<_> =
             kinds.chain(self.tally.iter().copied()).map(|(name, count)| format!("{name} {count}")).collect();
         let each = 1e3 * seconds / self.runs.max(1) as f64;
         let step = 1e6 * seconds / self.steps.max(1) as f64;
-        format!("seeds {seeds:?}, {each:.1} ms per run, {step:.0} µs per step: {}", counted.join(", "))
+        format!("seeds {seeds:?}{cut}, {each:.1} ms per run, {step:.0} µs per step: {}", counted.join(", "))
     }
 
     /// Advice for the case that runs use up a budget before the protocol makes progress. The advice does not

@@ -98,7 +98,7 @@ where
         lines.extend(stated::unsampled(self.live.model()));
         let elapsed = start.elapsed().as_secs_f64();
         (result.wall_seconds, result.cpu_seconds) = (elapsed, cpu_seconds.unwrap_or(elapsed));
-        lines.insert(0, counts.summary(&self.plan.seeds, elapsed));
+        lines.insert(0, counts.summary(&self.plan.seeds, elapsed, sample.cut.is_some()));
         if result.expect == Expect::Holds && result.property == id && known.len() > 1 && sample.steps > 0 {
             lines
                 .push(format!("the result of {id} covers all {} claims that the runs evaluate", known.len()));
@@ -108,6 +108,9 @@ where
         }
         lines.extend(counts.triggers(self.demands.triggered));
         lines.extend(self.reproduce_hint(&sample, panicked.as_ref()));
+        if sample.runs == 0 && sample.cut.is_some() {
+            lines = vec![format!("seeds {:?}, cut before the first run", self.plan.seeds)];
+        }
         let mut results = vec![result];
         results.extend(panicked.map(|panicked| self.panic(panicked)));
         Outcome { results, lines, ..Outcome::default() }
