@@ -34,8 +34,8 @@ struct Liveness;
 struct Locks;
 
 #[cfg(doctest)]
-#[doc = include_str!("reasons.md")]
-struct Reasons;
+#[doc = include_str!("properties.md")]
+struct Properties;
 
 #[cfg(doctest)]
 #[doc = include_str!("paxos.md")]
