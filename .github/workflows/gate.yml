@@ -1,0 +1,36 @@
+name: Gate
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 2 * * 6"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: gate-${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  fast:
+    if: github.event_name == 'push' || github.event_name == 'pull_request'
+    uses: ./.github/workflows/run.yml
+
+  # The deep gate may outlast GitHub's limit of six hours for a job, so a second job can resume it.
+  deep:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    uses: ./.github/workflows/run.yml
+    with:
+      deep: true
+
+  deep-resumed:
+    needs: deep
+    if: needs.deep.outputs.unfinished == 'true'
+    uses: ./.github/workflows/run.yml
+    with:
+      deep: true
+      resume: true
