@@ -9,6 +9,7 @@ pub(crate) fn permutations(count: usize) -> Vec<Vec<usize>> {
             longer.insert(at, number);
             longer
         };
+
         orders = orders
             .iter()
             .flat_map(|order| (0..=order.len()).rev().map(move |at| inserted(order, at)))

@@ -21,6 +21,7 @@ pub(crate) fn properties<M: Spec>(model: &M) -> Vec<Property<M>> {
     for (claim, holds) in reasoned.iter().zip(lookups()) {
         properties.push(property(claim, holds));
     }
+
     if let Some(next) = reasoned.get(LOOKUPS) {
         assert!(
             !is_sometimes(next),
@@ -37,7 +38,9 @@ pub(crate) fn properties<M: Spec>(model: &M) -> Vec<Property<M>> {
 fn state_claims<M: Spec>(model: &M) -> (Vec<Property<M>>, Vec<Claim<M>>) {
     let mut claims = Claims::default();
     model.claims(&mut claims);
-    let (mut plain, mut reasoned) = (Vec::new(), Vec::new());
+    let mut plain = Vec::new();
+    let mut reasoned = Vec::new();
+
     for claim in claims.as_slice().iter().filter(|claim| claim.liveness().is_none()) {
         let (Shape::Always(holds) | Shape::Sometimes(holds)) = claim.shape() else { continue };
         match holds.as_fn() {

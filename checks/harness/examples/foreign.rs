@@ -95,6 +95,7 @@ impl Foreign for Connection {
             Event::Deliver => live.deliver(bytes),
             Event::DeliverHalf => live.deliver(bytes / 2),
         };
+
         // The search reports a panic with the run that leads to it.
         result.expect("expected a valid stream");
         live.done.push(*event);
@@ -114,10 +115,12 @@ impl Foreign for Connection {
 
     fn claims(&self, claims: &mut Claims<Replayed<Self>>) {
         claims.at_end("arrives", "every message arrives", |_, past| {
-            let (received, sent) = (&past.projection().received, MESSAGES.concat());
+            let received = &past.projection().received;
+            let sent = MESSAGES.concat();
             if *received == sent {
                 return Ok(());
             }
+
             Err(format!(
                 "the {} bytes that arrived are not the {} that were sent",
                 received.len(),

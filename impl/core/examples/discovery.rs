@@ -39,7 +39,8 @@ struct Demo {
 
 impl Demo {
     fn new() -> Result<Demo, Box<dyn Error>> {
-        let (mut from_server, mut from_client) = (Vec::new(), Vec::new());
+        let mut from_server = Vec::new();
+        let mut from_client = Vec::new();
         let disk = Default::default();
         let server = Driver::start(&server::Config::new(1), SERVER, &disk, &mut from_server);
         let all = Set { service: "web".into(), tag: None, is_passing: false };
@@ -56,6 +57,7 @@ impl Demo {
         println!("{caption}");
         self.server.request(RequestId(0), ServerRequest::Execute(command.into()), &mut self.from_server);
         self.run();
+
         let mut picks: BTreeMap<u64, u32> = BTreeMap::new();
         for random in 0..1_000_u64 {
             if let Ok(pick) = self.picker.pick(random.wrapping_mul(0x9E37_79B9_7F4A_7C15)) {
@@ -77,6 +79,7 @@ impl Demo {
                     _ => {}
                 }
             }
+
             for output in std::mem::take(&mut self.from_client) {
                 match output {
                     Output::Send { message, .. } => {
@@ -94,6 +97,7 @@ impl Demo {
                     _ => {}
                 }
             }
+
             // There is no disk, so every write is durable at once.
             self.server.persisted(self.server.unsynced(), &mut self.from_server);
         }
@@ -111,6 +115,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         seen: 0,
     };
     demo.apply("Instance one is registered. Its check has not passed yet.", register("one"));
+
     let incarnation = demo.server.machine().log().server().state().registry.instance(&name("one"));
     let incarnation = incarnation.ok_or("instance one is not registered")?.incarnation;
     let report = |status, number| Command::Report {
@@ -120,6 +125,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         status,
         number,
     };
+
     demo.apply("Its check passes.", report(Status::Passing, 1));
     let two = Arc::new(Instance::new(name("two"), "10.0.0.8", 80));
     demo.apply("Instance two is registered, without a check.", Command::Register { instance: two, seen: 0 });

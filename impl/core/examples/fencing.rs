@@ -27,7 +27,9 @@ impl Row {
                 token.0, self.token
             ));
         }
-        (self.token, self.value) = (Some(token), value);
+
+        self.token = Some(token);
+        self.value = value;
         Ok(())
     }
 }
@@ -61,6 +63,7 @@ impl Log {
             lifetime: Lifetime::Ephemeral,
             sequential: true,
         };
+
         let caller = Caller { session, connection: 0, identities: Vec::new() };
         let operations = Operations::One(Operation::Create(node));
         match self.append(Command::Write { caller, at_ms: 0, operations }) {
@@ -76,9 +79,12 @@ impl Log {
 }
 
 fn main() {
-    let (mut log, mut row) = (Log::default(), Row::default());
-    let (first, second) = (log.open(), log.open());
-    let (early, late) = (log.join(first), log.join(second));
+    let mut log = Log::default();
+    let mut row = Row::default();
+    let first = log.open();
+    let second = log.open();
+    let early = log.join(first);
+    let late = log.join(second);
     assert_eq!(log.holder(), Some(early));
     println!("the first client has the lock, with token {}, and is paused", early.0);
 

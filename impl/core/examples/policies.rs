@@ -58,12 +58,15 @@ fn latencies(policy: Policy) -> Result<Vec<u64>, Box<dyn Error>> {
     let config = Config { policy, ejection: None, ..Config::default() };
     let (mut publisher, first) = open(config)?;
     publisher.publish(&[Change::Hosts((0..HOSTS).map(|id| Host::new(id, 1)).collect())]);
+
     let mut pickers = [first.clone(), first.clone(), first.clone(), first];
-    let (mut rng, mut now) = (Rng(1), 0.0);
+    let mut rng = Rng(1);
+    let mut now = 0.0;
     let mut free_at = [0.0_f64; HOSTS as usize];
     let mut running: BinaryHeap<(Reverse<u64>, usize)> = BinaryHeap::new();
     let mut picks: Vec<Option<(Pick, u64)>> = Vec::new();
     let mut latencies = Vec::new();
+
     for number in 0..REQUESTS {
         now += rng.gap(MEAN / (HOSTS as f64 * LOAD));
         while let Some((Reverse(end), request)) =
@@ -75,7 +78,9 @@ fn latencies(policy: Policy) -> Result<Vec<u64>, Box<dyn Error>> {
                 pick.end(Outcome::Answered);
             }
         }
-        let (random, key) = (rng.next(), rng.next() % CLIENTS);
+
+        let random = rng.next();
+        let key = rng.next() % CLIENTS;
         let key = Rng(key).next();
         let pick = pickers[number % 4].pick(PickRequest { random, key, now_ms: (now / 1_000.0) as u32 })?;
         let host = pick.host();
@@ -86,6 +91,7 @@ fn latencies(policy: Policy) -> Result<Vec<u64>, Box<dyn Error>> {
         picks.push(Some((pick, now as u64)));
         latencies.push((*free_at - now) as u64);
     }
+
     latencies.sort_unstable();
     Ok(latencies)
 }

@@ -63,6 +63,7 @@ impl Worker {
                     self.done.push(task);
                     return self.request(Request::Release);
                 }
+
                 match tasks.into_iter().min() {
                     Some(task) => {
                         let path = format!("{TASKS}/{task}");
@@ -125,6 +126,7 @@ impl Cluster {
                     worker.client.message(SERVER, message, &mut worker.out);
                 }
             }
+
             for (id, worker) in (1..).zip(&mut self.workers) {
                 for output in std::mem::take(&mut worker.out) {
                     match output {
@@ -135,6 +137,7 @@ impl Cluster {
                     }
                 }
             }
+
             // This server has no real disk, so every write counts as durable at once.
             self.server.persisted(self.server.unsynced(), &mut self.out);
             is_quiet = self.out.is_empty() && self.workers.iter().all(|worker| worker.out.is_empty());
@@ -143,7 +146,9 @@ impl Cluster {
 }
 
 fn create(path: &str, sequential: bool) -> Operation {
-    let (path, data, acl) = (path.to_owned(), Vec::new().into(), Grant::open());
+    let path = path.to_owned();
+    let data = Vec::new().into();
+    let acl = Grant::open();
     Operation::Create(Create { path, data, acl, lifetime: Lifetime::Persistent, sequential })
 }
 
@@ -151,6 +156,7 @@ fn main() {
     let mut cluster = Cluster::new(3);
     cluster.run();
     let [producer, ..] = &mut cluster.workers[..] else { unreachable!("there are three clients") };
+
     producer.request(Request::Connect);
     cluster.run();
     let tasks = (0..6).map(|_| create("/tasks/task-", true));
@@ -158,13 +164,17 @@ fn main() {
     cluster.workers[0].request(Request::Write(tasks));
     cluster.run();
 
-    cluster.workers[1..].iter_mut().for_each(|worker| worker.request(Request::Acquire));
+    for worker in cluster.workers[1..].iter_mut() {
+        worker.request(Request::Acquire);
+    }
+
     cluster.run();
     let mut all = Vec::new();
     for (id, worker) in (1..).zip(&cluster.workers[1..]) {
         println!("Worker {id} has done {}.", worker.done.join(", "));
         all.extend(&worker.done);
     }
+
     all.sort();
     assert!(all.len() == 6 && all.windows(2).all(|two| two[0] < two[1]), "each task is done once: {all:?}");
 }

@@ -35,13 +35,15 @@ struct Demo {
 
 impl Demo {
     fn new() -> Demo {
-        let (mut from_server, mut from_client) = (Vec::new(), Vec::new());
+        let mut from_server = Vec::new();
+        let mut from_client = Vec::new();
         let config = frontend::Config {
             log: server::Config::new(1),
             queue: 100,
             greetings: 1_000,
             timeouts_ms: (4_000, 40_000),
         };
+
         let server = Driver::start(&config, SERVER, &Disk::default(), &mut from_server);
         let lock = Lock::exclusive("printer");
         let config = Config { servers: vec![SERVER], timeout_ms: 10_000, password: [7; 16], lock };
@@ -57,6 +59,7 @@ impl Demo {
                     self.client.message(SERVER, message, &mut self.from_client);
                 }
             }
+
             for output in std::mem::take(&mut self.from_client) {
                 match output {
                     Output::Send { message, .. } => {
@@ -66,6 +69,7 @@ impl Demo {
                     _ => {}
                 }
             }
+
             // There is no disk, so every write is durable at once.
             self.server.persisted(self.server.unsynced(), &mut self.from_server);
         }

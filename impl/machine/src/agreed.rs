@@ -63,11 +63,16 @@ pub fn release<S: Machine>(
         |effect: &Effect<S>| matches!(effect, Effect::Send { message, .. } if is_for_clients(message));
     let (to_clients, rest): (Vec<_>, Vec<_>) = wanted.drain().partition(is_to_client);
     let (first, last) = if is_safe { (to_clients, rest) } else { (rest, to_clients) };
-    first.into_iter().for_each(|effect| effects.push(effect));
+    for effect in first {
+        effects.push(effect);
+    }
+
     if !is_safe && !last.is_empty() {
         effects.barrier();
     }
-    last.into_iter().for_each(|effect| effects.push(effect));
+    for effect in last {
+        effects.push(effect);
+    }
 }
 
 /// The outcome of a proposed command. `O` is its output.

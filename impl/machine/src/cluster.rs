@@ -126,7 +126,10 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             unsynced: vec![VecDeque::new(); nodes],
             requests: 0,
         };
-        cluster.nodes().for_each(|node| cluster.restart(node));
+
+        for node in cluster.nodes() {
+            cluster.restart(node);
+        }
         cluster
     }
 
@@ -155,7 +158,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 
     /// Starts `node` from its disk.
     pub fn restart(&mut self, node: u16) {
-        let (disk, mut out) = (&self.disks[usize::from(node)], Vec::new());
+        let disk = &self.disks[usize::from(node)];
+        let mut out = Vec::new();
         self.history.started(node, disk);
         let driver = Driver::start_checked(&self.config, NodeId(node), disk, &mut out);
         self.drivers[usize::from(node)] = Some(driver);
@@ -273,10 +277,12 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
                 Output::SetTimer(_) | Output::CancelTimer(_) => {}
             }
         }
+
         if let Some(driver) = &self.drivers[usize::from(node)] {
             self.history.stepped(node, driver.machine(), &notices);
         }
         self.notices.extend(notices.into_iter().map(|notice| (node, notice)));
+
         let writes = self.unsynced(node);
         if self.sync_at_once && writes > 0 {
             self.sync(node, writes);

@@ -131,7 +131,9 @@ impl<M: Machine> Driver<M> {
         machine: impl FnOnce(M) -> M,
         effect: impl Fn(&mut Effect<M>),
     ) -> Self {
-        self.held.iter_mut().for_each(|held| effect(&mut held.effect));
+        for held in self.held.iter_mut() {
+            effect(&mut held.effect);
+        }
         Driver { id, machine: machine(self.machine), ..self }
     }
 
@@ -187,6 +189,7 @@ impl<M: Machine> Driver<M> {
                 self.release(effect, out);
             }
         }
+
         assert!(
             writes <= self.writes,
             "replica {}: the shell reported {} more durable writes than were outstanding",

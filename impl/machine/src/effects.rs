@@ -129,7 +129,8 @@ impl<M: Machine> Effects<M> {
 #[doc(hidden)]
 #[inline(always)]
 pub fn push_in_place<T>(list: &mut Vec<T>, vacant: impl FnOnce() -> T, value: T) {
-    let (value, at) = (ManuallyDrop::new(value), list.len());
+    let value = ManuallyDrop::new(value);
+    let at = list.len();
     list.extend(iter::once_with(vacant));
     mem::forget(mem::replace(&mut list[at], ManuallyDrop::into_inner(value)));
 }

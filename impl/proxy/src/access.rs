@@ -54,7 +54,8 @@ pub(crate) struct Entry {
 
 impl AccessLog {
     pub(crate) fn start() -> AccessLog {
-        let ((queue, messages), dropped) = (mpsc::sync_channel(QUEUE), Arc::<AtomicU64>::default());
+        let (queue, messages) = mpsc::sync_channel(QUEUE);
+        let dropped = Arc::<AtomicU64>::default();
         let log = AccessLog { queue, dropped: Arc::clone(&dropped) };
         std::thread::spawn(move || {
             let mut out = BufWriter::new(Box::new(io::sink()) as Box<dyn Write + Send>);
@@ -71,6 +72,7 @@ impl AccessLog {
                         Message::Flush(_done) => drop(out.flush()),
                     }
                 }
+
                 // After an error the lines stay in the buffer, until that is full.
                 drop(out.flush());
             }

@@ -18,6 +18,7 @@ pub(crate) fn respond<B>(proxy: &Proxy, request: &Request<B>) -> Response<String
         "/health" => text(200, "ok"),
         _ => text(404, "expected /ui, /metrics or /health"),
     };
+
     Response::builder()
         .status(status)
         .header(header::CONTENT_TYPE, kind)
@@ -40,6 +41,7 @@ fn page(table: &Table) -> String {
         if let Some(error) = &*backend.registry_error.lock().expect(UNPOISONED) {
             page += &format!("<p class=down>This list may be stale: {}</p>\n", html(error));
         }
+
         let rows: String = backend.hosts.status().iter().map(row).collect();
         let head = "<tr><th>Instance<th>State<th>Share<th>Weight<th>In flight<th>Answered<th>Failed";
         page += &if rows.is_empty() {
@@ -63,7 +65,10 @@ fn row(
         Some(SkipReason::Ejected { ticks }) => ("down", format!("ejected for {ticks} s")),
         Some(reason) => ("up", format!("unused: {reason}")),
     };
-    let (name, weight, percent) = (html(name), settings.weight, 100.0 * share);
+
+    let name = html(name);
+    let weight = settings.weight;
+    let percent = 100.0 * share;
     format!(
         "<tr><td>{name}<td class={class}>{state}<td><meter aria-hidden=true value={share:.3}></meter>{percent:.1} %\
          <td>{weight}<td>{in_flight}<td>{answers}<td>{failures}\n"
@@ -91,19 +96,22 @@ impl Metrics {
     }
 
     fn histogram(&mut self, backend: &Backend) {
-        let (route, mut count) = (("route", &*backend.name), 0);
+        let route = ("route", &*backend.name);
+        let mut count = 0;
         for (at, bucket) in backend.buckets.iter().enumerate() {
             let bound = BUCKETS_MS.get(at).map_or("+Inf".to_owned(), |ms| (*ms as f64 / 1e3).to_string());
             count += bucket.load(Relaxed);
             self.sample("_bucket", &[route, ("le", &bound)], count);
         }
+
         self.sample("_sum", &[route], backend.total_us.load(Relaxed) as f64 / 1e6);
         self.sample("_count", &[route], count);
     }
 }
 
 fn metrics(proxy: &Proxy) -> String {
-    let (table, mut out) = (proxy.table(), Metrics::default());
+    let table = proxy.table();
+    let mut out = Metrics::default();
     let backends = || table.routes.iter().map(|(_, backend)| backend);
     out.family("responses_total", "counter", "Responses to clients, by status class.");
     for backend in backends() {
@@ -115,8 +123,12 @@ fn metrics(proxy: &Proxy) -> String {
             );
         }
     }
+
     out.family("response_seconds", "histogram", "The time from a request's head to its response's head.");
-    backends().for_each(|backend| out.histogram(backend));
+    for backend in backends() {
+        out.histogram(backend);
+    }
+
     out.family("stale", "gauge", "1 while the registry gives no list of instances.");
     for backend in backends() {
         out.sample(
@@ -125,6 +137,7 @@ fn metrics(proxy: &Proxy) -> String {
             u8::from(backend.registry_error.lock().expect(UNPOISONED).is_some()),
         );
     }
+
     let hosts =
         Vec::from_iter(backends().flat_map(|it| it.hosts.status().into_iter().map(move |host| (it, host))));
     let mut each = |name, kind, help, value: fn(&HostStatus) -> u64| {
@@ -133,6 +146,7 @@ fn metrics(proxy: &Proxy) -> String {
             out.sample("", &[("route", &backend.name), ("address", &host.name)], value(host));
         }
     };
+
     each("instance_serving", "gauge", "1 if the instance gets new requests.", |it| {
         it.skipped.is_none().into()
     });

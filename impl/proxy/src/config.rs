@@ -176,7 +176,8 @@ impl Route {
 
     pub(crate) fn balancing(&self) -> quorate_tower::Config {
         let mut config = quorate_tower::Config::default();
-        let (balancer, requests) = (&mut config.balancer, &mut config.requests);
+        let balancer = &mut config.balancer;
+        let requests = &mut config.requests;
         balancer.policy = match self.policy {
             PolicyName::Random => Policy::Random,
             PolicyName::RoundRobin => Policy::RoundRobin,
@@ -186,7 +187,8 @@ impl Route {
             PolicyName::PeakEwma => Policy::PeakEwma { decay_ms: 10_000 },
             PolicyName::Hash => Policy::Hash { points: 256, bound: 150 },
         };
-        (balancer.limit, balancer.slow_start) = (self.max_requests, self.slow_start_s);
+        balancer.limit = self.max_requests;
+        balancer.slow_start = self.slow_start_s;
         balancer.panic_threshold = self.panic_threshold.unwrap_or(balancer.panic_threshold);
         balancer.near =
             self.zone.as_deref().map(|name| core::ZonePreference { zone: zone_id(name), threshold: 50 });
@@ -226,7 +228,10 @@ impl Route {
             ensure(self.policy == PolicyName::Hash, "`hash_header` needs the policy hash")?;
             ensure(name.parse::<HeaderName>().is_ok(), "`hash_header` must be the name of a header")?;
         }
-        self.instances.iter().try_for_each(|instance| validate_address(&instance.host().0))?;
+
+        for instance in self.instances.iter() {
+            validate_address(&instance.host().0)?;
+        }
         Ok(self.balancing().balancer.validate()?)
     }
 }
@@ -253,6 +258,7 @@ impl CommandLine {
                 Config { routes: vec![route], ..Config::default() }
             }
         };
+
         config.listen = self.listen.unwrap_or(config.listen);
         config.admin = self.admin.unwrap_or(config.admin);
         config.threads = self.threads.unwrap_or(config.threads);
@@ -263,11 +269,15 @@ impl CommandLine {
             (1..=10_000_000).contains(&config.max_connections),
             "`max_connections` must be from 1 to 10000000",
         )?;
+
         let timeouts = [config.header_timeout_ms, config.body_timeout_ms, config.idle_timeout_ms];
         ensure(!timeouts.contains(&0), "the header, body and idle timeouts must be at least 1 ms")?;
         ensure(!config.routes.is_empty(), "expected at least one [[route]]")?;
         ensure(!config.registry.addresses.is_empty(), "expected at least one address of the registry")?;
-        config.registry.addresses.iter().try_for_each(|address| validate_address(address))?;
+        for address in config.registry.addresses.iter() {
+            validate_address(address)?;
+        }
+
         let mut names = BTreeSet::new();
         for route in &mut config.routes {
             route.host.make_ascii_lowercase();

@@ -27,11 +27,15 @@ pub(crate) async fn forward(
     mut request: Request<Incoming>,
     exchange: Exchange,
 ) -> Response<Outgoing> {
-    let (table, began, is_http2) = (proxy.table(), Instant::now(), request.version() == Version::HTTP_2);
+    let table = proxy.table();
+    let began = Instant::now();
+    let is_http2 = request.version() == Version::HTTP_2;
     let mut entry = table.config.access_log.as_ref().map(|_| proxy.log.begin(&request, exchange.client.ip));
     let result = match route(&table, &mut request, &exchange) {
         Ok((backend, upgrade)) => {
-            entry.iter_mut().for_each(|entry| entry.line.route = Some(backend.name.clone()));
+            for entry in entry.iter_mut() {
+                entry.line.route = Some(backend.name.clone());
+            }
             // Without `poll_ready`, the request waits for a free instance within its deadline.
             let call = backend
                 .balance
@@ -50,15 +54,19 @@ pub(crate) async fn forward(
             Err(refusal)
         }
     };
+
     let mut response = result.unwrap_or_else(|(status, text)| {
         entry.iter_mut().for_each(|entry| _ = entry.line.error.get_or_insert_with(|| text.to_owned()));
         let response = Response::builder().status(status).header(CONTENT_TYPE, "text/plain; charset=utf-8");
         response.body(Content::Text(format!("{text}\n"))).expect("the status and the header are valid")
     });
+
     if proxy.is_draining.load(Relaxed) && !is_http2 {
         response.headers_mut().entry(CONNECTION).or_insert(HeaderValue::from_static("close"));
     }
-    entry.iter_mut().for_each(|entry| entry.line.status = response.status().as_u16());
+    for entry in entry.iter_mut() {
+        entry.line.status = response.status().as_u16();
+    }
     response.map(|content| Outgoing::new(content, exchange, entry))
 }
 
@@ -71,10 +79,12 @@ fn route<'t>(
     if exchange.has_two_lengths {
         return Err((StatusCode::BAD_REQUEST, "expected Content-Length or Transfer-Encoding, got both"));
     }
+
     let authority = headers::validate(request)?;
     let found = table.find(authority.host(), request.uri().path());
     let (route, backend) = found.ok_or((StatusCode::NOT_FOUND, "no route matches this host and path"))?;
     headers::count_hop(request)?;
+
     let upgrade =
         request.extensions_mut().remove::<OnUpgrade>().filter(|_| headers::is_websocket(request.headers()));
     headers::describe_hop(request, &exchange.client, table.config.trust_forwarded);
@@ -82,6 +92,7 @@ fn route<'t>(
         let key = HashKey::new(value.as_bytes());
         request.extensions_mut().insert(key);
     }
+
     if upgrade.is_some() {
         headers::set_websocket(request.headers_mut());
     }
@@ -96,18 +107,20 @@ fn relay(
     upgrade: Option<OnUpgrade>,
     entry: &mut Option<Entry>,
 ) -> Result<Response<Content>, Refusal> {
-    entry
-        .iter_mut()
-        .for_each(|entry| entry.line.instance = Some(response.body().get_ref().instance().to_owned()));
+    for entry in entry.iter_mut() {
+        entry.line.instance = Some(response.body().get_ref().instance().to_owned());
+    }
     if headers::has_unknown_coding(response.headers()) {
         return Err((StatusCode::BAD_GATEWAY, "the instance used a transfer coding other than chunked"));
     }
+
     let upgrade = upgrade.filter(|_| headers::is_websocket(response.headers()));
     headers::remove_hop_by_hop(response.headers_mut());
     *response.version_mut() = Version::HTTP_11;
     if response.status() != StatusCode::SWITCHING_PROTOCOLS {
         return Ok(response.map(Content::Forwarded));
     }
+
     let client = upgrade
         .ok_or((StatusCode::BAD_GATEWAY, "the instance switched to a protocol that was not offered"))?;
     let instance = upgrade::on(&mut response);
@@ -129,8 +142,11 @@ fn relay(
 
 /// The response for an error. Only the access log gets the details.
 fn explain(error: &BoxError, entry: &mut Option<Entry>) -> Refusal {
-    entry.iter_mut().for_each(|entry| entry.line.error = Some(error.to_string()));
+    for entry in entry.iter_mut() {
+        entry.line.error = Some(error.to_string());
+    }
     let mut causes = std::iter::successors(error.source(), |error| error.source());
+
     match (causes.find_map(|cause| cause.downcast_ref()), error.downcast_ref::<Error<HostError>>()) {
         (Some(UploadError::Stalled), _) => (StatusCode::REQUEST_TIMEOUT, "the request's body stalled"),
         (Some(UploadError::Broken(_)), _) => {

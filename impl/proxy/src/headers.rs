@@ -57,6 +57,7 @@ pub(crate) fn remove_hop_by_hop(headers: &mut HeaderMap) {
     for name in Vec::from_iter(named) {
         headers.remove(name);
     }
+
     remove_if(headers, |name| {
         matches!(name, "connection" | "keep-alive" | "te" | "transfer-encoding" | "upgrade")
             || matches!(name, "proxy-connection" | "proxy-authenticate" | "proxy-authorization")
@@ -76,7 +77,8 @@ fn has_dot_segment(path: &str) -> bool {
 
 /// Checks a request, and returns the host and port that it is for.
 pub(crate) fn validate(request: &Request<Incoming>) -> Result<Authority, Refusal> {
-    let (headers, uri) = (request.headers(), request.uri());
+    let headers = request.headers();
+    let uri = request.uri();
     if headers.iter().map(|(name, value)| name.as_str().len() + value.len()).sum::<usize>() > MAX_HEAD_BYTES {
         return Err((StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, "the headers exceed 64 KiB"));
     } else if matches!(*request.method(), Method::CONNECT | Method::TRACE) {
@@ -88,6 +90,7 @@ pub(crate) fn validate(request: &Request<Incoming>) -> Result<Authority, Refusal
     } else if tokens(headers, VIA).filter(|hop| hop.ends_with(b" quorated")).count() >= 8 {
         return Err((StatusCode::LOOP_DETECTED, "the request has already passed this proxy 8 times"));
     }
+
     let mut hosts = headers.get_all(HOST).into_iter();
     let authority = match (uri.authority(), hosts.next(), hosts.next()) {
         (Some(authority), _, None) => Some(authority.clone()),
@@ -123,13 +126,15 @@ fn join(headers: &mut HeaderMap, name: HeaderName, separator: &[u8]) {
 
 /// Replaces the headers of the client's hop by those that describe it.
 pub(crate) fn describe_hop(request: &mut Request<Incoming>, client: &Client, is_trusted: bool) {
-    let (version, headers) = (request.version(), request.headers_mut());
+    let version = request.version();
+    let headers = request.headers_mut();
     let takes_trailers = has_token(headers, TE, "trailers");
     remove_hop_by_hop(headers);
     if takes_trailers {
         headers.insert(TE, HeaderValue::from_static("trailers"));
         headers.insert(CONNECTION, HeaderValue::from_static("te"));
     }
+
     // hyper sends `100 Continue` itself, when the body is first read.
     headers.remove(EXPECT);
     if !is_trusted {
@@ -137,6 +142,7 @@ pub(crate) fn describe_hop(request: &mut Request<Incoming>, client: &Client, is_
             name.starts_with("x-forwarded-") || matches!(name, "forwarded" | "x-real-ip")
         });
     }
+
     if headers.append(FORWARDED_FOR, client.address.clone()) {
         join(headers, FORWARDED_FOR, b", ");
     }
@@ -145,11 +151,13 @@ pub(crate) fn describe_hop(request: &mut Request<Incoming>, client: &Client, is_
     } else {
         "http"
     }));
+
     let via = match version {
         Version::HTTP_10 => "1.0 quorated",
         Version::HTTP_2 => "2 quorated",
         _ => "1.1 quorated",
     };
+
     headers.append(VIA, HeaderValue::from_static(via));
     if version == Version::HTTP_2 {
         join(headers, COOKIE, b"; ");
@@ -170,10 +178,12 @@ pub(crate) fn address(
             Uri::builder().scheme("http").authority(authority).path_and_query(path(request.uri())).build()?;
         return Ok(());
     }
+
     if request.uri().authority().is_some() || !request.headers().contains_key(HOST) {
         request.headers_mut().insert(HOST, authority.as_str().try_into()?);
         *request.uri_mut() = path(request.uri()).into();
     }
+
     // Without this header, hyper would drop the body of a GET.
     if !request.body().is_end_stream() && request.body().size_hint().exact().is_none() {
         request.headers_mut().insert(TRANSFER_ENCODING, HeaderValue::from_static("chunked"));

@@ -79,6 +79,7 @@ async fn serve(
         [config.header_timeout_ms, config.body_timeout_ms, config.idle_timeout_ms]
             .map(|ms| Duration::from_millis(ms.into()))
     };
+
     let transport: Pin<Box<dyn Transport>> = match tls {
         Some(tls) => {
             let Ok(Ok(stream)) = timeout(head, Box::pin(tls.accept(socket))).await else { return };
@@ -86,8 +87,10 @@ async fn serve(
         }
         None => Box::pin(socket),
     };
+
     let service = service_fn(|request| {
-        let (proxy, exchange) = (Arc::clone(&proxy), Exchange::begin(&client, &request));
+        let proxy = Arc::clone(&proxy);
+        let exchange = Exchange::begin(&client, &request);
         async move {
             Ok::<_, Infallible>(match port {
                 Port::Clients => forward(&proxy, request, exchange).await,
@@ -96,12 +99,16 @@ async fn serve(
             })
         }
     });
+
     let mut builder = auto::Builder::new(TokioExecutor::new());
     builder.http1().max_buf_size(MAX_HEAD_BYTES).writev(false);
     builder.http2().max_header_list_size(MAX_HEAD_BYTES as u32);
+
     let stream = TokioIo::new(Stream(transport, Arc::clone(&client)));
     let mut connection = pin!(builder.serve_connection_with_upgrades(stream, service));
-    let (mut seen, mut since) = (client.phase(), Instant::now());
+    let mut seen = client.phase();
+    let mut since = Instant::now();
+
     while timeout(PATROL, connection.as_mut()).await.is_err() {
         if std::mem::replace(&mut seen, client.phase()) != seen {
             since = Instant::now();

@@ -40,6 +40,7 @@ pub fn main(program: &str, arguments: impl Iterator<Item = OsString>) -> ExitCod
         .with_writer(io::stderr)
         .log_internal_errors(false)
         .init();
+
     let Err((code, error)) = run(&command_line) else { return ExitCode::SUCCESS };
     let _ = writeln!(io::stderr(), "error: {error}");
     ExitCode::from(code)
@@ -51,11 +52,13 @@ fn run(command_line: &CommandLine) -> Result<(), (u8, BoxError)> {
     if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
         warn!(%error, "cannot raise the limit on open files");
     }
+
     let mut builder =
         if config.threads == 1 { Builder::new_current_thread() } else { Builder::new_multi_thread() };
     let runtime =
         builder.worker_threads(config.threads).enable_all().build().map_err(|error| (1, error.into()))?;
-    let (log, mut watches) = (AccessLog::start(), JoinSet::new());
+    let log = AccessLog::start();
+    let mut watches = JoinSet::new();
     let table = runtime
         .block_on(Table::build(config, None, &log, &mut watches))
         .map_err(|error| (BAD_CONFIG, error))?;
@@ -63,6 +66,7 @@ fn run(command_line: &CommandLine) -> Result<(), (u8, BoxError)> {
         info!("the configuration is valid");
         return Ok(());
     }
+
     let proxy = Arc::new(Proxy { table: table.into(), log, is_draining: false.into(), unrouted: 0.into() });
     let result = runtime.block_on(serve(&proxy, command_line, watches));
     // A DNS lookup may hang, and must not delay the exit for long.
@@ -77,11 +81,14 @@ async fn serve(
     mut watches: JoinSet<()>,
 ) -> Result<(), BoxError> {
     let Config { listen, admin, max_connections, .. } = proxy.table().config;
-    let (clients, admin) = (bind(listen)?, bind(admin)?);
-    let (mut hangup, mut interrupt) = (signal(SignalKind::hangup())?, signal(SignalKind::interrupt())?);
+    let clients = bind(listen)?;
+    let admin = bind(admin)?;
+    let mut hangup = signal(SignalKind::hangup())?;
+    let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
     let mut stop = async || tokio::select! { _ = interrupt.recv() => {}, _ = terminate.recv() => {} };
     info!(proxy = %clients.local_addr()?, admin = %admin.local_addr()?, "listening");
+
     let permits = Arc::new(Semaphore::new(max_connections as usize));
     let accepting = tokio::spawn(accept(Arc::clone(proxy), clients, Port::Clients, Arc::clone(&permits)));
     tokio::spawn(accept(Arc::clone(proxy), admin, Port::Admin, Semaphore::new(MAX_ADMIN_CONNECTIONS).into()));
@@ -94,10 +101,12 @@ async fn serve(
             }
         }
     }
+
     accepting.abort();
     drop(accepting.await);
     proxy.is_draining.store(true, Relaxed);
     info!("draining");
+
     let timeout = Duration::from_millis(proxy.table().config.drain_timeout_ms.into());
     tokio::select! {
         _ = permits.acquire_many(max_connections) => {}
@@ -112,11 +121,13 @@ async fn reload(
     command_line: &CommandLine,
     watches: &mut JoinSet<()>,
 ) -> Result<(), BoxError> {
-    let (config, old) = (command_line.load()?, proxy.table());
+    let config = command_line.load()?;
+    let old = proxy.table();
     let fixed = |config: &Config| (config.listen, config.admin, config.threads, config.max_connections);
     if fixed(&config) != fixed(&old.config) {
         return Err("a change of listen, admin, threads or max_connections needs a restart".into());
     }
+
     let table = Table::build(config, Some(&old), &proxy.log, watches).await?;
     *proxy.table.write().expect(UNPOISONED) = table;
     Ok(())

@@ -92,10 +92,12 @@ impl Backend {
                 .filter(|it| matches!(it.skipped, Some(SkipReason::Ejected { .. })))
                 .map(|it| it.name)
                 .collect();
-            ejected.difference(&known).for_each(|instance| warn!(route = self.name, instance, "ejected"));
-            known
-                .difference(&ejected)
-                .for_each(|instance| info!(route = self.name, instance, "no longer ejected"));
+            for instance in ejected.difference(&known) {
+                warn!(route = self.name, instance, "ejected");
+            }
+            for instance in known.difference(&ejected) {
+                info!(route = self.name, instance, "no longer ejected");
+            }
             known = ejected;
         }
     }
@@ -108,8 +110,9 @@ impl Backend {
                 }
                 self.hosts.replace(instances, Upstream::new)
             });
-            let (error, mut last) =
-                (listed.err().map(|it| it.to_string()), self.registry_error.lock().expect(UNPOISONED));
+
+            let error = listed.err().map(|it| it.to_string());
+            let mut last = self.registry_error.lock().expect(UNPOISONED);
             match (&*last, &error) {
                 (None, Some(error)) => warn!(
                     route = self.name,
@@ -136,6 +139,7 @@ impl Table {
         let connector = config.registry.ca_file.as_deref().map(tls::connector).transpose()?;
         log.open(config.access_log.as_deref())?;
         watches.shutdown().await;
+
         let mut routes = Vec::new();
         for route in &config.routes {
             let name = route.name();
@@ -152,6 +156,7 @@ impl Table {
             }
             routes.push((route.clone(), backend));
         }
+
         routes.sort_by_key(|(it, _)| Reverse((it.host.trim_start_matches('*').len(), it.prefix.len())));
         Ok(Arc::new(Table { config, tls, routes }))
     }

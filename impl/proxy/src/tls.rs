@@ -35,7 +35,9 @@ pub(crate) fn acceptor(Tls { cert_file, key_file }: &Tls) -> Result<TlsAcceptor,
 
 pub(crate) fn connector(ca_file: &Path) -> Result<TlsConnector, BoxError> {
     let mut roots = rustls::RootCertStore::empty();
-    certificates(ca_file)?.into_iter().try_for_each(|certificate| roots.add(certificate))?;
+    for certificate in certificates(ca_file)? {
+        roots.add(certificate)?;
+    }
     let builder =
         rustls::ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions()?;
     Ok(Arc::new(builder.with_root_certificates(roots).with_no_client_auth()).into())

@@ -113,6 +113,7 @@ impl Pool {
                 Some(sender) => (sender, true),
                 None => (Box::pin(self.connect_http1()).await.map_err(unsent)?, false),
             };
+
             match sender.try_send_request(request).await {
                 Ok(response) => {
                     return Ok(response.map(|body| Download { body, pool: self, sender: Some(sender) }));
@@ -131,9 +132,11 @@ impl Pool {
         if let Some(sender) = shared.as_ref().filter(|sender| !sender.is_closed()) {
             return Ok(sender.clone());
         }
+
         let mut builder = http2::Builder::new(TokioExecutor::new());
         // Pings find a connection whose peer has vanished. gRPC servers reject more frequent ones.
         builder.timer(TokioTimer::new()).keep_alive_interval(Duration::from_secs(300));
+
         let (sender, connection) = builder.handshake(self.connect().await?).await?;
         tokio::spawn(connection);
         Ok(shared.insert(sender).clone())

@@ -50,6 +50,7 @@ impl Command {
             Command::Member(arguments) => admin::members::run(arguments).await?,
             Command::Status(remote) => admin::status::run(&remote).await?,
         };
+
         // The command has taken effect even if nobody reads this.
         let _ = io::stdout().write_all(output.as_bytes());
         Ok(())
@@ -87,7 +88,8 @@ impl Snapshot {
         match self {
             Snapshot::Save { file, stale, remote } => Ok(admin::snapshot::save(&remote, &file, stale).await?),
             Snapshot::Restore { file, target } => {
-                let (target, backup) = (Target::new(*target)?, Backup::read(&file)?);
+                let target = Target::new(*target)?;
+                let backup = Backup::read(&file)?;
                 target.seed(Some(backup.unix_time), |jump| Seed::restored(&backup.state, jump))
             }
             Snapshot::Inspect { file } => Ok(Backup::read(&file)?.to_string()),

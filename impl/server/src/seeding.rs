@@ -63,17 +63,21 @@ impl Target {
                 (SystemTime::UNIX_EPOCH.elapsed()?.as_secs(), getrandom::u32().map_err(|it| it.to_string())?)
             }
         };
+
         let age = taken.map_or(0, |taken| unix_time.saturating_sub(taken));
         let seed = build(self.jump.saturating_add(age.saturating_mul(JUMP_PER_SECOND)))?;
-        let (mut hash, mut check) = (hash(&seed, &identity, unix_time, nonce), [0; 4]);
+        let mut hash = hash(&seed, &identity, unix_time, nonce);
+        let mut check = [0; 4];
         hash.fill(&mut identity.cluster[CONFIGURED_ID_BYTES..]);
         hash.fill(&mut check);
+
         let check = u32::from_be_bytes(check);
         if self.id.is_some_and(|id| id.check != check) {
             return Err("--seed-id does not match: every server needs the same data, members, cluster_id, --zxid-jump and \
                         release as the first"
                 .into());
         }
+
         Storage::seed(&data_dir, &identity, &seed)?;
         let mut report = format!(
             "data directory: {}\ncluster id: {:032x}\nnodes: {}\nnew zxid: {:#x}\n",
@@ -82,6 +86,7 @@ impl Target {
             seed.state().tree().node_count(),
             seed.state().zxid().0
         );
+
         if self.id.is_none() && identity.members.len() > 1 {
             report += &format!(
                 "Repeat this for each other member, with --seed-id {unix_time:x}{nonce:08x}{check:08x}\n"
@@ -92,7 +97,8 @@ impl Target {
 }
 
 fn hash(seed: &Seed, identity: &Identity, unix_time: u64, nonce: u32) -> blake3::OutputReader {
-    let (mut hasher, mut bytes) = (blake3::Hasher::new_derive_key("quorated seed 1"), Vec::new());
+    let mut hasher = blake3::Hasher::new_derive_key("quorated seed 1");
+    let mut bytes = Vec::new();
     quorate_wire::encode(
         &(unix_time, nonce, identity.cluster, identity.members.clone(), identity.voters),
         &mut bytes,

@@ -35,6 +35,7 @@ pub fn main() -> ExitCode {
         .with_writer(io::stderr)
         .log_internal_errors(false)
         .init();
+
     let fail = |error: &dyn std::fmt::Display, code| {
         let _ = writeln!(io::stderr(), "error: {error}");
         ExitCode::from(code)
@@ -64,37 +65,48 @@ async fn serve(config: Config) -> Result<(), Error> {
     if !config.security.credentials.is_empty() {
         services.spawn(tls::reloader(config.security.credentials.clone())?);
     }
+
     let Opened { disk, node, links } = startup::open(&config, &identity)?;
     let cluster = disk.0.identity().cluster;
     let (events, receiver) = tokio::sync::mpsc::channel(PEER_EVENTS);
-    let (member, (due, probes)) = (config.consul.member(cluster), tokio::sync::mpsc::unbounded_channel());
+    let member = config.consul.member(cluster);
+    let (due, probes) = tokio::sync::mpsc::unbounded_channel();
     let engine = Engine::start(&node, disk, links.clone(), receiver, (member.clone(), due))?;
-    let (handle, signals) = (engine.new_handle(), Signals::register()?);
-    let (status, data_dir) = (handle.status(), config.data_dir.display());
+    let handle = engine.new_handle();
+    let signals = Signals::register()?;
+    let status = handle.status();
+    let data_dir = config.data_dir.display();
     info!(version = %env!("CARGO_PKG_VERSION"), id = status.id, %data_dir, "started");
     listeners.announce()?;
 
     if let Some(listener) = listeners.peers {
         peers::spawn(&mut services, listener, &links, &events);
     }
-    let (clients, files) = (zookeeper::Table::default(), Files::new());
+
+    let clients = zookeeper::Table::default();
+    let files = Files::new();
     services.spawn(probes::run(probes, handle.clone(), files.clone()));
     if let Some(sockets) = listeners.dns {
         services.spawn(dns::serve(sockets, config.consul.datacenter.clone(), handle.clone(), files.clone()));
     }
-    let (security, limit) = (config.security, config.consul.max_connections);
+
+    let security = config.security;
+    let limit = config.consul.max_connections;
     let ports = [(listeners.zookeeper, security.zk), (listeners.zookeeper_tls, security.zk_tls)];
     services.spawn(zookeeper::serve(ports, config.zookeeper, handle.clone(), clients.clone(), files.clone()));
+
     let routes = http::monitoring(handle.clone(), clients, security.credentials).merge(consul::routes(
         config.consul,
         member,
         handle.clone(),
     ));
+
     for (listener, acceptor) in [(listeners.http, tls::Acceptor::Plain), (listeners.https, security.https)] {
         let Some(listener) = listener else { continue };
         let admin = admin::routes(security.admin, listener.local_addr()?, handle.clone());
         services.spawn(http::serve(listener, acceptor, admin.merge(routes.clone()), limit, files.clone()));
     }
+
     // As a task, the engine queues up behind the tasks that have input for it, and waking it takes no system call.
     let engine = tokio::spawn(engine.run());
     tokio::select! {
@@ -131,6 +143,7 @@ impl Listeners {
             }
             result => result?,
         };
+
         if zookeeper.is_none() && zookeeper_tls.is_none() {
             warn!("no port for ZooKeeper clients is configured; name one with --zk-addr");
         }
@@ -158,6 +171,7 @@ impl Listeners {
                 line += &format!(" {name}={}", listener.local_addr()?);
             }
         }
+
         if let Some(sockets) = &self.dns {
             line += &format!(" dns={}", sockets.local_addr()?);
         }

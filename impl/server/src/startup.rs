@@ -15,6 +15,7 @@ pub(crate) async fn identify(config: &Config) -> Result<Identity, String> {
             ..config.identity.clone()
         });
     }
+
     let identity = peers::join(&config.peers).await?;
     match &config.cluster_name {
         Some(name) if !identity.cluster.starts_with(&config.identity.cluster[..CONFIGURED_ID_BYTES]) => {
@@ -35,10 +36,13 @@ pub(crate) struct Opened {
 pub(crate) fn open(config: &Config, identity: &Identity) -> Result<Opened, Box<dyn Error>> {
     let open = if config.cluster_name.is_some() { Storage::open_exact } else { Storage::open };
     let (storage, durable) = open(&config.data_dir, identity)?;
-    let (identity, mut node) = (storage.identity(), config.node);
-    let (replicas, observers) = (identity.voters, identity.members.len() as u16 - identity.voters);
+    let identity = storage.identity();
+    let mut node = config.node;
+    let replicas = identity.voters;
+    let observers = identity.members.len() as u16 - identity.voters;
     node.log = paxos::Config { replicas, observers, quorums: Quorums::majority(replicas), ..node.log };
     node.has_joined = identity.joined.is_some();
+
     let membership = durable.membership().cloned().unwrap_or_else(|| config.peers.initial(identity).into());
     if config.peers.listen.is_none() && membership.members().iter().any(|member| member.node != identity.node)
     {
@@ -46,6 +50,7 @@ pub(crate) fn open(config: &Config, identity: &Identity) -> Result<Opened, Box<d
                     configuration, or pass --peer-addr"
             .into());
     }
+
     let links = Links::new(config.peers.clone(), Terms::new(identity, &node), identity.node, &membership);
     Ok(Opened { disk: (storage, durable), node, links })
 }

@@ -47,6 +47,7 @@ async fn router() -> Result<Router, Box<dyn std::error::Error>> {
         };
         client.clone().map_request(to_server).boxed()
     });
+
     let mut config = Config::default();
     config.requests.try_ms = 500;
     let (balance, discovery) = balance_http(ServiceList::new::<Request>(servers), config)?;

@@ -30,6 +30,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
             request
         }));
     }
+
     let mut config = Config::default();
     config.requests.try_ms = 500;
     let (balance, discovery) = balance(ServiceList::new::<Request<Body>>(hosts), config)?;

@@ -117,6 +117,7 @@ impl<S: Service<R>, C, R, E> Drop for Serving<S, C, R, E> {
             Some(Progress::Moved(at)) => since.max(at),
             None => since,
         };
+
         let state = self.shared.lock();
         let patience = (2 * state.latency).max(ms(5)).min(ms(state.config.requests.try_ms) / 50);
         drop(state);
@@ -134,10 +135,12 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> Serving<S, C, R, E> {
         request: R,
         upload: Option<Upload>,
     ) -> Self {
-        let (key, repeat, spare) =
-            (classify.key(&request), classify.repeat(&request), classify.copy(&request));
+        let key = classify.key(&request);
+        let repeat = classify.repeat(&request);
+        let spare = classify.copy(&request);
         let mut request = Some(request);
         let first = shared.start(key, &[], &mut request).ok();
+
         Serving {
             shared,
             classify,
@@ -155,10 +158,12 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> Serving<S, C, R, E> {
 
     /// Tries one host after another until the request is answered or may not be retried.
     pub(crate) async fn run(&mut self) -> Result<(S::Response, Option<Lease>), Error<E>> {
-        let (config, now) = (self.shared.lock().config.requests, Instant::now());
+        let config = self.shared.lock().config.requests;
+        let now = Instant::now();
         let agenda = &mut Agenda { config, now, number: 0, reply: None, one: now, total: None };
         let mut attempts = Driver::<Attempts>::start(&config, NodeId(1), &(), agenda);
         attempts.request(RequestId(0), ClientInput::Begin(self.repeat), agenda);
+
         // The result of the last attempt, unless that timed out.
         let mut answer = None;
         loop {
@@ -171,10 +176,12 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> Serving<S, C, R, E> {
                     Err(why) => return finish(answer, None, why),
                 },
             };
+
             let to = Attempt { number: agenda.number, host: lease.assignment.host() };
             drop(answer.take());
             self.running = Some((lease, agenda.now));
             attempts.message(BALANCER, AttemptMessage::Sent(to), agenda);
+
             let (is_sent, result) = match started {
                 Ok(call) => (true, self.within_deadlines(pin!(call), agenda).await),
                 Err(error) => (false, Ok(Err(error))),
@@ -198,6 +205,7 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> Serving<S, C, R, E> {
             if self.progress() == Some(Progress::Failed) {
                 return finish(answer, None, Stop::Unsafe);
             }
+
             match (self.end(ending), agenda.reply) {
                 (_, Some(Reply::Failed { last: Some((_, Failure::Late)), why })) => {
                     return Err(Error::Late(why));
@@ -229,17 +237,22 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> Serving<S, C, R, E> {
             self.request =
                 Some(self.spare.as_ref().and_then(|spare| self.classify.copy(spare)).ok_or(Stop::Tries)?);
         }
+
         let deadline = agenda.total.unwrap_or_else(|| Instant::now() + ms(agenda.config.try_ms));
-        let (shared, mut turn) = (&*self.shared, None);
+        let shared = &*self.shared;
+        let mut turn = None;
         loop {
-            let (changed, is_discovered) = (shared.changed.notified(), shared.lock().is_discovered);
+            let changed = shared.changed.notified();
+            let is_discovered = shared.lock().is_discovered;
             agenda.now = Instant::now();
+
             let why = match shared.start(self.key, &self.failed, &mut self.request) {
                 Err(why) if (why == Refused::Full || !is_discovered) && agenda.now < deadline => {
                     Stop::Refused(why)
                 }
                 result => return result.map_err(Stop::Refused),
             };
+
             // A retry may be waiting for one particular host, so it must not hold up the queue.
             if turn.is_none() && self.failed.is_empty() {
                 turn = Some(timeout_at(deadline, shared.queue.acquire()).await.map_err(|_| why)?);
@@ -262,11 +275,13 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> Serving<S, C, R, E> {
             if let Ok(result) = timeout_at(deadline, call.as_mut()).await {
                 return Ok(result);
             }
+
             let moved = match self.progress() {
                 Some(Progress::Starved) => Instant::now() + ms(1),
                 Some(Progress::Moved(at)) => at,
                 Some(Progress::Failed) | None => return Err(timer),
             };
+
             agenda.one = agenda.one.max(moved + ms(agenda.config.try_ms));
             agenda.total = agenda.total.map(|total| total.max(moved + ms(agenda.config.total_ms)));
             if agenda.deadline().0 == deadline {

@@ -62,7 +62,8 @@ impl<B> Replay<B> {
     {
         let upload = (!body.is_end_stream()).then(|| Arc::new(Mutex::new(Progress::Moved(Instant::now()))));
         let recording = upload.clone().map(|upload| {
-            let (source, limit) = (Some(Box::pin(body)), if is_idempotent { MAX_REPLAY_BYTES } else { 0 });
+            let source = Some(Box::pin(body));
+            let limit = if is_idempotent { MAX_REPLAY_BYTES } else { 0 };
             Arc::new(Mutex::new(Recording {
                 source,
                 data: Some(Vec::new()),
@@ -105,17 +106,21 @@ impl<B: Body<Error: Into<BoxError>>> Recording<B> {
             Poll::Ready(Some(Err(_))) => Progress::Failed,
             Poll::Ready(_) => Progress::Moved(Instant::now()),
         };
+
         let frame = ready!(polled).transpose().inspect_err(|_| self.data = None).map_err(Into::into)?;
         match frame.map(Frame::into_data) {
             Some(Ok(mut data)) => {
                 let bytes = data.copy_to_bytes(data.remaining());
                 self.data.take_if(|kept| kept.len() + bytes.len() > self.limit);
-                self.data.iter_mut().for_each(|kept| kept.extend_from_slice(&bytes));
+                for kept in self.data.iter_mut() {
+                    kept.extend_from_slice(&bytes);
+                }
                 return Poll::Ready(Ok(Some(bytes)));
             }
             Some(Err(frame)) => self.trailers = frame.into_trailers().ok(),
             None => {}
         }
+
         self.source = None;
         Poll::Ready(Ok(None))
     }
@@ -133,15 +138,18 @@ impl<B: Body<Error: Into<BoxError>>> Body for Replay<B> {
         else {
             return Poll::Ready(None);
         };
+
         let mut recording = lock(recording);
         if *attempt != Some(recording.attempt) {
             return Poll::Ready(Some(Err("the request has moved to another host".into())));
         }
+
         let data = match recording.after(*offset) {
             [] => ready!(recording.poll_data(context))?,
             recorded => Some(Bytes::copy_from_slice(recorded)),
         };
-        (*offset, *is_over) = (recording.after(0).len(), data.is_none());
+        *offset = recording.after(0).len();
+        *is_over = data.is_none();
         Poll::Ready(data.map(Frame::data).or_else(|| recording.trailers.clone().map(Frame::trailers)).map(Ok))
     }
 

@@ -26,7 +26,8 @@ pub struct Config {
 impl Default for Config {
     /// The defaults of [`core::Config`] and [`requests::Config`], with a tick of one second.
     fn default() -> Config {
-        let (balancer, requests) = (core::Config::default(), requests::Config::default());
+        let balancer = core::Config::default();
+        let requests = requests::Config::default();
         Config { balancer, requests, tick: Duration::from_secs(1) }
     }
 }

@@ -97,13 +97,15 @@ impl Watch {
         sleep_until(self.earliest).await;
         let began = Instant::now();
         self.earliest = began + RETRY;
+
         let server =
             self.servers.first().ok_or("expected the address of at least one registry server")?.clone();
         let limit = if self.index == 0 { GRACE } else { WAIT + GRACE };
         match timeout(limit, self.query(&server)).await.unwrap_or_else(|late| Err(late.into())) {
             Ok((index, entries)) => {
                 // A lower index is accepted, because the registry may have been restored.
-                (self.index, self.earliest) = (index.max(1), began + PACE);
+                self.index = index.max(1);
+                self.earliest = began + PACE;
                 let mut hosts: Vec<_> = entries.iter().map(Entry::host).collect();
                 // Of two instances at one address, the last one counts.
                 hosts.sort_by_key(|(_, settings)| settings.is_healthy);
@@ -124,10 +126,12 @@ impl Watch {
         };
         let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
         tokio::spawn(connection);
+
         let mut request = Request::get(format!("{}&index={}", self.path, self.index)).header(HOST, server);
         if let Some(token) = &self.token {
             request = request.header("x-consul-token", token);
         }
+
         let (head, body) = sender.send_request(request.body(String::new())?).await?.into_parts();
         let body = Limited::new(body, MAX_ANSWER_BYTES).collect().await?.to_bytes();
         if head.status != StatusCode::OK {
@@ -138,6 +142,7 @@ impl Watch {
             )
             .into());
         }
+
         let index = head.headers.get("x-consul-index").ok_or("expected the header X-Consul-Index")?;
         Ok((index.to_str()?.parse()?, serde_json::from_slice(&body)?))
     }
@@ -209,6 +214,7 @@ impl Entry {
         } else {
             format!("{host}:{port}")
         };
+
         let failing = || self.checks.iter().flatten().filter(|check| check.status != "passing");
         let critical = || failing().filter(|check| check.status != "warning");
         let is_withheld = |Check { id, output, .. }: &Check| {

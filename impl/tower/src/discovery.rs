@@ -94,6 +94,7 @@ where
             describe: None,
             reloader,
         };
+
         // Take the hosts that are already available, so that the first request finds them.
         let mut context = Context::from_waker(Waker::noop());
         loop {
@@ -111,7 +112,8 @@ where
 
     /// Sets each host's weight from its key. The default weight is 1. A host of weight 0 gets no requests.
     pub fn weigh(mut self, weight: fn(&D::Key) -> u32) -> Self {
-        (self.weight, self.describe) = (weight, None);
+        self.weight = weight;
+        self.describe = None;
         self.refresh();
         self
     }
@@ -157,6 +159,7 @@ where
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut is_paused = self.failed.is_some();
         self.failed.take().into_iter().for_each(&mut complain);
+
         let mut configs = self.reloader.0.subscribe();
         // A configuration may have been sent before this task started.
         configs.mark_changed();
@@ -189,7 +192,8 @@ where
     /// Takes all available changes from the `Discover` stream, and publishes them in one snapshot. Building a
     /// snapshot for each change would be slow.
     fn follow(&mut self, context: &mut Context<'_>) -> Poll<Result<(), D::Error>> {
-        let (mut taken, mut changes) = (0, Changes::<D>::new());
+        let mut taken = 0;
+        let mut changes = Changes::<D>::new();
         let followed = loop {
             match self.discover.as_mut().poll_discover(context) {
                 Poll::Ready(Some(Ok(change))) => {
@@ -199,6 +203,7 @@ where
                         }
                         discover::Change::Remove(key) => drop(changes.insert(key, (true, None))),
                     }
+
                     taken += 1;
                     // Limit the batch, because the stream may always have another change ready.
                     if taken == MAX_CHANGES {
@@ -214,6 +219,7 @@ where
                 Poll::Pending => break Poll::Pending,
             }
         };
+
         if taken > 0 || self.is_over {
             self.apply(changes);
         }
@@ -235,6 +241,7 @@ where
                 state.hosts.insert(id, Entry { settings, ..Entry::new(service, String::new()) });
                 self.keys.insert(key, id);
             }
+
             state.is_discovered = true;
             state.publish();
         });

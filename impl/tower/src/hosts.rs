@@ -80,7 +80,8 @@ impl<S> Hosts<S> {
     pub fn status(&self) -> Vec<HostStatus> {
         let State { dispatcher, hosts, .. } = &mut *self.0.lock();
         let publisher = dispatcher.publisher();
-        let (mut picker, total) = (publisher.picker(), hosts.values().map(|host| host.recent).sum::<f64>());
+        let mut picker = publisher.picker();
+        let total = hosts.values().map(|host| host.recent).sum::<f64>();
         let mut all = Vec::from_iter(hosts.iter().map(|(id, host)| HostStatus {
             name: host.name.clone(),
             settings: host.settings,

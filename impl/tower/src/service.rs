@@ -49,9 +49,11 @@ impl<S, C> Balance<S, C> {
                 context.waker().wake_by_ref();
                 return Poll::Pending;
             }
+
             self.changed =
                 Some(AssertUnwindSafe(Box::pin(Arc::clone(&self.shared.changed).notified_owned())));
         }
+
         self.changed = None;
         Poll::Ready(())
     }

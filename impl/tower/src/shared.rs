@@ -82,7 +82,8 @@ pub(crate) type Started<S, R> = Result<<S as Service<R>>::Future, <S as Service<
 
 impl<S> Shared<S> {
     pub(crate) fn new(config: Config) -> Result<Arc<Self>, Invalid> {
-        let (dispatcher, changed) = (Dispatcher::new(config.balancer)?, Arc::new(Notify::new()));
+        let dispatcher = Dispatcher::new(config.balancer)?;
+        let changed = Arc::new(Notify::new());
         let state = State {
             config,
             dispatcher,
@@ -90,8 +91,8 @@ impl<S> Shared<S> {
             is_discovered: false,
             latency: Duration::ZERO,
         };
-        let (waker, queue) =
-            (Arc::new(Signal(Arc::clone(&changed))).into(), AssertUnwindSafe(Semaphore::new(1)));
+        let waker = Arc::new(Signal(Arc::clone(&changed))).into();
+        let queue = AssertUnwindSafe(Semaphore::new(1));
         Ok(Arc::new(Shared { state: Mutex::new(state), changed, waker, queue, started: Instant::now() }))
     }
 
@@ -115,8 +116,8 @@ impl<S> Shared<S> {
     where
         S: Service<R>,
     {
-        let (State { dispatcher, hosts, .. }, mut context) =
-            (&mut *self.lock(), Context::from_waker(&self.waker));
+        let State { dispatcher, hosts, .. } = &mut *self.lock();
+        let mut context = Context::from_waker(&self.waker);
         dispatcher.is_full(|id| {
             hosts.get_mut(&id).is_some_and(|host| host.service.poll_ready(&mut context).is_ready())
         })
@@ -133,13 +134,15 @@ impl<S> Shared<S> {
         S: Service<R>,
     {
         let pick = PickRequest { random: fastrand::u64(..), key, now_ms: self.ms(Instant::now()) };
-        let (mut context, mut errors) = (Context::from_waker(&self.waker), BTreeMap::new());
+        let mut context = Context::from_waker(&self.waker);
+        let mut errors = BTreeMap::new();
         let State { dispatcher, hosts, .. } = &mut *self.lock();
         let assignment = dispatcher.assign(pick, failed, |id| {
             let polled =
                 hosts.get_mut(&id).map_or(Poll::Pending, |host| host.service.poll_ready(&mut context));
             polled.map_err(|error| errors.insert(id, error)).is_ready()
         })?;
+
         let host = hosts.get_mut(&assignment.host()).expect("a ready host has a service");
         let started = match errors.remove(&assignment.host()) {
             Some(error) => Err(error),
@@ -150,14 +153,18 @@ impl<S> Shared<S> {
 
     /// Records the end of an attempt that began at `since`.
     pub(crate) fn report(&self, Lease { assignment, .. }: &Lease, ending: Ending, since: Instant) {
-        let (now, state) = (Instant::now(), &mut *self.lock());
-        let (mut took, is_answered) = (now - since, ending == Ending::Answered);
+        let now = Instant::now();
+        let state = &mut *self.lock();
+        let mut took = now - since;
+        let is_answered = ending == Ending::Answered;
+
         if is_answered {
             state.latency = (state.latency * 15 + took) / 16;
         } else if ending != Ending::Abandoned {
             // Failing fast must not attract requests.
             took = took.max(Duration::from_millis(state.config.requests.try_ms.into()));
         }
+
         assignment.took(took.as_micros().try_into().unwrap_or(u32::MAX), self.ms(now));
         state.dispatcher.report(assignment, ending);
         match state.hosts.get_mut(&assignment.host()) {
@@ -182,7 +189,9 @@ impl<S> State<S> {
 
     pub(crate) fn tick(&mut self) {
         self.dispatcher.publisher().tick();
-        self.hosts.values_mut().for_each(|host| host.recent *= 0.8);
+        for host in self.hosts.values_mut() {
+            host.recent *= 0.8;
+        }
     }
 
     pub(crate) fn reload(&mut self, config: Config) -> Result<(), Invalid> {

@@ -91,10 +91,13 @@ where
     }
 
     fn call(&mut self, request: Request<B>) -> Self::Future {
-        let (is_idempotent, (head, body)) = (repeat(&request) == Repeat::Safe, request.into_parts());
+        let is_idempotent = repeat(&request) == Repeat::Safe;
+        let (head, body) = request.into_parts();
         let (body, upload) = Replay::new(body, is_idempotent);
-        let (shared, request) = (Arc::clone(&self.0.shared), Request::from_parts(head, body));
+        let shared = Arc::clone(&self.0.shared);
+        let request = Request::from_parts(head, body);
         let mut serving = Serving::new(shared, Streaming, |error| HostError(error.into()), request, upload);
+
         Box::pin(async move {
             let (response, lease) = serving.run().await?;
             let is_open =

@@ -36,12 +36,15 @@ pub(super) fn assert_bisimulation<M, V>(
             .filter_map(|action| Some((action, apply(model, state, action)?)))
             .collect::<Vec<_>>()
     };
+
     let mut open = model.init_states();
     let mut seen = std::collections::BTreeSet::from_iter(open.clone());
     let mut renumbered = 0;
     while let Some(state) = open.pop() {
-        let (normal, own) = (normalised(state.clone()), steps(&state));
+        let normal = normalised(state.clone());
+        let own = steps(&state);
         assert_eq!(view(model, &state), view(model, &normal), "the claims tell {state:?} from {normal:?}");
+
         let expected: Vec<_> = own.iter().map(|(action, next)| (*action, normalised(next.clone()))).collect();
         assert_eq!(
             model.next_steps(&normal),

@@ -45,6 +45,7 @@ impl<M: Model> Audit<M> {
                 plural(self.hash_broken, "state")
             ));
         }
+
         if self.eq_broken > 0 {
             list.push(format!(
                 "hash broken: {} with a different hash than an equal state: Hash and Eq of {of} disagree",

@@ -65,12 +65,14 @@ where
         if let Some(number) = alike.iter().position(|known| state.is(known)) {
             return number;
         }
+
         alike.push(state.stored());
         if let [first, .., last] = alike.as_slice() {
             let mut result = lock(&self.result);
             result.hash_broken += 1;
             result.alike.get_or_insert_with(|| (first.clone(), last.clone()));
         }
+
         let number = alike.len() - 1;
         drop(shard);
         self.compare_with_recent(print, state);
@@ -82,11 +84,13 @@ where
         let mut recent = lock(&self.recent);
         let twin = recent.iter().find(|(other, known)| *other != print && state.is(known));
         let own = ((self.hash)(&copy) != print).then_some(&copy);
+
         if let Some(other) = twin.map(|(_, known)| known).or(own) {
             let mut result = lock(&self.result);
             result.eq_broken += 1;
             result.apart.get_or_insert_with(|| (other.clone(), state.stored()));
         }
+
         if recent.len() == RECENT {
             recent.pop_front();
         }

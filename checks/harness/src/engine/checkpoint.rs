@@ -61,9 +61,11 @@ where
         let panicked = |message| panic!("the model panicked while listing its initial states: {message}");
         (begun.unwrap_or_else(panicked), Vec::new())
     };
+
     let flaws = |own: Vec<String>| -> Vec<String> { earlier.iter().cloned().chain(own).collect() };
     let stopwatch = super::clock::Stopwatch::start();
     model.before_search();
+
     let (cpu, wall) = stopwatch.seconds();
     let mut failed = None;
     let mut written = Instant::now();
@@ -74,9 +76,11 @@ where
             written = Instant::now();
         }
     };
+
     let mut report = pursue(&search, &mut progress, &mut save);
     report.cpu_seconds += cpu;
     report.wall_seconds += wall;
+
     let impure = report.impure.iter().map(|impurity| format!("{IMPURE}: {}", impurity.says));
     let flaws = flaws(
         report
@@ -87,6 +91,7 @@ where
             .chain(report.remarks.failures.iter().cloned())
             .collect(),
     );
+
     // A flaw found before the checkpoint may have hidden states from the resumed search too.
     let before = earlier.iter().map(|flaw| format!("{flaw} (before the search was resumed)"));
     report.asymmetries.extend(before);
@@ -97,9 +102,11 @@ where
                 .to_owned(),
         );
     }
+
     if let Some(error) = failed {
         return Err(error);
     }
+
     match report.ended {
         // States at the depth limit are neither expanded nor stored, so a search that stopped there cannot
         // resume.
@@ -129,6 +136,7 @@ where
     let claims: Vec<&str> = BySpec.claims(model).iter().map(|claim| claim.id()).collect();
     let kinds: Vec<&str> = model.kinds().iter().map(|kind| kind.0).collect();
     let initial = super::fingerprint(&model.init_states());
+
     // Claims and transitions are code, so a hash of the executable stands in for them.
     let program = std::env::current_exe().and_then(std::fs::read).map(|bytes| blake3::hash(&bytes));
     let program = program.map_or_else(|_| "unknown".to_owned(), |hash| hash.to_hex()[..16].to_owned());

@@ -42,6 +42,7 @@ pub(crate) fn full(limits: &Limits, held: u64) -> Option<String> {
     if limits.bytes.is_none() && limits.process.is_none() {
         return None;
     }
+
     let now = resident_bytes()?;
     let grown = limits.bytes.filter(|max| now.saturating_sub(held) >= *max);
     let whole = limits.process.filter(|max| now >= *max);
@@ -81,6 +82,7 @@ impl Meter {
             }
             self.has_line.store(true, Relaxed);
         }
+
         let rate = (found as f64 / seconds.max(0.001)) as u64;
         let memory = resident_bytes().map_or_else(String::new, |bytes| format!(", {}", HumanBytes(bytes)));
         bar.set_message(format!(

@@ -35,7 +35,8 @@ where
     K: Keep<M>,
     S: Subject<M> + Send,
 {
-    let (mut searches, mut spent) = (1, (0.0, 0.0));
+    let mut searches = 1;
+    let mut spent = (0.0, 0.0);
     loop {
         // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
         // sample.
@@ -68,6 +69,7 @@ where
     // The steps of the local graph fill the same caches as those of the search.
     let expansion = (!search.keep.is_exact()).then(|| Expansion::of(&()));
     search.subject.before(search.model);
+
     let begun = search.begin();
     drop(expansion);
     let (cpu, wall) = stopwatch.seconds();
@@ -131,6 +133,7 @@ where
     if let (Some(cycles), Ended::Complete | Ended::Bounded { .. }) = (&mut progress.cycles, &ended) {
         cycles.look();
     }
+
     let cycles = progress.cycles.as_ref().filter(|_| !void);
     let replayer = Replayer { model: search.model, keep: search.keep, subject: search.subject, table };
     let findings = search.claims.iter().enumerate().map(|(number, claim)| {
@@ -147,12 +150,14 @@ where
         };
         Finding { claim: *claim, verdict, triggers }
     });
+
     let mut findings: Vec<Finding<M>> = findings.collect();
     let endless = progress.reach.as_ref().filter(|_| ended.is_complete());
     let endless = endless.and_then(|reach| reach.endless(unique_states, table.next_id()));
     let (impure, looks) = if void { Default::default() } else { search.impurities(&progress.initial) };
     let Flaws { audit: sample, merged, pair, note } = search.keep.flaws();
-    let (depth, mut ended) = (facts.depth, ended);
+    let depth = facts.depth;
+    let mut ended = ended;
     let mut remarks = search.subject.after(search.model, ended.is_complete());
     remarks.lines.extend(note.map(str::to_owned).into_iter().chain(cycles.map(Cycles::line)));
     if !remarks.reductions.is_empty() && !remarks.again {
@@ -160,6 +165,7 @@ where
     } else if search.subject.runs_code(search.model) && !remarks.again && impure.is_empty() {
         without_interning(search.model, &mut findings);
     }
+
     let own = before.zip(clock::thread_nanoseconds()).map(|(before, after)| (after - before) as f64 / 1e9);
     let wall_seconds = control.seconds();
     let mut report = Report {
@@ -209,12 +215,14 @@ where
         if claim.liveness().is_some() {
             finding.verdict = unrecorded();
         }
+
         let (Verdict::Violated(run) | Verdict::Reached(run)) = &mut finding.verdict else { continue };
         match repeated(model, run) {
             Some(whole) if shows(model, &claim, &whole) => *run = whole,
             _ => failures.push(format!("{}: its run is not possible without the reduction", claim.id())),
         }
     }
+
     if let Ended::Panicked { run, .. } = ended {
         match repeated(model, run) {
             Some(whole) => *run = whole,
@@ -270,6 +278,7 @@ where
         if let Some(says) = &says {
             self.purity.note(says.clone());
         }
+
         match shown {
             Some(run) if matches!(claim.shape(), Shape::Sometimes(_)) => Verdict::Reached(run),
             Some(run) => Verdict::Violated(run),

@@ -21,12 +21,14 @@ impl Coverage {
     /// The index of a kind, for [`Coverage::count`].
     #[inline]
     pub(super) fn index(&mut self, kind: Kind) -> usize {
-        let (address, length) = (kind.0.as_ptr() as usize, kind.0.len());
+        let address = kind.0.as_ptr() as usize;
+        let length = kind.0.len();
         let slot = (address.wrapping_mul(0x9e37_79b9_7f4a_7c15_u64 as usize) >> (usize::BITS - 6)) % CACHE;
         let known = self.cache[slot];
         if known.0 == address && known.1 == length {
             return known.2;
         }
+
         let index = self.find(kind);
         self.cache[slot] = (address, length, index);
         index
@@ -39,7 +41,9 @@ impl Coverage {
 
     /// Adds another thread's counts.
     pub(super) fn add(&mut self, other: &Coverage) {
-        other.counts.iter().for_each(|(kind, count)| self.put(*kind, *count));
+        for (kind, count) in other.counts.iter() {
+            self.put(*kind, *count);
+        }
     }
 
     /// Adds to the count of one kind.
@@ -49,7 +53,9 @@ impl Coverage {
     }
 
     pub(super) fn clear(&mut self) {
-        self.counts.iter_mut().for_each(|(_, count)| *count = 0);
+        for (_, count) in self.counts.iter_mut() {
+            *count = 0;
+        }
     }
 
     pub(super) fn counts(&self) -> &[(Kind, u64)] {

@@ -145,12 +145,15 @@ where
         let identify = |notes: &Notes, next: &M::State| {
             let hash = fingerprint(next);
             if comparison.is_audit || notes.is_sampled(hash) {
-                self.watch.iter().for_each(|watch| watch(next));
+                for watch in self.watch.iter() {
+                    watch(next);
+                }
                 (comparison.compare)(hash, next)
             } else {
                 hash
             }
         };
+
         let expansion = (!comparison.is_audit).then(|| Expansion::of(&state));
         let is_repeated = rules.visit((&state, visit), notes, buffers.typed(), identify);
         drop(expansion);

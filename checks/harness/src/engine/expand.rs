@@ -167,12 +167,14 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
         if !visit.expands || visit.only_examine.load(Relaxed) {
             return false;
         }
+
         if self.expand((state, visit), notes, buffers, identify) {
             notes.tally.end(self.model, self.claims, state, visit.at);
             if visit.records_steps {
                 notes.steps.end(visit.at.id);
             }
         }
+
         if visit.records_graph {
             self.close_record(state, visit.at.id, notes);
         }
@@ -193,6 +195,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             let label = graph.index(label);
             graph.withheld(label);
         }
+
         let mut index = 0;
         for (number, claim) in self.claims.iter().enumerate() {
             let (Some(_), Shape::Always(goal)) = (claim.liveness(), claim.shape()) else { continue };
@@ -226,6 +229,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             let is_fault = is_end && subject.is_fault(model, &action);
             let label = visit.records_graph.then(|| self.label(state, (&action, kind), &mut notes.graph));
             let Some(next) = model.next_state(state, action) else { continue };
+
             let is_stutter = subject.is_stutter(model, state, &next);
             is_end &= is_fault || is_stutter;
             if !model.within_boundary(&next) {
@@ -235,6 +239,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
                 }
                 continue;
             }
+
             tally.transitions += 1;
             if let Some(action) = &copy {
                 tally.step(
@@ -244,22 +249,26 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
                     Position { action: Some(number), ..visit.at },
                 );
             }
+
             if is_stutter {
                 if let Some(label) = label {
                     notes.graph.stutter(label);
                 }
                 continue;
             }
+
             tally.coverage.count(kind);
             let print = identify(notes, &next);
             if let Some(label) = label {
                 notes.graph.step(label, print);
             }
+
             // Drop an already seen state at once, so that the allocator reuses its memory while it is still
             // hot.
             let joins = notes.admit(visit, number, print);
             push_if(batch, next, joins & !notes.policy.discards);
         }
+
         notes.doing = None;
         is_end
     }

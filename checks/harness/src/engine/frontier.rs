@@ -98,19 +98,24 @@ impl<K: Queue> Frontier<K> {
         // sequentially.
         let mut ends = vec![0_u32; parents.len()];
         let ids = || chunks.iter().flat_map(|chunk| chunk.ids.iter().copied());
-        ids().for_each(|id| ends[unlink(table.link(id)).0 as usize] += 1);
+        for id in ids() {
+            ends[unlink(table.link(id)).0 as usize] += 1;
+        }
+
         let mut size = 0;
         for end in &mut ends {
             // Prefix sum: replace each parent's child count by the index of its first child. The next loop
             // advances that index past the parent's last child.
             size += std::mem::replace(end, size);
         }
+
         let mut children = vec![0_u64; size as usize];
         for id in ids() {
             let (parent, action) = unlink(table.link(id));
             children[ends[parent as usize] as usize] = link(action, id);
             ends[parent as usize] += 1;
         }
+
         let mut order = Vec::with_capacity(children.len());
         let mut rank_of = vec![0_u32; (table.next_id() - fresh) as usize];
         for (end, parent) in ends.into_iter().zip(parents) {
@@ -123,6 +128,7 @@ impl<K: Queue> Frontier<K> {
                 table.set_link(id, link(*parent, action));
             }
         }
+
         for chunk in &mut chunks {
             chunk.ranks = chunk.ids.iter().map(|id| rank_of[(id - fresh) as usize]).collect();
         }
@@ -134,6 +140,7 @@ impl<K: Queue> Frontier<K> {
         if self.in_order {
             return self;
         }
+
         let mut slots: Vec<Option<K::Item>> =
             std::iter::repeat_with(|| None).take(self.order.len()).collect();
         for mut chunk in self.chunks {
@@ -141,14 +148,18 @@ impl<K: Queue> Frontier<K> {
                 slots[rank as usize] = chunk.kept.pop();
             }
         }
+
         let mut chunks = vec![Chunk::<K>::new()];
         for (kept, id) in slots.into_iter().zip(&self.order) {
             if chunks.last().is_none_or(|chunk| chunk.len() == CHUNK) {
                 chunks.push(Chunk::new());
             }
             let chunk = chunks.last_mut().expect("expected the chunk that was just pushed");
+
             // A level that is rebuilt has only ids.
-            kept.into_iter().for_each(|kept| chunk.kept.push(kept));
+            for kept in kept {
+                chunk.kept.push(kept);
+            }
             chunk.ids.push(*id);
         }
         Frontier::in_order(chunks)

@@ -45,6 +45,7 @@ where
     for (_, state) in steps::initial(model) {
         number(&mut graph, &mut known, state, 0, max);
     }
+
     graph.initial = graph.states.len();
     let mut from = 0;
     while from < graph.states.len() {
@@ -86,6 +87,7 @@ where
     if graph.states.len() >= max {
         return None;
     }
+
     let number = graph.states.len() as u32;
     known.insert_unique(print, number, |number| hash(&graph.states[*number as usize]));
     graph.states.push(state);

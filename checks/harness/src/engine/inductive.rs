@@ -120,6 +120,7 @@ where
         }
         reached.lock().unwrap_or_else(PoisonError::into_inner).note(state);
     }
+
     let source = Mutex::new((0, states));
     let first: Mutex<Option<Failure<M>>> = Mutex::new(None);
     let panicked: Mutex<Option<String>> = Mutex::new(None);
@@ -130,20 +131,24 @@ where
             panicked.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert(message);
         }
     };
+
     at_once(None, (0..threads.max(1)).map(|_| -> Work<'_> { Box::new(one) }).collect());
     if let Some(message) = panicked.into_inner().unwrap_or_else(PoisonError::into_inner) {
         panic!("{message}");
     }
+
     if let Some(failure) =
         first.into_inner().expect("expected an unpoisoned lock: a panic would have been propagated above")
     {
         return failure.what;
     }
+
     let Counts { states, satisfying, steps } =
         total.into_inner().expect("expected an unpoisoned lock: a panic would have been propagated above");
     if steps == 0 {
         return Induction::Vacuous;
     }
+
     let missing = reached.into_inner().unwrap_or_else(PoisonError::into_inner).missing();
     missing.map_or(Induction::Inductive { states, satisfying, steps }, Induction::NotClosed)
 }
@@ -174,7 +179,9 @@ impl<S: Hash> Reached<S> {
     fn enumerate(&mut self, prints: &[u128]) {
         self.enumerated.extend(prints);
         if !self.others.is_empty() {
-            prints.iter().for_each(|print| drop(self.others.remove(print)));
+            for print in prints.iter() {
+                drop(self.others.remove(print));
+            }
         }
     }
 
@@ -201,6 +208,7 @@ fn work<M: Model>(
         let first = first.lock().expect("expected an unpoisoned lock");
         first.as_ref().is_some_and(|failure| failure.index < index)
     };
+
     loop {
         let (start, batch) = {
             let mut source = source.lock().unwrap_or_else(PoisonError::into_inner);
@@ -211,6 +219,7 @@ fn work<M: Model>(
         if batch.is_empty() || known(start) {
             break;
         }
+
         let prints: Vec<u128> = batch.iter().map(fingerprint).collect();
         let mut after = Vec::new();
         for (index, state) in (start..).zip(batch) {
@@ -225,10 +234,14 @@ fn work<M: Model>(
                 break;
             }
         }
+
         let mut reached = reached.lock().unwrap_or_else(PoisonError::into_inner);
         reached.enumerate(&prints);
-        after.into_iter().for_each(|state| reached.note(state));
+        for state in after {
+            reached.note(state);
+        }
     }
+
     let mut total = total.lock().expect("expected an unpoisoned lock");
     total.states += counts.states;
     total.satisfying += counts.satisfying;
@@ -255,6 +268,7 @@ where
     if !invariant(model, &before) {
         return None;
     }
+
     counts.satisfying += 1;
     for action in steps::offers(model, &before) {
         let Some(after) = steps::take(model, &before, action.clone()) else { continue };

@@ -15,6 +15,7 @@ pub fn on_ctrl_c() -> Arc<AtomicBool> {
                 std::process::exit(130);
             }
         });
+
         // If the program already handles Ctrl-C itself, its handler stays, and the flag is never set.
         drop(installed);
         flag

@@ -90,6 +90,7 @@ pub(super) trait Keep<M: Model>: Sync {
             }
             fingerprint
         };
+
         let expansion = (!self.is_exact()).then(|| Expansion::of(&state));
         let is_repeated = rules.visit((&state, visit), notes, buffers, identify);
         drop(expansion);

@@ -52,6 +52,7 @@ where
             path.push((from, 0));
             (from, number) = unlink(self.table.link(from));
         }
+
         path.last_mut().expect("expected the path not to be empty").1 = number;
         path.reverse();
         let mut retraced = Retraced { run: None, difference: None, whole: false };
@@ -71,6 +72,7 @@ where
         let difference = &mut retraced.difference;
         let what = || format!("initial state {number}");
         let Some(((), init)) = self.pick(&mut inits, *first, *number, difference, what) else { return };
+
         let run = retraced.run.insert(Run { init, steps: Vec::new() });
         for (index, (id, number)) in steps.iter().enumerate() {
             let before = run.last();
@@ -79,21 +81,25 @@ where
             let Some(step) = self.pick(&mut next, *id, *number, difference, what) else { return };
             run.steps.push(step);
         }
+
         let Some(number) = then else {
             retraced.whole = true;
             return;
         };
+
         // The claim is evaluated on this last step itself, so its target state need not be looked up in the
         // table.
         let last = action(self.model, run.last(), number)
             .and_then(|action| Some((action.clone(), self.model.next_state(run.last(), action)?)));
+
         match last {
             Some(step) => {
                 run.steps.push(step);
                 retraced.whole = true;
             }
             None => {
-                let (after, was) = (run.len(), "was possible in the search, but not in the replay");
+                let after = run.len();
+                let was = "was possible in the search, but not in the replay";
                 difference
                     .get_or_insert(format!("action {number} after {} of a run {was}", plural(after, "step")));
             }
@@ -126,6 +132,7 @@ where
             }
             print = Some(found);
         }
+
         let other = print.map_or_else(|| "nothing".to_owned(), |print| format!("state {print:032x}"));
         let where_to = self.table.print_of(id).map_or_else(String::new, |print| format!(" {print:032x}"));
         difference.get_or_insert(format!(

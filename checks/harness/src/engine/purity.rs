@@ -94,6 +94,7 @@ where
         if !self.model.within_boundary(&next) {
             return Seen { outside: true, ..none };
         }
+
         let over = |claim: &Claim<M>| claim.over_step(self.model, state, &action, &next);
         let truths = self.claims.iter().map(over).collect();
         let is_fault = is_fault || self.subject.is_stutter(self.model, state, &next);
@@ -107,12 +108,15 @@ where
     {
         let says = |says| Some(Impurity { says, at: Some(state.clone()), values: None });
         if one.actions.len() != other.actions.len() {
-            let (one, other) = (one.actions.len(), other.actions.len());
+            let one = one.actions.len();
+            let other = other.actions.len();
             return says(format!("a state offered {}, and then {other}", plural(one, "action")));
         }
+
         let pairs = || one.actions.iter().zip(&other.actions).enumerate();
         if let Some((number, (one, other))) = pairs().find(|(_, (one, other))| one.kind != other.kind) {
-            let (one, other) = (one.kind, other.kind);
+            let one = one.kind;
+            let other = other.kind;
             return says(format!("action {number} of a state was of kind {one}, and then of kind {other}"));
         }
         if let Some((number, (one, other))) =
@@ -127,6 +131,7 @@ where
             let values = one.to.zip(other.to).and_then(|(one, other)| self.both(state, number, one, other));
             return Some(Impurity { says: text, at: Some(state.clone()), values });
         }
+
         let differs = |one: &[Truth], other: &[Truth]| {
             let at = one.iter().zip(other).position(|(one, other)| one != other)?;
             Some((self.claims[at].id(), word(one[at]), word(other[at])))
@@ -134,6 +139,7 @@ where
         if let Some((id, one, other)) = differs(&one.truths, &other.truths) {
             return says(format!("claim {id} {one} in a state, and then {other} in the same state"));
         }
+
         let step =
             pairs().find_map(|(number, (one, other))| Some((number, differs(&one.truths, &other.truths)?)));
         step.and_then(|(number, (id, one, other))| {
@@ -145,7 +151,8 @@ where
 
     /// Repeats the action with index `number`, and returns its two different successors if both occur again.
     fn both(&self, state: &M::State, number: usize, one: u128, other: u128) -> Option<(M::State, M::State)> {
-        let (mut first, mut second) = (None, None);
+        let mut first = None;
+        let mut second = None;
         for _ in 0..TRIES {
             let mut actions = Vec::new();
             self.model.actions(state, &mut actions);
@@ -221,10 +228,12 @@ where
         let mut list: Vec<Impurity<M>> =
             difference.map(|says| Impurity { says, at: None, values: None }).collect();
         let looks = lock(&self.seen).len() as u64;
+
         for (state, before) in std::mem::take(&mut *lock(&self.seen)) {
             if list.len() >= MAX_LINES {
                 break;
             }
+
             let differs = catch_unwind(AssertUnwindSafe(|| {
                 examiner.compare(&state, &before, &examiner.examine(&state))
             }));
@@ -260,6 +269,7 @@ impl Initial {
         if self.count == 0 {
             return None;
         }
+
         let ask = AssertUnwindSafe(|| {
             let mut again = Initial::default();
             for state in model.init_states().into_iter().filter(|state| model.within_boundary(state)) {
@@ -270,6 +280,7 @@ impl Initial {
             }
             again
         });
+
         let says = match catch_unwind(ask) {
             Err(panic) => {
                 format!("it panicked when its initial states were listed again: {}", panic_message(&*panic))

@@ -59,6 +59,7 @@ impl Reach {
                 self.to.push(to);
             }
         }
+
         self.ends.append(&mut steps.ends);
         if self.from.len() > MAX_STEPS || steps.overflow {
             *self = Reach { overflow: true, ..Reach::default() };
@@ -71,12 +72,16 @@ impl Reach {
         if self.overflow {
             return None;
         }
+
         // A counting sort by target, so that the predecessors of a state are adjacent.
         let mut starts = vec![0_u32; ids as usize + 1];
-        self.to.iter().for_each(|to| starts[*to as usize + 1] += 1);
+        for to in self.to.iter() {
+            starts[*to as usize + 1] += 1;
+        }
         for id in 0..ids as usize {
             starts[id + 1] += starts[id];
         }
+
         let mut cursors = starts.clone();
         let mut before = vec![0_u32; self.from.len()];
         for (from, to) in self.from.iter().zip(&self.to) {
@@ -84,6 +89,7 @@ impl Reach {
             before[*cursor as usize] = *from;
             *cursor += 1;
         }
+
         let mut known = vec![false; ids as usize];
         let mut open = Vec::new();
         let mut reaching = 0;
@@ -93,10 +99,15 @@ impl Reach {
                 open.push(id);
             }
         };
-        self.ends.iter().for_each(|id| meet(*id, &mut open));
+
+        for id in self.ends.iter() {
+            meet(*id, &mut open);
+        }
         while let Some(id) = open.pop() {
             let range = starts[id as usize] as usize..starts[id as usize + 1] as usize;
-            before[range].iter().for_each(|id| meet(*id, &mut open));
+            for id in before[range].iter() {
+                meet(*id, &mut open);
+            }
         }
         Some(states - reaching)
     }

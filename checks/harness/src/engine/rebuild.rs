@@ -71,10 +71,12 @@ impl<S: Clone, A: Clone> Ancestors<S, A> {
             if path.is_empty() {
                 return Some(state);
             }
+
             match self.states.get_mut(depth) {
                 Some(ancestor) => ancestor.0 = state,
                 None => self.states.push((state, Vec::new())),
             }
+
             let (state, actions) = &mut self.states[depth];
             actions.clear();
             model.actions(state, actions);

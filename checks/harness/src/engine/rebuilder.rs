@@ -31,8 +31,10 @@ impl Rebuilder {
             if parent == ROOT || self.ids.get(depth - 1) == Some(&parent) {
                 break;
             }
-            (id, depth) = (parent, depth - 1);
+            id = parent;
+            depth = depth - 1;
         }
+
         self.ids.truncate(depth);
         self.steps += self.path.len() as u64;
     }
@@ -52,10 +54,12 @@ impl Rebuilder {
             self.ids.extend(self.missing[1..].iter().rev());
             return true;
         }
+
         // The model may list its actions in the order of a hash set. So try all of them, at every depth.
         queue.pop();
         self.ids.clear();
         self.plan(table, id, depth);
+
         let mut candidates = model.init_states();
         for wanted in self.missing.iter().rev() {
             self.steps += candidates.len() as u64;
@@ -65,6 +69,7 @@ impl Rebuilder {
                 queue.push(keep.keep(state));
                 return true;
             }
+
             let mut actions = Vec::new();
             model.actions(&state, &mut actions);
             candidates.extend(actions.into_iter().filter_map(|action| model.next_state(&state, action)));

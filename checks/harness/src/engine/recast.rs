@@ -26,13 +26,16 @@ impl<M: Model, N: Model> Recast<M, N> {
         assert_eq!(counts.0, counts.1, "the model has a different number of claims than in its search");
         let mut findings = Vec::new();
         for finding in report.findings {
-            let (claim, verdict) = (claims[findings.len()], self.verdict(finding.verdict));
+            let claim = claims[findings.len()];
+            let verdict = self.verdict(finding.verdict);
             findings.push(Finding { claim, verdict, triggers: finding.triggers });
         }
+
         let mut impure = Vec::new();
         for impurity in report.impure {
             impure.push(self.impurity(impurity));
         }
+
         Report {
             findings,
             unique_states: report.unique_states,

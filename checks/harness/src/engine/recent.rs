@@ -54,6 +54,7 @@ impl Recent {
         if wanted > self.prints.len() {
             self.prints = vacant(wanted);
         }
+
         self.compare = compare;
         if compare {
             self.links.clear();

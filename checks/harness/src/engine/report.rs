@@ -137,6 +137,7 @@ impl<M: Model> Report<M> {
         if self.findings.is_empty() {
             list.push("the model has no claims".to_owned());
         }
+
         for finding in &self.findings {
             if let (Verdict::Vacuous, Some(why)) = (&finding.verdict, self.why_vacuous(finding)) {
                 list.push(format!("{}: vacuous ({why})", finding.claim.id()));
@@ -144,10 +145,12 @@ impl<M: Model> Report<M> {
                 list.push(format!("{}: {:?}", finding.claim.id(), finding.verdict));
             }
         }
+
         list.append(&mut uncovered(&self.coverage, self.declared));
         for impurity in &self.impure {
             list.push(format!("{IMPURE}: {}", impurity.says));
         }
+
         if let Some(audit) = &self.audit {
             list.append(&mut audit.failures());
         }
@@ -169,6 +172,7 @@ impl<M: Model> Report<M> {
         if !self.findings.iter().any(about_ends) {
             return Vec::new();
         }
+
         vec![match self.endless {
             Some(0) => "every state can reach a terminal state".to_owned(),
             Some(count) => format!(
@@ -190,6 +194,7 @@ impl<M: Model> Report<M> {
             Ended::Stopped => "stopped on purpose".to_owned(),
             Ended::Empty => "no initial state".to_owned(),
         };
+
         let claims =
             self.findings.iter().map(|finding| format!("{} ×{}", finding.claim.id(), finding.triggers));
         let mut parts = vec![
@@ -200,6 +205,7 @@ impl<M: Model> Report<M> {
             format!("{:.1} s", self.wall_seconds),
             format!("claims {}", claims.collect::<Vec<_>>().join(", ")),
         ];
+
         if self.outside > 0 {
             parts.push(format!("{} left the boundary", plural(self.outside, "step")));
         }

@@ -130,6 +130,7 @@ where
         if !kept.states.has_room() {
             return;
         }
+
         let copy = state.stored();
         let latest = kept.recent.iter().filter_map(|print| kept.states.get(*print));
         let twin = latest.into_iter().find(|known| state.is(known));
@@ -138,6 +139,7 @@ where
             kept.result.eq_broken += 1;
             kept.result.apart.get_or_insert_with(|| (other.clone(), state.stored()));
         }
+
         if kept.recent.len() == RECENT {
             kept.recent.pop_front();
         }

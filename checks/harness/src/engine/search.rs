@@ -96,15 +96,18 @@ where
                 if !self.model.within_boundary(&state) {
                     continue;
                 }
+
                 let fingerprint = self.keep.fingerprint(self.model, &state);
                 initial.note(fingerprint);
                 if number < sample::EARLY as usize || sample::is_chosen(fingerprint) {
                     self.keep.arrive(self.model, fingerprint, &state);
                 }
+
                 while !table.reserve(&mut ids, 1) {
                     assert!(!table.is_exhausted(), "more initial states than the table has ids");
                     table.grow();
                 }
+
                 let link = link(ROOT, number as u32);
                 if let Seen::New(id) = table.insert(fingerprint, link, &mut ids, Keeping::First) {
                     if chunks.last().is_none_or(|chunk| chunk.len() == CHUNK) {
@@ -116,6 +119,7 @@ where
                 }
             }
         });
+
         catch_unwind(seed).map_err(|panic| panic_message(&*panic))?;
         let decisions = vec![None; self.claims.len()];
         let levels = vec![total.found];
@@ -124,7 +128,8 @@ where
         let reach = about_ends.then(Reach::default);
         let table = RwLock::new(table);
         let forms: Vec<_> = self.claims.iter().map(Claim::liveness).collect();
-        let (fairness, kinds) = (self.subject.fairness(self.model), self.subject.kinds(self.model));
+        let fairness = self.subject.fairness(self.model);
+        let kinds = self.subject.kinds(self.model);
         let cycles =
             Cycles::new(&forms, (fairness, &kinds), total.found).filter(|_| !self.keep.is_quotient());
         Ok(Progress { table, frontier, begun: None, total, decisions, levels, reach, cycles, initial })
@@ -142,16 +147,23 @@ where
         let tally = Tally::new(self.claims.len(), &self.subject.kinds(self.model));
         let mut workers: Vec<Worker<M, K::Queue>> =
             (0..threads).map(|number| Worker::new(number, threads, tally.clone())).collect();
-        let (mut seconds, mut policy) = (0.0, Policy::default());
+        let mut seconds = 0.0;
+        let mut policy = Policy::default();
+
         loop {
             if progress.frontier.len() == 0 && progress.begun.is_none() {
                 return (Ended::Complete, seconds);
             }
+
             let depth = progress.levels.len() as u32;
             let expand = self.options.limits.depth.is_none_or(|max| depth <= max);
-            let (size, before) = (progress.frontier.len(), progress.total.transitions);
+            let size = progress.frontier.len();
+            let before = progress.total.transitions;
             policy.begin(size, self.keep.can_rebuild(self.model));
-            workers.iter_mut().for_each(|worker| worker.notes.policy = policy);
+            for worker in workers.iter_mut() {
+                worker.notes.policy = policy;
+            }
+
             seconds += self.level(progress, control, &mut workers, expand);
             let steps = workers.iter_mut().map(|worker| std::mem::take(&mut worker.rebuilder.steps)).sum();
             policy.end(size, progress.total.transitions - before, steps);
@@ -173,24 +185,30 @@ where
         let size = progress.frontier.len();
         control.level.store(progress.levels.len() as u32, Relaxed);
         control.open.store(size as u64, Relaxed);
+
         let useful = workers.len().min(size.div_ceil(CHUNK * CHUNKS_PER_THREAD)).max(1);
         let others = ThreadBudget::lend(self.options.crew.as_deref(), useful - 1);
         let mut team = 1 + others.threads;
         let begun = progress.begun.take();
         let (mut produced, keeping) = begun.unwrap_or_else(|| (Vec::new(), self.keeping(progress, team)));
+
         if keeping == Keeping::First {
             team = 1;
         } else {
             // Discard unused reserved ids. A new state with such a low id would be mistaken for a state of an
             // earlier level.
-            workers.iter_mut().for_each(|worker| worker.ids.discard());
+            for worker in workers.iter_mut() {
+                worker.ids.discard();
+            }
         }
+
         let chunks = std::mem::take(&mut progress.frontier.chunks);
         let level = Level::new(chunks, team, keeping, expand);
         let seconds = self.work(progress, control, &mut workers[..team], &level);
         let table =
             progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
         let mut replaced = Vec::new();
+
         for worker in &mut workers[..team] {
             worker.hand_over(&mut progress.total);
             if let Some(reach) = &mut progress.reach {
@@ -199,10 +217,12 @@ where
             if let Some(cycles) = &mut progress.cycles {
                 cycles.absorb(&mut worker.notes.graph, table);
             }
+
             produced.append(&mut worker.produced);
             replaced.append(&mut worker.replaced);
             progress.frontier.chunks.append(&mut worker.left);
         }
+
         progress.frontier.chunks.extend(level.rest());
         self.replace(&mut produced, replaced, table);
         progress.begun = Some((produced, keeping));
@@ -219,6 +239,7 @@ where
             progress.frontier = frontier.sorted();
             return Keeping::First;
         }
+
         Keeping::Least {
             fresh: progress.table.get_mut().expect("expected an unpoisoned table lock").next_id(),
         }
@@ -246,6 +267,7 @@ where
             growing: &growing,
             control,
         };
+
         let context = &context;
         let [first, others @ ..] = team else { return 0.0 };
         let nanoseconds = AtomicU64::new(0);
@@ -256,6 +278,7 @@ where
                 spent.fetch_add(clock::thread_nanoseconds().unwrap_or(0), Relaxed);
             })
         });
+
         // The calling thread is a worker too, so that each share of the work stays on the same OS thread in
         // every level.
         at_once(Some(Box::new(|| first.work(context, level))), others.collect());
@@ -268,6 +291,7 @@ where
         if replaced.is_empty() {
             return;
         }
+
         let last = replaced.into_iter().filter(|(id, link, _)| table.link(*id) == *link);
         let mut last: hashbrown::HashMap<u32, M::State> = last.map(|(id, _, state)| (id, state)).collect();
         for chunk in produced {
@@ -293,15 +317,20 @@ where
             let message = caught.message;
             let retracer = Retracer { model: self.model, keep: self.keep, table };
             let Retraced { run, difference, .. } = retracer.run(caught.id, None);
-            difference.into_iter().for_each(|difference| self.purity.note(difference));
+            for difference in difference {
+                self.purity.note(difference);
+            }
+
             // The run to the panic cannot be replayed if the model is nondeterministic.
             let Some(run) = run else { return Some(progress.cut(format!("{PANIC}: {message}"))) };
             let at = |number| path::action(self.model, run.last(), number);
+
             // Guard this call, because listing the actions may be what caused the panic.
             let during =
                 caught.action.and_then(|number| catch_unwind(AssertUnwindSafe(|| at(number))).ok()?);
             return Some(Ended::Panicked { message, run, during });
         }
+
         let level = progress.levels.len() as u32;
         let violated = self.decide(level, &mut progress.total, &mut progress.decisions);
         if let Some(reason) = control.reason() {
@@ -312,6 +341,7 @@ where
             let frontier = progress.levels.last().copied().unwrap_or(0);
             return Some(Ended::Bounded { limit: format!("depth {}", level - 1), frontier });
         }
+
         settle(&mut progress.frontier, &mut progress.begun, table);
         if progress.frontier.len() > 0 {
             progress.levels.push(progress.frontier.len() as u64);
@@ -319,6 +349,7 @@ where
         if let Some(cycles) = progress.cycles.as_mut().filter(|_| self.options.stop != Stop::Exhausted) {
             cycles.look_early(progress.total.found);
         }
+
         let has_lasso = |claim| progress.cycles.as_ref().is_some_and(|cycles| cycles.is_violated(claim));
         let decided =
             || (0..self.claims.len()).all(|claim| progress.decisions[claim].is_some() || has_lasso(claim));
@@ -327,6 +358,7 @@ where
             Stop::FirstViolation => violated || (0..self.claims.len()).any(has_lasso),
             Stop::AllDecided => decided(),
         };
+
         // After a violation the rest of the level is examined but not expanded, so its successors are not in
         // the frontier.
         let is_partial = control.only_examine.load(Relaxed);
@@ -345,6 +377,7 @@ where
         };
         let first_only =
             self.options.stop == Stop::FirstViolation && self.claims.iter().zip(&positions).any(at_state);
+
         for ((claim, position), decision) in self.claims.iter().zip(positions).zip(&mut *decisions) {
             let Some(at) = position else { continue };
             let over_step = matches!(claim.shape(), Shape::AlwaysStep(_) | Shape::AtEnd(_));
@@ -353,6 +386,7 @@ where
                 *decision = Some(found);
             }
         }
+
         let violated = |(claim, decision): (&Claim<M>, &Option<Decision>)| {
             decision.is_some() && !matches!(claim.shape(), Shape::Sometimes(_))
         };

@@ -63,6 +63,7 @@ pub(super) fn write(
     let mut out =
         Out { to: BufWriter::new(File::create(&beside).map_err(file)?), sum: crc32fast::Hasher::new() };
     put(&mut out, (identity, flaws), progress).map_err(file)?;
+
     let sum = out.sum.finalize();
     out.to.write_all(&sum.to_le_bytes()).map_err(file)?;
     let whole = out.to.into_inner().map_err(|error| file(error.into_error()))?;
@@ -82,6 +83,7 @@ pub(super) fn read(
         io::ErrorKind::InvalidData => damaged(source.to_string()),
         _ => CheckpointError::File { path: path.to_owned(), source },
     };
+
     let file = File::open(path).map_err(failed)?;
     let mut from = In { from: BufReader::new(file), sum: crc32fast::Hasher::new() };
     let mut magic = [0; MAGIC.len()];
@@ -89,11 +91,13 @@ pub(super) fn read(
     if magic != *MAGIC {
         return Err(damaged("the file header is wrong".to_owned()));
     }
+
     let found = String::from_utf8_lossy(&from.bytes().map_err(failed)?).into_owned();
     if found != identity {
         let expected = identity.to_owned();
         return Err(CheckpointError::Foreign { path: path.to_owned(), found, expected });
     }
+
     let flaw = |from: &mut In<_>| Ok(String::from_utf8_lossy(&from.bytes()?).into_owned());
     let flaws = from.list(flaw).map_err(failed)?;
     let progress = get(&mut from, kinds).map_err(failed)?;
@@ -162,6 +166,7 @@ impl<R: Read> In<R> {
         if bytes.len() as u64 != length {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
+
         self.sum.update(&bytes);
         Ok(bytes)
     }
@@ -183,7 +188,10 @@ fn put<W: Write>(
     out.raw(MAGIC)?;
     out.bytes(identity.as_bytes())?;
     out.word(flaws.len() as u64)?;
-    flaws.iter().try_for_each(|flaw| out.bytes(flaw.as_bytes()))?;
+    for flaw in flaws.iter() {
+        out.bytes(flaw.as_bytes())?;
+    }
+
     out.words(progress.levels.iter().copied())?;
     let total = &progress.total;
     out.words(total.triggers.iter().copied())?;
@@ -193,6 +201,7 @@ fn put<W: Write>(
         out.bytes(kind.0.as_bytes())?;
         out.word(*count)?;
     }
+
     out.word(progress.decisions.len() as u64)?;
     for decision in &progress.decisions {
         let action = |at: &Position| at.action.map_or(NONE, u64::from);
@@ -200,14 +209,17 @@ fn put<W: Write>(
             decision.as_ref().map(|d| [d.level.into(), d.at.rank.into(), action(&d.at), d.at.id.into()]);
         out.words(words.unwrap_or([NONE; 4]).into_iter())?;
     }
+
     put_table(
         out,
         &progress.table.read().expect("expected an unpoisoned lock: no model code runs under it"),
     )?;
+
     let frontier = &progress.frontier;
     out.word(frontier.in_order.into())?;
     out.words(frontier.order.iter().map(|id| u64::from(*id)))?;
     put_chunks(out, &frontier.chunks)?;
+
     let Some((produced, keeping)) = &progress.begun else { return out.word(0) };
     out.word(1)?;
     out.word(match keeping {
@@ -233,7 +245,9 @@ fn put_chunks<W: Write>(out: &mut Out<W>, chunks: &[Chunk<Bytes>]) -> io::Result
     for chunk in chunks {
         out.words(chunk.ids.iter().map(|id| u64::from(*id)))?;
         out.words(chunk.ranks.iter().map(|rank| u64::from(*rank)))?;
-        chunk.kept.iter().try_for_each(|state| out.bytes(state))?;
+        for state in chunk.kept.iter() {
+            out.bytes(state)?;
+        }
     }
     Ok(())
 }
@@ -244,6 +258,7 @@ fn get<R: Read>(from: &mut In<R>, kinds: &[Kind]) -> io::Result<Progress<Bytes>>
     let [transitions, outside, found, examined] = from.list(In::word)?[..] else {
         return Err(invalid("a count is missing"));
     };
+
     let mut coverage = Coverage::new(kinds);
     from.list(|from| {
         let name =
@@ -254,6 +269,7 @@ fn get<R: Read>(from: &mut In<R>, kinds: &[Kind]) -> io::Result<Progress<Bytes>>
         coverage.put(known.unwrap_or_else(|| Kind(name.leak())), from.word()?);
         Ok(())
     })?;
+
     let decisions = from.list(get_decision)?;
     let table = get_table(from)?;
     let in_order = from.word()? == 1;
@@ -267,10 +283,14 @@ fn get<R: Read>(from: &mut In<R>, kinds: &[Kind]) -> io::Result<Progress<Bytes>>
             Some((from.list(get_chunk)?, keeping))
         }
     };
+
     let positions = vec![None; triggers.len()];
     let total = Tally { triggers, positions, coverage, transitions, outside, found, examined };
     // Steps and initial states are not stored, so a resumed search skips the checks that need them.
-    let (reach, cycles, initial) = (None, None, Initial::default());
+    let reach = None;
+    let cycles = None;
+    let initial = Initial::default();
+
     Ok(Progress {
         table: RwLock::new(table),
         frontier,
@@ -299,12 +319,16 @@ fn get_table<R: Read>(from: &mut In<R>) -> io::Result<Table> {
     for (id, link) in links.iter().enumerate() {
         table.set_link(id as u32, *link);
     }
+
     let entries = from.word()?;
     if entries > links.len() as u64 {
         return Err(invalid("more states than ids"));
     }
+
     for _ in 0..entries {
-        let (low, high, mark) = (from.word()?, from.word()?, from.number()?);
+        let low = from.word()?;
+        let high = from.word()?;
+        let mark = from.number()?;
         table.insert_absent(low, high, mark);
     }
     Ok(table)

@@ -151,7 +151,9 @@ impl<M: Spec> Subject<M> for ByPart {
             // The model may report a failure only because it did not see the work before the checkpoint. Report
             // the failure anyway: a false alarm is better than a missed failure.
             let failures = remarks.failures.iter_mut();
-            failures.for_each(|failure| failure.push_str(" (since the search was resumed)"));
+            for failure in failures {
+                failure.push_str(" (since the search was resumed)");
+            }
         }
         remarks
     }

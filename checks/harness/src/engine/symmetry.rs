@@ -137,7 +137,8 @@ where
 
     /// The steps from a state, sorted by the class of their successor.
     fn moves(&self, state: &M::State) -> Vec<Move> {
-        let (mut actions, mut moves) = (Vec::new(), Vec::new());
+        let mut actions = Vec::new();
+        let mut moves = Vec::new();
         self.model.actions(state, &mut actions);
         for action in actions {
             let Some(next) = self.model.next_state(state, action.clone()) else { continue };
@@ -150,6 +151,7 @@ where
                 moves.push(Move { class: None, truths: Vec::new(), is_fault });
             }
         }
+
         moves.sort_unstable();
         moves
     }
@@ -166,10 +168,13 @@ where
             }
             next += 1;
         }
+
         if members.len() == 1 {
             return;
         }
-        let (print, moves) = (self.print(state), self.moves(state));
+
+        let print = self.print(state);
+        let moves = self.moves(state);
         for member in &members[1..] {
             let other =
                 (self.print(member) == print).then(|| self.moves(member)).filter(|other| *other != moves);
@@ -177,6 +182,7 @@ where
             if other.as_ref().is_some_and(leads_elsewhere) {
                 self.note("symmetric states have different successors".to_owned());
             }
+
             let other = other.filter(|other| !leads_elsewhere(other));
             for (at, claim) in self.claims.iter().enumerate() {
                 if differs(self.model, claim, state, member) {
@@ -197,6 +203,7 @@ where
         let is_end = moves.iter().all(|step| step.is_fault);
         let mut successors: Vec<_> =
             moves.iter().filter_map(|step| Some((step.class?, &step.truths))).collect();
+
         // Deduplicate: the number of steps that lead to a class does not affect what is reachable.
         successors.dedup();
         let truth = |claim: &Claim<M>| match claim.shape() {
@@ -222,6 +229,7 @@ where
         if first == state {
             return;
         }
+
         let own = self.facts(state);
         if own == *facts {
             match self.is_permutation(first, state) {
@@ -233,6 +241,7 @@ where
             }
             return;
         }
+
         for (claim, (one, other)) in self.claims.iter().zip(facts.truths.iter().zip(&own.truths)) {
             if one != other {
                 self.note(format!(
@@ -241,6 +250,7 @@ where
                 ));
             }
         }
+
         if own.successors != facts.successors {
             self.note("the canonical form merges states that have different successors".to_owned());
         }
@@ -249,11 +259,13 @@ where
 
     /// Whether repeated images of `first` lead to `state`; `None` if a limit cuts the search, or no images are given.
     fn is_permutation(&self, first: &M::State, state: &M::State) -> Option<bool> {
-        let (mut members, mut next) = (vec![first.clone()], 0);
+        let mut members = vec![first.clone()];
+        let mut next = 0;
         while next < members.len() {
             if members.len() > MAX_CLOSURE || self.images.load(Relaxed) >= MAX_IMAGES {
                 return None;
             }
+
             let images = (self.symmetry.images)(self.model, &members[next]);
             self.images.fetch_add(images.len(), Relaxed);
             if images.is_empty() {
@@ -262,6 +274,7 @@ where
             if images.contains(state) {
                 return Some(true);
             }
+
             for image in images {
                 if members.len() <= MAX_CLOSURE && !members.contains(&image) {
                     members.push(image);
@@ -341,10 +354,12 @@ where
         lock(&self.classes).clear();
         self.images.store(0, Relaxed);
         // Two states that behave differently are the better example, if there are any.
-        let (pair, unrelated) = (lock(&self.pair).take(), lock(&self.unrelated).take());
+        let pair = lock(&self.pair).take();
+        let unrelated = lock(&self.unrelated).take();
         if pair.is_none() && unrelated.is_some() {
             self.note("the canonical form merges states that no permutation in `images` relates".to_owned());
         }
+
         let unconfirmed = "symmetry: some merged states were not confirmed to be permutations of each other, \
                            because the orbits are too large or too many to list, or `images` is empty";
         Flaws {

@@ -49,7 +49,9 @@ impl Bucket {
     /// because the matching slot is unpredictable.
     #[inline(always)]
     fn scan(&self, low: u64, high: u64) -> (u32, usize) {
-        let (mut found, mut filled, mut is_published) = (EMPTY, 0, true);
+        let mut found = EMPTY;
+        let mut filled = 0;
+        let mut is_published = true;
         for slot in 0..SLOTS {
             let mark = self.mark[slot].load(Acquire);
             let difference = (self.low[slot].load(Relaxed) ^ low) | (self.high[slot].load(Relaxed) ^ high);
@@ -150,6 +152,7 @@ impl Table {
         let size = BLOCK.max(count as u32);
         let grab = |next: u32| next.checked_add(size).filter(|end| *end <= self.capacity);
         let Ok(start) = self.next.fetch_update(Relaxed, Relaxed, grab) else { return false };
+
         if ids.0.end == start {
             // The new block directly follows this thread's previous one, so extend the range. A single thread
             // thus numbers states in the order of discovery, without gaps.
@@ -183,7 +186,8 @@ impl Table {
     /// Inserts a fingerprint. If it is new, it gets an id from `ids`, and `link` becomes its parent link.
     #[inline(always)]
     pub(super) fn insert(&self, fingerprint: u128, link: u64, ids: &mut Ids, keeping: Keeping) -> Seen {
-        let (low, high) = (fingerprint as u64, (fingerprint >> 64) as u64);
+        let low = fingerprint as u64;
+        let high = (fingerprint >> 64) as u64;
         let mut index = self.home(fingerprint);
         loop {
             let bucket = self.bucket(index);
@@ -195,6 +199,7 @@ impl Table {
             if keeping == Keeping::First && filled < SLOTS {
                 return self.publish(bucket, filled, (low, high), link, ids);
             }
+
             for slot in filled..SLOTS {
                 let mut mark = bucket.mark[slot].load(Acquire);
                 if mark == EMPTY {
@@ -203,10 +208,12 @@ impl Table {
                         Err(other) => mark = other,
                     }
                 }
+
                 while mark == BUSY {
                     spin_loop();
                     mark = bucket.mark[slot].load(Acquire);
                 }
+
                 if bucket.low[slot].load(Relaxed) == low && bucket.high[slot].load(Relaxed) == high {
                     return self.seen_again(mark - BASE, link, keeping);
                 }
@@ -217,7 +224,8 @@ impl Table {
 
     /// The id of the state with this fingerprint, if it was inserted.
     pub(super) fn find(&self, fingerprint: u128) -> Option<u32> {
-        let (low, high) = (fingerprint as u64, (fingerprint >> 64) as u64);
+        let low = fingerprint as u64;
+        let high = (fingerprint >> 64) as u64;
         let mut index = self.home(fingerprint);
         loop {
             let bucket = self.bucket(index);
@@ -297,6 +305,7 @@ impl Table {
             }
             self.spare.push(piece);
         }
+
         self.allocate_all();
         self.spare = Vec::new();
     }
@@ -309,6 +318,7 @@ impl Table {
             if piece_of.is_empty() {
                 *piece_of = self.spare.pop().unwrap_or_else(piece);
             }
+
             let bucket = &mut piece_of[index % PIECE];
             let slot: usize = bucket.mark.iter_mut().map(|mark| usize::from(*mark.get_mut() != EMPTY)).sum();
             if slot < SLOTS {
@@ -340,6 +350,7 @@ impl Table {
             pieces += pieces.div_ceil(2);
             table.set_size(pieces);
         }
+
         table.allocate_all();
         table.next = AtomicU32::new(next);
         table
@@ -351,6 +362,7 @@ impl Table {
         let full = if pieces <= SMALL { (1, 2) } else { FULL };
         let room = self.buckets * SLOTS as u64 * full.0 / full.1;
         self.capacity = room.min(u64::from(MAX_STATES)) as u32;
+
         let log_pieces = (self.capacity as usize).div_ceil(LOG_PIECE);
         self.links.resize_with(log_pieces, || {
             std::iter::repeat_with(|| AtomicU64::new(0)).take(LOG_PIECE).collect()

@@ -62,6 +62,7 @@ impl Tally {
                 note(mine, position);
             }
         }
+
         self.coverage.add(&other.coverage);
         other.coverage.clear();
         self.transitions += std::mem::take(&mut other.transitions);
@@ -85,6 +86,7 @@ impl Tally {
             if truth == Truth::Silent {
                 continue;
             }
+
             self.triggers[number] += 1;
             if truth == Truth::Broken || matches!(claim.shape(), Shape::Sometimes(_)) {
                 note(&mut self.positions[number], at);

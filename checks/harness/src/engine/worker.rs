@@ -176,16 +176,19 @@ impl<M: Model, T: Queue> Worker<M, T> {
         let mut until_poll = POLL;
         let mut last = Position { rank: 0, action: None, id: chunk.ids.first().copied().unwrap_or(0) };
         let mut positions = chunk.ids.into_iter().zip(chunk.ranks);
+
         while !control.is_halted() {
             let Some((id, rank)) = positions.next() else { break };
             if rank > control.panicked_at.load(Relaxed) {
                 chunk.kept.pop();
                 continue;
             }
+
             let at = Position { rank, action: None, id };
             last = at;
             let outcome =
                 catch_unwind(AssertUnwindSafe(|| self.visit(context, level, &mut chunk.kept, at, table)));
+
             if let Err(panic) = outcome {
                 control.panicked(Caught {
                     rank,
@@ -194,12 +197,14 @@ impl<M: Model, T: Queue> Worker<M, T> {
                     message: panic_message(&*panic),
                 });
             }
+
             until_poll -= 1;
             if until_poll == 0 {
                 until_poll = POLL;
                 self.report(control);
             }
         }
+
         // Insert the rest of the batch. Catch panics, because encoding or comparing states runs the model's
         // code.
         if let Err(panic) = catch_unwind(AssertUnwindSafe(|| self.insert(context, level, table))) {
@@ -210,6 +215,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
                 message: panic_message(&*panic),
             });
         }
+
         let (ids, ranks) = positions.unzip();
         let rest = Chunk { kept: chunk.kept, ids, ranks, owner: self.number };
         if rest.len() > 0 {
@@ -240,6 +246,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
                 return context.control.halt("a state that could not be rebuilt".to_owned());
             }
         }
+
         let rules = Rules { model: context.model, subject: context.subject, claims: context.claims };
         let visit = Visit {
             at,
@@ -252,10 +259,12 @@ impl<M: Model, T: Queue> Worker<M, T> {
             only_examine: &context.control.only_examine,
             is_repeated: self.early > 0 || at.id & 0xff == 0xff,
         };
+
         if let Some(state) = context.keep.visit(&rules, (queue, &visit), &mut self.notes, &mut self.buffers) {
             self.early = self.early.saturating_sub(1);
             context.examine(&state);
         }
+
         if self.notes.batch.len() >= BATCH {
             self.insert(context, level, table);
         }
@@ -281,6 +290,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
                 batch.iter().map(|(print, link)| table.insert(*print, *link, &mut self.ids, level.keeping)),
             );
         }
+
         if let Some(table) = guard.as_ref().filter(|_| context.graph) {
             self.notes.graph.resolve(table);
         }
@@ -292,12 +302,14 @@ impl<M: Model, T: Queue> Worker<M, T> {
                 }
             }
         }
+
         self.notes.batch.clear();
         let new = self.seen.iter().filter(|seen| matches!(seen, Seen::New(_))).count();
         self.notes.tally.found += new as u64;
         if self.produced.last().is_none_or(|chunk| chunk.len() + new > CHUNK) {
             self.produced.push(Chunk { owner: self.number, ..Chunk::new() });
         }
+
         let chunk = self.produced.last_mut().expect("expected the chunk that was just pushed");
         if self.notes.policy.discards {
             for seen in &self.seen {
@@ -325,15 +337,18 @@ impl<M: Model, T: Queue> Worker<M, T> {
                 context.control.halt("the maximum size of the state table".to_owned());
                 return false;
             }
+
             *guard = None;
             let growing =
                 context.growing.lock().expect("expected an unpoisoned lock: no model code runs under it");
+
             // Another thread may have grown the table while this one waited.
             let grown = read(context.table);
             if grown.reserve(&mut self.ids, self.notes.batch.len()) {
                 *guard = Some(grown);
                 return true;
             }
+
             drop(grown);
             context.table.write().expect("expected an unpoisoned lock: no model code runs under it").grow();
             drop(growing);

@@ -99,7 +99,9 @@ impl Tally {
     }
 
     pub(super) fn reset(&self) {
-        self.shards.iter().flat_map(|shard| &shard.0).for_each(|counter| counter.store(0, Ordering::Relaxed));
+        for counter in self.shards.iter().flat_map(|shard| &shard.0) {
+            counter.store(0, Ordering::Relaxed);
+        }
     }
 
     pub(super) fn total(&self, counter: usize) -> u64 {

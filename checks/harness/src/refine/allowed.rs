@@ -55,7 +55,9 @@ impl Allowed {
     }
 
     pub(super) fn clear(&self) {
-        (0..SHARDS).for_each(|number| *self.shard(number) = Vec::new());
+        for number in 0..SHARDS {
+            *self.shard(number) = Vec::new();
+        }
     }
 }
 

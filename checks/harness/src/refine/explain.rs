@@ -65,6 +65,7 @@ fn action_of(action: &dyn Debug) -> String {
         },
         None => part.to_owned(),
     };
+
     match text.split_once(" {") {
         Some((kind, fields)) => {
             format!("{kind} {{{}", fields.split(", ").map(part).collect::<Vec<_>>().join(", "))
@@ -81,6 +82,7 @@ fn instead(refused: &dyn Debug, allowed: &dyn Debug) -> String {
         let after = change.after.as_deref().filter(|_| change.path.starts_with(char::is_alphabetic))?;
         Some(format!("{} {}", change.path, cut(after)))
     };
+
     match differences.iter().map(part).collect::<Option<Vec<_>>>() {
         Some(parts) if (1..=MAX_DIFFERENCES).contains(&parts.len()) => {
             format!("it would allow {}", parts.join(" and "))
@@ -93,11 +95,13 @@ fn instead(refused: &dyn Debug, allowed: &dyn Debug) -> String {
 /// changes of `step`, from `before` to `after`. If a later step undid one of those changes, describes all
 /// changes from `before` to `now` instead.
 pub(super) fn disabling_changes(step: usize, [before, after, now]: [Value; 3]) -> String {
-    let (of_step, since) = (changes(&before, &after), changes(&before, &now));
+    let of_step = changes(&before, &after);
+    let since = changes(&before, &now);
     let (mut differences, when) = match of_step.iter().all(|change| lasts(change, &since)) {
         true => (of_step, "in which"),
         false => (since, "and since then"),
     };
+
     // List replaced values first: they disable an action more often than an element added to a set.
     differences.shared_sort_by_key(|change| change.before.is_none() || change.after.is_none());
     let mut described: Vec<String> = differences.iter().take(MAX_DIFFERENCES).map(changed).collect();

@@ -14,7 +14,9 @@ impl IndexSet {
 
     fn below(count: usize, predicate: &mut dyn FnMut(usize) -> bool) -> IndexSet {
         let mut words = vec![0; count.div_ceil(BITS)];
-        (0..count).for_each(|at| words[at / BITS] |= u64::from(predicate(at)) << (at % BITS));
+        for at in 0..count {
+            words[at / BITS] |= u64::from(predicate(at)) << (at % BITS);
+        }
         IndexSet(words.into())
     }
 

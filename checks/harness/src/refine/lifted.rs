@@ -38,7 +38,9 @@ fn is_triggered<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> S
 }
 
 fn lifted_end<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> Says {
-    let (claim, model, image) = (m.abstract_claims()[at], m.mapping().specification(), m.image(state));
+    let claim = m.abstract_claims()[at];
+    let model = m.mapping().specification();
+    let image = m.image(state);
     let Shape::AtEnd(says) = claim.shape() else { return Ok(()) };
     if says.holds(model, &image.state) { Ok(()) } else { Err(says.why(model, &image.state)) }
 }
@@ -92,7 +94,9 @@ fn lifted_reason<R: Mapping>(run: &Violation<Refinement<R>>, at: usize) -> Optio
 }
 
 fn own_reason<R: Mapping>(run: &Violation<Refinement<R>>, at: usize) -> Option<String> {
-    let (m, states, action) = (run.model, run.states(), run.step().map(|step| step.event));
+    let m = run.model;
+    let states = run.states();
+    let action = run.step().map(|step| step.event);
     Some(m.concrete_claims()[at].reason(&run.in_model(m.concrete(), &states, action))?.text)
 }
 
@@ -132,6 +136,7 @@ pub(super) fn claims<R: Mapping>(m: &Refinement<R>, claims: &mut Claims<Refineme
             // Step claims are checked while the specification's actions are taken.
             Shape::AlwaysStep(_) => continue,
         };
+
         let id = stated::free_id(claims, claim.id());
         claims.add(id, claim.text(), shape).triggered(Trigger::State(trigger)).stated_at(claim.place());
         claims.with_liveness(claim.liveness());
@@ -156,6 +161,7 @@ fn own_claims<R: Mapping>(m: &Refinement<R>, claims: &mut Claims<Refinement<R>>)
                 Trigger::Step(OfStep::at(at, own_step_triggered)),
             ),
         };
+
         let id = stated::free_id(claims, claim.id());
         claims.add(id, claim.text(), shape).triggered(trigger).stated_at(claim.place());
         claims.with_liveness(claim.liveness());

@@ -98,6 +98,7 @@ impl<R: Mapping> Refinement<R> {
         let kinds = mapping.specification().kinds();
         let tally = Tally::new(kinds.len() + 2);
         let initial = mapping.specification().init_states();
+
         for state in concrete.init_states() {
             let alike = initial.contains(&mapping.abstraction(&concrete, &state));
             assert!(
@@ -105,6 +106,7 @@ impl<R: Mapping> Refinement<R> {
                 "an initial state of the code corresponds to no initial state of the specification"
             );
         }
+
         Refinement {
             concrete,
             mapping,
@@ -195,9 +197,11 @@ impl<R: Mapping> Refinement<R> {
         let walk = self.walk(before, action, after);
         let taken = walk.taken().to_vec();
         if let Some((action, why)) = walk.refused() {
-            let (action, why) = (action.clone(), why.clone());
+            let action = action.clone();
+            let why = why.clone();
             return Some(Mismatch::Refused { taken, allowed: walk.nearest_to(&action), action, why });
         }
+
         let found = self.abstraction(after);
         (*walk.state() != found).then(|| Mismatch::Differs { taken, expected: walk.state().clone(), found })
     }
@@ -219,6 +223,7 @@ impl<R: Mapping> Refinement<R> {
         if !taken.is_empty() {
             return None;
         }
+
         let model = self.mapping.specification();
         let is_allowed = |state: &&State<R>| {
             let mut walk = Walk::new(model, self.claims.as_slice(), Cow::Owned(self.abstraction(state)));
@@ -284,6 +289,7 @@ impl<R: Mapping> Refinement<R> {
             let model = self.mapping.specification();
             let state = self.mapping.abstraction(&self.concrete, state);
             self.different().insert(fingerprint(&state));
+
             let claims = self.claims.as_slice();
             let broken = IndexSet::of(claims, |claim| match claim.shape() {
                 Shape::Always(says) | Shape::Sometimes(says) => !says.holds(model, &state),
@@ -318,24 +324,31 @@ impl<R: Mapping> Refinement<R> {
     /// Whether the step refines the specification: it is a stutter, or matches the actions that the mapping
     /// gives for it. Also counts those actions.
     fn performs(&self, before: &State<R>, action: &Action<R>, after: &State<R>) -> bool {
-        let ((from, image), view) = (&*self.viewed(before), self.mapping.view(&self.concrete, after));
+        let (from, image) = &*self.viewed(before);
+        let view = self.mapping.view(&self.concrete, after);
         self.tally.raise(self.kinds.len() + 1);
+
         let key = self
             .mapping
             .witness_key(&self.concrete, before, action)
             .map(|key| mix(mix(mix(0, key), *from), view));
+
         // The cache must not hide the steps that `view_is_complete` samples.
         let is_sampled = self.tried.load(Relaxed) < TRIED || view.is_multiple_of(256);
         let key = key.filter(|_| !is_sampled && Expansion::is_active());
         if let Some(counters) = key.and_then(|key| self.allowed.get(key)) {
-            counters.for_each(|counter| self.tally.raise(counter));
+            for counter in counters {
+                self.tally.raise(counter);
+            }
             return true;
         }
+
         let mut walk =
             Walk::new(self.mapping.specification(), self.claims.as_slice(), Cow::Borrowed(&image.state));
         self.mapping.witness(&self.concrete, before, action, after, &mut walk);
-        let (is_stutter, mut counters) =
-            (walk.taken().is_empty() && walk.refused().is_none(), Some(Counters::default()));
+
+        let is_stutter = walk.taken().is_empty() && walk.refused().is_none();
+        let mut counters = Some(Counters::default());
         let mut raise = |counter| {
             self.tally.raise(counter);
             counters = counters.and_then(|counters| counters.with(counter));
@@ -343,17 +356,20 @@ impl<R: Mapping> Refinement<R> {
         if is_stutter {
             raise(self.kinds.len());
         }
+
         for action in walk.taken() {
             let kind = self.mapping.specification().kind(action);
             if let Some(at) = self.kinds.iter().position(|known| *known == kind) {
                 raise(at);
             }
         }
+
         let refines = if is_stutter && *from == view {
             self.view_is_complete(after, view, image)
         } else {
             walk.refused().is_none() && self.looks_like(after, view, walk.state())
         };
+
         if let (true, Some(key), Some(counters)) = (refines, key, counters) {
             self.allowed.keep(key, counters);
         }

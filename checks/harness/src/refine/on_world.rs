@@ -103,6 +103,7 @@ impl<R: Refines> Mapping for OnWorld<R> {
         // The ghost passed with each observation must include the earlier observations of the same step. Most
         // steps have only one observation, so the ghost is cloned lazily.
         let mut ghost: Option<R::Ghost> = None;
+
         concrete.with_observations(before, event, |all| {
             for (at, seen) in all.iter().enumerate() {
                 if let Some(last) = at.checked_sub(1) {

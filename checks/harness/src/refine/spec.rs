@@ -46,6 +46,7 @@ fn in_own_words<R: Mapping>(
             for action in taken {
                 state = model.next_state(&state, action.clone())?;
             }
+
             // An action that passes its guard was refused by a step claim, whose reason the mismatch has.
             if model.next_state(&state, action.clone()).is_some() && model.is_guarded() {
                 return None;
@@ -124,10 +125,12 @@ impl<R: Mapping> Spec for Refinement<R> {
         if remarks.again {
             return remarks;
         }
+
         // Report unperformed actions only after a complete search: a longer search might still perform them.
         if complete {
             remarks.failures.extend(self.missed());
         }
+
         // Free the cache: replaying this search's traces needs only a small part of it.
         Spec::forget(self);
         remarks
@@ -219,8 +222,10 @@ impl<R: Mapping> Spec for Refinement<R> {
             && let Some(Diagram { actor: Some(actor), label, .. }) =
                 abstract_picture(self, before, action, after)
         {
-            (picture.actor, picture.label) = (Some(actor), label);
+            picture.actor = Some(actor);
+            picture.label = label;
         }
+
         picture.refines = Some(self.says(before, action, after));
         picture
     }

@@ -60,6 +60,7 @@ where
             self.refused = Some((action, format!("the step breaks {broken}")));
             return;
         }
+
         self.state = Cow::Owned(next);
         self.taken.push(action);
     }
@@ -90,6 +91,7 @@ where
             walk.take(action.clone());
             walk.refused.is_none()
         };
+
         // Catch panics: the model may panic when it builds the diagram of a step that was never taken.
         let draw =
             |action: &S::Action| quietly(|| self.model.picture(&self.state, action, &self.state).actor).ok();
@@ -97,6 +99,7 @@ where
         let wanted = from_debug(refused);
         offers.retain(|offer| self.model.kind(offer) == self.model.kind(refused) && is_allowed(offer));
         offers.retain(|offer| draw(offer).as_ref() == Some(&actor));
+
         // An action that differs in several fields is not a useful hint.
         offers.into_iter().find(|offer| changes(&wanted, &from_debug(offer)).len() == 1)
     }

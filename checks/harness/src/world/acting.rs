@@ -17,6 +17,7 @@ pub(super) fn step_of<M: Checkable, G>(
         }
         event => (event, None),
     };
+
     let (id, step) = match event {
         Event::Deliver(envelope) | Event::Duplicate(envelope) => {
             (envelope.to, Step::Message(envelope.clone()))

@@ -151,7 +151,8 @@ impl<M: Machine, G> Scope<M, G> {
         M: Connected,
     {
         let Streams { is_fifo, paces, .. } = self.streams.unwrap_or_else(Streams::none);
-        (self.streams, self.cuts) = (Some(Streams { is_fifo, paces, ..Streams::of() }), cuts);
+        self.streams = Some(Streams { is_fifo, paces, ..Streams::of() });
+        self.cuts = cuts;
         self
     }
 

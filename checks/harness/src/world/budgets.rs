@@ -70,20 +70,25 @@ impl RemainingBudgets {
             let exists = (0..scope.replicas).any(|id| scope.role_of(NodeId(id)).name == *role);
             assert!(exists, "{}: a timer has a budget for the role {role}, which no node has", scope.name);
         }
+
         assert!(scope.requests.len() <= 255, "{}: more than 255 requests", scope.name);
         let mut timers = [0; MAX_TIMER_BUDGETS];
         timers[..budgets.len()].copy_from_slice(&budgets);
+
         let (drops, duplicates) = match scope.network {
             NetworkKind::Monotone => (0, 0),
             NetworkKind::Lossy { drops, duplicates } => (drops, duplicates),
         };
         let many = Links::REPLICAS;
+
         assert!(
             scope.links == 0 || scope.replicas <= many,
             "{}: link failures need at most {many} replicas",
             scope.name
         );
-        let (partitions, links) = (scope.partitions, scope.links);
+
+        let partitions = scope.partitions;
+        let links = scope.links;
         let cuts = scope.cuts;
         let crashes = Crashes::Any(scope.crashes);
         let left =
@@ -91,6 +96,7 @@ impl RemainingBudgets {
         if !scope.foretold {
             return vec![left];
         }
+
         let is_few = usize::from(scope.replicas) <= MAX_PROPHECY_REPLICAS;
         assert!(is_few, "{}: `foretold` needs at most {MAX_PROPHECY_REPLICAS} replicas", scope.name);
         left.foretold(scope.crashes, scope.replicas, &|id| scope.may_crash(id))
@@ -109,10 +115,13 @@ impl RemainingBudgets {
         for _ in 0..crashes {
             ways = ways.into_iter().flat_map(|way| ids.iter().map(move |id| one_more(way, *id))).collect();
         }
+
         ways.sort_unstable();
         ways.dedup();
         let mut all = vec![self; ways.len()];
-        all.iter_mut().zip(ways).for_each(|(left, way)| left.crashes = Crashes::Foretold(way));
+        for (left, way) in all.iter_mut().zip(ways) {
+            left.crashes = Crashes::Foretold(way);
+        }
         all
     }
 }

@@ -101,6 +101,7 @@ impl<O: Clone, R: Clone> Calls<O, R> {
             let id = history.invoke(*client, call.request.clone());
             waiting.extend(call.reply.as_ref().map(|(until, response)| (*until, id, response)));
         }
+
         for (_, id, response) in waiting {
             settle(&mut history, id, response, &is_open);
         }

@@ -23,7 +23,10 @@ fn loses_the_suffix<M: Checkable, G: Ghost<M>>(step: &Step<M, G>) -> bool {
     let Event::Crash { node, keep } = step.event else { return true };
     let persist = step.model.scope().persist;
     let mut expected = <M as Machine>::Durable::clone(step.before.node(*node).durable());
-    step.before.node(*node).unsynced().iter().take(*keep).for_each(|write| persist(&mut expected, write));
+    for write in step.before.node(*node).unsynced().iter().take(*keep) {
+        persist(&mut expected, write);
+    }
+
     // The disk may also hold what the replica wrote when it restarted.
     let seen = step.seen();
     for seen in seen.iter().skip_while(|seen| !matches!(seen, Observation::Restarted)) {
@@ -166,7 +169,8 @@ where
 fn why_not_the_suffix<M: Checkable, G: Ghost<M>>(run: &Violation<WorldModel<M, G>>) -> Option<String> {
     let step = &run.step()?;
     let Event::Crash { node, keep } = step.event else { return None };
-    let (name, unsynced) = (run.model.scope().name_of(*node), step.before.node(*node).unsynced().len());
+    let name = run.model.scope().name_of(*node);
+    let unsynced = step.before.node(*node).unsynced().len();
     Some(format!(
         "the disk of {name} should keep exactly {keep} of {}, but holds something else",
         plural(unsynced, "unsynced write")

@@ -55,12 +55,14 @@ impl<K: Copy + Ord> Clocks<K> {
                 after.insert((*longer, *shorter));
             }
         }
+
         for (longer, shorter) in outlasts {
             let Some(begun) = begins(*longer).filter(|_| runs(id, *longer)) else { continue };
             // Among timers set in the same step, a timer waits only for earlier ones. This rules out cycles.
             let is_before = |node| node != id || begins(*shorter).is_none_or(|at| at < begun);
             for node in nodes.clone() {
-                let (own, other) = ((id, *longer), (NodeId(node), *shorter));
+                let own = (id, *longer);
+                let other = (NodeId(node), *shorter);
                 if runs(other.0, other.1) && is_before(other.0) && own != other {
                     after.insert((own, other));
                 }

@@ -265,11 +265,13 @@ impl<M: Checkable> Connections<M> {
         if is_client && self.latest.get(&from).is_none_or(|latest| *latest < connection.number) {
             self.open(connection, to, is_up, streams);
         }
+
         let is_over = is_client && self.over.get(&from).is_some_and(|over| connection.number <= *over);
         assert!(
             !is_over,
             "node {from} crashed, and uses {connection} again: a restarted client must use a higher connection number"
         );
+
         let Some(stream) = self.stream_mut(connection) else { return };
         assert!(stream.ends().contains(&from), "node {from} is not an end of {connection}");
         assert!(
@@ -279,11 +281,13 @@ impl<M: Checkable> Connections<M> {
         if stream.queue(from).is_none() {
             return;
         }
+
         if !stream.is_cut
             && let Some(queue) = stream.queue(to)
         {
             queue.push_back(sent.clone());
         }
+
         if sent.message == (streams.closed)(connection) {
             *stream.queue(from) = None;
             self.tidy();
@@ -305,6 +309,7 @@ impl<M: Checkable> Connections<M> {
                 queue.push_back(closed);
             }
         }
+
         self.tidy();
         self.latest.insert(client, connection.number);
         let to_server = is_up.then(VecDeque::new);
@@ -335,6 +340,7 @@ impl<M: Symmetric> Connections<M> {
             to_server: stream.to_server.as_ref().map(queue),
             to_client: stream.to_client.as_ref().map(queue),
         };
+
         let mut streams: Vec<Stream<M>> = self.streams.iter().map(stream).collect();
         streams.sort_unstable_by_key(|stream| stream.connection);
         let numbers = |of: &Map<NodeId, u32>| of.iter().map(|(id, number)| (ids.of(*id), *number)).collect();

@@ -10,7 +10,8 @@ use std::fmt::Debug;
 
 /// The actor id of a node in diagrams: `r1` for replica 1, `client0` for client 0.
 fn actor_id<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, node: NodeId) -> String {
-    let (role, number) = (model.scope().role_of(node).name, model.scope().number_of(node));
+    let role = model.scope().role_of(node).name;
+    let number = model.scope().number_of(node);
     let prefix = if role == Role::REPLICA.name { "r" } else { role };
     format!("{prefix}{number}")
 }
@@ -66,6 +67,7 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
     if let Event::Deliver(envelope) | Event::Duplicate(envelope) = whole {
         diagram.receives = Some(diagram_message(model, envelope));
     }
+
     let mut merged = Vec::new();
     if model.scope().is_fifo() || model.scope().merges_messages() {
         let lost = lost_on_links(model, before, event, after);
@@ -76,6 +78,7 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
     } else if let Event::Drop(envelope) = event {
         diagram.drops.push(diagram_message(model, envelope));
     }
+
     if let Some(node) = event.node() {
         diagram.actor = Some(actor_id(model, node));
         for seen in model.observations(before, event) {
@@ -83,6 +86,7 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
                 diagram.sends.push(diagram_message(model, &Envelope { to, from: node, message }));
             }
         }
+
         let (closing, lost) = on_connections(model, before, event, after);
         for (list, envelopes) in [(&mut diagram.sends, &closing), (&mut diagram.drops, &lost)] {
             for envelope in envelopes {
@@ -90,6 +94,7 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
             }
         }
     }
+
     let is_back = |node| after.node(node).driver().is_some();
     diagram.fault = match event {
         Event::Crash { node, .. } if is_back(*node) => Some("crash and restart".to_owned()),
@@ -134,6 +139,7 @@ fn lost_on_links<M: Checkable, G: Ghost<M>>(
     let mut lost = before.network.messages().to_vec();
     let sends = model.transition(before, event).map_or_else(Vec::new, |step| step.sends.clone());
     lost.extend(sends.into_iter().filter(|sent| !model.scope().is_on_stream(&sent.message)));
+
     let whole = if let Event::CrashDuring { event, .. } = event { event } else { event };
     let read = if let Event::Deliver(read) = whole { Some(read) } else { None };
     for left in after.network.messages().iter().chain(read) {
@@ -156,10 +162,13 @@ fn on_connections<M: Checkable, G: Ghost<M>>(
     let (Some(old), Some(new)) = (before.connections(), after.connections()) else {
         return (Vec::new(), Vec::new());
     };
-    let (mut closing, mut lost) = (Vec::new(), Vec::new());
+
+    let mut closing = Vec::new();
+    let mut lost = Vec::new();
     for sent in old.messages() {
         lost.push(sent.clone());
     }
+
     if let Some(step) = model.transition(before, event) {
         for sent in &step.sends {
             if model.scope().is_on_stream(&sent.message) {
@@ -167,6 +176,7 @@ fn on_connections<M: Checkable, G: Ghost<M>>(
             }
         }
     }
+
     let whole = if let Event::CrashDuring { event, .. } = event { event } else { event };
     let mut remaining = new.messages();
     if let Event::Deliver(read) = whole
@@ -174,6 +184,7 @@ fn on_connections<M: Checkable, G: Ghost<M>>(
     {
         remaining.push(read);
     }
+
     for left in remaining {
         match lost.iter().position(|sent| sent == left) {
             Some(at) => drop(lost.remove(at)),
@@ -192,7 +203,8 @@ fn label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, event: &Event<M>) 
             format!("{} receives a copy of {}", name(&envelope.to), message_label(envelope))
         }
         Event::Drop(envelope) if model.scope().is_fifo() => {
-            let (from, to) = (name(&envelope.from), name(&envelope.to));
+            let from = name(&envelope.from);
+            let to = name(&envelope.to);
             format!("the broken connection from {from} to {to} loses {}", message_label(envelope))
         }
         Event::Drop(envelope) => format!("the network loses {}", message_label(envelope)),

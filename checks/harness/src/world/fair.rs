@@ -43,9 +43,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             Fairness::weak("heal"),
             Fairness::weak("close").per("connection"),
         ];
+
         let mut kinds = self.kinds();
         let may_never_arrive = self.scope().network == NetworkKind::Monotone;
         kinds.retain(|kind| !(self.unfair.contains(kind) || (may_never_arrive && kind.0 == "deliver")));
+
         let assumed: Vec<_> =
             all.into_iter().filter(|fairness| kinds.contains(&fairness.kinds()[0])).collect();
         if assumed.is_empty() { vec![Fairness::none()] } else { assumed }
@@ -79,6 +81,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 self.outcome(world, event, None).is_some_and(|outcome| !within(&outcome.next))
             });
         }
+
         for id in self.ids() {
             let Some(driver) = world.node(id).driver() else { continue };
             for kind in driver.armed() {
@@ -115,6 +118,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let Some(driver) = world.node(id).driver() else { return format!("{name} is down") };
         let mut waits = Vec::new();
         let on_connections = world.connections().map_or_else(Vec::new, |connections| connections.messages());
+
         for sent in world.network.messages().iter().chain(on_connections).filter(|sent| sent.to == id) {
             let why = if world.is_cut(sent.from, id) {
                 "the network blocks"
@@ -125,18 +129,21 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             } else {
                 continue;
             };
+
             waits.push(format!(
                 "{} from {}, which {why}",
                 short(&sent.message),
                 self.scope().name_of(sent.from)
             ));
         }
+
         for kind in driver.armed() {
             waits.push(format!("its timer {}, which {}", short(kind), self.why_not_fired(world, id, *kind)));
         }
         if world.node(id).next_sync().is_some() {
             waits.push(format!("the sync of {}", plural(world.node(id).unsynced().len(), "write")));
         }
+
         match waits.is_empty() {
             true => format!("{name} waits for a message, but none is on its way and it has set no timer"),
             false => format!("{name} waits for {}", waits.join(", and for ")),

@@ -19,8 +19,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if self.scope().network != NetworkKind::Monotone {
             return None;
         }
-        let (mut open, mut seen, mut events) =
-            (VecDeque::from(self.init_states()), HashSet::new(), Vec::new());
+
+        let mut open = VecDeque::from(self.init_states());
+        let mut seen = HashSet::new();
+        let mut events = Vec::new();
         while let Some(world) = open.pop_front() {
             self.push_events(&world, &mut events);
             for event in events.drain(..) {
@@ -28,12 +30,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                     && !self.scope().is_on_stream(&sent.message)
                     && self.always_has_effect(&world, &event)
                 {
-                    let (to, message) = (self.scope().name_of(sent.to), short(&sent.message));
+                    let to = self.scope().name_of(sent.to);
+                    let message = short(&sent.message);
                     return Some(format!(
                         "the state space may be infinite: {message} has a new effect each time {to} receives it. \
                          Let the machine ignore a repeated message, or bound the copies with `.lossy(lost, repeated)`"
                     ));
                 }
+
                 if let Some(next) = self.after(&world, &event, None)
                     && seen.len() < STATES
                     && seen.insert(digest(&next))

@@ -29,7 +29,9 @@ impl IdleMessages {
 
     pub(super) fn set(&self, context: u64, serial: u64, is_idle: bool) {
         let mut blocks = self.0.write().unwrap_or_else(PoisonError::into_inner);
-        let (number, known, idle) = (serial / 64, 1 << (serial % 64), u64::from(is_idle) << (serial % 64));
+        let number = serial / 64;
+        let known = 1 << (serial % 64);
+        let idle = u64::from(is_idle) << (serial % 64);
         match blocks.iter_mut().find(|block| (block.number, block.context) == (number, context)) {
             Some(block) => (block.known, block.idle) = (block.known | known, block.idle | idle),
             None => blocks.push(Block { context, number, known, idle }),

@@ -14,12 +14,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let mut nodes: Vec<Shared<Node<M>>> = Vec::new();
         let mut clocks = Clocks::default();
         let mut connections = Connections::default();
+
         for id in self.ids() {
             let booted = node::boot(scope, &self.interner, id);
             self.out_of_scope.note(scope, id, &booted, 0);
             for seen in &booted.seen {
                 ghost.observe(id, seen);
             }
+
             for sent in &booted.sends {
                 match scope.streams {
                     Some(streams) if scope.is_on_stream(&sent.message) => {
@@ -28,6 +30,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                     _ => network.add(sent.clone(), scope.network),
                 }
             }
+
             if scope.is_fifo() {
                 network.enqueue(scope, id, &booted);
             }
@@ -40,6 +43,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             clocks = clocks.after((id, &booted.set), id.0..id.0 + 1, &runs, &scope.outlasts);
             nodes.push(booted.node);
         }
+
         let connections = scope.has_connections().then(|| Shared::new(connections));
         let clocks = (!scope.outlasts.is_empty()).then(|| Shared::new(clocks));
         let world = |left| World {
@@ -52,6 +56,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             left,
             ghost: Shared::new(ghost.clone()),
         };
+
         let mut worlds = Vec::new();
         for left in RemainingBudgets::of(scope) {
             worlds.push(world(left));

@@ -94,10 +94,12 @@ impl Interner {
         if !self.is_active() {
             return new;
         }
+
         let key = new.digest() ^ part as u128;
         if let Some(known) = self.values.get(key).map(Shared::from_any) {
             return if known == new { known } else { new };
         }
+
         if part == Part::Message {
             new.number_densely();
         }

@@ -66,6 +66,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if !timers.links_stay_down {
             world.down = Links::NONE;
         }
+
         for id in self.ids() {
             self.try_step(&mut world, Event::Restart { node: id });
         }
@@ -76,6 +77,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             if (timers.is_settled)(self, &world) {
                 return Some(world);
             }
+
             let turn = NodeId(u16::try_from(round).unwrap_or_default() % self.scope().replicas.max(1));
             for (id, kind) in self.armed(&world, timers.seldom, turn) {
                 self.try_step(&mut world, Event::Timer { node: id, kind });

@@ -103,6 +103,7 @@ impl<S: Machine, C: Machine<Message = S::Message>> Machine for Member<S, C> {
                 if let Some(input) = input_of(input, Member::server, Member::server) {
                     machine.handle(input, &mut own);
                 }
+
                 let of = Wrap {
                     write: Member::Server,
                     response: Member::Server,
@@ -116,6 +117,7 @@ impl<S: Machine, C: Machine<Message = S::Message>> Machine for Member<S, C> {
                 if let Some(input) = input_of(input, Member::client, Member::client) {
                     machine.handle(input, &mut own);
                 }
+
                 let of = Wrap {
                     write: Member::Client,
                     response: Member::Client,

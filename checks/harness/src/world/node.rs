@@ -85,10 +85,15 @@ impl<M: Checkable + Symmetric> Node<M> {
             Effect::Publish(notice) => M::rename_notice(notice, ids),
             Effect::Persist(_) | Effect::Barrier | Effect::SetTimer(_) | Effect::CancelTimer(_) => {}
         };
+
         let driver = self.driver.as_ref().map(|old| old.clone().renamed(ids.of(old.id()), machine, effect));
-        let (mut durable, mut unsynced) = (M::Durable::clone(&self.durable), self.unsynced.clone());
+        let mut durable = M::Durable::clone(&self.durable);
+        let mut unsynced = self.unsynced.clone();
         M::rename_durable(&mut durable, ids);
-        unsynced.iter_mut().for_each(|write| M::rename_write(write, ids));
+        for write in unsynced.iter_mut() {
+            M::rename_write(write, ids);
+        }
+
         let mut log = Vec::new();
         if let Some(codec) = &scope.codec {
             for mut write in codec.recover(&self.log).0 {
@@ -96,6 +101,7 @@ impl<M: Checkable + Symmetric> Node<M> {
                 codec.append(&mut log, &write);
             }
         }
+
         Node {
             ignored: IdleMessages::default(),
             driver,

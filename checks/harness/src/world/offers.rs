@@ -14,11 +14,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// The id of the next request, and the requests that may be sent under that id. That is the next scripted
     /// request or, after the script, the requests that [`super::Scope::clients`] offers.
     pub fn asks(&self, world: &World<M, G>) -> (RequestId, Vec<M::Request>) {
-        let (scope, next) = (self.scope(), world.left.next_request);
+        let scope = self.scope();
+        let next = world.left.next_request;
         let mut requests = Vec::new();
         if let Some(request) = scope.requests.get(usize::from(next)) {
             requests.push(request.clone());
         }
+
         let asked = usize::from(next).saturating_sub(scope.requests.len());
         if let Some((asks, ask)) = scope.clients
             && requests.is_empty()
@@ -60,6 +62,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if self.scope().network == NetworkKind::Monotone {
             return Counterpart::Look;
         }
+
         let event = match event {
             Event::Request { node, request, .. } => {
                 Event::Request { node: *node, id: self.asks(world).0, request: request.clone() }
@@ -68,6 +71,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 let Counterpart::Here(event) = self.event_again(world, event) else {
                     return Counterpart::Gone;
                 };
+
                 let unsynced = self.outputs(world, &event).get(*outputs).copied();
                 if *outputs == 0
                     || unsynced.is_none_or(|unsynced| *keep > unsynced)
@@ -79,6 +83,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             event => event.clone(),
         };
+
         let is_on_offer = self.possible(world, &event)
             && self.spend(world, &event).is_some()
             && !matches!(&event, Event::Duplicate(envelope) if self.hides_duplicate(world, envelope));
@@ -92,6 +97,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         for id in self.ids() {
             self.push_local_events(world, id, events);
         }
+
         self.push_partitions(world, events);
         if self.ids().any(|id| world.left.crashes.of(id) > 0) {
             self.push_crashes(world, events);
@@ -106,18 +112,21 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             return;
         };
+
         for kind in driver.armed() {
             let budget = self.scope().timer_budget(id, *kind);
             if budget.is_some_and(|at| world.left.timers[at] > 0) && self.is_due(world, id, *kind) {
                 events.push(Event::Timer { node: id, kind: *kind });
             }
         }
+
         if self.scope().role_of(id).is_asked {
             let (number, requests) = &*self.cached_asks(world);
             for request in requests {
                 events.push(Event::Request { node: id, id: *number, request: request.clone() });
             }
         }
+
         if node.next_sync().is_some() {
             events.push(Event::Sync { node: id });
         }
@@ -135,11 +144,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             return;
         }
+
         let mut last = None;
         for envelope in world.network.messages() {
             if last.is_some_and(|last: &Shared<Envelope<M::Message>>| last == envelope) {
                 continue;
             }
+
             last = Some(envelope);
             if !world.network.is_next(envelope) {
                 continue;
@@ -148,6 +159,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 events.push(Event::Drop(envelope.clone()));
                 continue;
             }
+
             events.push(Event::Deliver(envelope.clone()));
             if world.left.duplicates > 0 && !self.hides_duplicate(world, envelope) {
                 events.push(Event::Duplicate(envelope.clone()));
@@ -168,15 +180,18 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }
             }
         }
+
         let is_lossy = self.scope().network != NetworkKind::Monotone;
         if is_lossy && !(world.split.is_none() && world.down.is_none()) {
             events.push(Event::Heal);
         }
+
         if is_lossy && world.split.is_none() && world.left.partitions > 0 {
             for split in Partition::all(self.scope().replicas) {
                 events.push(Event::Partition(split));
             }
         }
+
         if world.left.links > 0 {
             for (from, to) in Links::all(self.scope().replicas) {
                 if !world.down.is_down(from, to) {
@@ -201,9 +216,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }
             }
         }
+
         if !self.scope().crash_within {
             return;
         }
+
         for at in 0..whole {
             let event = events[at].clone();
             let may_crash =
@@ -211,6 +228,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             if !may_crash {
                 continue;
             }
+
             for (outputs, unsynced) in self.outputs(world, &event).into_iter().enumerate().skip(1) {
                 for keep in 0..=unsynced {
                     let event = Box::new(event.clone());

@@ -34,12 +34,14 @@ impl Group {
                 count <= MAX_PERMUTATIONS,
                 "{scope}: the symmetric nodes have more than {MAX_PERMUTATIONS} permutations; mark fewer nodes as symmetric"
             );
+
             let placed =
                 equals.iter().flat_map(|other| group.members.iter().map(|ids| ids.swapped(*other, id)));
             let placed: Vec<Renaming> = placed.collect();
             group.members.extend(placed);
             group.swaps.extend(equals.iter().map(|other| identity.swapped(*other, id)));
         }
+
         assert!(
             !group.swaps.is_empty(),
             "{scope}: no two nodes have the same symmetric role; see `Role::symmetric`"

@@ -91,14 +91,20 @@ impl<T> Order<T> {
         let mut count = 1;
         if !is_blocked && link.gap.is_none() {
             match cuts.checked_sub(1) {
-                Some(left) => (*cuts, link.gap) = (left, Some(Gap::Cut)),
+                Some(left) => {
+                    *cuts = left;
+                    link.gap = Some(Gap::Cut);
+                }
                 None => count = link.until_crash()?,
             }
         }
+
         // A gap that extends to the sender's crash is a lost suffix, so it was no cut after all.
         if link.gap == Some(Gap::Cut) && link.until_crash() == Some(count) {
-            (*cuts, link.gap) = (*cuts + 1, None);
+            *cuts = *cuts + 1;
+            link.gap = None;
         }
+
         let lost = link.queue.drain(..count).map(|(message, _)| message).collect();
         self.tidy();
         Some(lost)

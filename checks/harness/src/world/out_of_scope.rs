@@ -73,10 +73,12 @@ impl<M: Checkable> OutOfScope<M> {
                 keep_least(&mut lock(&self.found).replies, id, *request);
             }
         }
+
         // A cached step is taken many times. Clear its flag, so that it is recorded only once.
         if !step.out_of_scope.load(Relaxed) || !step.out_of_scope.swap(false, Relaxed) {
             return;
         }
+
         if step.is_early {
             let mut found = lock(&self.found);
             if found.early.is_none_or(|least| id < least) {
@@ -84,11 +86,13 @@ impl<M: Checkable> OutOfScope<M> {
                 note_evidence();
             }
         }
+
         for sent in &step.sends {
             if sent.to.0 >= scope.replicas {
                 keep_least(&mut lock(&self.messages), sent.to, (id, sent.message.clone()));
             }
         }
+
         let Some(driver) = step.node.driver() else { return };
         for kind in driver.armed() {
             if scope.timer_budget(id, *kind).is_none() {
@@ -130,13 +134,16 @@ impl<M: Checkable> OutOfScope<M> {
 
     /// Messages to missing nodes, replies to unsent requests, and timers without a budget: one sentence each.
     pub(super) fn failures<G>(&self, scope: &Scope<M, G>) -> Vec<String> {
-        let (mut failures, last) = (Vec::new(), scope.replicas.saturating_sub(1));
+        let mut failures = Vec::new();
+        let last = scope.replicas.saturating_sub(1);
         for (to, (from, message)) in &*lock(&self.messages) {
-            let (from, message) = (scope.name_of(*from), short(message));
+            let from = scope.name_of(*from);
+            let message = short(message);
             failures.push(format!(
                 "{from} sends {message} to node {to}, but the scope has only nodes 0 to {last}"
             ));
         }
+
         for (id, request) in &lock(&self.found).replies {
             failures.push(format!(
                 "{} replies to request {}, which no client has sent",
@@ -144,11 +151,13 @@ impl<M: Checkable> OutOfScope<M> {
                 request.0
             ));
         }
+
         for (longer, shorter) in &scope.outlasts {
             for kind in [longer, shorter] {
                 failures.extend(stopped(scope, *kind));
             }
         }
+
         if let (Some(line), false) = (self.timers(), scope.omits_timers) {
             failures.push(line + "; add `.timer(kind, times)`, with 0 times to exclude the timer on purpose, or `.retry_timer(kind)` for liveness");
         }
@@ -163,11 +172,13 @@ impl<M: Checkable> OutOfScope<M> {
                 "scope limit: once the budget of {shorter:?} is used up, a {longer:?} cannot fire while it waits for a {shorter:?}"
             ));
         }
+
         for kind in &*lock(&self.used_up) {
             lines.push(format!(
                 "scope limit: {kind:?} stays armed after its budget is used up; liveness needs `.retry_timer`, `.idle_timer` or `.optional_timer`"
             ));
         }
+
         if let Some(id) = lock(&self.found).early {
             let early = " sends or replies before its write is synced: if a `barrier` is missing there, only `.slow_disk()` finds it";
             lines.push(scope.name_of(id) + early);
@@ -184,6 +195,7 @@ impl<M: Checkable> OutOfScope<M> {
                 None => short(kind),
             });
         }
+
         (!names.is_empty())
             .then(|| format!("timers that are set but have no budget in this scope: {}", names.join(", ")))
     }
@@ -201,6 +213,7 @@ fn stopped<M: Machine, G>(scope: &Scope<M, G>, kind: M::TimerKind) -> Option<Str
         }
         has_budget |= *of == kind;
     }
+
     (!has_budget).then(|| {
         format!("`outlasts` names {kind:?}, which needs a budget above 0: write `.timer({kind:?}, 1)`")
     })

@@ -31,6 +31,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             self.excluded.note(self.kind(event));
             return None;
         }
+
         if next.left.next_request != world.left.next_request {
             self.sent_requests.note(next.left.next_request);
             let whole = if let Event::CrashDuring { event, .. } = event { event } else { event };
@@ -38,6 +39,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 self.sent_variants.note(request);
             }
         }
+
         if let Some(step) = &step {
             self.out_of_scope.note(self.scope(), step.id, step, next.left.next_request);
         }
@@ -73,17 +75,23 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if !self.possible(world, event) {
             return None;
         }
+
         let spent = self.spend(world, event)?;
-        let (step, mut dropped) = (self.transition(world, event), Vec::new());
+        let step = self.transition(world, event);
+        let mut dropped = Vec::new();
         let is_free = || spent.network.is_none() && spent.connections.is_none() && spent.left == world.left;
         if step.as_ref().is_some_and(|step| step.idle && is_free()) {
             return None;
         }
+
         let mut next = self.apply(world, spent, step.as_deref(), reduction, &mut dropped);
         match event {
             Event::Partition(split) => next.split = *split,
             Event::LinkDown { from, to } => next.down = next.down.with(*from, *to),
-            Event::Heal => (next.split, next.down) = (Partition::NONE, Links::NONE),
+            Event::Heal => {
+                next.split = Partition::NONE;
+                next.down = Links::NONE;
+            }
             _ => {}
         }
         Some(Outcome { next, step, dropped })
@@ -100,7 +108,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         dropped: &mut Vec<Shared<Envelope<M::Message>>>,
     ) -> World<M, G> {
         let Spent { left, network, connections } = spent;
-        let (mut uses_network, mut uses_connections) = (network.is_some(), connections.is_some());
+        let mut uses_network = network.is_some();
+        let mut uses_connections = connections.is_some();
         let mut next = World {
             nodes: world.nodes.clone(),
             network: network.unwrap_or_else(|| world.network.clone()),
@@ -110,6 +119,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             left,
             ..*world
         };
+
         if let Some(step) = step {
             let id = step.id;
             // Keep the same allocation for an equal node, so that a stutter can be detected by pointer
@@ -120,6 +130,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 Some(_) => node.digest() == step.node.digest() && *node == step.node,
                 None => node.same(&step.node),
             };
+
             if !is_equal {
                 *node = step.node.clone();
             }
@@ -134,10 +145,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 next.clocks = Some(Shared::wrap(clocks, self.steps.is_some()));
             }
         }
+
         // A step that receives or sends is no stutter, even if interning leads back to the same allocation.
         if uses_network && next.network.same(&world.network) && next.left == world.left {
             next.network = Shared::new(Network::clone(&world.network));
         }
+
         if let (true, Some(before), Some(after)) =
             (uses_connections, &world.connections, &mut next.connections)
             && before.same(after)
@@ -156,12 +169,16 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         reduction: Option<&Reducer<M>>,
         dropped: &mut Vec<Shared<Envelope<M::Message>>>,
     ) -> bool {
-        let (scope, mut key, mut added) = (self.scope(), Operation::Send.on(&next.network), Vec::new());
+        let scope = self.scope();
+        let mut key = Operation::Send.on(&next.network);
+        let mut added = Vec::new();
         let is_monotone = scope.network == NetworkKind::Monotone;
+
         for sent in &step.sends {
             if scope.is_on_stream(&sent.message) || (is_monotone && next.network.contains(sent)) {
                 continue;
             }
+
             if reduction.is_some_and(|reduction| self.status(reduction, next, sent) == MessageStatus::Dead) {
                 dropped.push(sent.clone());
             } else {
@@ -169,21 +186,25 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 added.push(sent);
             }
         }
+
         let merges = scope.merges_messages();
         if added.is_empty() && !scope.is_fifo() && !(merges && has_received) {
             return false;
         }
+
         if scope.is_fifo() {
             key = key.and(step.outputs.serial());
         }
         if merges {
             key = key.and(digest(&(next.split, next.down)));
         }
+
         next.network = self.interner.result(key).unwrap_or_else(|| {
             let mut network = Network::clone(&next.network);
             for sent in added {
                 network.add(sent.clone(), scope.network);
             }
+
             if scope.is_fifo() {
                 network.enqueue(scope, step.id, step);
             }
@@ -202,7 +223,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     fn carry(&self, next: &mut World<M, G>, step: &Transition<M>) -> bool {
         let (Some(streams), Some(before)) = (&self.scope().streams, &next.connections) else { return false };
         let is_up = |to: NodeId| next.nodes.get(usize::from(to.0)).is_some_and(|to| to.driver().is_some());
-        let (mut key, mut is_used) = (Operation::Carry.on(before).and(step.outputs.serial()), false);
+        let mut key = Operation::Carry.on(before).and(step.outputs.serial());
+        let mut is_used = false;
+
         for seen in &step.seen {
             match seen {
                 Observation::Crashed => is_used = true,
@@ -212,11 +235,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 _ => {}
             }
         }
+
         if !is_used {
             return false;
         }
+
         let after = self.interner.result(key).unwrap_or_else(|| {
-            let (mut after, mut sends) = (Connections::clone(before), step.sends.iter());
+            let mut after = Connections::clone(before);
+            let mut sends = step.sends.iter();
             for seen in &step.seen {
                 if let Observation::Crashed = seen {
                     after.crashed(step.id, *streams);
@@ -237,6 +263,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if step.seen.is_empty() || size_of::<G>() == 0 {
             return ghost.clone();
         }
+
         let is_cached = self.interner.is_active();
         if let Some((before, after)) = step.first_ghost.get()
             && is_cached
@@ -244,18 +271,21 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         {
             return Shared::from_any(Arc::clone(after));
         }
+
         let key = Operation::Observe.on(ghost).and(step.outputs.serial());
         let after = self.interner.result(key).unwrap_or_else(|| {
             let mut next = G::clone(ghost);
             for seen in &step.seen {
                 next.observe(step.id, seen);
             }
+
             if next == **ghost {
                 self.interner.remember(key, ghost.clone())
             } else {
                 self.interner.computed(key, next)
             }
         });
+
         if is_cached && step.first_ghost.get().is_none() {
             step.first_ghost.set((ghost.serial(), after.to_any())).ok();
         }

@@ -21,6 +21,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let left = &mut spent.left;
         let network = |network| Some(self.interner.share(Part::Network, network));
         let connections = |connections| Some(self.interner.share(Part::Connections, connections));
+
         match event {
             Event::Deliver(envelope) => self.take_message(world, envelope, &mut spent)?,
             Event::Duplicate(envelope) => {
@@ -92,7 +93,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         } else if self.scope().network == NetworkKind::Monotone {
             world.network.contains(envelope).then_some(())?;
         } else {
-            let (before, is_up) = (&world.network, is_up(world, envelope.to));
+            let before = &world.network;
+            let is_up = is_up(world, envelope.to);
             let key = Operation::Remove.on(before).and(envelope.serial()).and(is_up);
             spent.network = Some(match self.interner.result(key) {
                 Some(known) => known,
@@ -108,7 +110,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Whether `event` is enabled in `world`. This does not check that the event has budget left, or that the
     /// message it needs is in flight; `spend` checks both.
     pub(super) fn possible(&self, world: &World<M, G>, event: &Event<M>) -> bool {
-        let (scope, lossy) = (self.scope(), self.scope().network != NetworkKind::Monotone);
+        let scope = self.scope();
+        let lossy = self.scope().network != NetworkKind::Monotone;
         let Some(id) = event.node() else {
             return match event {
                 Event::Partition(split) => world.split.is_none() && split.is_of(scope.replicas),
@@ -121,6 +124,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             };
         };
         let Some(node) = world.nodes.get(usize::from(id.0)) else { return false };
+
         match event {
             Event::Restart { .. } => node.driver().is_none() && scope.role_of(id).comes_back,
             Event::Timer { kind, .. } => {
@@ -173,6 +177,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }
             }
         }
+
         for stream in connections.streams() {
             for node in [stream.connection().client, stream.server()] {
                 if stream.may_close(node) {

@@ -34,11 +34,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if !self.scope().is_reduced() || self.steps.is_none() {
             return;
         }
+
         let refuted = self.reducing.refuted.lock().unwrap_or_else(PoisonError::into_inner);
         let mut kept = Vec::new();
         for (variant, _) in &*refuted {
             kept.push(*variant);
         }
+
         drop(refuted);
         self.reducing.dropped.store(0, Relaxed);
         self.reducing.tried.store(0, Relaxed);
@@ -51,7 +53,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Turns the reduction off, and returns its statistics and failures as remarks.
     pub(super) fn end_reduction(&self) -> Remarks {
         let mut remarks = Remarks::default();
-        let (dropped, tried) = (self.reducing.dropped.load(Relaxed), self.reducing.tried.load(Relaxed));
+        let dropped = self.reducing.dropped.load(Relaxed);
+        let tried = self.reducing.tried.load(Relaxed);
         let describe = |by: String| {
             format!(
                 "dead messages dropped {}, {by}; {} checked against claims and bounds",
@@ -59,6 +62,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 plural(tried, "drop")
             )
         };
+
         match self.reducing.current().as_deref() {
             Some(Reducer::Graph(graph)) => {
                 let mut missing_steps = graph.missing_steps();
@@ -79,6 +83,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                         "declared dead but has an effect, so messages of this variant are kept: {shown}"
                     ));
                 }
+
                 refuted.append(&mut checked.refuted());
                 let by = format!(
                     "by the `dead` predicate, each verified in all later local states ({}, {})",
@@ -89,6 +94,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             None => {}
         }
+
         self.reducing.set(None);
         let failures = self.reducing.failures.lock().unwrap_or_else(PoisonError::into_inner);
         remarks.failures.extend(failures.iter().cloned());
@@ -105,6 +111,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         for (id, _) in &requests {
             asked = asked.max(id.0 as usize + 1);
         }
+
         let budgets = Budgets::of(scope, asked)?;
         let worlds = self.init_states();
         let first = worlds.first()?;
@@ -130,6 +137,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }
             }
         }
+
         // Add each missing step once for every possible number of remaining crashes, so that the next search
         // does not miss a variant of it.
         for missing in &learned {
@@ -146,6 +154,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         for request in &self.scope().requests {
             requests.push((RequestId(requests.len() as u64), request.clone()));
         }
+
         for missing in learned {
             if let Step::Request { id, request } = &missing.step
                 && !requests.contains(&(*id, request.clone()))
@@ -167,12 +176,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             for sent in &step.sends {
                 network.add(sent.clone(), NetworkKind::Monotone);
             }
+
             world.network = Shared::new(network);
             world.nodes[usize::from(id.0)] = step.node.clone();
             let mut ghost = G::clone(&world.ghost);
             for seen in &step.seen {
                 ghost.observe(id, seen);
             }
+
             world.ghost = Shared::new(ghost);
             within(&world)
         };
@@ -196,16 +207,20 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 let shares = world.left.crashes != next.left.crashes;
                 for at in self.ids().filter(|at| *at == id || shares) {
                     let of = |world: &'_ World<M, G>| (world.node(at).clone(), world.left.crashes.of(at));
-                    let (before, after) = (of(world), of(next));
+                    let before = of(world);
+                    let after = of(next);
                     checked.step(at.0, (&before.0, before.1), (&after.0, after.1));
                 }
                 return;
             }
         };
-        let (node, crashes) = (world.node(id), world.left.crashes.of(id));
+
+        let node = world.node(id);
+        let crashes = world.left.crashes.of(id);
         if taken.known.load(Relaxed) || !reduction.is_closed(id, node, crashes) {
             return;
         }
+
         if let Some((id, step, cut)) = step_of(self.scope(), world, event) {
             reduction.note_missing(MissingStep { id, node: node.clone(), crashes, step, cut });
         }
@@ -241,11 +256,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             let to = usize::from(to.0);
             crashed || to >= next.nodes.len() || !world.nodes[to].same(&next.nodes[to])
         };
-        let (before, mut key) = (dropped.len(), Operation::DropDead.on(&next.network));
+        let before = dropped.len();
+        let mut key = Operation::DropDead.on(&next.network);
+
         for sent in next.network.messages() {
             if !changed(sent.to) && (world.network.same(&next.network) || world.network.contains(sent)) {
                 continue;
             }
+
             match self.status(reducer, next, sent) {
                 MessageStatus::Dead => {
                     key = key.and(sent.serial());
@@ -253,18 +271,22 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }
                 MessageStatus::Alive => {}
                 MessageStatus::Unforeseen => {
-                    let (id, step) = (sent.to, Step::Message(sent.clone()));
-                    let (node, crashes) = (next.node(id).clone(), next.left.crashes.of(id));
+                    let id = sent.to;
+                    let step = Step::Message(sent.clone());
+                    let node = next.node(id).clone();
+                    let crashes = next.left.crashes.of(id);
                     if let Reducer::Graph(graph) = reducer {
                         graph.note_missing(MissingStep { id, node, crashes, step, cut: None });
                     }
                 }
             }
         }
+
         let dead = &dropped[before..];
         if dead.is_empty() {
             return;
         }
+
         next.network = self.interner.result(key).unwrap_or_else(|| {
             let mut network = Network::clone(&next.network);
             network.retain(|envelope| !dead.iter().any(|dead| dead.same(envelope)));
@@ -285,19 +307,23 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if dropped.is_empty() || TRYING.get() {
             return;
         }
+
         for envelope in dropped {
             let number = self.reducing.dropped.fetch_add(1, Relaxed);
             let odd = (envelope.digest() ^ next.ghost.digest()) as u64 ^ number;
             if number >= ALL_DROPS && !odd.is_multiple_of(256) {
                 continue;
             }
+
             self.reducing.tried.fetch_add(1, Relaxed);
             let mut network = Network::clone(&next.network);
             network.add(envelope.clone(), NetworkKind::Monotone);
+
             let whole = World { network: Shared::new(network), ..next.clone() };
             TRYING.set(true);
             let differs = catch_unwind(AssertUnwindSafe(|| self.differs(world, event, next, &whole)));
             TRYING.set(false);
+
             // Ignore a panicking claim here: it also panics in the search, which reports it.
             if let Ok(Some(reads)) = differs {
                 self.reducing.fail(format!(
@@ -326,6 +352,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if self.scope().clients.is_some() && self.asks(next) != self.asks(whole) {
             return Some("the choice of client requests".to_owned());
         }
+
         let differs = |claim: &&Claim<Self>| {
             claim.at_state(self, next) != claim.at_state(self, whole)
                 || claim.at_end(self, next) != claim.at_end(self, whole)

@@ -19,6 +19,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             NetworkKind::Monotone => false,
             NetworkKind::Lossy { drops, duplicates } => pick(drops, duplicates) > 0,
         };
+
         // A message that a partition or a failed link blocks may be lost, even without a budget for losses.
         let can_disconnect = scope.partitions.max(scope.links) > 0 && scope.network != NetworkKind::Monotone;
         // A crash breaks FIFO links, which then lose messages.
@@ -101,6 +102,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
                 "the default network may never deliver a message: liveness needs `.lossy` or `.fifo`";
             remarks.lines.push(advice.to_owned());
         }
+
         // Report unsent requests only after a complete search: a longer search might still send them.
         if complete && !remarks.again {
             remarks.lines.extend(self.sent_variants.line::<M::Request>());
@@ -209,7 +211,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// A failure message if a scripted request was never sent in this search or these random runs. It names the
     /// first such request, and counts the requests after it.
     fn unsent_request(&self) -> Option<String> {
-        let (scope, at) = (self.scope(), self.sent_requests.count());
+        let scope = self.scope();
+        let at = self.sent_requests.count();
         let request = short(scope.requests.get(at)?);
         let within =
             scope.bound.map_or_else(String::new, |(words, _)| format!(" within the bound `{words}`"));

@@ -47,11 +47,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             node::perform(self.scope(), &self.interner, id, Node::clone(node), step, writes, cut).finish(node)
         };
         let Some(steps) = &self.steps else { return Arc::new(compute()) };
+
         let key = match (step, cut) {
             (Step::Message(envelope), None) => delivery_key(node.digest(), envelope.digest(), writes),
             _ => digest(&(id, node, step, writes, cut)),
         };
         let Some(transition) = steps.get(key) else { return steps.keep(key, compute()) };
+
         if self.reducing.is_sampled(key) {
             self.reducing.compare(&transition, &compute(), step);
         }
@@ -71,6 +73,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let Some(steps) = self.steps.as_ref().filter(|_| envelope.is_numbered_densely()) else {
             return self.idle_delivery(world, envelope);
         };
+
         let writes = self.writes(world.left.crashes.of(id));
         let key = delivery_key(node.digest(), envelope.digest(), writes);
         let context = self.serial * 2 + u64::from(writes.now == Persistence::Atomic);
@@ -80,6 +83,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         {
             return is_idle;
         }
+
         let step = Step::Message(envelope.clone());
         let copy = match spare.take() {
             Some((of, copy)) if of == id => copy,
@@ -87,6 +91,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         };
         let stage = node::perform(self.scope(), &self.interner, id, copy, &step, writes, None);
         let is_idle = stage.is_idle(node);
+
         if is_idle {
             *spare = Some((id, stage.node));
         } else if let Some(cached) = steps.get(key) {
@@ -94,6 +99,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         } else {
             steps.keep(key, stage.finish(node));
         }
+
         match known {
             None => node.ignored.set(context, envelope.serial(), is_idle),
             Some(was_idle) if was_idle != is_idle => self.reducing.fail_determinism(&step),

@@ -48,13 +48,17 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
         let mut add = |part: Part, key: u128, renamed: &dyn Fn(&Renaming) -> u128| {
             let all = || members.iter().map(|ids| mix(part as u128, renamed(ids))).collect();
             let digests = self.orbits.digests.get_or(mix(part as u128, key), all);
-            sums.iter_mut().zip(digests.iter()).for_each(|(sum, digest)| *sum = sum.wrapping_add(*digest));
+            for (sum, digest) in sums.iter_mut().zip(digests.iter()) {
+                *sum = sum.wrapping_add(*digest);
+            }
         };
+
         for (id, node) in self.ids().zip(&world.nodes) {
             add(Part::Node, digest(&(id, node)), &|ids| {
                 digest(&(ids.of(id), node.renamed(self.scope(), ids)))
             });
         }
+
         for sent in world.network.messages() {
             add(Part::Message, sent.digest(), &|ids| digest(&sent.renamed::<M>(ids)));
         }
@@ -62,10 +66,12 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
         if !order.is_empty() {
             add(Part::Order, digest(order), &|ids| digest(&world.network.renamed_order(ids)));
         }
+
         add(Part::Ghost, world.ghost.digest(), &|ids| digest(&renamed_ghost::<M, G>(&world.ghost, ids)));
         if let Some(connections) = &world.connections {
             add(Part::Connections, connections.digest(), &|ids| digest(&connections.renamed(ids)));
         }
+
         let World { split, down, clocks, left, .. } = world;
         add(Part::Rest, digest(&(split, down, clocks, left)), &|ids| {
             let clocks = clocks.as_ref().map(|clocks| clocks.renamed(ids));
@@ -79,10 +85,12 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
         for (old, new) in ids.pairs() {
             nodes[usize::from(new.0)] = Shared::new(world.node(old).renamed(self.scope(), ids));
         }
+
         let mut network = Network::default();
         for sent in world.network.messages() {
             network.add(Shared::new(sent.renamed::<M>(ids)), self.scope().network);
         }
+
         network.order = world.network.renamed_order(ids);
         World {
             nodes,
@@ -106,6 +114,8 @@ fn renamed_ghost<M: Checkable, G: Ghost<M>>(ghost: &G, ids: &Renaming) -> G {
 fn renamed_left(left: RemainingBudgets, ids: &Renaming) -> RemainingBudgets {
     let Crashes::Foretold(before) = left.crashes else { return left };
     let mut after = before;
-    ids.pairs().for_each(|(old, new)| after[usize::from(new.0)] = before[usize::from(old.0)]);
+    for (old, new) in ids.pairs() {
+        after[usize::from(new.0)] = before[usize::from(old.0)];
+    }
     RemainingBudgets { crashes: Crashes::Foretold(after), ..left }
 }

@@ -40,6 +40,7 @@ impl<M: Machine, G> Scope<M, G> {
         if pace.is_none() && self.pace(kind).is_none() {
             return self;
         }
+
         let kind = digest(&kind);
         let paces = &mut self.streams.get_or_insert_with(Streams::none).paces;
         let own = paces.iter().position(|slot| slot.is_some_and(|(other, _)| other == kind));

@@ -71,10 +71,12 @@ impl SentVariants {
     }
 
     fn note_erased(&self, key: u128, json: &dyn Fn() -> serde_json::Result<Value>, reread: Reread) {
-        let (slot, tag) = (&self.recent[(key >> 64) as usize % SLOTS], key as u64 | 1);
+        let slot = &self.recent[(key >> 64) as usize % SLOTS];
+        let tag = key as u64 | 1;
         if slot.load(Relaxed) == tag {
             return;
         }
+
         slot.store(tag, Relaxed);
         let mut found = self.found();
         if found.known.len() >= MAX_KNOWN {
@@ -90,6 +92,7 @@ impl SentVariants {
         if !found.known.insert(digest(&("shape", shape(&json)))) {
             return;
         }
+
         found.is_opaque = count_names(&json) > MAX_NAMES || !matches!(quietly(|| reread(&json)), Ok(Ok(_)));
         let before = found.root.size();
         if !found.is_opaque {
@@ -102,7 +105,9 @@ impl SentVariants {
 
     /// Forgets all requests.
     pub(super) fn reset(&self) {
-        self.recent.iter().for_each(|slot| slot.store(0, Relaxed));
+        for slot in self.recent.iter() {
+            slot.store(0, Relaxed);
+        }
         *self.found() = Found::default();
     }
 
@@ -176,6 +181,7 @@ impl Request<'_> {
         if !names.iter().any(|known| known == name) {
             return None;
         }
+
         if !level.sent.contains_key(name) {
             // Serde lists aliases too. An alias is read as the variant that it stands for.
             for other in &names {
@@ -185,6 +191,7 @@ impl Request<'_> {
                 }
             }
         }
+
         level.names.extend(names);
         Some(level.sent.entry(name.to_owned()).or_default())
     }

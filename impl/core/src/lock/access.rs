@@ -54,7 +54,9 @@ pub(crate) fn expand_acl(acl: &Acl, identities: &[String]) -> Result<Acl, Error>
     if acl.len() == 1 && acl[0].to == Holder::Anyone {
         return Ok(acl.clone());
     }
-    let (mut grants, mut known) = (Vec::new(), BTreeSet::new());
+
+    let mut grants = Vec::new();
+    let mut known = BTreeSet::new();
     let mut seen = BTreeSet::new();
     for grant in acl.iter().filter(|grant| seen.insert(*grant)) {
         let named: Vec<Grant> = match &grant.to {
@@ -65,6 +67,7 @@ pub(crate) fn expand_acl(acl: &Acl, identities: &[String]) -> Result<Acl, Error>
             }
             Holder::Anyone | Holder::Digest(_) => vec![grant.clone()],
         };
+
         for grant in named {
             // Find duplicates with a set, because a quadratic scan of a long access list would stall the server.
             if known.insert(grant.clone()) {

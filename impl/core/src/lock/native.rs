@@ -140,12 +140,14 @@ impl Locks {
     /// Rebuilds the locks from snapshot pages; `None` if the pages are out of order or inconsistent.
     pub(super) fn restore(pages: Vec<Page<String, Lock>>) -> Option<Self> {
         let pages = pages.iter().map(|page| page.map(|lock| IndexedLock::from(lock.clone())));
-        let (locks, mut uses) = (Pages::restore(pages.collect())?, Pages::default());
+        let locks = Pages::restore(pages.collect())?;
+        let mut uses = Pages::default();
         for (name, lock) in Pages::<String, IndexedLock>::iter(&locks) {
             for session in lock.users() {
                 uses.insert(Use { session, name: name.clone() }, ());
             }
         }
+
         let locks = Locks { locks, uses };
         locks.consistent().ok().map(|()| locks)
     }
@@ -251,6 +253,7 @@ impl Locks {
         if share == 0 || share > capacity || !agrees || delay_ms > MAX_DELAY_MS {
             return LockReply::Unfit;
         }
+
         let join = |lock: &mut IndexedLock| lock.edit().join(now, session, demand);
         let known = self.locks.update_at(|other| other.as_str().cmp(name), join);
         let reply = known.unwrap_or_else(|| {
@@ -259,6 +262,7 @@ impl Locks {
             self.locks.insert(name.to_owned(), lock);
             reply
         });
+
         if reply != LockReply::Free {
             self.uses.insert(Use { session, name: name.to_owned() }, ());
         }
@@ -311,16 +315,20 @@ impl Locks {
     /// the lock if it is unused afterwards.
     fn leave(&mut self, now: Zxid, sessions: &[SessionId], name: &str, settled: &mut Vec<WaitOutcome>) {
         let grant = |lock: &mut IndexedLock| {
-            sessions.iter().for_each(|session| lock.edit().forget(*session));
+            for session in sessions.iter() {
+                lock.edit().forget(*session);
+            }
             lock.edit().grant(now, |session, token| {
                 settled.push(WaitOutcome { session, name: name.to_owned(), token });
             });
             lock.is_unused()
         };
+
         let order = |other: &String| other.as_str().cmp(name);
         if self.locks.update_at(order, grant) == Some(true) {
             self.locks.remove_at(order);
         }
+
         for session in sessions {
             self.uses.remove(&Use { session: *session, name: name.to_owned() });
         }
@@ -344,9 +352,11 @@ impl Locks {
     pub fn consistent(&self) -> Result<(), String> {
         let mut users = 0;
         for (name, lock) in self.locks.iter() {
-            let (taken, capacity) = (lock.taken(), u64::from(lock.capacity()));
+            let taken = lock.taken();
+            let capacity = u64::from(lock.capacity());
             let next = lock.waits().next().map_or(u64::MAX, |wait| u64::from(wait.demand.share));
             let is_used = taken > 0 && taken <= capacity && taken.saturating_add(next) > capacity;
+
             if !is_used {
                 return Err(format!(
                     "lock {name} is unused, overfull or grantable: {taken} of {capacity} taken, next wants {next}"
@@ -354,6 +364,7 @@ impl Locks {
             }
             users += lock.users().count();
         }
+
         let listed = self.uses.len();
         (users == listed).then_some(()).ok_or_else(|| {
             format!("the locks have {users} holders and waiters, but the index lists {listed}")

@@ -45,7 +45,8 @@ impl Tree {
     /// Collects strings for a reply, or fails if their total size exceeds `Limits::answer_bytes`.
     fn within_bounds<'t>(&self, texts: impl Iterator<Item = &'t str>) -> Result<Vec<String>, Error> {
         const LENGTH: usize = 4;
-        let (mut bytes_left, mut list) = (self.limits.answer_bytes as usize, Vec::new());
+        let mut bytes_left = self.limits.answer_bytes as usize;
+        let mut list = Vec::new();
         for text in texts {
             bytes_left = bytes_left.checked_sub(LENGTH + text.len()).ok_or(Error::MarshallingError)?;
             list.push(text.to_owned());

@@ -219,7 +219,8 @@ impl Replicated for Service {
     }
 
     fn apply_noting(&mut self, index: u64, entry: &Entry, events: &mut Vec<ServiceEvent>) -> ServiceOutput {
-        let (mut changes, mut settled) = (Vec::new(), Vec::new());
+        let mut changes = Vec::new();
+        let mut settled = Vec::new();
         let output = self.perform(index, entry, &mut changes, &mut settled);
         events.extend(changes.into_iter().map(|(change, acl)| ServiceEvent::Node(change, acl)));
         events.extend(settled.into_iter().map(ServiceEvent::Settled));
@@ -246,7 +247,8 @@ impl Replicated for Service {
     }
 
     fn restore(parts: &[ServiceChunk]) -> Option<Service> {
-        let (mut tree, mut locks) = (Vec::new(), Vec::new());
+        let mut tree = Vec::new();
+        let mut locks = Vec::new();
         for part in parts {
             match part {
                 ServiceChunk::Tree(chunk) if locks.is_empty() => tree.push(chunk.clone()),
@@ -254,7 +256,9 @@ impl Replicated for Service {
                 ServiceChunk::Locks(page) => locks.push(page.clone()),
             }
         }
-        let (tree, locks) = (Tree::restore(&tree)?, Locks::restore(locks)?);
+
+        let tree = Tree::restore(&tree)?;
+        let locks = Locks::restore(locks)?;
         let has_sessions = locks.users().all(|session| tree.session(session).is_some());
         has_sessions.then_some(Service { tree, locks })
     }

@@ -25,6 +25,7 @@ impl Tree {
         if session.password != *password {
             return Output::Refused(Error::AuthFailed);
         }
+
         let take_over = |session: &mut Session| {
             session.touches += 1;
             session.connection = session.connection.wrapping_add(1);
@@ -57,7 +58,8 @@ impl Tree {
         if reign <= self.reign {
             return Output::Void;
         }
-        (self.reign, self.leader) = (reign, Some(leader));
+        self.reign = reign;
+        self.leader = Some(leader);
         Output::Done
     }
 

@@ -46,7 +46,8 @@ impl Tree {
     /// damaged disk.
     pub(super) fn join(parts: &[Chunk]) -> Option<Tree> {
         let Some((Chunk::Head { reign, leader, limits }, rest)) = parts.split_first() else { return None };
-        let (mut sessions, mut nodes) = (Vec::new(), Vec::new());
+        let mut sessions = Vec::new();
+        let mut nodes = Vec::new();
         for part in rest {
             match part {
                 Chunk::Sessions(page) if nodes.is_empty() => sessions.push(page.clone()),
@@ -54,8 +55,12 @@ impl Tree {
                 Chunk::Head { .. } | Chunk::Sessions(_) => return None,
             }
         }
-        let (sessions, nodes) = (Pages::restore(sessions)?, Pages::restore(nodes)?);
-        let (mut ephemerals, mut passing) = (Pages::default(), Pages::default());
+
+        let sessions = Pages::restore(sessions)?;
+        let nodes = Pages::restore(nodes)?;
+        let mut ephemerals = Pages::default();
+        let mut passing = Pages::default();
+
         for (path, node) in Pages::iter(&nodes) {
             let node: &Node = node;
             if let Kind::Ephemeral(session) = node.kind {
@@ -65,6 +70,7 @@ impl Tree {
                 passing.insert(Path::clone(path), ());
             }
         }
+
         let tree =
             Tree { nodes, sessions, ephemerals, passing, reign: *reign, leader: *leader, limits: *limits };
         tree.consistent().ok().map(|()| tree)

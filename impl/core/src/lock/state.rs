@@ -181,6 +181,7 @@ impl Tree {
             Some(node) => Err(format!("{parent} records {} children but has {children}", node.children)),
             None => Err(format!("{parent} has children but does not exist")),
         };
+
         for (path, node) in self.nodes().filter(|(path, _)| path.as_str() != "/") {
             counted = match counted {
                 Some((parent, count)) if parent == path.parent() => Some((parent, count + 1)),
@@ -195,29 +196,34 @@ impl Tree {
                     format!("ephemeral node {path:?} has no open session, is not indexed or has children")
                 })?;
             }
+
             let is_listed = node.kind.is_reapable() == self.passing.contains(path);
             is_listed
                 .then_some(())
                 .ok_or_else(|| format!("{path:?} disagrees with the index of container and TTL nodes"))?;
         }
+
         if let Some((parent, count)) = counted {
             settle(parent, count)?;
         }
         let counts: u64 = self.nodes().map(|(_, node)| u64::from(node.children)).sum();
         (counts == settled).then_some(()).ok_or("a node records children but has none")?;
         for (id, session) in self.sessions() {
-            let (held, counted) = (self.ephemerals(id).count(), session.ephemerals as usize);
+            let held = self.ephemerals(id).count();
+            let counted = session.ephemerals as usize;
             let agree = held == counted && session.touches < COUNTER_LIMIT;
             agree
                 .then_some(())
                 .ok_or_else(|| format!("{id:?} records {counted} ephemeral nodes but has {held}"))?;
         }
+
         let held: u64 = self.sessions().map(|(_, session)| u64::from(session.ephemerals)).sum();
         let ephemerals = self.nodes().filter(|(_, node)| matches!(node.kind, Kind::Ephemeral(_))).count();
         let agree = held == ephemerals as u64 && ephemerals == self.ephemerals.len();
         agree
             .then_some(())
             .ok_or_else(|| format!("sessions record {held} ephemeral nodes but the tree has {ephemerals}"))?;
+
         let is_root = |node: &Node| node.kind == Kind::Persistent;
         let is_sound =
             self.node("/").is_some_and(is_root) && self.nodes().all(|(_, node)| node.births < COUNTER_LIMIT);

@@ -128,12 +128,14 @@ impl Watches {
         if own.is_empty() {
             self.own.remove(&watcher);
         }
+
         if let Some(here) = self.paths.get_mut(path) {
             here.remove(&(interest, watcher));
             if here.is_empty() {
                 self.paths.remove(path);
             }
         }
+
         self.below -= u32::from(was_there && interest == Interest::Below);
         was_there
     }
@@ -158,6 +160,7 @@ impl Watches {
         for (interest, watcher) in fired.into_iter().filter(|(interest, _)| !interest.is_lasting()) {
             self.disarm(watcher, path, interest);
         }
+
         let mut above = path;
         while self.below > 0 && above != "/" && Interest::Below.fires_on(change) {
             above = parent(above);
@@ -178,7 +181,8 @@ impl Watches {
     /// # Panics
     /// If the two indexes differ in their number of watches. The message gives both numbers.
     pub fn check_invariants(&self) {
-        let (by_path, by_watcher) = (self.paths.values().map(BTreeSet::len).sum::<usize>(), self.len());
+        let by_path = self.paths.values().map(BTreeSet::len).sum::<usize>();
+        let by_watcher = self.len();
         assert_eq!(by_path, by_watcher, "the indexes by path and by connection must hold the same watches");
     }
 }

@@ -78,7 +78,8 @@ impl Tree {
         operations: impl ExactSizeIterator<Item = &'o Operation>,
         changes: &mut Vec<Noted>,
     ) -> Result<Vec<Outcome>, (u32, Error)> {
-        let (mut undone, noted) = (Vec::new(), changes.len());
+        let mut undone = Vec::new();
+        let noted = changes.len();
         let mut outcomes = Vec::with_capacity(operations.len());
         for operation in operations {
             let undo = self.before(operation);
@@ -88,7 +89,9 @@ impl Tree {
                     outcomes.push(outcome);
                 }
                 Err(error) => {
-                    undone.into_iter().rev().for_each(|undo| self.undo(undo));
+                    for undo in undone.into_iter().rev() {
+                        self.undo(undo);
+                    }
                     changes.truncate(noted);
                     return Err((outcomes.len() as u32, error));
                 }
@@ -152,6 +155,7 @@ impl Tree {
                 self.check_acl_size(acl.iter())?;
                 caller.permit(&node.acl, Permissions::ADMIN)?;
                 is_version(node.acl_version, *expected)?;
+
                 let change = |node: &mut Node| {
                     node.acl = acl;
                     node.acl_version = node.acl_version.wrapping_add(1);
@@ -178,15 +182,18 @@ impl Tree {
         let is_valid = create.path.starts_with('/')
             && !matches!(create.lifetime, Lifetime::Ttl(ms) if !(1..=MAX_TTL_MS).contains(&ms));
         is_valid.then_some(()).ok_or(Error::BadArguments)?;
+
         let over = parent(&create.path);
         let acl = caller.resolve(&create.acl)?;
         let above = self.node(over).ok_or(Error::NoNode)?;
         caller.permit(&above.acl, Permissions::CREATE)?;
+
         let path = match create.sequential {
             true if above.births > MAX_SEQUENCE_NUMBER => return Err(Error::QuotaExceeded),
             true => format!("{}{:010}", create.path, above.births),
             false => create.path.clone(),
         };
+
         let path = Path::try_from(path)?;
         if self.node(path.as_str()).is_some() {
             return Err(Error::NodeExists);
@@ -194,10 +201,12 @@ impl Tree {
         if matches!(above.kind, Kind::Ephemeral(_)) {
             return Err(Error::NoChildrenForEphemerals);
         }
+
         let kind = Kind::of(create.lifetime, caller.session());
         self.check_acl_size(acl.iter())?;
         let acl = shared(acl, above);
         self.check_limits(&path, &create.data, kind)?;
+
         let node = Node::new(create.data.clone(), acl, kind, now.zxid, now.ms);
         let outcome = Outcome::Created { path: path.as_str().to_owned(), stat: node.stat() };
         changes.push((Change::Created(path.as_str().to_owned()), node.acl.clone()));
@@ -215,7 +224,9 @@ impl Tree {
     ) -> Result<Outcome, Error> {
         (data.len() <= self.limits.data_bytes as usize).then_some(()).ok_or(Error::QuotaExceeded)?;
         let change = |node: &mut Node| {
-            (node.data, node.changed, node.changed_ms) = (data.clone(), now.zxid, now.ms);
+            node.data = data.clone();
+            node.changed = now.zxid;
+            node.changed_ms = now.ms;
             node.version = node.version.wrapping_add(1);
             (node.stat(), node.acl.clone())
         };
@@ -267,6 +278,7 @@ impl Tree {
         if node.kind.is_reapable() {
             self.passing.remove(&path);
         }
+
         if let Kind::Ephemeral(session) = node.kind {
             self.ephemerals.remove(&Held { session, path: path.clone() });
             self.sessions.update(&session, |session| session.ephemerals -= 1);
@@ -307,7 +319,9 @@ impl Tree {
     /// Removes every ephemeral node of a session.
     pub(super) fn remove_ephemerals(&mut self, now: Zxid, session: SessionId, changes: &mut Vec<Noted>) {
         let paths: Vec<Path> = self.ephemerals(session).cloned().collect();
-        paths.iter().for_each(|path| self.remove(now, path.as_str(), changes));
+        for path in paths.iter() {
+            self.remove(now, path.as_str(), changes);
+        }
     }
 }
 

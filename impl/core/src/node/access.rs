@@ -125,10 +125,12 @@ impl Caller {
         if self.identities.contains(&identity) {
             return Ok(());
         }
+
         let is_valid = identity.digest().is_some_and(|id| is_digest(id) && id.len() <= MAX_IDENTITY_BYTES);
         if !is_valid || self.identities.len() > MAX_IDENTITIES {
             return Err(lock::Error::AuthFailed);
         }
+
         self.identities = self.identities.iter().cloned().chain([identity]).collect();
         Ok(())
     }

@@ -134,7 +134,9 @@ impl Edit {
             Edit::Retain(ids) => servers.retain(|id, _| ids.contains(id)),
             Edit::Replace { id, peer_addr, client_addr } => {
                 let server = servers.get_mut(id).ok_or(Refusal::Unknown(*id))?;
-                peer_addr.iter().for_each(|address| server.peer_addr.clone_from(address));
+                for address in peer_addr.iter() {
+                    server.peer_addr.clone_from(address);
+                }
                 server.client_addr = client_addr.clone().or(server.client_addr.take());
             }
             Edit::Expect(_) => {}
@@ -149,21 +151,28 @@ impl Membership {
         if edits.iter().any(|edit| matches!(edit, Edit::Expect(version) if *version != self.version)) {
             return Err(Refusal::Conflict);
         }
+
         let mut servers = self.members.iter().map(|it| (it.server.id, it.server.clone())).collect();
-        edits.iter().try_for_each(|edit| edit.apply(&mut servers))?;
+        for edit in edits.iter() {
+            edit.apply(&mut servers)?;
+        }
+
         let mut next = Membership { number: self.number + 1, members: Vec::new(), ..*self };
         for server in servers.into_values() {
             if let Some(other) = next.members.iter().find(|it| it.server.peer_addr == server.peer_addr) {
                 return Err(Refusal::SameAddress(other.server.id, server.id));
             }
+
             let old = self.by_id(server.id);
             let (node, disk) = old.map_or((NodeId(next.next_node), None), |old| (old.node, old.disk));
             if next.members.len() == Membership::MAX_MEMBERS || node.0 == Membership::MAX_NODES {
                 return Err(Refusal::TooMany);
             }
+
             next.next_node += u16::from(old.is_none());
             next.members.push(Member { server, node, disk });
         }
+
         next.members.sort_by_key(|member| !member.server.is_voter);
         if next.voters().next().is_some() { Ok(next) } else { Err(Refusal::NoVoter) }
     }

@@ -173,10 +173,12 @@ impl Weigh for Body {
         fn list<T>(items: &[T], weight: impl Fn(&T) -> u64) -> u64 {
             size_of_val(items) as u64 + items.iter().map(weight).sum::<u64>()
         }
+
         let outcome = |outcome: &Outcome| match outcome {
             Outcome::Created { path, .. } => path.weight(),
             Outcome::Deleted | Outcome::Set(_) | Outcome::Checked => 0,
         };
+
         match self {
             Body::Written(written) => outcome(written),
             Body::Multi(outcomes) => list(outcomes, outcome),

@@ -66,7 +66,8 @@ pub struct Limits {
 impl Default for Limits {
     /// The size of a request is limited by its frame, so the limits on bytes lie far above any frame.
     fn default() -> Limits {
-        let (bytes, count) = (1 << 30, u32::MAX);
+        let bytes = 1 << 30;
+        let count = u32::MAX;
         let tree = lock::Limits {
             path_bytes: bytes,
             data_bytes: bytes,
@@ -150,7 +151,10 @@ impl Config {
         if let Some((name, _)) = counts.into_iter().find(|(_, count)| *count == 0) {
             return Err(ConfigError::Zero(name));
         }
-        let (least, min, max) = (self.tick_ms.saturating_mul(4), self.min_session_ms, self.max_session_ms);
+
+        let least = self.tick_ms.saturating_mul(4);
+        let min = self.min_session_ms;
+        let max = self.max_session_ms;
         if min < least || max < min {
             return Err(ConfigError::SessionTimeouts { least, min, max });
         }

@@ -83,6 +83,7 @@ impl Checkpoint {
             snapshot: _,
             partial: _,
         } = log;
+
         let upto = log.snapshot_upto();
         Checkpoint {
             upto,
@@ -115,6 +116,7 @@ impl Checkpoint {
             snapshot: Some(Snapshot { upto: self.upto, chunks }),
             ..LogDurable::default()
         };
+
         log.log.cut(self.upto.0);
         for (first, ballot, values) in &self.runs {
             log.log.put(first.0, *ballot, values.clone());

@@ -77,6 +77,7 @@ impl Frontend {
         assert_eq!(self.leases.len(), self.clients.len(), "every connection has a deadline");
         let stranger = self.watches.watchers().find(|on| !self.clients.contains_key(on));
         assert_eq!(stranger, None, "a closed connection has watches");
+
         let sessions = self.clients.iter().filter_map(|(on, client)| Some((client.caller()?.session, *on)));
         let mut sessions: Vec<_> = sessions.collect();
         sessions.sort_unstable();
@@ -98,6 +99,7 @@ impl Node {
         if self.frontend.clients.contains_key(&on) {
             return self.close(on, effects);
         }
+
         request.timeout_ms =
             request.timeout_ms.max(self.config.min_session_ms).min(self.config.max_session_ms);
         let client = Client { phase: Phase::Held(request), begun: VecDeque::new(), held: VecDeque::new() };
@@ -110,7 +112,9 @@ impl Node {
 
     pub(super) fn propose_held_handshakes(&mut self) {
         let all: Vec<Connection> = self.frontend.clients.keys().copied().collect();
-        all.into_iter().for_each(|on| self.propose_handshake(on));
+        for on in all {
+            self.propose_handshake(on);
+        }
     }
 
     fn propose_handshake(&mut self, on: Connection) {
@@ -171,14 +175,17 @@ impl Node {
         let Some(client) = self.frontend.clients.get_mut(&on) else { return };
         let Phase::Proposed(request, proposed) = &client.phase else { return };
         let deadline = proposed + self.config.lease_ticks(timeout_ms);
+
         // A client that has seen more than this entry comes from another cluster, and its reads would go back.
         if deadline <= self.now || request.seen > self.state.zxid() {
             return self.close(on, effects);
         }
+
         let identities = request.ip.map(Identity::Ip).into_iter().collect();
         client.phase = Phase::Open(Caller { session, connection, identities });
         self.frontend.owners.insert(session, on);
         self.frontend.leases.set(on, deadline);
+
         // The client's first ping comes a third of the timeout after this reply, which may be late in the first lease.
         self.heartbeats.note_activity(session);
         effects.send(on.client, Message::Connected(on, ConnectResponse::Open { session, timeout_ms }));

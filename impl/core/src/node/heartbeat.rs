@@ -50,7 +50,8 @@ struct Round {
 
 impl Heartbeats {
     pub(super) fn start(&mut self) {
-        (self.is_started, self.is_wanted) = (true, true);
+        self.is_started = true;
+        self.is_wanted = true;
     }
 
     /// Ends the readiness of a node that is no longer a member.
@@ -94,14 +95,17 @@ impl Node {
             return;
         }
         let Some(leader) = self.state.leader() else { return };
+
         // A heartbeat may be lost, so a session that is still connected is reported until one of its heartbeats is confirmed.
         beats
             .active
             .retain(|session, first| *first == beats.next || self.frontend.owners.contains_key(session));
+
         let sessions: Batch<SessionId> = beats.active.keys().copied().collect();
         if beats.rounds.len() == MAX_ROUNDS {
             beats.rounds.pop_front();
         }
+
         let round = Round { number: beats.next, sent: self.now, sessions: sessions.clone(), confirmed: None };
         beats.rounds.push_back(round);
         let round =
@@ -129,11 +133,13 @@ impl Node {
 
     /// Lets the newest confirmation whose index is reached take effect. It stands for the earlier heartbeats too.
     pub(super) fn finish_rounds(&mut self, effects: &mut Effects<Node>) {
-        let (beats, applied) = (&mut self.heartbeats, self.state.applied());
+        let beats = &mut self.heartbeats;
+        let applied = self.state.applied();
         let is_reached = |round: &Round| round.confirmed.as_ref().is_some_and(|(index, _)| *index <= applied);
         let newest =
             beats.rounds.iter().rposition(is_reached).and_then(|at| beats.rounds.drain(..=at).next_back());
         let Some(Round { number, sent, sessions, confirmed: Some((_, ended)) }) = newest else { return };
+
         beats.active.retain(|_, first| *first > number);
         for session in sessions.iter() {
             // The leader keeps the order of the heartbeat, which is sorted.
@@ -142,10 +148,12 @@ impl Node {
                 Err(_) => self.renew_lease(*session, sent),
             }
         }
+
         while let Some((_, on)) = self.heartbeats.syncs.pop_front_if(|(first, _)| *first <= number) {
             self.reply_and_serve(on, super::Body::Done, effects);
             self.with_agent(effects, |agent, host| agent.confirm(on, host));
         }
+
         self.heartbeats.is_wanted |= self.heartbeats.rounds.is_empty() && !self.heartbeats.syncs.is_empty();
         let until = sent + u64::from(self.config.ready_ticks);
         if until > self.now && self.heartbeats.ready_until.replace(until).is_none() {

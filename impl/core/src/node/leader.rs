@@ -59,6 +59,7 @@ impl Node {
                 newest_rounds: BTreeMap::new(),
             });
         }
+
         if let Some(&Term { ballot, phase: Phase::Elected, .. }) = self.term.as_ref()
             && self.submit(EntryKind::Lead { ballot, limits: self.config.limits })
             && let Some(term) = &mut self.term
@@ -77,6 +78,7 @@ impl Node {
         let Proposal { proposer, sequence, .. } = proposal;
         let executed = self.state.next_sequence(proposer);
         let Some(term) = self.in_office() else { return };
+
         if term.next_commands.get(&proposer).copied().or(executed) == Some(sequence)
             && self.submit(EntryKind::Client { proposal, at_ms: self.clock_ms })
             && let Some(term) = &mut self.term
@@ -93,13 +95,16 @@ impl Node {
         if term.newest_rounds.get(&sender) >= Some(&round.number) {
             return;
         }
+
         term.newest_rounds.insert(sender, round.number);
         let (alive, ended): (Vec<_>, Vec<_>) =
             sessions.iter().partition(|id| term.sessions.get(id).is_some());
         let id = RequestId(term.next_request);
         term.next_request += 1;
         term.heartbeats.insert(id.0, (from, round, ended));
-        alive.into_iter().for_each(|session| self.extend(session));
+        for session in alive {
+            self.extend(session);
+        }
         self.replica.handle(Input::Request { id, request: paxos::Request::Confirm }, &mut self.from_log);
     }
 
@@ -132,6 +137,7 @@ impl Node {
             return self.take_office();
         }
         let Some(term) = self.in_office() else { return };
+
         match *applied {
             Applied::Attached { session, .. } => self.extend(session),
             Applied::Ended { session, is_gone, .. } => {
@@ -141,8 +147,11 @@ impl Node {
             }
             _ => {}
         }
+
         if self.state.tree().passing().next().is_some() {
-            changes.iter().for_each(|(change, _)| self.schedule_removal(change.path()));
+            for (change, _) in changes.iter() {
+                self.schedule_removal(change.path());
+            }
         }
     }
 
@@ -150,9 +159,14 @@ impl Node {
         let Some(term) = &mut self.term else { return };
         term.phase = Phase::Executed;
         term.unswept = self.state.ending().collect();
+
         let tree = self.state.tree().clone();
-        tree.sessions().for_each(|(session, _)| self.extend(session));
-        tree.passing().for_each(|path| self.schedule_removal(path.as_str()));
+        for (session, _) in tree.sessions() {
+            self.extend(session);
+        }
+        for path in tree.passing() {
+            self.schedule_removal(path.as_str());
+        }
         self.propose_sweeps();
     }
 
@@ -166,6 +180,7 @@ impl Node {
             _ => None,
         });
         let Some(term) = self.in_office() else { return };
+
         match due_ms {
             Some(due_ms) => term.nodes.set(path.to_owned(), due_ms),
             None => term.nodes.remove(path),
@@ -176,8 +191,8 @@ impl Node {
     pub(super) fn propose_due(&mut self) {
         self.follow_role();
         for _ in 0..self.config.reaps_per_tick {
-            let (has_expired, has_reaped) =
-                (self.propose_expiry().is_some(), self.propose_removal().is_some());
+            let has_expired = self.propose_expiry().is_some();
+            let has_reaped = self.propose_removal().is_some();
             if !has_expired && !has_reaped {
                 break;
             }
@@ -188,7 +203,8 @@ impl Node {
     fn propose_expiry(&mut self) -> Option<()> {
         let now = self.now;
         let term = self.in_office()?;
-        let (ballot, session) = (term.ballot, term.sessions.first_due(now)?);
+        let ballot = term.ballot;
+        let session = term.sessions.first_due(now)?;
         let connection = self.state.session(session)?.connection;
         self.submit(EntryKind::Expire { ballot, session, connection }).then_some(())?;
         self.in_office().map(|term| term.sessions.remove(&session))

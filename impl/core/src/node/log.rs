@@ -61,6 +61,7 @@ impl Node {
                     Effect::Publish(notice) => self.announce(notice, effects),
                 }
             }
+
             self.capture_if_due();
             if self.from_log.as_slice().is_empty() {
                 // Keeps the buffer.
@@ -104,7 +105,10 @@ impl Node {
         self.unsnapshotted += paxos::Config::SLOT + value.weight();
         let origin = self.settle_proposal();
         self.track(&applied, changes);
-        changes.drain(..).for_each(|(change, acl)| self.fire_watches(&change, &acl, effects));
+        for (change, acl) in changes.drain(..) {
+            self.fire_watches(&change, &acl, effects);
+        }
+
         match applied {
             Applied::Led(_) => self.meet_leader(),
             Applied::Ended { session, has_expired: true, .. } => effects.publish(Notice::Expired(session)),
@@ -131,7 +135,8 @@ impl Node {
     /// closed: its client reconnects, and sets its watches again.
     fn install(&mut self, effects: &mut Effects<Node>) {
         self.close_all(effects);
-        (self.capture, self.unsnapshotted) = (None, 0);
+        self.capture = None;
+        self.unsnapshotted = 0;
         match self.replica.durable().snapshot.as_ref().and_then(State::restore) {
             Some(state) => self.state = state,
             None => {
@@ -139,6 +144,7 @@ impl Node {
                 effects.publish(Notice::UnreadableSnapshot);
             }
         }
+
         while let Some(on) = self.settle_proposal() {
             self.with_agent(effects, |agent, host| agent.conclude(on, None, host));
         }
@@ -166,6 +172,7 @@ impl Node {
         let Some(mut capture) = self.capture.take_if(|capture| capture.state.applied() == upto) else {
             return;
         };
+
         let count = capture.state.chunks();
         for at in capture.next..count.min(capture.next.saturating_add(self.config.capture_chunks)) {
             if !self.replica.capture(upto, at, count, capture.state.chunk(at), &mut self.from_log) {
@@ -173,6 +180,7 @@ impl Node {
             }
             capture.next = at + 1;
         }
+
         if capture.next < count {
             self.capture = Some(capture);
             self.drain_log(effects);

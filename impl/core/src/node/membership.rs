@@ -106,6 +106,7 @@ impl Membership {
         let shows_clients = self.members.iter().all(|member| member.server.client_addr.is_some());
         let mut servers: Vec<&Server> = self.members.iter().map(|member| &member.server).collect();
         servers.sort();
+
         let line = |Server { id, is_voter, peer_addr, client_addr }: &Server| {
             let election_port = peer_addr.rsplit(':').next().unwrap_or_default();
             let role = if *is_voter { "participant" } else { "observer" };

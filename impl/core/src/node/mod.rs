@@ -145,6 +145,7 @@ impl Machine for Node {
         let state = log.snapshot.as_ref().map_or_else(|| Some(State::default()), State::restore);
         let proposer = ProposerId { node: id, disk: log.epoch, start: durable.starts() + 1 };
         let cluster = Cluster::new(durable.membership().cloned());
+
         Node {
             config: *config,
             replica: Replica::recover(&cluster.log(config), cluster.own_replica(config, id, &log), &log),
@@ -191,17 +192,21 @@ impl Machine for Node {
                 self.ask_log(paxos::Request::Stop);
             }
         }
+
         self.drain_log(effects);
         if self.has_failed {
             // A checkpoint of the unreadable snapshot would replace a sound disk.
             self.deferred = Effects::default();
             return;
         }
+
         self.advance_requests(effects);
         self.with_agent(effects, Agent::advance);
         self.send_heartbeat_if_wanted(effects);
         self.proposer.forward(self.state.leader(), &self.config, effects);
-        self.deferred.drain().for_each(|effect| effects.push(effect));
+        for effect in self.deferred.drain() {
+            effects.push(effect);
+        }
     }
 
     fn persist(durable: &mut Durable, write: &Write) {
@@ -210,7 +215,8 @@ impl Machine for Node {
 
     fn check_invariants(&self) {
         self.replica.check_invariants();
-        let (applied, chosen) = (self.state.applied(), self.replica.chosen());
+        let applied = self.state.applied();
+        let chosen = self.replica.chosen();
         assert!(self.has_failed || applied == chosen, "executed up to {applied}, but {chosen} is chosen");
         self.state.tree().check_invariants();
         self.frontend.check_invariants();
@@ -284,6 +290,7 @@ impl Node {
         self.propose_due();
         self.with_agent(effects, Agent::tick);
         self.tick_cluster(effects);
+
         // A new disk asks for admission when its election timer fires, which the heartbeats of a leader would put off for ever.
         if !self.replica.is_admitted() {
             self.replica.handle(Input::Timer(paxos::TimerKind::Election), &mut self.from_log);

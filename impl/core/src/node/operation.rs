@@ -30,7 +30,8 @@ impl Operation {
         sequential: bool,
     ) -> Self {
         let Some(path) = child_path(path) else { return Operation::invalid() };
-        let (is_null, data) = (data.is_none(), data.unwrap_or_else(empty));
+        let is_null = data.is_none();
+        let data = data.unwrap_or_else(empty);
         let create = Create { path, data, acl: stored_acl(acl), lifetime, sequential };
         Operation { inner: lock::Operation::Create(create), is_null }
     }
@@ -45,7 +46,8 @@ impl Operation {
 
     /// Replaces the data of a node.
     pub fn set(path: String, data: Option<Data>, expected: Option<i32>) -> Operation {
-        let (is_null, data) = (data.is_none(), data.unwrap_or_else(empty));
+        let is_null = data.is_none();
+        let data = data.unwrap_or_else(empty);
         Operation::at(path, is_null, |path| lock::Operation::Set { path, data, expected })
     }
 

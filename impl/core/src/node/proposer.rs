@@ -58,10 +58,12 @@ impl Proposer {
             if is_full && self.forwarded > 0 {
                 return;
             }
+
             let sequence = self.first + self.forwarded as u64;
             let proposal = Proposal { proposer: self.id, sequence, command: Arc::clone(command) };
             effects.send(leader, Peer::Forward(proposal).into());
-            (self.forwarded, self.forwarded_bytes) = (self.forwarded + 1, bytes);
+            self.forwarded = self.forwarded + 1;
+            self.forwarded_bytes = bytes;
         }
     }
 
@@ -70,19 +72,24 @@ impl Proposer {
         if self.first >= next {
             return None;
         }
+
         let (on, command) = self.pending.pop_front()?;
         self.first += 1;
         if self.forwarded > 0 {
             self.forwarded -= 1;
             self.forwarded_bytes -= command.weight();
         }
-        (self.stalled, self.retries) = (0, 0);
+
+        self.stalled = 0;
+        self.retries = 0;
         Some(on)
     }
 
     /// Makes [`Proposer::forward`] begin again with the oldest command.
     pub(super) fn rewind(&mut self) {
-        (self.forwarded, self.forwarded_bytes, self.stalled) = (0, 0, 0);
+        self.forwarded = 0;
+        self.forwarded_bytes = 0;
+        self.stalled = 0;
     }
 
     /// Retries if nothing was executed for long. Copies would keep a slow log slow, so the interval grows.

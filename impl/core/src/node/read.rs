@@ -52,7 +52,8 @@ impl State {
     }
 
     fn descendants(&self, path: &str) -> u32 {
-        let (mut count, mut open) = (0_u32, vec![path]);
+        let mut count = 0_u32;
+        let mut open = vec![path];
         while let Some(parent) = open.pop() {
             for (child, node) in self.tree.children(parent) {
                 count = count.saturating_add(1);

@@ -42,14 +42,16 @@ impl Node {
     pub(super) fn tick_read_only(&mut self, effects: &mut Effects<Node>) {
         if self.is_read_only() {
             self.replica.record_chosen(&mut self.from_log);
-            self.connections_in(|phase| matches!(phase, Phase::Held(_)))
-                .for_each(|on| self.open_read_only(on, effects));
+            for on in self.connections_in(|phase| matches!(phase, Phase::Held(_))) {
+                self.open_read_only(on, effects);
+            }
         }
     }
 
     pub(super) fn close_read_only(&mut self, effects: &mut Effects<Node>) {
-        self.connections_in(|phase| matches!(phase, Phase::ReadOnly(..)))
-            .for_each(|on| self.close(on, effects));
+        for on in self.connections_in(|phase| matches!(phase, Phase::ReadOnly(..))) {
+            self.close(on, effects);
+        }
     }
 
     fn connections_in(&self, is_wanted: fn(&Phase) -> bool) -> std::vec::IntoIter<Connection> {
@@ -65,12 +67,14 @@ impl Node {
         else {
             return;
         };
+
         let local = local_session(&password);
         let session = session.unwrap_or(local);
         let is_known = self.state.session(session).is_some_and(|known| known.password == password);
         if seen > self.state.zxid() || !(is_known || session == local) {
             return;
         }
+
         let caller =
             Caller { session, connection: 0, identities: ip.map(Identity::Ip).into_iter().collect() };
         let idle_ticks = self.config.expiry_ticks(timeout_ms);

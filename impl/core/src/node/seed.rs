@@ -70,14 +70,18 @@ impl Seed {
         let mut state = State::after_first_slot(Zxid(zxid.ok_or(SeedError::Jump)?));
         let reserved = state.tree.nodes().map(|(path, node)| (path.clone(), node.clone(), false));
         let mut all: Vec<_> = all.into_iter().chain(reserved).collect();
+
         // Parents come before their children, and the initial nodes only fill gaps.
         all.sort_by(|a, b| a.0.cmp(&b.0));
         all.dedup_by(|a, b| a.0 == b.0);
-        let (mut nodes, [_, config, _]) = (Pages::default(), RESERVED);
+
+        let mut nodes = Pages::default();
+        let [_, config, _] = RESERVED;
         for (path, mut node, is_null) in all {
             if node.created.max(node.changed).max(node.children_changed) > last {
                 return Err(SeedError::Ahead(path));
             }
+
             let is_kept = !matches!(node.kind, Kind::Ephemeral(_));
             let count = |parent: &mut lock::Node| match is_kept {
                 true => parent.children += 1,
@@ -88,15 +92,18 @@ impl Seed {
             {
                 return Err(SeedError::Orphan(path));
             }
+
             if path.as_str() == config {
                 node.data = Vec::new().into();
             } else if is_kept && is_null {
                 state.null_data.insert(path.clone(), ());
             }
+
             if is_kept {
                 nodes.insert(path, lock::Node { children: 0, ..node });
             }
         }
+
         let pages = (0..nodes.pages()).filter_map(|at| nodes.page(at)).map(lock::Chunk::Nodes);
         let chunks: Vec<_> = std::iter::once(Tree::chunk(&state.tree, 0)).chain(pages).collect();
         state.tree = Tree::restore(&chunks).ok_or(SeedError::Invalid)?;
@@ -113,7 +120,8 @@ impl Seed {
     /// # Panics
     /// If `epoch` is 0.
     pub fn records(&self, epoch: u64) -> (Vec<Write>, Write) {
-        let (upto, of) = (self.0.applied(), self.0.chunks());
+        let upto = self.0.applied();
+        let of = self.0.chunks();
         let mut disk = paxos::Durable::blank(epoch);
         let chunks = (0..of).map(|at| paxos::Write::Chunk { upto, at, of, chunk: self.0.chunk(at) });
         let chunks = chunks.inspect(|chunk| disk.apply(chunk)).map(Write::Log).collect();

@@ -45,6 +45,7 @@ impl Node {
                 return self.reply(on, xid, Body::Done, effects);
             }
         }
+
         if let Phase::ReadOnly(_, idle_ticks) = client.phase {
             self.frontend.leases.set(on, self.now + idle_ticks);
         }
@@ -68,6 +69,7 @@ impl Node {
                 self.serve_locally(on, xid, request, effects);
                 continue;
             }
+
             let may_begin = client.may_begin();
             let Some((xid, request)) = client.held.pop_front_if(|_| may_begin) else { return };
             let (step, command) = match request {
@@ -91,6 +93,7 @@ impl Node {
                 }
                 local => (Step::Local(local), None),
             };
+
             client.begun.push_back((xid, step));
             if let Some(command) = command {
                 self.proposer.propose(on, command);
@@ -126,6 +129,7 @@ impl Node {
         else {
             return;
         };
+
         let body = match request {
             ClientRequest::Read { read, path, watch } => {
                 let result = self.state.read(caller, read, &path);
@@ -167,6 +171,7 @@ impl Node {
                 unreachable!("`serve` begins these as other steps")
             }
         };
+
         let is_fatal = matches!(body, Body::Refused(error) if error.is_fatal());
         self.reply(on, xid, body, effects);
         if is_fatal {

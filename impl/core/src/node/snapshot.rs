@@ -60,6 +60,7 @@ impl State {
             return Chunk(ChunkKind::Catalog(Catalog::chunk(&self.catalog, at)));
         }
         let Some(at) = at.checked_sub(1) else { return Chunk(ChunkKind::Head(Arc::new(self.head.clone()))) };
+
         let page = at.checked_sub(Tree::chunks(&self.tree)).and_then(|at| self.null_data.page(at as usize));
         Chunk(page.map_or_else(|| ChunkKind::Tree(Tree::chunk(&self.tree, at)), ChunkKind::NullData))
     }
@@ -67,7 +68,10 @@ impl State {
     /// The state of a snapshot; `None` if its chunks are incomplete or contradict each other.
     pub(super) fn restore(snapshot: &Snapshot<Chunk>) -> Option<State> {
         let (Chunk(ChunkKind::Head(head)), rest) = snapshot.chunks.split_first()? else { return None };
-        let (mut tree, mut null_data, mut catalog) = (Vec::new(), Vec::new(), Vec::new());
+        let mut tree = Vec::new();
+        let mut null_data = Vec::new();
+        let mut catalog = Vec::new();
+
         for Chunk(chunk) in rest {
             match chunk {
                 ChunkKind::Head(_) => return None,
@@ -77,6 +81,7 @@ impl State {
                 ChunkKind::Membership(_) => {}
             }
         }
+
         let state = State {
             head: Head::clone(head),
             tree: Tree::restore(&tree)?,

@@ -69,14 +69,18 @@ pub(super) enum Applied {
 /// The state before the first entry. It is part of the stored format, because every log without a snapshot is replayed from it.
 impl Default for State {
     fn default() -> State {
-        let (mut tree, limits) = (Tree::default(), Limits::default());
+        let mut tree = Tree::default();
+        let limits = Limits::default();
         tree.set_limits(limits.tree);
+
         let read_only = vec![Grant { to: Holder::Anyone, permissions: Permissions::READ }];
         let [zookeeper, config, quota] = RESERVED;
         tree.preinstall(zookeeper, Grant::open(), 0);
+
         // This version of the access list is what ZooKeeper shows.
         tree.preinstall(config, read_only.into(), -1);
         tree.preinstall(quota, Grant::open(), 0);
+
         let head = Head {
             applied: Slot(0),
             configuration: 0,
@@ -94,7 +98,8 @@ impl State {
     /// The initial state after one slot, which has this zxid. A node with an empty log lags behind it, and so receives it as a snapshot.
     pub(super) fn after_first_slot(zxid: Zxid) -> State {
         let mut state = State::default();
-        (state.head.applied, state.head.zxid_offset) = (Slot(1), zxid.0 - 1);
+        state.head.applied = Slot(1);
+        state.head.zxid_offset = zxid.0 - 1;
         state
     }
 
@@ -170,7 +175,8 @@ impl State {
         match entry {
             EntryKind::Client { proposal, at_ms } => self.execute_in_order(proposal, *at_ms, changes),
             EntryKind::Lead { ballot, limits } if *ballot > self.head.ballot => {
-                (self.head.ballot, self.head.sweep) = (*ballot, limits.sweep);
+                self.head.ballot = *ballot;
+                self.head.sweep = limits.sweep;
                 self.tree.set_limits(limits.tree);
                 Applied::Led(*ballot)
             }
@@ -196,6 +202,7 @@ impl State {
         if self.next_sequence(*proposer) != Some(*sequence) {
             return Applied::Nothing;
         }
+
         self.head
             .proposers
             .insert((proposer.node, proposer.disk), (proposer.start, sequence.saturating_add(1)));
@@ -255,15 +262,18 @@ impl State {
 
     /// Executes a stop entry: shows the new members in the tree, and takes the removed ones out of the catalog.
     fn reconfigure(&mut self, next: Membership, now: Moment, changes: &mut Vec<Noted>) -> Applied {
-        (self.head.configuration, self.head.ballot) = (next.number, Ballot::ZERO);
+        self.head.configuration = next.number;
+        self.head.ballot = Ballot::ZERO;
         let operation = Operation::set(CONFIG.to_owned(), Some(next.text().into_bytes().into()), None);
         if let Ok(outcome) = self.tree.perform(now, &Caller::server(), &operation.inner, changes) {
             self.note_null(&operation, &outcome);
         }
+
         let mut departures = Vec::new();
         for node in (0..next.next_node).map(NodeId).filter(|node| next.has_removed(*node)) {
             self.catalog.remove_server(now.zxid.0, node, &mut departures);
         }
+
         self.membership = Some(Arc::new(next));
         Applied::Catalog(Ok(Vec::new()), departures)
     }
@@ -283,10 +293,9 @@ impl State {
     ) -> Body {
         match self.tree.perform_all(now, caller, operations.iter().map(Operation::on_tree), changes) {
             Ok(outcomes) => {
-                operations
-                    .iter()
-                    .zip(&outcomes)
-                    .for_each(|(operation, outcome)| self.note_null(operation, outcome));
+                for (operation, outcome) in operations.iter().zip(&outcomes) {
+                    self.note_null(operation, outcome);
+                }
                 Body::Multi(outcomes)
             }
             Err((at, error)) => Body::MultiFailed(at, error.into()),
@@ -295,9 +304,13 @@ impl State {
 
     /// Ends a session, and removes as many of its ephemeral nodes as one entry may.
     fn end(&mut self, session: SessionId, has_expired: bool, changes: &mut Vec<Noted>) -> Applied {
-        let (zxid, limit) = (self.zxid(), self.head.sweep.max(1) as usize);
+        let zxid = self.zxid();
+        let limit = self.head.sweep.max(1) as usize;
         let paths: Vec<Path> = self.tree.ephemerals(session).take(limit).cloned().collect();
-        paths.iter().for_each(|path| self.tree.remove(zxid, path.as_str(), changes));
+        for path in paths.iter() {
+            self.tree.remove(zxid, path.as_str(), changes);
+        }
+
         self.forget_deleted(changes);
         let is_gone = self.tree.ephemerals(session).next().is_none();
         if is_gone {
@@ -316,6 +329,7 @@ impl State {
             | (lock::Operation::Set { path, .. } | lock::Operation::Delete { path, .. }, _) => path,
             _ => return,
         };
+
         if !operation.is_null {
             self.null_data.remove_at(|other| other.order(path));
         } else if let Ok(path) = Path::try_from(path.clone()) {

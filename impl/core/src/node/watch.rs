@@ -59,7 +59,9 @@ impl Node {
                     return error.into();
                 }
             } else if tree.node(path).is_none_or(|node| self.may_read(on, &node.acl)) {
-                changes.into_iter().for_each(|change| effects.send(on.client, Message::Event(on, change)));
+                for change in changes {
+                    effects.send(on.client, Message::Event(on, change));
+                }
             }
         }
         Body::Done
@@ -75,6 +77,7 @@ impl Node {
             WatchKind::Persistent => &[Lasting],
             WatchKind::Recursive => &[Below],
         };
+
         let watches = &mut self.frontend.watches;
         let mut is_found = false;
         for interest in interests {

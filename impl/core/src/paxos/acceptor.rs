@@ -28,10 +28,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.needs_catch_up(from) {
             return self.send_catch_up(ballot.node, from, effects);
         }
+
         if ballot > self.promised() {
             self.yield_to(ballot, effects);
             self.write(Write::Promise(ballot), effects);
         }
+
         // A report may take many messages. Restart the election timer, so that the candidate has time to finish.
         self.await_leader(effects);
         let (accepted, more) = self.report(from);
@@ -43,8 +45,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Builds the contents of a promise: the accepted entries from slot `from` on, as many as fit into a message. Also
     /// returns whether more entries follow. The list has at least one entry if any exists, and never ends in `None`.
     fn report(&self, from: Slot) -> (Vec<Option<Entry<C>>>, bool) {
-        let (count, bytes) = (self.config.chunk.max(1) as usize, u64::from(self.config.message_bytes));
-        let (mut accepted, mut weight, mut has_any) = (Vec::new(), 0, false);
+        let count = self.config.chunk.max(1) as usize;
+        let bytes = u64::from(self.config.message_bytes);
+        let mut accepted = Vec::new();
+        let mut weight = 0;
+        let mut has_any = false;
+
         for (_, held) in self.durable.log.iter_from(from.0) {
             let more = held.map_or(0, |(_, value)| value.weight());
             let is_heavy = bytes > 0 && weight > 0 && weight + more > bytes;
@@ -55,6 +61,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             has_any |= held.is_some();
             accepted.push(held.map(|(ballot, value)| Entry { ballot, value: value.clone() }));
         }
+
         while accepted.pop_if(|held| held.is_none()).is_some() {}
         let more = from.after(accepted.len()) < self.durable.end();
         (accepted, more)
@@ -76,18 +83,22 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if ballot < self.promised() {
             return self.reject(ballot.node, effects);
         }
+
         let end = first.after(values.len());
         if end > self.durable.end().max(self.chosen()).after(self.config.reach as usize) {
             return;
         }
+
         if ballot > self.promised() {
             self.yield_to(ballot, effects);
         }
         self.note_leader();
+
         let open = first.max(self.chosen().min(end));
         let is_new = ballot > self.promised()
             || end > self.durable.end()
             || self.durable.voted_upto(ballot, open) < end;
+
         if open < end && is_new {
             let values =
                 if open == first { values } else { values.part(open.since(first) as usize..values.len()) };
@@ -95,6 +106,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         } else if ballot > self.promised() {
             self.write(Write::Promise(ballot), effects);
         }
+
         let upto = self.extend_acknowledged(ballot, floor, end);
         self.learn_from_votes(ballot, chosen, effects);
         if upto > floor {
@@ -152,6 +164,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if let Role::Follower = role {
             return;
         }
+
         self.await_leader(effects);
         effects.publish(Notice::Role(ReplicaRole::Follower));
         if let Role::Leader(leader) = role {
@@ -160,6 +173,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             for read in leader.reads.waiting {
                 effects.reply(read.id, Response::NotLeader { leader: successor });
             }
+
             if let Some(id) = leader.transfer.and_then(|transfer| transfer.id) {
                 effects.reply(id, Response::Transferred { leader: successor });
             }

@@ -29,9 +29,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.is_admitted() || self.is_observer() {
             return;
         }
+
         self.await_leader(effects);
         let epoch = self.durable.epoch;
-        self.peers().for_each(|peer| effects.send(peer, Message::Introduce { epoch }));
+        for peer in self.peers() {
+            effects.send(peer, Message::Introduce { epoch });
+        }
         self.admit_if_known(effects);
     }
 
@@ -52,6 +55,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.is_admitted() {
             return;
         }
+
         if epoch == self.durable.epoch {
             self.known_by.add(from);
             self.admit_if_known(effects);

@@ -64,6 +64,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             self.lonely = self.config.pre_vote;
             return;
         }
+
         self.give_up_transfer(effects);
         self.await_answers(effects);
     }

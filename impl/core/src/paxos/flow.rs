@@ -29,18 +29,24 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Allows catch-up messages to be sent again, because they may have been lost.
     pub(super) fn forget_catch_ups(&mut self) {
         if let Role::Leader(leader) = &mut self.role {
-            leader.peers.iter_mut().for_each(|progress| progress.taught = None);
+            for progress in leader.peers.iter_mut() {
+                progress.taught = None;
+            }
         }
     }
 
     /// Sends a proposal to each other replica that has space in its flow-control window.
     pub(super) fn send_to_peers(&mut self, proposal: &Proposal<C>, effects: &mut Effects<Self>) {
-        let (peers, window) = (self.peers(), self.config.peer_window);
+        let peers = self.peers();
+        let window = self.config.peer_window;
         if window == 0 {
             return peers.for_each(|peer| effects.send(peer, proposal.message()));
         }
-        let (first, end) = (proposal.first, proposal.first.after(proposal.values.len()));
+
+        let first = proposal.first;
+        let end = proposal.first.after(proposal.values.len());
         let Role::Leader(leader) = &mut self.role else { return };
+
         for peer in peers {
             let progress = &mut leader.peers[usize::from(peer.0)];
             if progress.sent == first && progress.admits(end, window) {
@@ -69,6 +75,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let Some(progress) = leader.peers.get_mut(usize::from(member.0)).filter(|_| upto <= next) else {
             return;
         };
+
         progress.quiet &= upto <= progress.matched;
         progress.matched = progress.matched.max(upto);
         progress.sent = progress.sent.max(upto);
@@ -81,17 +88,23 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Sends a peer up to `limit` of the proposals not yet sent to it, as far as its window allows. Sends
     /// nothing if the peer needs compacted slots, because it must get those as a snapshot.
     fn send_backlog(&mut self, peer: NodeId, limit: usize, effects: &mut Effects<Self>) {
-        let (ballot, chosen, window) = (self.promised(), self.chosen(), self.config.peer_window);
+        let ballot = self.promised();
+        let chosen = self.chosen();
+        let window = self.config.peer_window;
         let Role::Leader(Leader { floor, next, peers, .. }) = &mut self.role else { return };
+
         let progress = &mut peers[usize::from(peer.0)];
         if progress.sent.0 < self.durable.log.offset() {
             return;
         }
+
         for run in self.durable.log.runs(progress.sent.0..next.0).take(limit) {
-            let (first, end) = (Slot(run.first), Slot(run.end()));
+            let first = Slot(run.first);
+            let end = Slot(run.end());
             if !progress.admits(end, window) {
                 return;
             }
+
             progress.sent = end;
             let chosen = chosen.min(end);
             let proposal = Proposal { ballot, floor: *floor, first, values: run.values, chosen };
@@ -102,13 +115,15 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Handles the resend timer. Each peer that has made no progress since the last expiry is sent its first
     /// unacknowledged proposal again. The peer also gets a `Commit`, which makes it request any missing chosen slots.
     pub(super) fn resend_within_windows(&mut self, effects: &mut Effects<Self>) {
-        let (ballot, chosen) = (self.promised(), self.chosen());
+        let ballot = self.promised();
+        let chosen = self.chosen();
         self.forget_catch_ups();
         for peer in self.peers() {
             let Role::Leader(leader) = &mut self.role else { return };
             let next = leader.next;
             let progress = &mut leader.peers[usize::from(peer.0)];
             let was_quiet = std::mem::replace(&mut progress.quiet, true);
+
             if was_quiet && progress.matched < next {
                 progress.sent = progress.matched;
                 effects.send(peer, Message::Commit { ballot, chosen });
@@ -122,6 +137,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.config.observers == 0 {
             return;
         }
+
         let mut first = first;
         while first < self.chosen() {
             let entries = self.catch_up_entries(first);
@@ -137,8 +153,10 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Sends these chosen entries to the observers in one `Learn`. The message reports no later slots as
     /// chosen, so that observers do not request entries that will be pushed anyway.
     fn push_entries(&mut self, first: Slot, entries: &Batch<Entry<C>>, effects: &mut Effects<Self>) {
-        let (window, upto) = (self.config.peer_window, first.after(entries.len()));
+        let window = self.config.peer_window;
+        let upto = first.after(entries.len());
         let Role::Leader(leader) = &mut self.role else { return };
+
         for observer in self.config.members().observers() {
             if let Some(progress) = leader.peers.get_mut(usize::from(observer.0)) {
                 if progress.sent != first || !progress.admits(upto, window) {

@@ -155,6 +155,7 @@ impl<A: Replicated> Machine for Forwarder<A> {
                 // If the oldest command has completed, the log is making progress, so no command needs a retry.
                 let is_stuck = self.session.is_none() || oldest == asked.oldest;
                 let fruitless = if is_stuck { asked.fruitless.checked_add(1).unwrap_or(8) } else { 0 };
+
                 // Back off exponentially, because resending everything in flight would further load a slow log.
                 let retries = is_stuck && (fruitless.is_power_of_two() || fruitless.is_multiple_of(8));
                 self.asked = match retries {
@@ -203,21 +204,25 @@ impl<A: Replicated> Forwarder<A> {
     /// Sends the leader the next unsent request: first the request to open a session, then commands up to the
     /// pipeline limit. Returns whether there may be more to send.
     fn forward_next(&mut self, effects: &mut Effects<Self>) -> bool {
-        let (own, leader) = (self.server.replica().id(), self.server.replica().leader());
+        let own = self.server.replica().id();
+        let leader = self.server.replica().leader();
         if leader != self.asked.leader {
             // The leader has changed, so every request must be sent again.
             let Asked { is_timed, oldest, .. } = self.asked;
             self.asked = Asked { leader, is_timed, oldest, ..Asked::default() };
         }
+
         let (Some(leader), Some(name), Some((oldest, _))) =
             (leader, self.name, self.pending.first_key_value())
         else {
             return false;
         };
+
         if !std::mem::replace(&mut self.asked.is_timed, true) {
             self.asked.oldest = Some(*oldest);
             effects.set_timer(Timer::Retry);
         }
+
         let Some(client) = self.session else {
             match std::mem::replace(&mut self.asked.session, true) {
                 true => return false,
@@ -226,10 +231,13 @@ impl<A: Replicated> Forwarder<A> {
             }
             return leader == own;
         };
-        let (oldest, pipeline) = (*oldest, self.server.clients().limits().pipeline);
+
+        let oldest = *oldest;
+        let pipeline = self.server.clients().limits().pipeline;
         let first = self.asked.commands.max(oldest);
         let next = self.pending.range(first..oldest + u64::from(pipeline)).next();
         let Some((number, Pending { command, .. })) = next else { return false };
+
         let stamp = CommandId { client, sequence: Sequence(*number), acknowledged: Sequence(oldest) };
         let command = command.clone();
         self.asked.commands = number + 1;
@@ -272,10 +280,13 @@ impl<A: Replicated> Forwarder<A> {
                 Effect::Publish(notice) => {
                     let settled = self.settled(&notice);
                     effects.publish(notice);
-                    settled.into_iter().for_each(|(id, response)| effects.reply(id, response));
+                    for (id, response) in settled {
+                        effects.reply(id, response);
+                    }
                 }
             }
         }
+
         if self.pending.is_empty() && std::mem::take(&mut self.asked.is_timed) {
             self.asked.fruitless = 0;
             effects.cancel_timer(Timer::Retry);
@@ -288,6 +299,7 @@ impl<A: Replicated> Forwarder<A> {
         if self.server.is_blind() {
             return Vec::new();
         }
+
         match notice {
             Notice::Log(message::Notice::Chosen { first, values }) => {
                 let own = |(at, value): (u64, &Value<Command<A::Command>>)| match value {
@@ -296,9 +308,11 @@ impl<A: Replicated> Forwarder<A> {
                     }
                     _ => None,
                 };
+
                 let own: Vec<(u64, u64)> = (first.0..).zip(values.iter()).filter_map(own).collect();
                 let settled: Vec<_> =
                     own.iter().filter_map(|(number, at)| self.settle(*number, *at)).collect();
+
                 // If one of this server's commands was chosen but not executed, its session has been evicted.
                 let is_refused = own.iter().any(|(number, _)| self.pending.contains_key(number));
                 if is_refused && !self.is_known() { self.refuse() } else { settled }
@@ -334,7 +348,8 @@ impl<A: Replicated> Forwarder<A> {
 
     /// Fails all pending commands, because the session was evicted. The next command opens a new session.
     fn refuse(&mut self) -> Vec<(RequestId, Execution<A::Output>)> {
-        (self.session, self.asked.session) = (None, false);
+        self.session = None;
+        self.asked.session = false;
         let pending = std::mem::take(&mut self.pending);
         pending.into_values().map(|pending| (pending.id, Execution::Refused)).collect()
     }

@@ -33,7 +33,9 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if let Some(transfer) = &leader.transfer {
             return Err(Response::NotLeader { leader: transfer.to });
         }
-        let (config, waiting) = (&self.config, leader.queue.len());
+
+        let config = &self.config;
+        let waiting = leader.queue.len();
         let is_heavy = config.queue_bytes > 0 && leader.weight + weight > u64::from(config.queue_bytes);
         let is_full = waiting >= config.queue as usize || is_heavy;
         if is_full && (waiting > 0 || self.free_slots() == 0) {
@@ -52,6 +54,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return self.propose_one(Value::Command(command), effects);
         }
         let Replica { config, role: Role::Leader(leader), .. } = self else { return };
+
         leader.weight += command.weight();
         push_in_place(&mut leader.queue, || Value::Noop, Value::Command(command));
         let is_heavy = config.message_bytes > 0 && leader.weight >= u64::from(config.message_bytes);
@@ -96,7 +99,9 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         // Usually all values fit into one `Accept`, so `more` stays empty and does not allocate.
         let more: Vec<_> = iter::from_fn(|| self.send_next(&mut values, effects)).collect();
         self.accept(first, effects);
-        more.into_iter().for_each(|proposal| self.accept(proposal, effects));
+        for proposal in more {
+            self.accept(proposal, effects);
+        }
     }
 
     /// Sends the peers as many of these values as fit into one `Accept`. `None` if no values are left.
@@ -116,7 +121,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// How many of these values fit into one `Accept`: at least one, unless `values` is empty.
     fn fitting(&self, values: &[Value<C>]) -> usize {
-        let (count, bytes) = (self.config.batch.max(1) as usize, u64::from(self.config.message_bytes));
+        let count = self.config.batch.max(1) as usize;
+        let bytes = u64::from(self.config.message_bytes);
         let values = &values[..count.min(values.len())];
         let weighed = values.iter().scan(0, |sum, value| {
             *sum += value.weight();
@@ -128,10 +134,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// Assigns the next slots to these values, which must not be empty. `None` if this replica does not lead.
     fn next_proposal(&mut self, values: impl Iterator<Item = Value<C>>) -> Option<Proposal<C>> {
-        let (ballot, chosen) = (self.promised(), self.chosen());
+        let ballot = self.promised();
+        let chosen = self.chosen();
         let Role::Leader(leader) = &mut self.role else { return None };
         let values: Batch<_> = values.collect();
-        let (floor, first) = (leader.floor, leader.next);
+        let floor = leader.floor;
+        let first = leader.next;
         leader.next = first.after(values.len());
         Some(Proposal { ballot, floor, first, values, chosen })
     }
@@ -139,15 +147,18 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Handles `Message::Accepted`. For every slot before `upto`, replica `from` has a value on disk that it either
     /// voted for at this ballot or knows to be chosen. A slot is chosen once a quorum has voted for it at this ballot.
     pub(super) fn accepted(&mut self, from: NodeId, ballot: Ballot, upto: Slot, effects: &mut Effects<Self>) {
-        let (promised, chosen) = (self.promised(), self.chosen());
+        let promised = self.promised();
+        let chosen = self.chosen();
         let Some(leader) = self.leading() else { return };
         if ballot != promised || upto > leader.next {
             return;
         }
+
         self.note_answer(from, ballot);
         if upto > chosen {
             self.count_vote(from, upto, effects);
         }
+
         if self.config.peer_window > 0 {
             let had_room = self.free_slots() > 0;
             self.note_held(from, upto, effects);
@@ -159,9 +170,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     }
 
     fn count_vote(&mut self, from: NodeId, upto: Slot, effects: &mut Effects<Self>) {
-        let (chosen, quorum) = (self.chosen(), self.config.quorums.accept);
+        let chosen = self.chosen();
+        let quorum = self.config.quorums.accept;
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(mark) = leader.acked.get_mut(usize::from(from.0)) else { return };
+
         *mark = upto.max(*mark);
         if let Some(reached) = reached_by(&leader.acked, quorum, chosen) {
             leader.forget_acknowledged(reached);
@@ -179,6 +192,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         } else if self.config.commit_messages {
             self.commit_to_peers(effects);
         }
+
         if self.config.commit_messages {
             self.push_to_observers(first, effects);
         }
@@ -200,18 +214,22 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Handles the resend timer: sends each peer its unacknowledged proposals again. Slots that are known to
     /// be chosen are skipped, because peers request those themselves.
     pub(super) fn resend(&mut self, effects: &mut Effects<Self>) {
-        let (ballot, chosen) = (self.promised(), self.chosen());
+        let ballot = self.promised();
+        let chosen = self.chosen();
         let Some(leader) = self.leading() else { return };
+
         effects.set_timer(TimerKind::Resend);
         self.send_probes(effects);
         if self.config.peer_window > 0 {
             self.resend_within_windows(effects);
             return self.hand_over_again(effects);
         }
+
         for peer in self.peers() {
             let first = leader.acked[usize::from(peer.0)].max(chosen);
             for run in self.durable.log.runs(first.0..leader.next.0) {
-                let (first, floor) = (Slot(run.first), leader.floor);
+                let first = Slot(run.first);
+                let floor = leader.floor;
                 let proposal = Proposal { ballot, floor, first, values: run.values, chosen };
                 effects.send(peer, proposal.message());
             }
@@ -220,15 +238,21 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// Sends the end of the chosen prefix to every member, including observers.
     fn commit_to_members(&self, effects: &mut Effects<Self>) {
-        let (ballot, chosen) = (self.promised(), self.chosen());
+        let ballot = self.promised();
+        let chosen = self.chosen();
         self.commit_to_peers(effects);
         let observers = self.config.members().observers();
-        observers.for_each(|observer| effects.send(observer, Message::Commit { ballot, chosen }));
+        for observer in observers {
+            effects.send(observer, Message::Commit { ballot, chosen });
+        }
     }
 
     fn commit_to_peers(&self, effects: &mut Effects<Self>) {
-        let (ballot, chosen) = (self.promised(), self.chosen());
-        self.peers().for_each(|peer| effects.send(peer, Message::Commit { ballot, chosen }));
+        let ballot = self.promised();
+        let chosen = self.chosen();
+        for peer in self.peers() {
+            effects.send(peer, Message::Commit { ballot, chosen });
+        }
     }
 }
 

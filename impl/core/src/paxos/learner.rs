@@ -11,21 +11,26 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if ballot < self.promised() {
             return self.reject(from, effects);
         }
+
         self.observe_ballot(ballot, effects);
         // Follow this leader, although a higher ballot was heard of. Either that ballot's owner never became
         // leader, or it will send another message.
         if ballot > self.promised() && ballot < self.heard {
-            (self.heard, self.is_outlived) = (ballot, false);
+            self.heard = ballot;
+            self.is_outlived = false;
         }
+
         // If the leader of the promised ballot is still active, follow it. A higher ballot that was heard of
         // has either failed, or its owner will send another message.
         if ballot == self.promised() || ballot == self.heard {
             self.is_outlived = ballot < self.heard;
         }
+
         self.note_leader();
         if self.standing() == ReplicaRole::Follower {
             self.await_leader(effects);
         }
+
         self.learn_from_votes(ballot, chosen, effects);
         self.request_missing(from, chosen, effects);
     }
@@ -60,6 +65,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if from >= self.chosen() || self.is_repeated_catch_up(to, (from, 0)) {
             return;
         }
+
         let entries = self.catch_up_entries(from);
         let upto = from.after(entries.len());
         effects.send(to, Message::Learn { first: from, entries, chosen: self.chosen() });
@@ -68,7 +74,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// The chosen entries from slot `from` on, as many as fit into one message. Returns at least one, if any exists.
     pub(super) fn catch_up_entries(&self, from: Slot) -> Batch<Entry<C>> {
-        let (count, bytes) = (self.config.chunk.max(1) as usize, u64::from(self.config.message_bytes));
+        let count = self.config.chunk.max(1) as usize;
+        let bytes = u64::from(self.config.message_bytes);
         let slots = from.0..self.chosen().0.min(from.after(count).0);
         let mut weight = 0;
         let entries = slots.map_while(|slot| {
@@ -95,11 +102,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.standing() == ReplicaRole::Leader || first > start || known >= entries.len() {
             return;
         }
+
         let entries = if known == 0 { entries } else { entries[known..].iter().cloned().collect() };
         self.chosen = start.after(entries.len());
         self.write(Write::Learned { first: start, entries }, effects);
         self.announce(start, effects);
         self.request_missing(from, chosen, effects);
+
         let has_all = self.standing() == ReplicaRole::Follower && self.chosen() >= chosen;
         if has_all && (self.config.peer_window > 0 || self.config.pin_bytes > 0) {
             // Learned slots are not acknowledged by votes. So report progress by requesting the next slot.
@@ -113,6 +122,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.chosen() >= chosen {
             return;
         }
+
         if self.receiving().is_some() {
             self.request_chunks(from, effects);
         } else {

@@ -36,7 +36,8 @@ impl<K: Copy, T> Run<K, T> {
 
     /// The part of the run that lies within `slots`, which must overlap it.
     fn within(&self, slots: Range<u64>) -> Self {
-        let (first, end) = (self.first.max(slots.start), self.end().min(slots.end));
+        let first = self.first.max(slots.start);
+        let end = self.end().min(slots.end);
         let values = if (first, end) == (self.first, self.end()) {
             self.values.clone()
         } else {
@@ -92,7 +93,8 @@ impl<K: Copy, T> Log<K, T> {
         K: PartialEq,
     {
         let runs = self.runs.range(self.first_ending_after(from)..);
-        let (mut upto, mut runs) = (from, runs.take_while(|run| run.tag == tag));
+        let mut upto = from;
+        let mut runs = runs.take_while(|run| run.tag == tag);
         while let Some(run) = runs.next().filter(|run| run.first <= upto) {
             upto = run.end();
         }
@@ -169,7 +171,9 @@ impl<K: Copy, T> Log<K, T> {
         if let Some(newest) = self.runs.back().filter(|run| run.first <= slot) {
             return self.runs.len() - usize::from(slot < newest.end());
         }
-        let (mut after, mut step) = (self.runs.len().saturating_sub(1), 1);
+
+        let mut after = self.runs.len().saturating_sub(1);
+        let mut step = 1;
         let mut before = 0;
         while let Some(at) = after.checked_sub(step) {
             let run = &self.runs[at];
@@ -180,8 +184,11 @@ impl<K: Copy, T> Log<K, T> {
             if run.first <= slot {
                 return at;
             }
-            (after, step) = (at, step * 2);
+
+            after = at;
+            step = step * 2;
         }
+
         while before < after {
             let middle = before + (after - before) / 2;
             if self.runs[middle].end() <= slot {
@@ -207,7 +214,9 @@ impl<K: Copy + Eq, T: Eq> Eq for Log<K, T> {}
 impl<K: Copy + hash::Hash, T: hash::Hash> hash::Hash for Log<K, T> {
     fn hash<H: hash::Hasher>(&self, state: &mut H) {
         (self.offset, self.end()).hash(state);
-        self.iter_from(0).for_each(|(_, held)| held.hash(state));
+        for (_, held) in self.iter_from(0) {
+            held.hash(state);
+        }
     }
 }
 

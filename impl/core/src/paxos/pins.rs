@@ -51,13 +51,17 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let slots = || self.durable.log.iter_from(lowest.0).take_while(|(slot, _)| *slot < cut.0);
         let weight =
             |held: Option<(Ballot, &Value<C>)>| Config::SLOT + held.map_or(0, |(_, value)| value.weight());
-        let (mut kept, mut all) = (lowest, slots().map(|(_, held)| weight(held)).sum::<u64>());
+        let mut kept = lowest;
+        let mut all = slots().map(|(_, held)| weight(held)).sum::<u64>();
+
         for (slot, held) in slots() {
             if all <= u64::from(self.config.pin_bytes) {
                 break;
             }
-            (all, kept) = (all - weight(held), Slot(slot + 1));
+            all = all - weight(held);
+            kept = Slot(slot + 1);
         }
+
         self.pins.retain(|_, pin| pin.from >= kept);
         self.pins.values().map(|pin| pin.from).min().unwrap_or(cut).min(cut)
     }

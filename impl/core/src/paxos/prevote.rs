@@ -42,8 +42,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.lonely = true;
         self.poll = Some(Poll { ballot, grants: Tally::default() });
         self.await_leader(effects);
+
         let from = self.chosen();
-        self.peers().for_each(|peer| effects.send(peer, Message::PreVote { ballot, from }));
+        for peer in self.peers() {
+            effects.send(peer, Message::PreVote { ballot, from });
+        }
         self.pre_grant(self.id, ballot, effects);
     }
 
@@ -56,6 +59,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if !self.lonely && !self.stopped {
             return;
         }
+
         if self.needs_catch_up(from) {
             self.send_catch_up(ballot.node, from, effects);
         } else {
@@ -72,6 +76,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if !poll.grants.reached(self.config.quorums.prepare) {
             return;
         }
+
         if self.next_ballot() == Some(ballot) {
             self.campaign(effects);
         } else {

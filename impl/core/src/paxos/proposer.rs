@@ -21,6 +21,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.durable.incarnation != self.incarnation {
             self.write(Write::Incarnation(self.incarnation), effects);
         }
+
         self.forget_ballot(ballot);
         self.write(Write::Promise(ballot), effects);
         let from = self.chosen();
@@ -52,15 +53,19 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if report.ballot != ballot || report.first > reported {
             return;
         }
+
         self.learn_from_promise(from, &report, effects);
-        let (open, upto) = (self.chosen(), report.first.after(report.accepted.len()));
+        let open = self.chosen();
+        let upto = report.first.after(report.accepted.len());
         let Role::Candidate(candidate) = &mut self.role else { return };
+
         candidate.best = candidate.best.split_off(&open);
         for (slot, entry) in (report.first.0..).map(Slot).zip(report.accepted) {
             if let Some(entry) = entry.filter(|_| slot >= open) {
                 candidate.consider(slot, entry);
             }
         }
+
         if report.more && !candidate.promises.contains(from) {
             // Request the rest of the promise. The sender's entries cannot change meanwhile, because it no
             // longer accepts lower ballots.
@@ -69,6 +74,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             self.await_leader(effects);
             return effects.send(from, Message::Prepare { ballot, from: upto });
         }
+
         candidate.reported.remove(&from);
         candidate.promises.add(from);
         if candidate.promises.reached(self.config.quorums.prepare) {
@@ -107,6 +113,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let Role::Candidate(candidate) = std::mem::replace(&mut self.role, Role::Leader(leader)) else {
             return;
         };
+
         effects.cancel_timer(TimerKind::Election);
         self.await_answers(effects);
         effects.publish(Notice::Role(ReplicaRole::Leader));
@@ -116,6 +123,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.config.heartbeats {
             self.heartbeat(effects);
         }
+
         let end = candidate.best.last_key_value().map_or(floor, |(last, _)| last.after(1));
         let values = (floor.0..end.0).map(|slot| adopted(candidate.best.get(&Slot(slot))));
         self.propose(values.collect::<Vec<_>>().drain(..), effects);

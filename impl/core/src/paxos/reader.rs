@@ -16,14 +16,18 @@ use quorate_machine::{Effects, NodeId, RequestId};
 impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Handles a client's request for a read index.
     pub(super) fn confirm(&mut self, id: RequestId, effects: &mut Effects<Self>) {
-        let (chosen, limit, hint) = (self.chosen(), self.config.reads, self.leader());
+        let chosen = self.chosen();
+        let limit = self.config.reads;
+        let hint = self.leader();
         let Role::Leader(Leader { reads, .. }) = &mut self.role else {
             return effects.reply(id, Response::NotLeader { leader: hint });
         };
         if reads.waiting.len() >= limit as usize {
             return effects.reply(id, Response::Full);
         }
-        let (round, index) = (reads.round + 1, chosen.max(reads.floor));
+
+        let round = reads.round + 1;
+        let index = chosen.max(reads.floor);
         reads.waiting.push(Waiting { id, round, index });
         if !reads.is_probing() {
             self.begin_round(effects);
@@ -44,9 +48,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(super) fn send_probes(&self, effects: &mut Effects<Self>) {
         let Some(Leader { reads, .. }) = self.leading() else { return };
         if reads.is_probing() {
-            let (ballot, round) = (self.promised(), reads.round);
+            let ballot = self.promised();
+            let round = reads.round;
             let silent = self.peers().filter(|peer| !reads.alive.contains(*peer));
-            silent.for_each(|peer| effects.send(peer, Message::Probe { ballot, round }));
+            for peer in silent {
+                effects.send(peer, Message::Probe { ballot, round });
+            }
         }
     }
 
@@ -55,11 +62,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if ballot < self.promised() {
             return self.reject(from, effects);
         }
+
         self.observe_ballot(ballot, effects);
         self.note_leader();
         if self.standing() == ReplicaRole::Follower {
             self.await_leader(effects);
         }
+
         effects.barrier();
         effects.send(from, Message::Alive { ballot, round });
     }
@@ -82,6 +91,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if !reads.alive.reached(quorum) {
             return;
         }
+
         reads.end_round();
         let is_wanted = reads.waiting.last().is_some_and(|read| read.round > 0);
         self.answer_reads(effects);
@@ -97,6 +107,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if reads.floor <= chosen {
             reads.floor = Slot(0);
         }
+
         // Read indices increase in arrival order, so the ready reads form a prefix.
         let ready = reads.waiting.iter().take_while(|read| read.round == 0 && read.index <= chosen).count();
         for Waiting { id, index, .. } in reads.waiting.drain(..ready) {
@@ -120,6 +131,8 @@ impl Reads {
     fn end_round(&mut self) {
         self.alive = Tally::default();
         let round = self.round;
-        self.waiting.iter_mut().filter(|read| read.round <= round).for_each(|read| read.round = 0);
+        for read in self.waiting.iter_mut().filter(|read| read.round <= round) {
+            read.round = 0;
+        }
     }
 }

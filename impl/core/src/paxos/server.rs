@@ -126,15 +126,20 @@ impl<A: Replicated> Machine for Server<A> {
 
     fn check_invariants(&self) {
         self.replica.check_invariants();
-        let (id, applied, chosen) = (self.replica.id(), self.executor.applied, self.replica.chosen());
+        let id = self.replica.id();
+        let applied = self.executor.applied;
+        let chosen = self.replica.chosen();
         assert!(applied <= chosen, "server {id} executed up to {applied}, chosen is {chosen}");
-        let (waiting, first) = (self.waiters.len(), self.waiters.first());
+
+        let waiting = self.waiters.len();
+        let first = self.waiters.first();
         let is_idle = waiting == 0 || self.replica.standing() == ReplicaRole::Leader;
         assert!(is_idle, "server {id} is not the leader, but {waiting} requests wait for it");
         assert!(
             first.is_none_or(|first| first >= applied),
             "server {id} executed slot {first:?} without replying"
         );
+
         let captured = self.capture.as_ref().map_or(Slot(0), |capture| capture.upto);
         assert!(captured <= applied, "server {id} captures up to {captured}, but executed up to {applied}");
         assert!(self.effects.as_slice().is_empty(), "server {id} left effects of its replica unprocessed");
@@ -241,7 +246,9 @@ impl<A: Replicated> Server<A> {
     /// Writes the next chunk of the snapshot that is being captured, and arms the timer for the following chunk.
     fn capture(&mut self, effects: &mut Effects<Self>) {
         let Some(mut capture) = self.capture.take() else { return };
-        let (upto, at, of) = (capture.upto, capture.at, capture.chunks());
+        let upto = capture.upto;
+        let at = capture.at;
+        let of = capture.chunks();
         let wanted = self.replica.capture(upto, at, of, capture.part(), &mut self.effects);
         capture.at += 1;
         if wanted && capture.at < of {
@@ -259,6 +266,7 @@ impl<A: Replicated> Server<A> {
         if self.effects.as_slice().is_empty() {
             return;
         }
+
         let mut list = std::mem::take(&mut self.effects);
         for effect in list.drain() {
             match effect {
@@ -301,7 +309,9 @@ impl<A: Replicated> Server<A> {
             message::Notice::Role(standing) if *standing != ReplicaRole::Leader => {
                 let leader = self.replica.leader();
                 let waiters = self.waiters.take_all();
-                waiters.for_each(|id| effects.reply(id, Response::NotLeader { leader }));
+                for id in waiters {
+                    effects.reply(id, Response::NotLeader { leader });
+                }
             }
             message::Notice::Installed { upto } => self.install(*upto, effects),
             message::Notice::Role(_) | message::Notice::StartedAnew { .. } | message::Notice::Stopped => {}
@@ -315,6 +325,7 @@ impl<A: Replicated> Server<A> {
         if first != self.executor.applied {
             return;
         }
+
         let boundary = self.boundary();
         let before = boundary.map_or(u64::MAX, |boundary| boundary.since(first));
         let (before, after) =
@@ -340,12 +351,16 @@ impl<A: Replicated> Server<A> {
             Some(executor) => self.executor = executor,
             None => effects.publish(Notice::Unreadable(upto)),
         }
+
         self.weight = 0;
         if self.capture.take().is_some() {
             effects.cancel_timer(TimerKind::Capture);
         }
+
         let passed = self.waiters.take_before(upto);
-        passed.for_each(|id| effects.reply(id, Response::NotLeader { leader: None }));
+        for id in passed {
+            effects.reply(id, Response::NotLeader { leader: None });
+        }
     }
 }
 

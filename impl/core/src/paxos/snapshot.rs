@@ -34,6 +34,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if !is_new || receives_newer || at >= of {
             return false;
         }
+
         let same = partial.filter(|partial| (partial.upto, partial.of) == (upto, of));
         // A capture that restarts after a crash may repeat chunks that are already stored.
         let have = same.map_or(0, Partial::next);
@@ -58,6 +59,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         else {
             return;
         };
+
         let upto = partial.upto;
         let is_ahead = upto > self.chosen();
         let cut = if is_ahead {
@@ -68,6 +70,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         } else {
             self.pinned_cut(self.retained_from(upto))
         };
+
         self.write(Write::Snapshot { upto, cut }, effects);
         if is_ahead {
             self.chosen = upto;
@@ -83,6 +86,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if limit == 0 {
             return Slot(first);
         }
+
         let slots = self.durable.log.iter_from(first).take_while(|(slot, _)| *slot < upto.0);
         let weights =
             slots.map(|(slot, held)| (slot, Config::SLOT + held.map_or(0, |(_, value)| value.weight())));
@@ -102,6 +106,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.standing() == ReplicaRole::Leader || piece.upto <= self.chosen() {
             return;
         }
+
         let next = self.next_chunk(from, &piece);
         if next != Some(piece.at) {
             // This replica already has the first chunks of the offered snapshot, perhaps from before a restart.
@@ -110,10 +115,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             }
             return;
         }
-        let (upto, of, reached) = (piece.upto, piece.of, piece.at + 1);
+
+        let upto = piece.upto;
+        let of = piece.of;
+        let reached = piece.at + 1;
         if piece.at == 0 && self.receiving().is_some() {
             effects.publish(Notice::StartedAnew { upto });
         }
+
         let Piece { at, chunk, .. } = piece;
         self.write(Write::Chunk { upto, at, of, chunk }, effects);
         self.finish_snapshot(effects);
@@ -143,7 +152,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Requests the next missing chunks, once the earlier ones are on disk. So the receiver's disk paces the transfer.
     pub(super) fn request_chunks(&self, to: NodeId, effects: &mut Effects<Self>) {
         if let Some(partial) = self.receiving() {
-            let (upto, at) = (partial.upto, partial.next());
+            let upto = partial.upto;
+            let at = partial.next();
             effects.barrier();
             effects.send(to, Message::Fetch { from: self.chosen(), upto, at });
         }
@@ -157,6 +167,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if !is_here {
             return self.send_catch_up(to, from, effects);
         }
+
         if self.pinned(to) != Some(upto) {
             self.pin(to);
         }
@@ -181,7 +192,9 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return;
         }
         let Some(snapshot) = self.snapshot_for(to, upto) else { return };
-        let (upto, of) = (snapshot.upto, u32::try_from(snapshot.chunks.len()).unwrap_or(u32::MAX));
+
+        let upto = snapshot.upto;
+        let of = u32::try_from(snapshot.chunks.len()).unwrap_or(u32::MAX);
         let end = at.saturating_add(group - at % group).min(of);
         for at in at..end {
             let chunk = snapshot.chunks[at as usize].clone();

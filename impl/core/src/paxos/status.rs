@@ -21,7 +21,8 @@ pub struct Status {
 impl Status {
     /// The status of `replica`.
     pub fn of<C: Plain, S: Plain>(replica: &Replica<C, S>) -> Self {
-        let (chosen, leader) = (replica.chosen(), replica.leader());
+        let chosen = replica.chosen();
+        let leader = replica.leader();
         Status { chosen, leader, standing: replica.standing(), promised: replica.promised() }
     }
 }
@@ -46,6 +47,7 @@ impl channel::Status for Status {
             1 => ReplicaRole::Candidate,
             _ => ReplicaRole::Leader,
         };
+
         // The casts drop the other values that `to_words` packed into the same word.
         let leader = (part >> 2).checked_sub(1).map(|node| NodeId(node as u16));
         let promised = Ballot { round, node: NodeId((owner >> 32) as u16), incarnation: owner as u32 };

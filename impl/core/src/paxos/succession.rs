@@ -14,7 +14,10 @@ impl<C: Plain, S: Plain> Durable<C, S> {
         for run in self.log.runs(self.log.offset()..upto.0) {
             log.put(run.first, Ballot::ZERO, run.values);
         }
-        let (epoch, incarnation, snapshot) = (self.epoch, self.incarnation, self.snapshot.clone());
+
+        let epoch = self.epoch;
+        let incarnation = self.incarnation;
+        let snapshot = self.snapshot.clone();
         Durable { epoch, admitted, incarnation, log, chosen: upto, snapshot, ..Durable::default() }
     }
 }
@@ -53,6 +56,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if !message.is_plausible(NodeId(0), self.id, self.config.members()) {
             return;
         }
+
         // A leader ignores chosen values, and this one may never get another vote.
         if message.answers_catch_up() && self.standing() == ReplicaRole::Leader {
             self.step_down(None, effects);

@@ -21,13 +21,15 @@ use std::cmp::Reverse;
 impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Handles a request to transfer leadership to `to`.
     pub(super) fn transfer(&mut self, id: RequestId, to: NodeId, effects: &mut Effects<Self>) {
-        let (hint, is_other) = (self.leader(), self.config.members().votes(to) && to != self.id);
+        let hint = self.leader();
+        let is_other = self.config.members().votes(to) && to != self.id;
         let Role::Leader(leader) = &mut self.role else {
             return effects.reply(id, Response::NotLeader { leader: hint });
         };
         if !is_other || leader.transfer.is_some() || leader.peers.is_empty() {
             return effects.reply(id, Response::NotTransferred);
         }
+
         leader.transfer = Some(Transfer { to: Some(to), id: Some(id), told: false });
         effects.set_timer(TimerKind::Election);
         self.hand_over(effects);
@@ -39,6 +41,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.stopped {
             return;
         }
+
         self.stopped = true;
         self.note_leader();
         if let Role::Leader(leader) = &mut self.role {
@@ -61,7 +64,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     }
 
     fn hand_over_if_finished(&mut self, effects: &mut Effects<Self>) {
-        let (ballot, successor) = (self.promised(), self.successor());
+        let ballot = self.promised();
+        let successor = self.successor();
         let Role::Leader(Leader { next, queue, peers, transfer: Some(transfer), .. }) = &mut self.role else {
             return;
         };
@@ -71,6 +75,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let Some(to) = transfer.to.or(successor) else {
             return self.step_down(None, effects);
         };
+
         transfer.to = Some(to);
         if peers[usize::from(to.0)].holds >= *next {
             transfer.told = true;
@@ -96,9 +101,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Abandons a transfer that has timed out. A stopping leader steps down if all its commands are chosen, and
     /// otherwise keeps trying.
     pub(super) fn give_up_transfer(&mut self, effects: &mut Effects<Self>) {
-        let (chosen, stopped) = (self.chosen(), self.stopped);
+        let chosen = self.chosen();
+        let stopped = self.stopped;
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(transfer) = leader.transfer.take() else { return };
+
         if let Some(id) = transfer.id {
             effects.reply(id, Response::NotTransferred);
         }

@@ -77,17 +77,20 @@ impl Remote {
         if let Some(path) = &self.token_file {
             request = request.header(header::AUTHORIZATION, [b"Bearer ", &*text::read_token(path)?].concat());
         }
+
         let body = Full::<Bytes>::from(body.map(|body| body.to_string()).unwrap_or_default());
         let request = request.body(body).map_err(|error| error.to_string())?;
         let stream = TokioIo::new(self.connect().await?);
         let (mut sender, connection) = self.wait(hyper::client::conn::http1::handshake(stream)).await?;
         tokio::spawn(connection);
+
         let hint =
             |error| format!("{error}. Is that the server's HTTP port, and is the server still running?");
         let (head, body) = self.wait(sender.send_request(request)).await.map_err(hint)?.into_parts();
         if head.status.is_success() {
             return Ok(body);
         }
+
         Err(match String::from_utf8_lossy(&self.collect(body).await?).trim() {
             "" if head.status == StatusCode::NOT_FOUND => {
                 format!("{address} has no admin API; is it an older release?")
@@ -100,11 +103,14 @@ impl Remote {
     async fn connect(&self) -> Result<Stream, String> {
         let (is_https, Address { host, port }) = &self.addr;
         let read = |path: &Option<PathBuf>| path.as_deref().map(Pem::read).transpose();
-        let (ca, cert, key) = (read(&self.ca_file)?, read(&self.cert_file)?, read(&self.key_file)?);
+        let ca = read(&self.ca_file)?;
+        let cert = read(&self.cert_file)?;
+        let key = read(&self.key_file)?;
         let stream = self.wait(TcpStream::connect((host.as_str(), *port))).await?;
         if !is_https && ca.is_none() && cert.is_none() {
             return Ok(Stream::Plain(stream));
         }
+
         let identity = cert.as_ref().map(|cert| (cert, key.as_ref().unwrap_or(cert)));
         self.wait(tls::connect(tls::client_config(ca.as_ref(), identity)?, host, stream)).await
     }
@@ -118,7 +124,8 @@ impl Remote {
     where
         E: Into<Box<dyn Error + Send + Sync>>,
     {
-        let (address, limit) = (&self.addr.1, Duration::from_millis(self.timeout_ms.into()));
+        let address = &self.addr.1;
+        let limit = Duration::from_millis(self.timeout_ms.into());
         let result = tokio::time::timeout(limit, step).await;
         result.map_err(|_| format!("{address}: no answer within {limit:?}"))?.map_err(|error| {
             let error: Box<dyn Error> = error.into();

@@ -33,6 +33,7 @@ async fn stream(State(engine): State<Handle>, uri: Uri) -> Answer {
             "no quorum confirms that this server is up to date: {reason}. If the quorum is lost for good, pass --stale"
         )));
     }
+
     let state = engine.state().await.filter(|state| state.applied().0 > 0);
     let state = state.ok_or_else(|| unavailable("this server has no data".to_owned()))?;
     let unix_time = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
@@ -52,7 +53,8 @@ impl Drop for Client<'_> {
 
 /// Opens and closes a session. That goes through the log, so this server has then executed every write that was acknowledged before.
 async fn catch_up(engine: &Handle) -> Option<()> {
-    let ((on, mut messages), mut password) = (engine.open(), [0; 16]);
+    let (on, mut messages) = engine.open();
+    let mut password = [0; 16];
     let _client = Client(engine, on);
     getrandom::fill(&mut password).ok()?;
     engine.send(Message::Connect(on, ConnectRequest::new(None, password, QUORUM_TIMEOUT.as_millis() as u32)));
@@ -87,6 +89,7 @@ pub(crate) async fn save(remote: &Remote, path: &Path, is_stale: bool) -> Result
     if path.symlink_metadata().is_ok() {
         return Err(format!("{} exists; a backup overwrites nothing", path.display()));
     }
+
     let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let mut file = tempfile::NamedTempFile::with_prefix_in(".quorated-backup-", dir).map_err(explain)?;
     let mut body =
@@ -94,6 +97,7 @@ pub(crate) async fn save(remote: &Remote, path: &Path, is_stale: bool) -> Result
     while let Some(frame) = remote.wait(async { body.frame().await.transpose() }).await? {
         file.write_all(&frame.into_data().unwrap_or_default()).map_err(explain)?;
     }
+
     file.as_file().sync_all().map_err(explain)?;
     let backup = Backup::read(file.path())?;
     file.persist_noclobber(path).map_err(|failure| explain(failure.error))?;

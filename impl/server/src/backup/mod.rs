@@ -63,6 +63,7 @@ impl Backup {
             bytes[..8].copy_from_slice(&length.to_le_bytes());
             bytes
         });
+
         let mut hasher = blake3::Hasher::new();
         let pieces = std::iter::once(header.map(u64::to_le_bytes).concat()).chain(chunks);
         pieces.map(Some).chain([None]).map(move |piece| {
@@ -86,15 +87,21 @@ impl Backup {
             (MAGIC, version) => return Err(Problem::Version(version)),
             _ => return Err(Problem::Foreign),
         }
-        let (unix_time, server, is_stale) = (input.number()?, input.number()?, input.number()? != 0);
-        let (upto, mut encoded) = (Slot(input.number()?), Vec::new());
+
+        let unix_time = input.number()?;
+        let server = input.number()?;
+        let is_stale = input.number()? != 0;
+        let upto = Slot(input.number()?);
+        let mut encoded = Vec::new();
         for _ in 0..input.number()? {
             let length = input.number()?;
             encoded.push(input.bytes(length)?);
         }
+
         if input.hasher.finalize() != *input.bytes(32)? || input.source.read(&mut [0])? > 0 {
             return Err(Problem::Checksum);
         }
+
         let chunks: Option<Vec<Chunk>> =
             encoded.into_iter().map(|bytes| quorate_wire::decode(&bytes)).collect();
         let state = chunks.and_then(|chunks| State::from_snapshot(&Snapshot { upto, chunks }));
@@ -124,10 +131,12 @@ impl<R: Read> Input<R> {
 /// The output of `quorated snapshot inspect`.
 impl fmt::Display for Backup {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (tree, catalog) = (self.state.tree(), self.state.catalog());
+        let tree = self.state.tree();
+        let catalog = self.state.catalog();
         if let Ok(time) = der::DateTime::from_unix_duration(std::time::Duration::from_secs(self.unix_time)) {
             writeln!(f, "taken: {time}")?;
         }
+
         writeln!(f, "server: {}\nstale: {}\nzxid: {:#x}", self.server, self.is_stale, self.state.zxid().0)?;
         let counts = [
             ("nodes", tree.node_count()),

@@ -21,6 +21,7 @@ pub(super) fn settings(
     let host = options.advertise_addr.as_deref().or(host).unwrap_or("127.0.0.1");
     let port = known.into_iter().flatten().next().map_or(0, |address| address.port);
     own.address = Address::new(host, port).map_err(|error| format!("advertise_addr: {error}"))?;
+
     let at_least = |name: &str, value: u32, least: u32| {
         if value < least { Err(format!("{name} must be at least {least}, got {value}")) } else { Ok(value) }
     };

@@ -45,6 +45,7 @@ pub(super) fn ordered(options: &Options) -> Result<Vec<MemberOptions>, String> {
     if members.first().is_some_and(|first| first.observer) {
         return Err("every member is an observer, but a cluster needs at least one voter".to_owned());
     }
+
     for (at, MemberOptions { id, peer_addr, .. }) in members.iter().enumerate() {
         if members[..at].iter().any(|other| other.id == *id) {
             return Err(format!("server {id} is listed twice"));
@@ -74,6 +75,7 @@ pub(super) fn peer_settings(
     if members.len() == 1 {
         return Ok(alone(settings, options, members.first()));
     }
+
     for MemberOptions { id: other, peer_addr, .. } in members {
         if peer_addr.port == 0 || (peer_addr.is_wildcard() && *other != id) {
             return Err(format!(
@@ -81,11 +83,13 @@ pub(super) fn peer_settings(
             ));
         }
     }
+
     let member = |member: &MemberOptions| Member {
         id: member.id,
         address: member.peer_addr.clone(),
         client_address: member.zk_addr.clone(),
     };
+
     settings.node = NodeId(own as u16);
     settings.members = members.iter().map(member).collect();
     settings.voters = members.iter().filter(|member| !member.observer).count() as u16;
@@ -115,7 +119,8 @@ fn open_port(settings: &mut peers::Settings, options: &Options, own: &Address) -
 fn read_secret(path: &Path) -> Result<Secret, String> {
     let secret = &text::read_trimmed(path)?;
     if secret.len() < MIN_SECRET_BYTES {
-        let (path, length) = (path.display(), secret.len());
+        let path = path.display();
+        let length = secret.len();
         return Err(format!(
             "{path}: expected a peer secret of at least {MIN_SECRET_BYTES} bytes, got {length}"
         ));
@@ -130,10 +135,16 @@ pub(super) fn cluster_id(name: Option<&str>, members: &[MemberOptions]) -> [u8; 
         Some(name) => {
             hasher.update(&[0]).update(name.as_bytes());
         }
-        None => members.iter().for_each(|member| {
-            hasher.update(&[1]).update(&member.id.to_le_bytes()).update(&member.peer_addr.port.to_le_bytes());
-        }),
+        None => {
+            for member in members.iter() {
+                hasher
+                    .update(&[1])
+                    .update(&member.id.to_le_bytes())
+                    .update(&member.peer_addr.port.to_le_bytes());
+            }
+        }
     }
+
     let mut id = [0; 16];
     hasher.finalize_xof().fill(&mut id);
     id

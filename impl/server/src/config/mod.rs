@@ -67,6 +67,7 @@ impl Config {
         if data_dir.as_os_str().is_empty() {
             return Err("the data directory is an empty path".to_owned());
         }
+
         refuse_zookeeper_data(&data_dir)?;
         let members = members::ordered(options)?;
         let id = members::own_id(options.id, &members, &data_dir)?;
@@ -75,6 +76,7 @@ impl Config {
         let node = node_config(options, &peers)?;
         let zookeeper = zookeeper_settings(options, &peers, shown_by_conf(&data_dir, &node, &members))?;
         let http_addr = options.http_addr.clone().or_else(|| own?.http_addr.clone());
+
         Ok(Config {
             data_dir,
             identity: storage::Identity {
@@ -132,6 +134,7 @@ fn node_config(options: &Options, peers: &peers::Settings) -> Result<node::Confi
     config.snapshot_bytes = options.snapshot_bytes.unwrap_or(config.snapshot_bytes);
     config.max_watches = options.max_watches.unwrap_or(config.max_watches);
     config.container_ms = options.container_ms.unwrap_or(config.container_ms);
+
     let min = options.min_session_timeout_ms.unwrap_or(config.min_session_ms);
     let max = options.max_session_timeout_ms.unwrap_or(config.max_session_ms);
     let least = MIN_TICK_MS * TICKS_PER_SESSION;
@@ -141,12 +144,15 @@ fn node_config(options: &Options, peers: &peers::Settings) -> Result<node::Confi
             i32::MAX
         ));
     }
-    (config.min_session_ms, config.max_session_ms) = (min, max);
+
+    config.min_session_ms = min;
+    config.max_session_ms = max;
     // Short sessions shorten the tick. The waits that are counted in ticks keep their durations.
     let tick_ms = config.tick_ms.min(min / TICKS_PER_SESSION);
     for ticks in [&mut config.ready_ticks, &mut config.connect_ticks, &mut config.retry_ticks] {
         *ticks = *ticks * config.tick_ms / tick_ms;
     }
+
     config.tick_ms = tick_ms;
     config.validate().map_err(|error| error.to_string())?;
     Ok(config)
@@ -161,6 +167,7 @@ fn zookeeper_settings(
         let (least, most) = FRAME_BYTES.into_inner();
         return Err(format!("max_frame_bytes (jute.maxbuffer) must be from {least} to {most}, got {bytes}"));
     }
+
     let positive = [
         ("max_outstanding", options.max_outstanding.map(u64::from)),
         ("max_total_outstanding", options.max_total_outstanding.map(u64::from)),
@@ -175,6 +182,7 @@ fn zookeeper_settings(
     if options.super_digest.as_ref().is_some_and(|digest| !digest.contains(':')) {
         return Err("super_digest must have the form NAME:DIGEST".to_owned());
     }
+
     let default = zookeeper::Settings::default();
     Ok(zookeeper::Settings {
         max_connections: options.max_connections.unwrap_or(default.max_connections),
@@ -206,11 +214,14 @@ fn shown_by_conf(data_dir: &Path, node: &node::Config, members: &[MemberOptions]
         ("minSessionTimeout", node.min_session_ms.to_string()),
         ("maxSessionTimeout", node.max_session_ms.to_string()),
     ];
+
     let server = |member: &MemberOptions| {
-        let (address, role) = (&member.peer_addr, if member.observer { "observer" } else { "participant" });
+        let address = &member.peer_addr;
+        let role = if member.observer { "observer" } else { "participant" };
         // Elections use the same port as replication.
         (format!("server.{}", member.id), format!("{address}:{}:{role}", address.port))
     };
+
     settings
         .into_iter()
         .map(|(key, value)| (key.to_owned(), value))

@@ -18,11 +18,13 @@ pub(super) fn parse(text: &str) -> Result<Vec<Property>, (usize, String)> {
         if first.is_empty() || first.starts_with(['#', '!']) {
             continue;
         }
+
         let mut logical = first.to_owned();
         while logical.bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1 {
             logical.pop();
             logical += lines.next().map_or("", |(_, next)| next);
         }
+
         let (key, value) = split(&logical);
         let read =
             |text| unescape(text).ok_or_else(|| (line, "expected four hex digits after \\u".to_owned()));
@@ -46,7 +48,8 @@ fn split(line: &str) -> (&str, &str) {
 
 /// Works in UTF-16, since two escapes may form one character.
 fn unescape(text: &str) -> Option<String> {
-    let (mut units, mut chars) = (Vec::new(), text.chars());
+    let mut units = Vec::new();
+    let mut chars = text.chars();
     while let Some(c) = chars.next() {
         let c = match if c == '\\' { chars.next() } else { None } {
             Some('u') => {

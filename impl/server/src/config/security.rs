@@ -34,11 +34,13 @@ impl Security {
         {
             return Err(format!("{name} is set, but no port uses it: set {ports}"));
         }
+
         let load = |purpose, ca: &Option<PathBuf>| {
             let pair = options.tls_cert_file.clone().zip(options.tls_key_file.clone());
             let (cert, key) = pair.ok_or("TLS for clients needs tls_cert_file and tls_key_file")?;
             Credentials::load(purpose, Paths { cert, key, ca: ca.clone() })
         };
+
         let zk = has_zk.then(|| load(Purpose::ZooKeeper, &options.zk_client_ca_file)).transpose()?;
         let https = has_https.then(|| load(Purpose::Https, &options.https_client_ca_file)).transpose()?;
         Ok(Security {

@@ -42,12 +42,14 @@ pub(super) fn read(path: &Path, flags: &Options) -> Result<Options, String> {
                 path.display()
             ));
         }
+
         let mut dynamic = File::read(&dynamic)?;
         dynamic.refuse_unsupported()?;
         options.members = dynamic.take_members()?;
         dynamic.take::<String>("version")?;
         dynamic.report_the_rest();
     }
+
     let data_dir = flags.data_dir.clone().or(file.take("dataDir")?);
     let data_dir = data_dir.ok_or_else(|| format!("{}: dataDir is not set", path.display()))?;
     if let Some(log_dir) =
@@ -56,8 +58,10 @@ pub(super) fn read(path: &Path, flags: &Options) -> Result<Options, String> {
         super::refuse_zookeeper_data(&log_dir)?;
         warn!("dataLogDir is not used: the log and the snapshots are both in {}", data_dir.display());
     }
+
     let id = members::own_id(flags.id, &options.members, &data_dir)?;
-    (options.id, options.data_dir) = (Some(id), Some(data_dir));
+    options.id = Some(id);
+    options.data_dir = Some(data_dir);
     file.take_addresses(&mut options, flags)?;
     file.take_limits(&mut options)?;
     options.reconfig = file.take_with("reconfigEnabled", switch)? == Some(true);
@@ -77,7 +81,8 @@ impl File {
         let mut file = File { path: path.to_owned(), properties: BTreeMap::new() };
         let parsed = properties::parse(&text::read(path)?);
         for property in parsed.map_err(|(line, error)| format!("{}:{line}: {error}", path.display()))? {
-            let (place, value) = (file.place(&property), property.value.clone());
+            let place = file.place(&property);
+            let value = property.value.clone();
             if let Some(old) =
                 file.properties.insert(property.key.clone(), property).filter(|old| old.value != value)
             {
@@ -109,6 +114,7 @@ impl File {
         let Some(property) = self.properties.remove(key).filter(|it| !it.value.is_empty()) else {
             return Ok(None);
         };
+
         let place = self.place(&property);
         if property.value.contains(" #") {
             warn!(
@@ -139,7 +145,9 @@ impl File {
         let client = self.take_address("clientPortAddress", "clientPort")?;
         options.zk_addr = match (client, own.and_then(|own| own.zk_addr.clone())) {
             (Some(client), Some(suffix)) if client.port != suffix.port && flags.zk_addr.is_none() => {
-                let (path, port, other) = (self.path.display(), client.port, suffix.port);
+                let path = self.path.display();
+                let port = client.port;
+                let other = suffix.port;
                 return Err(format!(
                     "{path}: clientPort is {port}, but this server's `server.` line says {other}"
                 ));
@@ -151,6 +159,7 @@ impl File {
         if self.take_with("quorumListenOnAllIPs", switch)? == Some(true) {
             options.peer_addr = own.map(|own| Address::wildcard(own.peer_addr.port));
         }
+
         let peer_type = self.take_with("peerType", is_observer)?;
         if peer_type.zip(own).is_some_and(|(is_observer, own)| is_observer != own.observer) {
             warn!("peerType contradicts this server's `server.` line; as in ZooKeeper, that line counts");
@@ -180,6 +189,7 @@ impl File {
             None => count(text),
         })?;
         options.super_digest = self.take("DigestAuthenticationProvider.superDigest")?;
+
         // ZooKeeper always answers `srvr`, and by default nothing else.
         let words: String = self.take("4lw.commands.whitelist")?.unwrap_or_default();
         let words = words.split(',').map(str::trim).filter(|word| !word.is_empty()).chain(["srvr"]);
@@ -193,6 +203,7 @@ impl File {
         for property in unknown {
             warn!("{}: unknown or unsupported key, ignored", self.place(property));
         }
+
         if !needless.is_empty() {
             let keys: Vec<&str> = needless.iter().map(|property| property.key.as_str()).collect();
             info!("{}: quorated has no use for {}", self.path.display(), keys.join(", "));
@@ -216,6 +227,7 @@ fn refusal(Property { key, value, .. }: &Property) -> Option<&'static str> {
     let is_off = ["", "false", "no"].iter().any(|off| off.eq_ignore_ascii_case(value));
     let is_built_in =
         [".DigestAuthenticationProvider", ".IPAuthenticationProvider"].iter().any(|it| value.ends_with(it));
+
     if (is_security_switch(key) && !is_off)
         || (begins_with_any(key, SECURITY_KEYS) && !value.is_empty() && !is_built_in)
     {

@@ -45,7 +45,8 @@ struct Read<'r> {
 
 impl Api {
     pub(super) fn new(settings: Settings, member: Member, engine: Handle) -> Api {
-        let (body_bytes, encoders) = (Semaphore::new(BODY_BYTES), Semaphore::new(ENCODERS).into());
+        let body_bytes = Semaphore::new(BODY_BYTES);
+        let encoders = Semaphore::new(ENCODERS).into();
         Api { settings: settings.into(), member, engine, body_bytes, cache: Cache::default(), encoders }
     }
 
@@ -58,7 +59,9 @@ impl Api {
         let own = &self.settings.peers.members[usize::from(self.settings.peers.node.0)];
         let mut servers: Vec<Server> =
             self.engine.links().membership().members().iter().map(|it| it.server.clone()).collect();
-        servers.iter_mut().filter(|it| it.id == own.id).for_each(|it| it.peer_addr = own.address.to_string());
+        for it in servers.iter_mut().filter(|it| it.id == own.id) {
+            it.peer_addr = own.address.to_string();
+        }
         servers
     }
 
@@ -101,12 +104,14 @@ impl Api {
 
     /// Answers a read, which blocks if it has the parameter `index`.
     pub(super) async fn read(&self, call: &Call, query: Query, render: Render) -> Answer {
-        let (consistency, (seen, wait)) = (call.consistency()?, call.blocking()?);
+        let consistency = call.consistency()?;
+        let (seen, wait) = call.blocking()?;
         let read = Read { api: self, call, query, consistency, render };
         let mut result = read.fetch(seen).await?;
         if result.0 <= seen && result.1.status != 500 {
             result = read.await_change(result, wait).await?;
         }
+
         let reply = self.with_leader(result.1, consistency).with(INDEX, result.0);
         let mode = match consistency {
             _ if call.path.starts_with("/v1/kv/") || call.path.starts_with("/v1/session/") => {
@@ -149,7 +154,8 @@ impl Api {
 impl Read<'_> {
     async fn fetch(&self, seen: u64) -> Result<(u64, Reply), Reply> {
         let kept = self.api.cache.get(&self.call.identity());
-        let (query, cached) = (self.query.clone(), kept.as_ref().map_or(0, |(index, _)| *index));
+        let query = self.query.clone();
+        let cached = kept.as_ref().map_or(0, |(index, _)| *index);
         match (
             self.api.call(CatalogRequest::Read { query, consistency: self.consistency, seen, cached }).await,
             kept,

@@ -52,10 +52,12 @@ impl Cache {
         if let Some((_, cell)) = entries.results.get(identity).filter(|(cached, _)| *cached == index) {
             return Arc::clone(cell);
         }
+
         if entries.bytes > MAX_BYTES {
             *entries = Entries::default();
         }
-        let ((path, parameters), cell) = (identity, Arc::default());
+        let (path, parameters) = identity;
+        let cell = Arc::default();
         let texts: usize = parameters.iter().map(|(name, value)| name.len() + value.len()).sum();
         entries.bytes += ENTRY_BYTES + path.len() + size_of_val(&parameters[..]) + texts;
         entries.results.insert(identity.clone(), (index, Arc::clone(&cell)));

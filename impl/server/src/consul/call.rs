@@ -37,8 +37,12 @@ impl Call {
         if header("accept").is_some_and(|types| types.starts_with("text/plain")) {
             parameters.push(("format".into(), "text".into()));
         }
-        let (method, name, body) = (head.method.clone(), Name::default(), Vec::new());
+
+        let method = head.method.clone();
+        let name = Name::default();
+        let body = Vec::new();
         let call = Call { settings: Arc::clone(settings), method, path, name, parameters, body };
+
         match settings.access {
             Access::Open => {}
             Access::Closed => return Err(Reply::text(403, CLOSED)),

@@ -48,6 +48,7 @@ pub(super) fn service(input: Input, node: &str, name: &'static str) -> Result<Se
             format_args!("Connect is not supported, but {field} is set"),
         )?;
     }
+
     let name = input.text(name)?;
     let mut service = Service::new(node, &input.text_or("ID", &name)?, &name);
     (service.tags, service.meta) = (input.texts("Tags")?, input.pairs("Meta")?);
@@ -56,9 +57,11 @@ pub(super) fn service(input: Input, node: &str, name: &'static str) -> Result<Se
     for (tag, it) in input.field("TaggedAddresses")?.entries()? {
         service.tagged_addresses.push((tag.into(), it.text("Address")?, it.number("Port")?));
     }
+
     // Consul's Go client sends two zeros to the catalog for weights that were not set.
     if let Some(weights) = input.field("Weights")?.given().filter(|weights| !weights.is_empty()) {
-        let (passing, warning): (i64, i64) = (weights.number("Passing")?, weights.number("Warning")?);
+        let passing: i64 = weights.number("Passing")?;
+        let warning: i64 = weights.number("Warning")?;
         ensure(passing > 0, 400, "Invalid Weights: Passing must be greater than 0")?;
         ensure(warning >= 0, 400, "Invalid Weights: Warning must be greater or equal than 0")?;
         ensure(
@@ -66,7 +69,8 @@ pub(super) fn service(input: Input, node: &str, name: &'static str) -> Result<Se
             400,
             "Invalid Weights: DNS Weight must be between 0 and 65535",
         )?;
-        (service.passing_weight, service.warning_weight) = (passing as u16, warning as u16);
+        service.passing_weight = passing as u16;
+        service.warning_weight = warning as u16;
     }
     Ok(service)
 }
@@ -83,6 +87,7 @@ pub(super) fn validate_meta(meta: &Pairs) -> Result<(), String> {
     if meta.len() > 64 {
         return Err("Node metadata cannot contain more than 64 key/value pairs".to_owned());
     }
+
     for (key, value) in meta {
         let rules = [
             (key.is_empty(), "Key cannot be blank"),
@@ -109,6 +114,7 @@ pub(super) fn definition(input: Input) -> Result<Definition, Reply> {
             it.headers.push((name.into(), value.as_text()?));
         }
     }
+
     it.ignores_redirects = input.flag("DisableRedirects")?;
     (it.tcp, it.grpc, it.grpc_tls) = (input.text("TCP")?, input.text("GRPC")?, input.flag("GRPCUseTLS")?);
     (it.tls_name, it.tls_skip_verify) = (input.text("TLSServerName")?, input.flag("TLSSkipVerify")?);
@@ -132,7 +138,8 @@ pub(super) fn kind(it: &Definition) -> Name {
 
 /// A check that is only stored. It is on this node, unless it names another.
 pub(super) fn stored_check(input: Input, node: &str) -> Result<Check, Reply> {
-    let (name, text) = (input.text("Name")?, input.text_or("Status", "critical")?);
+    let name = input.text("Name")?;
+    let text = input.text_or("Status", "critical")?;
     let status = status(&text).ok_or_else(|| Reply::text(400, format!("Invalid check status: '{text}'")))?;
     let mut check = Check::new(
         &input.text_or("Node", node)?,
@@ -140,6 +147,7 @@ pub(super) fn stored_check(input: Input, node: &str) -> Result<Check, Reply> {
         &input.text("ServiceID")?,
         status,
     );
+
     check.definition = definition(input.field("Definition")?)?.into();
     (check.name, check.notes, check.output) = (name, input.text("Notes")?, input.text("Output")?);
     check.kind = input.text_or("Type", &kind(&check.definition))?;

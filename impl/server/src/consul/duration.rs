@@ -9,7 +9,9 @@ pub(super) fn parse(text: &str) -> Result<i64, String> {
     if rest == "0" {
         return Ok(0);
     }
-    let (mut total, is_numeric) = (0.0, |c: char| c.is_ascii_digit() || c == '.');
+
+    let mut total = 0.0;
+    let is_numeric = |c: char| c.is_ascii_digit() || c == '.';
     loop {
         let (number, after) = rest.split_at(rest.find(|c| !is_numeric(c)).unwrap_or(rest.len()));
         let (unit, after) = after.split_at(after.find(is_numeric).unwrap_or(after.len()));
@@ -24,7 +26,9 @@ pub(super) fn parse(text: &str) -> Result<i64, String> {
             "" => return Err(format!("time: missing unit in duration {text}")),
             _ => return Err(format!("time: unknown unit {unit} in duration {text}")),
         };
-        (total, rest) = (total + (number * ns).round(), after);
+
+        total = total + (number * ns).round();
+        rest = after;
         if rest.is_empty() {
             let signed = if text.starts_with('-') { -total } else { total };
             return (total < i64::MAX as f64).then_some(signed as i64).ok_or_else(invalid);
@@ -33,7 +37,9 @@ pub(super) fn parse(text: &str) -> Result<i64, String> {
 }
 
 pub(super) fn format(ms: u64) -> String {
-    let (hours, minutes, seconds) = (ms / 3_600_000, ms / 60_000 % 60, (ms % 60_000) as f64 / 1e3);
+    let hours = ms / 3_600_000;
+    let minutes = ms / 60_000 % 60;
+    let seconds = (ms % 60_000) as f64 / 1e3;
     match ms {
         1..1_000 => format!("{ms}ms"),
         0 | 1_000..60_000 => format!("{seconds}s"),

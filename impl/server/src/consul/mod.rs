@@ -48,6 +48,7 @@ pub(crate) fn routes(settings: Settings, member: Member, engine: Handle) -> Rout
         tracing::warn!("{}", settings::CLOSED);
     }
     let api = Arc::new(Api::new(settings, member, engine));
+
     Router::new()
         .route("/v1/{*path}", any(serve))
         .route("/ui/state", get(ui::state))
@@ -76,7 +77,10 @@ async fn read_body<'a>(
     body: &mut Body,
     bytes: &mut Vec<u8>,
 ) -> Result<Option<SemaphorePermit<'a>>, Reply> {
-    let (declared, mut length, mut memory) = (body.size_hint().lower(), 0, None::<SemaphorePermit>);
+    let declared = body.size_hint().lower();
+    let mut length = 0;
+    let mut memory = None::<SemaphorePermit>;
+
     // A body that is somewhat too large is read to its end, because many clients read no response before they have sent everything.
     while declared.max(length) <= 32 * MAX_BODY_BYTES
         && let Some(frame) = body.frame().await
@@ -88,11 +92,14 @@ async fn read_body<'a>(
         if declared.max(length) <= MAX_BODY_BYTES {
             let more = api.body_bytes.try_acquire_many(data.len() as u32);
             let mut more = more.map_err(|_| Reply::text(429, "Too many request bodies are in progress"))?;
-            memory.into_iter().for_each(|earlier| more.merge(earlier));
+            for earlier in memory {
+                more.merge(earlier);
+            }
             memory = Some(more);
             bytes.extend_from_slice(&data);
         }
     }
+
     match declared.max(length) {
         ..=MAX_BODY_BYTES => Ok(memory),
         length => Err(Reply::text(

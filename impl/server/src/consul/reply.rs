@@ -61,6 +61,7 @@ impl IntoResponse for Reply {
         let mut response = Response::new(Body::from(self.body));
         *response.status_mut() =
             StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+
         let headers = response.headers_mut();
         headers.reserve(self.headers.len() + 3);
         if self.is_json {
@@ -73,6 +74,7 @@ impl IntoResponse for Reply {
             );
             headers.insert(header::X_CONTENT_TYPE_OPTIONS, const { HeaderValue::from_static("nosniff") });
         }
+
         headers.extend(self.headers);
         response
     }

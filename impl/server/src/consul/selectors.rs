@@ -63,6 +63,7 @@ impl Filter {
                 all.extend(names.split(' ').map(|name| (format!("{prefix}{name}"), *kind)));
             }
         }
+
         let all: Vec<(&str, Kind)> = all.iter().map(|(name, kind)| (name.as_str(), *kind)).collect();
         JsonFilter::parse(text, &all).map(Some).map(Filter).map_err(|error| {
             let mut message = format!("Failed to create boolean expression evaluator: {error}");

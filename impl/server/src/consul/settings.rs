@@ -40,17 +40,20 @@ pub(crate) enum Access {
 impl Settings {
     pub(crate) fn member(&self, cluster: [u8; 16]) -> Member {
         let Address { host, port } = &self.peers.members[usize::from(self.peers.node.0)].address;
-        let (mut node, mut id) = (Node::new(&self.node, host), [0; 16]);
+        let mut node = Node::new(&self.node, host);
+        let mut id = [0; 16];
         blake3::Hasher::new()
             .update(&cluster)
             .update(&self.peers.own_id().to_le_bytes())
             .finalize_xof()
             .fill(&mut id);
         node.id = uuid(id);
+
         let tags = ["lan", "wan"].iter().chain(address_tags(host));
         node.tagged_addresses = tags.map(|tag| (Name::from(*tag), host.into())).collect();
         node.tagged_addresses.sort();
         node.meta = vec![("consul-network-segment".into(), Name::default())];
+
         let mut service = Service::new(&self.node, SERVER_SERVICE, SERVER_SERVICE);
         service.port = *port;
         service.meta = vec![

@@ -51,11 +51,14 @@ pub(crate) async fn serve(Sockets(tcp, udp): Sockets, datacenter: String, engine
 }
 
 async fn serve_udp(socket: Arc<UdpSocket>, resolver: &Arc<Resolver>) {
-    let (room, mut buffer) = (Arc::new(Semaphore::new(MAX_QUERIES)), [0; QUERY_BYTES]);
+    let room = Arc::new(Semaphore::new(MAX_QUERIES));
+    let mut buffer = [0; QUERY_BYTES];
     while let Ok(permit) = Arc::clone(&room).acquire_owned().await {
         let Ok((length, client)) = socket.recv_from(&mut buffer).await else { continue };
-        let (query, socket, resolver) =
-            (buffer[..length].to_vec(), Arc::clone(&socket), Arc::clone(resolver));
+        let query = buffer[..length].to_vec();
+        let socket = Arc::clone(&socket);
+        let resolver = Arc::clone(resolver);
+
         tokio::spawn(async move {
             if let Some(answer) = resolver.answer(&query, false).await {
                 let _ = socket.send_to(&answer, client).await;
@@ -73,6 +76,7 @@ async fn serve_tcp(mut listener: TcpListener, resolver: &Arc<Resolver>, files: F
         if open.len() == MAX_CONNECTIONS {
             open.pop_front().inspect(JoinHandle::abort);
         }
+
         let (Some(file), resolver) = (files.take(), Arc::clone(resolver)) else { continue };
         open.push_back(tokio::spawn(async move {
             while let Ok(Some(())) = tokio::time::timeout(TCP_TIMEOUT, exchange(&mut stream, &resolver)).await

@@ -76,7 +76,8 @@ impl Endpoint {
     }
 
     pub(super) fn srv(&self) -> Option<RData<'_>> {
-        let (instance, target) = (self.instance.as_ref()?, Name::new_unchecked(&self.target));
+        let instance = self.instance.as_ref()?;
+        let target = Name::new_unchecked(&self.target);
         Some(RData::SRV(SRV { priority: 1, weight: instance.weight()?, port: instance.service.port, target }))
     }
 

@@ -44,10 +44,12 @@ impl Resolver {
             .skip(HEADER_BYTES)
             .position(|byte| *byte == 0)
             .map_or(0, |end| HEADER_BYTES + end + 1);
+
         let is_unknown = |kind: &&[u8; 2]| at > 0 && QTYPE::try_from(u16::from_be_bytes(**kind)).is_err();
         let Some(kind) = bytes[at..].first_chunk().filter(is_unknown) else {
             return self.resolve(bytes, is_tcp).await;
         };
+
         let null = u16::from(TYPE::NULL).to_be_bytes();
         let mut answer = self.resolve(&[&bytes[..at], &null, &bytes[at + 2..]].concat(), is_tcp).await?;
         if let Some(echo) = answer.get_mut(at..at + 2) {
@@ -60,11 +62,14 @@ impl Resolver {
         if bytes.len() < HEADER_BYTES || header_buffer::has_flags(bytes, PacketFlag::RESPONSE).ok()? {
             return None;
         }
+
         let mut reply = Packet::new_reply(header_buffer::id(bytes).ok()?);
         let Some(query) = Packet::parse(bytes).ok().filter(|query| query.questions.len() == 1) else {
             return empty(reply, RCODE::FormatError);
         };
-        let (question, offered) = (&query.questions[0], query.opt().map(|opt| opt.udp_packet_size));
+
+        let question = &query.questions[0];
+        let offered = query.opt().map(|opt| opt.udp_packet_size);
         reply.questions.push(question.clone());
         *reply.opcode_mut() = query.opcode();
         *reply.opt_mut() =
@@ -75,6 +80,7 @@ impl Resolver {
         if query.opcode() != OPCODE::StandardQuery || matches!(question.qtype, QTYPE::AXFR | QTYPE::IXFR) {
             return empty(reply, RCODE::NotImplemented);
         }
+
         let name = String::from_utf8_lossy(&question.qname.as_bytes().collect::<Vec<_>>().join(&b'.'))
             .to_ascii_lowercase();
         let (all, tag) = match Lookup::of(&name, &self.datacenter) {
@@ -89,6 +95,7 @@ impl Resolver {
             Lookup::Foreign => return empty(reply, RCODE::Refused),
         };
         let Some(all) = all else { return empty(reply, RCODE::ServerFailure) };
+
         let has_tag = |it: &&Endpoint| {
             tag.zip(it.instance.as_ref()).is_none_or(|(tag, instance)| instance.has_tag(tag))
         };
@@ -113,11 +120,14 @@ impl Resolver {
                 .filter_map(|instance| Endpoint::of(instance, &self.datacenter))
                 .collect(),
         };
+
         endpoints.sort_by(|one, other| one.identity().cmp(&other.identity()));
-        let (endpoints, mut cache) = (Endpoints::from(endpoints), cache());
+        let endpoints = Endpoints::from(endpoints);
+        let mut cache = cache();
         if cache.len() == MAX_CACHED {
             cache.clear();
         }
+
         cache.insert(query, (index, Arc::clone(&endpoints)));
         Some(endpoints)
     }
@@ -143,11 +153,13 @@ fn select(endpoints: &mut Vec<&Endpoint>, kind: QTYPE) {
         (_, Host::Ip(_)) => kind == QTYPE::ANY,
         (_, Host::Named(_)) => !has_ip,
     });
+
     let is_srv = kind == TYPE::SRV.into();
     endpoints.dedup_by(
         |one, other| if is_srv { one.identity() == other.identity() } else { one.host == other.host },
     );
     fastrand::shuffle(endpoints);
+
     // A name has at most one CNAME record.
     if !is_srv && !has_ip {
         endpoints.truncate(1);
@@ -166,18 +178,23 @@ fn fill<'a>(
     if endpoints.is_empty() {
         return empty(reply, code);
     }
+
     reply.set_flags(PacketFlag::AUTHORITATIVE_ANSWER);
-    let (is_srv, mut count) = (question.qtype == TYPE::SRV.into(), endpoints.len().min(limit / RECORD_BYTES));
+    let is_srv = question.qtype == TYPE::SRV.into();
+    let mut count = endpoints.len().min(limit / RECORD_BYTES);
     loop {
-        let (chosen, mut targets) = (&endpoints[..count], BTreeSet::new());
+        let chosen = &endpoints[..count];
+        let mut targets = BTreeSet::new();
         let data = chosen.iter().filter_map(|it| if is_srv { it.srv() } else { Some(it.address()) });
         reply.answers = data.map(|data| record(question.qname.clone(), data)).collect();
+
         let distinct = chosen.iter().filter(|it| is_srv && targets.insert(it.identity().1));
         reply.additional_records = distinct.filter_map(|it| it.glue()).collect();
         // Any address serves a client, but one that balances by SRV records needs them all, and asks again over TCP.
         if (is_srv || count == 0) && count < endpoints.len() && limit <= UDP_BYTES.1.into() {
             reply.set_flags(PacketFlag::TRUNCATION);
         }
+
         let bytes = reply.build_bytes_vec_compressed().ok()?;
         if bytes.len() <= limit || count == 0 {
             return Some(bytes);

@@ -34,7 +34,8 @@ pub(super) struct Disk {
 
 impl Disk {
     pub(super) fn spawn(storage: Storage) -> io::Result<(Disk, Commits)> {
-        let ((queue, batches), (done, commits)) = (mpsc::channel(), unbounded_channel());
+        let (queue, batches) = mpsc::channel();
+        let (done, commits) = unbounded_channel();
         thread::Builder::new()
             .name("storage".to_owned())
             .spawn(move || commit_all(storage, &batches, &done))?;
@@ -76,11 +77,13 @@ fn commit_all(
             duration: start.elapsed(),
             stats: storage.stats(),
         });
+
         let has_failed = result.is_err();
         if done.send(result).is_err() || has_failed {
             return;
         }
     }
+
     if let Err(error) = storage.close() {
         let _ = done.send(Err(error));
     }

@@ -89,7 +89,8 @@ impl Handle {
         request: impl FnOnce(Connection) -> Message,
         deadline: Instant,
     ) -> Option<Message> {
-        let (pending, (sender, receiver)) = (Pending(self, self.new_connection()), oneshot::channel());
+        let pending = Pending(self, self.new_connection());
+        let (sender, receiver) = oneshot::channel();
         self.command(Command::Call(pending.1, request(pending.1), Some(sender)));
         let reply = tokio::time::timeout_at(deadline, receiver).await.ok()?.ok()?;
         std::mem::forget(pending);

@@ -95,9 +95,10 @@ impl Engine {
         let initial = MembershipRequest::Start(links.settings().initial(storage.identity()).into());
         let (disk, commits) = Disk::spawn(storage)?;
         let (handle, commands) = Handle::new(links.clone());
-        let (now, mut status) =
-            (Instant::now(), Status { id: links.settings().own_id(), ..Status::default() });
+        let now = Instant::now();
+        let mut status = Status { id: links.settings().own_id(), ..Status::default() };
         status.observe_members(&links);
+
         let mut out = Outputs {
             now,
             timers: Timers::new(Duration::from_millis(config.tick_ms.into()), now),
@@ -110,11 +111,13 @@ impl Engine {
             notices: Vec::new(),
             status,
         };
+
         let driver = Driver::start(config, links.node(), &durable, &mut out);
         drop(durable);
         // The replay of a long log is no stall.
         out.now = Instant::now();
         out.timers.restart(out.now);
+
         let mut engine = Engine {
             driver,
             out,
@@ -128,8 +131,10 @@ impl Engine {
             has_led: false,
             has_stopped: false,
         };
+
         // The agent must exist before the first peer connects.
-        let (on, agent) = (engine.handle.new_connection(), CatalogRequest::Start(member.into()));
+        let on = engine.handle.new_connection();
+        let agent = CatalogRequest::Start(member.into());
         engine.obey(Command::Call(on, Message::CatalogCall(on, agent.into()), None));
         engine.obey(Command::Call(on, Message::MembershipCall(on, initial.into()), None));
         engine.miss_leader();
@@ -150,6 +155,7 @@ impl Engine {
             if deadline < sleep.deadline() || sleep.is_elapsed() {
                 sleep.as_mut().reset(deadline);
             }
+
             let first = tokio::select! {
                 biased;
                 commit = self.commits.recv() => Some(Input::Commit(commit.ok_or(EngineError::StorageCrashed)?)),
@@ -157,6 +163,7 @@ impl Engine {
                 Some(command) = self.commands.recv() => Some(Input::Command(command)),
                 () = &mut sleep => None,
             };
+
             // This is tested before a batch, when the other tasks have had their turn to send the outputs of the last one.
             if self.is_finished() {
                 if let Some(Input::Commit(Err(error))) = first {
@@ -164,6 +171,7 @@ impl Engine {
                 }
                 return self.close_storage().await;
             }
+
             self.run_batch(first)?;
             if !self.commands.is_empty() {
                 tokio::task::yield_now().await;
@@ -187,6 +195,7 @@ impl Engine {
         if let Some(stall) = self.out.timers.absorb_stall(self.out.now).filter(|stall| stall.as_secs() > 0) {
             warn!(ms = stall.as_millis(), "the server was paused, or too busy to keep time");
         }
+
         let clock = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
         self.request(Request::Clock(clock.as_millis() as u64));
         self.check_superseded()?;
@@ -194,15 +203,18 @@ impl Engine {
         while let Ok(commit) = self.commits.try_recv() {
             self.take(Input::Commit(commit))?;
         }
+
         while self.out.disk.has_room()
             && let Ok(event) = self.events.try_recv()
         {
             self.take(Input::Peer(event))?;
         }
+
         for _ in 0..BATCH_COMMANDS {
             let Ok(command) = self.commands.try_recv() else { break };
             self.take(Input::Command(command))?;
         }
+
         while let Some(timer) = self.out.timers.pop_due(self.out.now) {
             self.fire(timer);
         }
@@ -215,6 +227,7 @@ impl Engine {
                 self.out.links.status().iter().any(|it| it.node == peer && it.version == Some(1));
             self.request(Request::Outdated(peer, is_outdated));
         }
+
         match input {
             Input::Commit(commit) => self.note_commit(&commit?),
             Input::Peer(Event::Messages(from, messages)) => self.receive(from, messages),
@@ -266,7 +279,8 @@ impl Engine {
     fn note_commit(&mut self, commit: &Commit) {
         let status = &mut self.out.status;
         status.commits.record(commit.duration);
-        (status.fsyncs, status.written_bytes) = (commit.stats.syncs, commit.stats.bytes_written);
+        status.fsyncs = commit.stats.syncs;
+        status.written_bytes = commit.stats.bytes_written;
         self.out.disk.settle(commit);
         self.driver.persisted(commit.writes, &mut self.out);
     }
@@ -275,7 +289,10 @@ impl Engine {
     fn receive(&mut self, from: NodeId, messages: Vec<Message>) {
         self.out.has_armed_election = false;
         self.report.note_messages(from, &messages, self.out.now);
-        messages.into_iter().for_each(|message| self.driver.message(from, message, &mut self.out));
+        for message in messages {
+            self.driver.message(from, message, &mut self.out);
+        }
+
         if self.out.has_armed_election {
             self.hears_leader = true;
             self.out.timers.reset_backoff();
@@ -300,6 +317,7 @@ impl Engine {
         if replica.standing() != ReplicaRole::Follower {
             return;
         }
+
         self.hears_leader = false;
         if replica.config().replicas == 1 {
             self.out.timers.fire_election_by(self.out.now);
@@ -322,6 +340,7 @@ impl Engine {
         self.has_led = self.driver.machine().replica().standing() == ReplicaRole::Leader;
         let voters = self.out.links.status().into_iter().filter(|peer| peer.is_voter);
         let (up, down): (Vec<_>, Vec<_>) = voters.partition(|peer| peer.problem.is_none());
+
         match up.first() {
             _ if down.is_empty() => {}
             Some(successor) if up.len() >= down.len() => {
@@ -345,7 +364,10 @@ impl Engine {
 
     fn finish_batch(&mut self) -> Result<(), EngineError> {
         let mut notices = std::mem::take(&mut self.out.notices);
-        notices.drain(..).try_for_each(|notice| self.note(&notice))?;
+        for notice in notices.drain(..) {
+            self.note(&notice)?;
+        }
+
         self.out.notices = notices;
         self.out.disk.flush();
         self.out.status.observe(self.driver.machine(), &self.out.links);

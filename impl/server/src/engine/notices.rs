@@ -9,8 +9,11 @@ impl Engine {
     /// Fails if a handshake has shown that this voter was replaced. It would take the connections of its successor, and the members no
     /// longer send to its address, so its node would never find out.
     pub(super) fn check_superseded(&self) -> Result<(), EngineError> {
-        let (node, newest) = (self.driver.machine(), self.out.links.membership());
-        let (own, named) = (node.progress(), newest.by_node(node.id()).and_then(|member| member.disk));
+        let node = self.driver.machine();
+        let newest = self.out.links.membership();
+        let own = node.progress();
+        let named = newest.by_node(node.id()).and_then(|member| member.disk);
+
         if own.votes && named.is_some_and(|disk| disk != own.disk) {
             Err(EngineError::Superseded)
         } else {

@@ -80,6 +80,7 @@ impl Outputs {
             latencies.record(request.since.elapsed());
             self.status.outstanding -= 1;
         }
+
         let is_last = matches!(message, Message::Closed(_));
         // If the receiver is gone, its `Closed` is on the way.
         let _ = client.messages.send(message);

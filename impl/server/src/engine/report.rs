@@ -33,6 +33,7 @@ impl Report {
         if (status.role, status.leader) == (self.role, self.leader) {
             return;
         }
+
         // Between two leaders, the role and the log disagree for a moment.
         let is_settled = status.role != Role::Candidate
             && (status.role == Role::Leader) == (status.leader == Some(status.id));
@@ -51,7 +52,9 @@ impl Report {
             }
             None => {}
         }
-        (self.role, self.leader) = (status.role, status.leader);
+
+        self.role = status.role;
+        self.leader = status.leader;
     }
 
     /// Notes whether a peer asks for admission.
@@ -70,6 +73,7 @@ impl Report {
         if let Some(obstacle) = self.obstacle.update(obstacle, now) {
             warn!("not ready: {obstacle}");
         }
+
         let id = status.id;
         let cause = match status.refused_by.filter(|_| !status.is_admitted) {
             Some(by) => Some(format!(
@@ -78,6 +82,7 @@ impl Report {
             None => (status.awaits_replacement && status.is_ready)
                 .then(|| format!("server {id} had another data directory before")),
         };
+
         let refusal = cause.map(|cause| {
             format!(
                 "{cause}. The votes stored there are lost, so this server no longer votes, and the cluster tolerates one failure \

@@ -131,7 +131,8 @@ impl Status {
 
     /// Copies what the node shows. Takes constant time.
     pub(super) fn observe(&mut self, node: &Node, links: &Links) {
-        let (replica, state) = (node.replica(), node.state());
+        let replica = node.replica();
+        let state = node.state();
         self.role = match replica.standing() {
             _ if replica.is_observer() && !self.is_voter => Role::Observer,
             ReplicaRole::Leader => Role::Leader,
@@ -139,8 +140,9 @@ impl Status {
             ReplicaRole::Follower => Role::Follower,
         };
         self.is_ready = node.is_ready();
-        (self.configuration, self.is_released, self.is_read_only) =
-            (state.configuration(), node.is_released(), node.is_read_only());
+        self.configuration = state.configuration();
+        self.is_released = node.is_released();
+        self.is_read_only = node.is_read_only();
         self.awaits_replacement = self.is_voter && replica.is_observer();
         self.unready_since = (!self.is_ready).then(|| self.unready_since.unwrap_or_else(Instant::now));
         self.leader = state.leader().filter(|_| self.is_ready).and_then(|leader| links.id_of(leader));
@@ -198,6 +200,7 @@ impl Status {
         } else {
             "waiting for a leader, or catching up with its log".to_owned()
         };
+
         if unreachable.is_empty() {
             reason
         } else {

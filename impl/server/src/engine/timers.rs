@@ -61,7 +61,9 @@ impl Timers {
     /// Starts every armed timer anew.
     pub(super) fn restart(&mut self, now: Instant) {
         self.last_tick = now;
-        std::mem::take(&mut self.armed).into_iter().for_each(|(timer, _)| self.set(timer, now));
+        for (timer, _) in std::mem::take(&mut self.armed) {
+            self.set(timer, now);
+        }
     }
 
     pub(super) fn cancel(&mut self, timer: Timer) {
@@ -96,6 +98,7 @@ impl Timers {
         if late < STALL || self.is_recovering {
             return None;
         }
+
         (self.is_recovering, self.last_tick) = (true, now + self.tick);
         for (timer, deadline) in &mut self.armed {
             match *timer {

@@ -31,7 +31,8 @@ pub(crate) async fn serve(
     limit: u32,
     files: Files,
 ) {
-    let (mut tasks, mut open) = (JoinSet::new(), BTreeMap::<u64, Open>::new());
+    let mut tasks = JoinSet::new();
+    let mut open = BTreeMap::<u64, Open>::new();
     for number in 0.. {
         tokio::select! {
             biased;
@@ -66,14 +67,17 @@ async fn run(number: u64, stream: TcpStream, acceptor: Acceptor, routes: Router,
     let Ok(stream) = stream.inspect_err(|error| tracing::debug!("refused an HTTPS client: {error}")) else {
         return number;
     };
+
     let routes = TowerToHyperService::new(routes);
     let service = service_fn(|request| {
-        let (response, user) = (routes.call(request), Arc::clone(&user));
+        let response = routes.call(request);
+        let user = Arc::clone(&user);
         async move {
             let _user = user;
             response.await
         }
     });
+
     let mut http = http1::Builder::new();
     // Some of Consul's clients look headers up by their exact names.
     http.timer(TokioTimer::new())

@@ -33,18 +33,26 @@ pub(super) fn render(status: &Status, peers: &[PeerStatus], clients: &Table, tls
     for role in Role::ALL {
         page.sample("", &[("role", role.name())], u8::from(role == status.role));
     }
+
     for (name, value, help) in status.scalars() {
         page.scalar(name, help);
         page.sample("", &[], value);
     }
+
     let requests = [("read", &status.reads), ("write", &status.writes)];
     page.scalar(
         "requests_total",
         "The answered requests, without pings. A write is one that goes through the log.",
     );
-    requests.iter().for_each(|(kind, latencies)| page.sample("", &[("kind", kind)], latencies.count));
+    for (kind, latencies) in requests.iter() {
+        page.sample("", &[("kind", kind)], latencies.count);
+    }
+
     page.family("request_duration_seconds", "histogram", "The time from a decoded request to its reply.");
-    requests.iter().for_each(|(kind, latencies)| page.histogram(&[("kind", kind)], latencies));
+    for (kind, latencies) in requests.iter() {
+        page.histogram(&[("kind", kind)], latencies);
+    }
+
     page.family("commit_duration_seconds", "histogram", "The time to write and sync one group of records.");
     page.histogram(&[], &status.commits);
     page.scalar("paused_connections", "The client connections that back-pressure keeps from being read.");
@@ -55,11 +63,17 @@ pub(super) fn render(status: &Status, peers: &[PeerStatus], clients: &Table, tls
     );
     page.sample("", &[], clients.buffered_bytes());
     page.scalar("client_faults_total", "The connections and requests that were refused, by reason.");
-    clients.faults().for_each(|(reason, count)| page.sample("", &[("reason", reason)], count));
+    for (reason, count) in clients.faults() {
+        page.sample("", &[("reason", reason)], count);
+    }
+
     for (name, value, help) in PER_PEER {
         page.scalar(name, help);
-        peers.iter().for_each(|peer| page.sample("", &[("peer", &peer.id.to_string())], value(peer)));
+        for peer in peers.iter() {
+            page.sample("", &[("peer", &peer.id.to_string())], value(peer));
+        }
     }
+
     page.certificates(tls);
     page.text
 }
@@ -99,8 +113,11 @@ impl Page {
                 self.sample("", &[("port", credentials.port()), ("file", file)], time);
             }
         }
+
         self.scalar("tls_reload_failed", "Whether the files are invalid, so that earlier ones are in use.");
-        tls.iter().for_each(|it| self.sample("", &[("port", it.port())], u8::from(it.has_reload_failed())));
+        for it in tls.iter() {
+            self.sample("", &[("port", it.port())], u8::from(it.has_reload_failed()));
+        }
     }
 
     fn histogram(&mut self, labels: &[(&str, &str)], histogram: &Histogram) {
@@ -110,6 +127,7 @@ impl Page {
             below += count;
             self.sample("_bucket", &[labels, &[("le", &seconds(bound_us).to_string())]].concat(), below);
         }
+
         self.sample("_bucket", &[labels, &[("le", "+Inf")]].concat(), histogram.count);
         self.sample("_sum", labels, seconds(histogram.sum_us));
         self.sample("_count", labels, histogram.count);

@@ -32,14 +32,19 @@ pub(super) fn replay(path: &Path, tree: &mut Tree) -> Result<(), String> {
 
 /// `None` if the record is damaged, and an error if it is incomplete.
 fn record<'b>(input: &mut Input<'b>) -> Result<Option<Input<'b>>, String> {
-    let (checksum, bytes, end) = (input.long()?, input.buffer()?, input.bytes(1)?);
+    let checksum = input.long()?;
+    let bytes = input.buffer()?;
+    let end = input.bytes(1)?;
     Ok(bytes
         .filter(|bytes| end == END_OF_RECORD && checksum == u64::from(adler2::adler32_slice(bytes)))
         .map(Input))
 }
 
 fn apply(mut record: Input<'_>, tree: &mut Tree) -> Result<(), String> {
-    let (session, _xid, zxid, time) = (record.long()?, record.int()?, record.long()?, record.long()?);
+    let session = record.long()?;
+    let _xid = record.int()?;
+    let zxid = record.long()?;
+    let time = record.long()?;
     if zxid <= tree.zxid {
         return Ok(());
     }
@@ -47,6 +52,7 @@ fn apply(mut record: Input<'_>, tree: &mut Tree) -> Result<(), String> {
     if zxid != tree.zxid + 1 && zxid as u32 != 1 {
         return Err(format!("transactions are missing between {:#x} and {zxid:#x}", tree.zxid));
     }
+
     tree.zxid = zxid;
     tree.apply(Header { session, time }, record.int()?, record)
 }

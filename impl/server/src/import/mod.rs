@@ -46,13 +46,16 @@ impl Import {
         for (_, path) in &logs[first..] {
             log::replay(path, &mut tree).map_err(|error| format!("{}: {error}", path.display()))?;
         }
-        let (last, ephemerals) = (tree.zxid, tree.ephemeral_count());
+
+        let last = tree.zxid;
+        let ephemerals = tree.ephemeral_count();
         if last < needed {
             return Err(format!(
                 "transactions are missing: the log ends at {last:#x}, but a snapshot has {needed:#x}"
             )
             .into());
         }
+
         let nodes = tree.into_nodes(self.drop_unsupported_acls)?;
         let report = target.seed(None, |jump| Seed::imported(nodes, Zxid(last), jump))?;
         Ok(format!("ZooKeeper's last zxid: {last:#x}\ndeleted ephemeral nodes: {ephemerals}\n{report}"))
@@ -71,6 +74,7 @@ fn list(dir: &Path, prefix: &str) -> Result<Vec<(u64, PathBuf)>, String> {
         )
         .ok()
     };
+
     let mut files: Vec<_> =
         entries.iter().filter_map(|it| Some((zxid(it.file_name().to_str()?)?, it.path()))).collect();
     files.sort();

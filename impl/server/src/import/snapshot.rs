@@ -17,8 +17,10 @@ const TTL_BITS: u32 = 40;
 /// Reads the snapshot that began at `zxid`. Also returns the zxid at which it ended, or 0 if it does not say.
 pub(super) fn read(path: &Path, zxid: u64) -> Result<(Tree, u64), Box<dyn Error>> {
     let bytes = decompress(std::fs::read(path)?)?;
-    let (mut input, mut tree) = (Input(&bytes), Tree::at(zxid));
+    let mut input = Input(&bytes);
+    let mut tree = Tree::at(zxid);
     input.file_header("ZKSN")?;
+
     let sessions: BTreeMap<_, _> = input.list(|it| Ok((it.long()?, it.int()?)))?;
     let mut acls: BTreeMap<_, _> = input.list(|it| Ok((it.long()?, it.acl()?)))?;
     acls.insert(u64::MAX, [AclEntry::new(Permissions::ALL, "world", "anyone")].into());
@@ -28,6 +30,7 @@ pub(super) fn read(path: &Path, zxid: u64) -> Result<(Tree, u64), Box<dyn Error>
             "" => "/",
             path => path,
         };
+
         let node = Node {
             data: input.buffer()?.map(|data| data.to_vec().into()),
             acl: acls.get(&input.long()?).cloned(),
@@ -50,6 +53,7 @@ pub(super) fn read(path: &Path, zxid: u64) -> Result<(Tree, u64), Box<dyn Error>
         };
         tree.insert(path, node);
     }
+
     let verify = |input: &mut Input<'_>| {
         let checksum = adler2::adler32_slice(&bytes[..bytes.len() - input.0.len()]);
         let is_intact = (input.long()?, input.text()?) == (checksum.into(), "/");

@@ -102,7 +102,9 @@ impl Tree {
                 // The list is absent before ZooKeeper 3.6, and with `closeSessionTxn.enabled=false`.
                 let listed: Vec<&str> = body.list(Input::text).unwrap_or_default();
                 let owned = self.ephemerals.remove(&SessionId(header.session)).unwrap_or_default();
-                listed.into_iter().chain(owned.iter().map(String::as_str)).for_each(|path| self.delete(path));
+                for path in listed.into_iter().chain(owned.iter().map(String::as_str)) {
+                    self.delete(path);
+                }
             }
             opcode::CHECK | CREATE_SESSION | ERROR => {}
             _ => return Err(format!("a transaction has the unknown type {code}")),
@@ -116,7 +118,10 @@ impl Tree {
         code: i32,
         mut body: Input<'_>,
     ) -> Result<(), String> {
-        let (path, data, acl, zxid) = (body.text()?, body.buffer()?, Some(body.acl()?), self.zxid);
+        let path = body.text()?;
+        let data = body.buffer()?;
+        let acl = Some(body.acl()?);
+        let zxid = self.zxid;
         let (creations, kind) = match code {
             opcode::CREATE_CONTAINER => (body.int()?, Kind::Container),
             opcode::CREATE_TTL => (body.int()?, Kind::Ttl(body.long()?)),
@@ -128,11 +133,14 @@ impl Tree {
                 )
             }
         };
+
         if let Some(parent) = self.parent(path).filter(|parent| parent.creations < creations) {
             (parent.creations, parent.pzxid) = (creations, parent.pzxid.max(zxid));
         }
-        let (data, [czxid, mzxid, pzxid], [ctime, mtime]) =
-            (data.map(|it| it.to_vec().into()), [zxid; 3], [time; 2]);
+        let data = data.map(|it| it.to_vec().into());
+        let [czxid, mzxid, pzxid] = [zxid; 3];
+        let [ctime, mtime] = [time; 2];
+
         self.insert(
             path,
             Node {
@@ -171,6 +179,7 @@ impl Tree {
                 Entry::Occupied(known) => known.get().clone(),
                 Entry::Vacant(new) => new.insert(grants(&path, &entries, may_drop)?).clone(),
             };
+
             let is_null = node.data.is_none();
             let node = lock::Node {
                 data: node.data.unwrap_or_else(|| Vec::new().into()),
@@ -202,6 +211,7 @@ fn grants(path: &str, entries: &[AclEntry], may_drop: bool) -> Result<Acl, Strin
         }
         tracing::warn!("{problem}; dropping it from every node with this list");
     }
+
     let mut grants: Vec<Grant> = entries.iter().filter_map(AclEntry::to_grant).collect();
     if grants.is_empty() {
         grants.push(Grant { to: Holder::Anyone, permissions: Permissions(0) });

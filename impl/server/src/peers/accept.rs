@@ -38,6 +38,7 @@ pub(super) async fn run(listener: TcpListener, links: Links, events: Sender<Even
     let mut unfinished: VecDeque<AbortHandle> = VecDeque::new();
     let mut readers: BTreeMap<(NodeId, Lane), AbortHandle> = BTreeMap::new();
     let mut throttle = Throttle::default();
+
     loop {
         let problem = tokio::select! {
             accepted = listener.accept() => match accepted {
@@ -82,6 +83,7 @@ async fn admit(stream: TcpStream, links: Links) -> Result<Inbound, LinkError> {
     if hello.is_joining() {
         return Err(LinkError::Closed);
     }
+
     let link = links.meet(&hello).map_err(LinkError::Refused)?;
     link.outbox(hello.lane).redial.notify_one();
     Ok(Inbound { from: link.node, id: link.id, lane: hello.lane, stream, inbox })
@@ -95,6 +97,7 @@ impl Inbound {
             }
             Err(error) => debug!(peer = self.id, "the connection of a peer has ended: {error}"),
         }
+
         if self.lane == Lane::Control {
             let _ = events.send(Event::Lost(self.from)).await;
         }
@@ -102,19 +105,22 @@ impl Inbound {
 
     /// Passes messages to the engine. Each is attributed to the server that made the handshake.
     async fn pump(&mut self, events: &Sender<Event>) -> Result<Infallible, LinkError> {
-        let ((mut reader, mut writer), silence) = (self.stream.split(), Silence::new());
+        let (mut reader, mut writer) = self.stream.split();
+        let silence = Silence::new();
         let read = async {
             loop {
                 let messages = self.inbox.messages(&mut reader, &silence).await?;
                 events.send(Event::Messages(self.from, messages)).await.map_err(|_| LinkError::Closed)?;
             }
         };
+
         let keep_alive = async {
             loop {
                 silence.beat().await?;
                 writer.write_all(&KEEPALIVE).await?;
             }
         };
+
         tokio::select! {
             biased;
             result = read => result,

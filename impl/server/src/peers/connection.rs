@@ -75,10 +75,12 @@ impl Inbox {
             if used > 0 && self.0.len() < READ_BYTES {
                 self.0.shrink_to(KEPT_BYTES);
             }
+
             if !messages.is_empty() {
                 silence.suspend();
                 return Ok(messages);
             }
+
             silence.restart();
             self.fill(stream, READ_BYTES).await?;
         }

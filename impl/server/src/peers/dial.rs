@@ -34,6 +34,7 @@ pub(super) async fn run(links: Links, events: Sender<Event>) {
             fresh = links.take_fresh() => fresh,
             Some(_) = dialers.join_next() => return,
         };
+
         for link in fresh {
             for lane in [Lane::Control, Lane::Bulk] {
                 dialers.spawn(
@@ -62,9 +63,12 @@ pub(super) struct Outbound {
 impl Dialer {
     /// Only the control connection is logged and reported to the engine: the other one fails for the same reasons.
     async fn run(self) {
-        let (outbox, is_control) = (self.link.outbox(self.lane), self.lane == Lane::Control);
+        let outbox = self.link.outbox(self.lane);
+        let is_control = self.lane == Lane::Control;
         let Link { node, id, .. } = *self.link;
-        let (mut backoff, mut throttle) = (FIRST_BACKOFF, Throttle::default());
+        let mut backoff = FIRST_BACKOFF;
+        let mut throttle = Throttle::default();
+
         loop {
             let problems = match self.connect().await {
                 Ok((address, Outbound { stream, inbox, theirs })) => {
@@ -75,14 +79,17 @@ impl Dialer {
                         let has_catalog = theirs.terms.has_catalog();
                         let _ = self.events.send(Event::Connected { peer: node, has_catalog }).await;
                     }
+
                     let Err(error) = pump(stream, inbox, outbox).await;
                     if opened.elapsed() > MAX_BACKOFF {
-                        (backoff, throttle) = (FIRST_BACKOFF, Throttle::default());
+                        backoff = FIRST_BACKOFF;
+                        throttle = Throttle::default();
                     }
                     vec![(address, error)]
                 }
                 Err(problems) => problems,
             };
+
             let is_needed = self.links.needs(&self.link);
             let texts: Vec<String> =
                 problems.iter().map(|(address, error)| format!("{address}: {error}")).collect();
@@ -91,6 +98,7 @@ impl Dialer {
                     warn!(peer = id, %address, "no connection to a peer: {error}");
                 }
             }
+
             outbox.close(if texts.is_empty() {
                 "its address is unknown".to_owned()
             } else {
@@ -99,6 +107,7 @@ impl Dialer {
             if is_control {
                 let _ = self.events.send(Event::Lost(node)).await;
             }
+
             let _ = timeout(if is_needed { backoff } else { Duration::MAX }, outbox.redial.notified()).await;
             backoff = MAX_BACKOFF.min(backoff * 2);
         }
@@ -154,7 +163,8 @@ async fn connect_to(address: &Address) -> io::Result<TcpStream> {
 
 /// Writes the queue to the connection until that fails.
 async fn pump(mut stream: Stream, mut inbox: Inbox, outbox: &Outbox) -> Result<Infallible, LinkError> {
-    let ((mut reader, mut writer), silence) = (stream.split(), Silence::new());
+    let (mut reader, mut writer) = stream.split();
+    let silence = Silence::new();
     let write = async {
         let mut frames = Vec::new();
         loop {
@@ -162,12 +172,14 @@ async fn pump(mut stream: Stream, mut inbox: Inbox, outbox: &Outbox) -> Result<I
             writer.write_all(&frames).await?;
         }
     };
+
     let keep_alive = async {
         loop {
             silence.beat().await?;
             outbox.keep_alive();
         }
     };
+
     tokio::select! {
         biased;
         result = write => result,

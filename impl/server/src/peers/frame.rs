@@ -45,7 +45,8 @@ pub(super) fn encode(message: Message, bytes: &mut Vec<u8>) {
 
 /// Decodes the complete frames at the start of `bytes`. Returns their messages, and the number of bytes that they took.
 pub(crate) fn decode(bytes: &[u8]) -> Result<(Vec<Message>, usize), FrameError> {
-    let (mut messages, mut rest) = (Vec::new(), bytes);
+    let mut messages = Vec::new();
+    let mut rest = bytes;
     while let Some((payload, after)) = split(rest, MAX_FRAME_BYTES)? {
         rest = after;
         if !payload.is_empty() {
@@ -66,10 +67,12 @@ pub(super) fn split(bytes: &[u8], limit: u32) -> Result<Option<Split<'_>>, Frame
     let Some((&[a, b, c, d, ref checksum @ ..], rest)) = bytes.split_first_chunk::<HEADER_BYTES>() else {
         return Ok(None);
     };
+
     let length = u32::from_le_bytes([a, b, c, d]);
     if length > limit {
         return Err(FrameError::TooLong { length, limit });
     }
+
     match rest.split_at_checked(length as usize) {
         Some((payload, _)) if crc32fast::hash(payload).to_le_bytes() != *checksum => {
             Err(FrameError::Checksum)

@@ -122,10 +122,13 @@ impl Session {
             Greeting { magic: MAGIC, versions: VERSIONS, has_secret: secret.is_some(), nonce: [0; 32] };
         getrandom::fill(&mut ours.nonce).map_err(|error| std::io::Error::other(error.to_string()))?;
         send(stream, &ours).await?;
-        let (mut inbox, mut sent) = (Inbox::default(), Vec::new());
+
+        let mut inbox = Inbox::default();
+        let mut sent = Vec::new();
         let received = inbox.handshake_frame(stream).await?;
         let version = ours.agree(&parse(&received)?)?;
         quorate_wire::encode(&ours, &mut sent);
+
         let mut transcript = blake3::Hasher::new_keyed(secret.map_or(&[0; 32], |secret| &secret.0));
         let greetings = match side {
             Side::Dialer => [sent, received],
@@ -162,7 +165,8 @@ impl Session {
 impl Greeting {
     /// Returns the version of the connection.
     fn agree(&self, theirs: &Greeting) -> Result<u16, LinkError> {
-        let ((oldest, newest), (their_oldest, their_newest)) = (self.versions, theirs.versions);
+        let (oldest, newest) = self.versions;
+        let (their_oldest, their_newest) = theirs.versions;
         let reason = if theirs.magic != self.magic {
             return Err(LinkError::Foreign);
         } else if oldest.max(their_oldest) > newest.min(their_newest) {

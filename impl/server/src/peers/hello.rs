@@ -65,7 +65,8 @@ impl Terms {
 
     /// The identity of a server that joins this cluster.
     pub(super) fn identity_of(&self, member: &Member) -> Identity {
-        let (members, voters) = ([&*self.voters, &self.observers].concat(), self.voters.len() as u16);
+        let members = [&*self.voters, &self.observers].concat();
+        let voters = self.voters.len() as u16;
         Identity { cluster: self.cluster, node: member.node, members, voters, joined: Some(member.server.id) }
     }
 
@@ -85,6 +86,7 @@ impl Terms {
             let other = theirs.settings.iter().find(|(other, _)| other == name);
             pairs.extend(other.map(|(_, theirs)| (name.as_str(), ours.to_string(), theirs.to_string())));
         }
+
         let different = pairs.into_iter().filter(|(_, ours, theirs)| ours != theirs);
         different.map(|(name, ours, theirs)| format!("{name} is {ours} here, but {theirs} there")).collect()
     }
@@ -109,12 +111,14 @@ impl Hello {
                 theirs.to, self.from
             ));
         }
+
         if theirs.from != self.to {
             reasons.push(format!(
                 "expected server {} at its address, but found server {}",
                 self.to, theirs.from
             ));
         }
+
         if theirs.from == self.from {
             reasons.push(format!("both sides are server {}", self.from));
         }
@@ -122,7 +126,9 @@ impl Hello {
         if theirs.place.is_none() && (is_changed || self.is_joining()) {
             reasons.push("it runs a release without membership changes; upgrade it".to_owned());
         }
-        let (here, there) = (&self.terms, &theirs.terms);
+
+        let here = &self.terms;
+        let there = &theirs.terms;
         let is_inquiry = self.is_joining() || theirs.is_joining();
         if !is_inquiry
             && is_changed
@@ -139,7 +145,8 @@ impl Hello {
 
 /// The settings that must be equal. Those that a user can change bear the names that the user knows.
 fn shared_settings(config: &node::Config) -> Vec<(&'static str, u32)> {
-    let (log, tree) = (&config.log, &config.limits.tree);
+    let log = &config.log;
+    let tree = &config.limits.tree;
     vec![
         ("tick_ms (from the minimum session timeout)", config.tick_ms),
         ("retained_entries", log.retain),

@@ -20,6 +20,7 @@ pub(crate) async fn join(settings: &Settings) -> Result<Identity, String> {
                 .to_owned(),
         );
     }
+
     let mut throttle = Throttle::default();
     loop {
         match ask_all(settings).await {
@@ -43,6 +44,7 @@ async fn ask_all(settings: &Settings) -> Result<Identity, String> {
         problems.sort();
         return Err(format!("no member answers: {}", problems.join(", ")));
     };
+
     let client =
         settings.member(id).and_then(|own| own.client_address.as_ref()).map(|it| format!(" --zk-addr {it}"));
     let flags = format!("{id} --peer-addr {}{}", settings.advertised, client.unwrap_or_default());
@@ -50,11 +52,13 @@ async fn ask_all(settings: &Settings) -> Result<Identity, String> {
         .by_id(id)
         .ok_or_else(|| format!("server {id} is not a member yet; run `quorated member add {flags}`"))?;
     let known = &own.server.peer_addr;
+
     if *known != settings.advertised.to_string() && !settings.advertised.is_wildcard() {
         warn!(
             "the cluster knows this server at {known}. If it has moved, run `quorated member replace {flags}`"
         );
     }
+
     info!(configuration = membership.number(), "joining the cluster");
     Ok(terms.identity_of(own))
 }
@@ -63,7 +67,8 @@ async fn ask(
     Member { id, address, .. }: Member,
     settings: Settings,
 ) -> Result<(Terms, Arc<Membership>), String> {
-    let (from, place) = (settings.own_id(), Some(Place::Joining));
+    let from = settings.own_id();
+    let place = Some(Place::Joining);
     let ours = Hello { from, to: id, lane: Lane::Control, terms: Terms::default(), place };
     match dial::open(&address, &settings, &ours).await.map(|outbound| outbound.theirs) {
         Ok(Hello { terms, place: Some(Place::Member { membership, .. }), .. }) => Ok((terms, membership)),

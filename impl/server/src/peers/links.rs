@@ -88,6 +88,7 @@ impl Links {
             links: BTreeMap::new(),
             fresh: Vec::new(),
         };
+
         let links =
             Links(Arc::new(Shared { settings, node, terms, table: Mutex::new(table), grown: Notify::new() }));
         links.add_members(own);
@@ -137,7 +138,9 @@ impl Links {
     fn add_members(&self, membership: &Membership) {
         for member in membership.members().iter().filter(|member| member.node != self.0.node) {
             let link = self.link(member.node, member.server.id, "");
-            link.outboxes.iter().for_each(|outbox| outbox.redial.notify_one());
+            for outbox in link.outboxes.iter() {
+                outbox.redial.notify_one();
+            }
             self.table().links.insert(member.node, (link, member.server.peer_addr.clone()));
         }
     }
@@ -161,7 +164,8 @@ impl Links {
     }
 
     pub(super) fn hello(&self, to: u64, lane: Lane) -> Hello {
-        let (settings, membership) = (self.settings(), self.membership());
+        let settings = self.settings();
+        let membership = self.membership();
         let terms = self.0.terms.in_configuration(membership.number());
         let place = Place::Member { node: self.0.node, address: settings.advertised.to_string(), membership };
         Hello { from: settings.own_id(), to, lane, terms, place: Some(place) }

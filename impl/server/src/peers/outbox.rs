@@ -63,7 +63,10 @@ impl Outbox {
     /// Drops what is queued, and every message until the next [`Outbox::open`].
     pub(super) fn close(&self, problem: String) {
         let mut queue = self.lock();
-        (queue.version, queue.problem, queue.frames, queue.taken) = (None, Some(problem), Vec::new(), 0);
+        queue.version = None;
+        queue.problem = Some(problem);
+        queue.frames = Vec::new();
+        queue.taken = 0;
     }
 
     pub(super) fn push(&self, message: Message) {
@@ -72,6 +75,7 @@ impl Outbox {
             queue.dropped += 1;
             return;
         }
+
         if queue.frames.is_empty() {
             self.filled.notify_one();
         }

@@ -76,6 +76,7 @@ impl Settings {
                 "this single server has no port for peers; restart it with --peer-addr HOST:PORT".to_owned()
             );
         }
+
         if address.port == 0 || address.is_wildcard() {
             return Err(format!("no server can be reached at {address}: give its real host and port"));
         }

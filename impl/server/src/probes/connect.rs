@@ -41,6 +41,7 @@ pub(super) async fn connect(
     if definition.tls_skip_verify {
         config.dangerous().set_certificate_verifier(Arc::new(AnyCertificate));
     }
+
     let name =
         if definition.tls_name.is_empty() { address.host.clone() } else { definition.tls_name.to_string() };
     let handshake = Box::pin(TlsConnector::from(Arc::new(config)).connect(name.try_into()?, stream));

@@ -29,12 +29,14 @@ pub(super) async fn probe(
     let stream = connect(&address, definition.grpc_tls.then_some((definition, "h2"))).await?;
     let (mut sender, connection) =
         hyper::client::conn::http2::handshake(TokioExecutor::new(), stream).await?;
+
     drive(connection, async {
         let (head, body) = sender.send_request(request).await?.into_parts();
         let body = Limited::new(body, OUTPUT_BYTES).collect().await?;
         let field = |name: &str| {
             body.trailers().unwrap_or(&head.headers).get(name).and_then(|value| value.to_str().ok())
         };
+
         match field("grpc-status") {
             Some("0") => {}
             Some(code) => {
@@ -44,6 +46,7 @@ pub(super) async fn probe(
             }
             None => return Err(format!("expected a gRPC response, got HTTP status {}", head.status).into()),
         }
+
         match body.to_bytes().get(5..7) {
             Some([STATUS, 1]) => Ok((Status::Passing, "success".to_owned())),
             Some([STATUS, 2]) => Err("the serving status is NOT_SERVING".into()),

@@ -40,11 +40,13 @@ impl Url {
             Some("https") => ("https", 443),
             _ => return Err(invalid().into()),
         };
+
         let whole = uri.authority().ok_or_else(invalid)?;
         let (credentials, authority) = whole.as_str().rsplit_once('@').unwrap_or(("", whole.as_str()));
         let port = authority[whole.host().len()..].strip_prefix(':').map_or(Ok(default_port), parse_port)?;
         let address = Address::new(if whole.host().is_empty() { "localhost" } else { whole.host() }, port)?;
         let path = uri.query().map_or(uri.path().to_owned(), |query| format!("{}?{query}", uri.path()));
+
         Ok(Url {
             scheme,
             credentials: credentials.to_owned(),
@@ -70,13 +72,15 @@ impl Url {
 
 impl Target<'_> {
     pub(super) fn of(definition: &Definition) -> Result<Target<'_>, Error> {
-        let (url, mut headers) = (Url::parse(&definition.http)?, HeaderMap::new());
+        let url = Url::parse(&definition.http)?;
+        let mut headers = HeaderMap::new();
         for (name, value) in &definition.headers {
             let pair = name.parse::<HeaderName>().ok().zip(value.parse::<HeaderValue>().ok());
             let (name, value) =
                 pair.ok_or_else(|| format!("the header {name:?} has an invalid name or value"))?;
             headers.try_append(name, value)?;
         }
+
         if !url.credentials.is_empty() {
             let plain: Vec<u8> = percent_encoding::percent_decode_str(&url.credentials).collect();
             headers.try_insert(
@@ -84,6 +88,7 @@ impl Target<'_> {
                 format!("Basic {}", BASE64_STANDARD.encode(plain)).parse()?,
             )?;
         }
+
         let method = if definition.method.is_empty() { Method::GET } else { definition.method.parse()? };
         Ok(Target { definition, method, url, headers, body: &definition.body })
     }
@@ -112,9 +117,12 @@ impl Target<'_> {
         if next.address.host != self.url.address.host {
             self.headers.clear();
         }
+
         if code <= 303 && self.method != Method::HEAD {
-            (self.method, self.body) = (Method::GET, "");
+            self.method = Method::GET;
+            self.body = "";
         }
+
         self.url = next;
         Ok(())
     }
@@ -124,12 +132,14 @@ impl Target<'_> {
         let mut request =
             Request::builder().method(&self.method).uri(&self.url.path).body(self.body.to_owned())?;
         request.headers_mut().clone_from(&self.headers);
+
         let defaults = [
             (header::HOST, self.url.authority.as_str()),
             (header::USER_AGENT, "Consul Health Check"),
             (header::ACCEPT, "text/plain, text/*, */*"),
             (header::CONNECTION, "close"),
         ];
+
         for (name, value) in defaults {
             request.headers_mut().try_entry(name)?.or_try_insert(value.parse()?)?;
         }
@@ -137,9 +147,10 @@ impl Target<'_> {
             connect(&self.url.address, (self.url.scheme == "https").then_some((self.definition, "http/1.1")))
                 .await?;
         let (mut sender, connection) = hyper::client::conn::http1::handshake(stream).await?;
+
         drive(connection, async {
-            let ((head, mut body), mut start) =
-                (sender.send_request(request).await?.into_parts(), Vec::new());
+            let (head, mut body) = sender.send_request(request).await?.into_parts();
+            let mut start = Vec::new();
             while start.len() < OUTPUT_BYTES
                 && let Some(Ok(frame)) = body.frame().await
             {

@@ -46,17 +46,20 @@ pub(crate) fn validate(definition: &Definition) -> Result<(), String> {
 pub(crate) async fn run(mut due: UnboundedReceiver<Probe>, engine: Handle, files: Files) {
     while let Some(probe) = due.recv().await {
         // This server's lack of file descriptors must not count against the service.
-        let (file, engine) = (files.wait().await, engine.clone());
+        let file = files.wait().await;
+        let engine = engine.clone();
         tokio::spawn(async move {
             let (status, output) = carry_out(&probe.check().definition).await;
             drop(file);
             if status != probe.check().status {
-                let (check, output) = (&probe.check().id, &output[..output.floor_char_boundary(200)]);
+                let check = &probe.check().id;
+                let output = &output[..output.floor_char_boundary(200)];
                 tracing::info!(?check, ?status, ?output, "a probe's result differs from its check's status");
             }
             engine.notify(CatalogRequest::Probed(probe, status, output.into()));
         });
     }
+
     // The engine is stopping, and ends the process when it has finished.
     std::future::pending().await
 }
@@ -70,6 +73,7 @@ async fn carry_out(it: &Definition) -> (Status, String) {
         }
         Err(error) => return (Status::Critical, error.to_string()),
     };
+
     let limit = Duration::from_millis(it.timeout_ms);
     match tokio::time::timeout(limit, probe).await {
         Ok(Ok((status, text))) => (status, format!("{title}: {text}")),

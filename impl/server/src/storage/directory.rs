@@ -56,6 +56,7 @@ impl SystemDirectory {
             TryLockError::WouldBlock => Problem::Locked,
             TryLockError::Error(error) => Problem::Io("lock the directory", error),
         })?;
+
         let (sender, receiver) = mpsc::channel();
         let thread = thread::Builder::new().name("remover".to_owned()).spawn(|| remove_all(receiver));
         let thread = thread.map_err(Problem::io("start a thread"))?;

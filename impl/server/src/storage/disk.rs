@@ -101,9 +101,11 @@ impl Disk {
 
     /// Begins a file under a temporary name.
     pub(super) fn create(&mut self, header: Header) -> Result<Appender, StorageError> {
-        let (name, bytes) = (Name::Temporary(header.kind), header.encode());
+        let name = Name::Temporary(header.kind);
+        let bytes = header.encode();
         let file = self.check(name, "create the file", self.directory.create(&name.to_string()))?;
-        let (next_batch, end) = (header.first_batch, bytes.len() as u64);
+        let next_batch = header.first_batch;
+        let end = bytes.len() as u64;
         let mut file = Appender { file, name, header, next_batch, end, synced: 0, allocated: end };
         self.write_at(&mut file, 0, &bytes)?;
         Ok(file)
@@ -162,6 +164,7 @@ impl Disk {
         if file.end < file.allocated {
             return Ok(());
         }
+
         file.allocated = file.end;
         while file.allocated < file.end + bytes {
             let length = (PAGE as u64 - file.allocated % PAGE as u64).min(file.end + bytes - file.allocated);
@@ -181,7 +184,8 @@ impl Disk {
     /// Makes a file durable under its final name.
     pub(super) fn publish(&mut self, file: &mut Appender) -> Result<(), StorageError> {
         self.sync(file)?;
-        let (from, to) = (file.name, file.header.name());
+        let from = file.name;
+        let to = file.header.name();
         self.check(from, "rename the file", self.directory.rename(&from.to_string(), &to.to_string()))?;
         file.name = to;
         self.sync_directory()
@@ -197,6 +201,8 @@ impl Disk {
     }
 
     pub(super) fn remove_later(&mut self, names: impl Iterator<Item = Name>) {
-        names.for_each(|name| self.directory.remove_later(name.to_string()));
+        for name in names {
+            self.directory.remove_later(name.to_string());
+        }
     }
 }

@@ -136,6 +136,7 @@ impl Header {
         for field in [owner.configuration, owner.directory, number, salt, first_batch, base, snapshot] {
             bytes.extend(field.to_le_bytes());
         }
+
         bytes.extend(crc32fast::hash(&bytes[PREAMBLE..]).to_le_bytes());
         bytes
     }
@@ -145,16 +146,19 @@ impl Header {
         if !bytes.starts_with(&MAGIC) {
             return Err(Problem::Foreign);
         }
+
         let checked = |from: usize, to: usize| {
             let (fields, checksum) = bytes.get(from..to)?.split_last_chunk()?;
             (crc32fast::hash(fields) == u32::from_le_bytes(*checksum)).then_some(())
         };
         let damaged = || Problem::damaged(0, "its header is incomplete or fails its checksum");
         checked(0, PREAMBLE).ok_or_else(damaged)?;
+
         let found = u32::from_le_bytes(field(bytes, 8));
         if found != VERSION {
             return Err(Problem::Version { found, known: VERSION });
         }
+
         checked(PREAMBLE, FILE_HEADER).ok_or_else(damaged)?;
         let [kind, node] = [16, 18].map(|at| u16::from_le_bytes(field(bytes, at)));
         let kind = Kind::ALL.into_iter().find(|known| *known as u16 == kind).ok_or(Problem::Foreign)?;
@@ -163,6 +167,7 @@ impl Header {
         if kind == Kind::Segment && !(1..=number).contains(&base) {
             return Err(Problem::damaged(0, format!("segment {number} cannot continue segment {base}")));
         }
+
         let owner = Owner { cluster: field(bytes, 20), node: NodeId(node), configuration, directory };
         Ok(Header { owner, kind, number, salt, first_batch, base, snapshot })
     }
@@ -268,7 +273,8 @@ impl BatchBuffer {
     /// The bytes of the whole batch.
     pub(super) fn finish(&mut self, salt: u64, number: u64) -> &[u8] {
         let (header, records) = self.bytes.split_at_mut(BATCH_HEADER);
-        let (length, checksum) = (records.len() as u64, crc32fast::hash(records));
+        let length = records.len() as u64;
+        let checksum = crc32fast::hash(records);
         BatchHeader { number, length, checksum }.encode(salt, header);
         &self.bytes
     }

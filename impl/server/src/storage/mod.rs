@@ -152,9 +152,13 @@ impl Storage {
         let Recovered { owner, stored, mut durable, tail, obsolete } =
             recover::read(&disk, identity, cluster)?;
         let identity = stored.as_ref().unwrap_or(identity);
+
         // A killed process may have left a rename unsynced, and that rename may be what makes other files obsolete.
         disk.sync_directory()?;
-        obsolete.into_iter().try_for_each(|name| disk.remove(name))?;
+        for name in obsolete {
+            disk.remove(name)?;
+        }
+
         let segment = match tail {
             Some(tail) => resume(&mut disk, tail)?,
             None => create(&mut disk, identity, owner, &mut durable)?,
@@ -183,7 +187,9 @@ impl Storage {
     /// Any failure of the disk. Every later call fails too.
     pub(crate) fn append(&mut self, writes: &[Write]) -> Result<(), StorageError> {
         self.unless_failed(|storage| {
-            writes.iter().try_for_each(|write| storage.add(write))?;
+            for write in writes.iter() {
+                storage.add(write)?;
+            }
             storage.commit()
         })
     }
@@ -231,11 +237,13 @@ impl Storage {
             let header = Header::new(owner, Kind::Snapshot, snapshot + 1, self.disk.random()?);
             self.snapshot = Some(PartialSnapshot { file: self.disk.create(header)?, upto, next: 0, of });
         }
+
         let is_next =
             |partial: &&mut PartialSnapshot| (partial.upto, partial.next, partial.of) == (upto, at, of);
         let Some(partial) = self.snapshot.as_mut().filter(is_next).filter(|_| at < of) else {
             return Err(self.misuse("a snapshot chunk out of order"));
         };
+
         self.disk.append(&mut partial.file, &mut BatchBuffer::of(write))?;
         partial.next += 1;
         if partial.file.unsynced() >= self.tuning.snapshot_step {
@@ -250,9 +258,11 @@ impl Storage {
         let Some(mut partial) = self.snapshot.take().filter(is_whole).filter(|_| write.is_plausible()) else {
             return Err(self.misuse("a checkpoint that does not complete its snapshot"));
         };
+
         self.disk.publish(&mut partial.file)?;
         // The checkpoint restates the records that wait for their batch.
         self.batch = BatchBuffer::of(write);
+
         let old = *self.segment.header();
         self.begin_segment(old.number + 1, partial.file.header().number)?;
         let segments = (old.base..=old.number).map(|number| Name::Final(Kind::Segment, number));
@@ -270,6 +280,7 @@ impl Storage {
             let Header { base, snapshot, .. } = *self.segment.header();
             return self.begin_segment(base, snapshot);
         }
+
         let is_small = self.batch.len() < self.tuning.large_batch;
         self.disk.append(&mut self.segment, &mut self.batch)?;
         if is_small {
@@ -338,11 +349,13 @@ fn resume(disk: &mut Disk, tail: Tail) -> Result<Appender, StorageError> {
             "cutting the last batch of the log, which is incomplete; a crash during a write causes this"
         );
     }
+
     let mut segment = disk.reopen(header, end.offset, end.next_batch)?;
     // After a failed sync, Linux keeps the pages readable but never writes them. Only writing them again makes the sync below count.
     if let Some(batch) = unsealed {
         disk.write_at(&mut segment, batch.offset, &batch.bytes)?;
     }
+
     disk.sync(&mut segment)?;
     Ok(segment)
 }

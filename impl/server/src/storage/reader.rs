@@ -58,40 +58,52 @@ impl<R: Read + Seek> Reader<R> {
         let Some(left) = (self.length - self.offset).checked_sub(BATCH_HEADER as u64) else {
             return Ok(None);
         };
+
         let mut bytes = vec![0; BATCH_HEADER];
         self.source.read_exact(&mut bytes).map_err(unreadable)?;
         let Some(header) = BatchHeader::decode(self.header.salt, &bytes) else { return Ok(None) };
-        let (number, offset) = (self.next_batch, self.offset);
+
+        let number = self.next_batch;
+        let offset = self.offset;
         if header.number != number || number == u64::MAX {
             return Err(Problem::damaged(
                 offset,
                 format!("expected batch {number}, found batch {}", header.number),
             ));
         }
+
         let Ok(length) = usize::try_from(header.length) else { return Ok(None) };
         if header.length > left {
             return Ok(None);
         }
+
         bytes.resize(BATCH_HEADER + length, 0);
         self.source.read_exact(&mut bytes[BATCH_HEADER..]).map_err(unreadable)?;
         if crc32fast::hash(&bytes[BATCH_HEADER..]) != header.checksum {
             return Ok(None);
         }
-        (self.offset, self.next_batch) = (offset + bytes.len() as u64, number + 1);
+
+        self.offset = offset + bytes.len() as u64;
+        self.next_batch = number + 1;
         Ok(Some(Batch { number, offset, bytes }))
     }
 
     /// Examines the rest of the file. It is damaged if a batch before `sealed` is missing, or if a later batch follows.
     pub(super) fn finish(mut self, sealed: u64) -> Result<End, Problem> {
-        let (offset, next_batch) = (self.offset, self.next_batch);
+        let offset = self.offset;
+        let next_batch = self.next_batch;
         let damaged = |why: &str| {
             Problem::damaged(offset, format!("batch {next_batch} is incomplete or fails its checksum, {why}"))
         };
         if next_batch < sealed {
             return Err(damaged("although it was durable"));
         }
+
         self.source.seek(SeekFrom::Start(offset)).map_err(unreadable)?;
-        let (mut window, mut start, mut torn) = (Vec::new(), offset, 0);
+        let mut window = Vec::new();
+        let mut start = offset;
+        let mut torn = 0;
+
         while self.source.by_ref().take(BLOCK as u64).read_to_end(&mut window).map_err(unreadable)? > 0 {
             if let Some(last) = window.iter().rposition(|byte| *byte != 0) {
                 torn = start + last as u64 + 1 - offset;
@@ -102,6 +114,7 @@ impl<R: Read + Seek> Reader<R> {
                     )));
                 }
             }
+
             // A header may begin in this block and end in the next.
             let searched = window.len().saturating_sub(BATCH_HEADER - 1);
             window.drain(..searched);

@@ -48,12 +48,14 @@ pub(super) fn read(
         check_new(disk, &listed)?;
         return Ok(Recovered { obsolete: names, ..Recovered::default() });
     }
+
     let (owner, stored, manifest) =
         with_file(disk, Name::MANIFEST, |reader| read_manifest(reader, identity, cluster))?;
     let mut headers = BTreeMap::new();
     for name in names.iter().filter(|name| matches!(name, Name::Final(..))) {
         headers.insert(*name, with_file(disk, *name, |reader| check_owner(reader.header(), &owner))?);
     }
+
     let newest = headers.values().rfind(|header| header.kind == Kind::Segment);
     let number = newest.map_or(0, |header| header.number);
     if number < manifest.segment || (newest.is_none() && headers.len() > 1) {
@@ -65,10 +67,12 @@ pub(super) fn read(
         check_members(disk, identity, &stored)?;
         return Ok(Recovered { owner: Some(owner), stored: Some(stored), obsolete, ..Recovered::default() });
     };
+
     let (durable, tail) = replay(disk, &headers, newest, manifest.next_batch)?;
     if durable.membership().is_none() {
         check_members(disk, identity, &stored)?;
     }
+
     let is_obsolete = |name: &Name| match *name {
         Name::Final(Kind::Manifest, _) => false,
         Name::Final(Kind::Segment, number) => number < newest.base,
@@ -89,6 +93,7 @@ fn check_new(disk: &Disk, listed: &[String]) -> Result<(), StorageError> {
     if let Some(name) = listed.iter().find(|name| *name == "version-2") {
         return Err(disk.error(name, Problem::ZooKeeper));
     }
+
     match listed.iter().find(|name| Name::parse(name).is_none() && !is_tolerated(name)) {
         Some(name) => Err(disk.error(name, Problem::NotEmpty)),
         None => Ok(()),
@@ -135,7 +140,9 @@ fn read_manifest(
     identity: &Identity,
     cluster: Option<[u8; 16]>,
 ) -> Result<(Owner, Identity, Manifest), Problem> {
-    let (header, mut manifest, mut supplement) = (reader.header(), None::<Manifest>, None);
+    let header = reader.header();
+    let mut manifest = None::<Manifest>;
+    let mut supplement = None;
     while let Some(batch) = reader.next()? {
         batch.for_each_encoded(|offset, record| {
             match (&manifest, supplement) {
@@ -147,11 +154,13 @@ fn read_manifest(
             Ok(())
         })?;
     }
+
     let end = reader.finish(header.first_batch.saturating_add(1))?;
     let manifest = manifest.ok_or_else(|| Problem::damaged(end.offset, "it has no record"))?;
     if !(1..=manifest.members.len()).contains(&manifest.voters.into()) {
         return Err(Problem::damaged(end.offset, "its number of voters is impossible"));
     }
+
     let stored = Identity {
         cluster: header.owner.cluster,
         node: header.owner.node,
@@ -159,6 +168,7 @@ fn read_manifest(
         voters: manifest.voters,
         joined: supplement.map(|Supplement::Joined(id)| id),
     };
+
     expect("server id", identity.server_id(), stored.server_id())?;
     let cluster = cluster.filter(|id| !header.owner.cluster.starts_with(&id[..CONFIGURED_ID_BYTES]));
     let owner = Owner { cluster: cluster.unwrap_or(header.owner.cluster), configuration: 0, ..header.owner };
@@ -175,6 +185,7 @@ fn check_members(disk: &Disk, configured: &Identity, stored: &Identity) -> Resul
     if expected == found || configured.joined.or(stored.joined).is_some() {
         return Ok(());
     }
+
     let found = found + ". Only `quorated member` changes the members; with --join, the stored ones count";
     Err(disk.error(Name::MANIFEST, Problem::Mismatch { what: "member list", expected, found }))
 }
@@ -191,13 +202,16 @@ fn replay(
         let missing = || disk.error(name, Problem::Missing(format!("{} needs it", newest.name())));
         headers.get(&name).ok_or_else(missing)
     };
+
     let mut durable = Durable::default();
     if newest.snapshot > 0 {
         let name = needed(Kind::Snapshot, newest.snapshot)?.name();
         with_file(disk, name, |reader| read_snapshot(reader, &mut durable))?;
     }
+
     for number in newest.base..newest.number {
-        let (header, next) = (needed(Kind::Segment, number)?, needed(Kind::Segment, number + 1)?);
+        let header = needed(Kind::Segment, number)?;
+        let next = needed(Kind::Segment, number + 1)?;
         let tail =
             with_file(disk, header.name(), |reader| read_segment(reader, next.first_batch, &mut durable))?;
         if (tail.end.next_batch, header.base, header.snapshot) != (next.first_batch, next.base, next.snapshot)
@@ -206,6 +220,7 @@ fn replay(
             return Err(disk.error(next.name(), Problem::damaged(0, what)));
         }
     }
+
     let tail = with_file(disk, newest.name(), |reader| read_segment(reader, sealed, &mut durable))?;
     Ok((durable, tail))
 }
@@ -220,14 +235,17 @@ fn read_snapshot(mut reader: Reader<impl Read + Seek>, durable: &mut Durable) ->
             let Write::Log(paxos::Write::Chunk { upto, at, of, .. }) = write else {
                 return Err(misplaced(offset));
             };
+
             let partial = durable.log().partial.as_ref();
             if !partial.map_or(at == 0, |partial| partial.expects(upto, at, of)) {
                 return Err(misplaced(offset));
             }
+
             Node::persist(durable, &write);
             Ok(())
         })?;
     }
+
     let end = reader.finish(0)?;
     let (next, of) = durable.log().partial.as_ref().map_or((0, 1), |partial| (partial.next(), partial.of));
     if next != of {
@@ -246,11 +264,13 @@ fn read_segment(
     durable: &mut Durable,
 ) -> Result<Tail, Problem> {
     let header = reader.header();
-    let (sealed, mut unsealed) = (sealed.max(header.first_batch.saturating_add(1)), None);
+    let sealed = sealed.max(header.first_batch.saturating_add(1));
+    let mut unsealed = None;
     while let Some(batch) = reader.next()? {
         batch.for_each(|offset, write| fold(offset, &write, durable))?;
         unsealed = (batch.number >= sealed).then_some(batch);
     }
+
     let end = reader.finish(sealed)?;
     if durable.log().partial.is_some() || durable.log().epoch == 0 {
         return Err(Problem::damaged(
@@ -272,6 +292,7 @@ fn fold(offset: u64, write: &Write, durable: &mut Durable) -> Result<(), Problem
     if !is_in_place || !write.is_plausible() {
         return Err(misplaced(offset));
     }
+
     Node::persist(durable, write);
     Ok(())
 }
@@ -287,7 +308,8 @@ pub fn replay_untrusted(bytes: &[u8]) -> usize {
     let _ = file().and_then(|reader| read_snapshot(reader, &mut Durable::default()));
     let _ = file().and_then(|reader| read_segment(reader, 0, &mut Durable::default()));
     let batch = Batch { number: 1, offset: 0, bytes: [&[0; BATCH_HEADER], bytes].concat() };
-    let (mut durable, mut records) = (Durable::default(), 0);
+    let mut durable = Durable::default();
+    let mut records = 0;
     let _ = batch.for_each(|_, write: Write| {
         records += 1;
         if write.is_plausible() {

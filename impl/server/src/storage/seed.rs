@@ -37,7 +37,10 @@ fn write(disk: &mut Disk, identity: &Identity, seed: &Seed) -> Result<(), Storag
     let owner = Owner { cluster, node, configuration: 0, directory: disk.random()? };
     let (chunks, checkpoint) = seed.records(disk.random()?.max(1));
     let mut snapshot = disk.create(Header::new(owner, Kind::Snapshot, 1, disk.random()?))?;
-    chunks.iter().try_for_each(|chunk| disk.append(&mut snapshot, &mut BatchBuffer::of(chunk)))?;
+    for chunk in chunks.iter() {
+        disk.append(&mut snapshot, &mut BatchBuffer::of(chunk))?;
+    }
+
     disk.publish(&mut snapshot)?;
     let header = Header { base: 1, snapshot: 1, ..Header::new(owner, Kind::Segment, 1, disk.random()?) };
     let segment = disk.create_with(header, &mut BatchBuffer::of(&checkpoint))?;

@@ -37,7 +37,8 @@ struct Files {
 
 impl Paths {
     fn read(&self) -> Result<Files, String> {
-        let (cert, key) = (Pem::read(&self.cert)?, Pem::read(&self.key)?);
+        let cert = Pem::read(&self.cert)?;
+        let key = Pem::read(&self.key)?;
         Ok(Files { cert, key, ca: self.ca.as_deref().map(Pem::read).transpose()? })
     }
 }
@@ -55,17 +56,22 @@ struct Loaded {
 impl Loaded {
     fn new(purpose: Purpose, files: Files) -> Result<Loaded, String> {
         let Files { cert, key, ca } = &files;
-        let (identity, expiry, now) = (cert.with_key(key)?, cert.expiry()?, UnixTime::now());
+        let identity = cert.with_key(key)?;
+        let expiry = cert.expiry()?;
+        let now = UnixTime::now();
         if expiry < now.as_secs() {
             return Err(cert.error(format_args!("a certificate has expired, at Unix time {expiry}")));
         }
-        let (mut expiries, mut verifier, mut client) =
-            (vec![("cert", expiry)], WebPkiClientVerifier::no_client_auth(), None);
+
+        let mut expiries = vec![("cert", expiry)];
+        let mut verifier = WebPkiClientVerifier::no_client_auth();
+        let mut client = None;
         if let Some(ca) = ca {
             let builder = WebPkiClientVerifier::builder_with_provider(ca.authorities()?.into(), provider());
             verifier = builder.build().map_err(|error| ca.error(error))?;
             expiries.push(("ca", ca.expiry()?));
         }
+
         if purpose == Purpose::Peers {
             let chain = cert.certificates()?;
             verifier.verify_client_cert(&chain[0], &chain[1..], now).map_err(|error| {
@@ -75,13 +81,16 @@ impl Loaded {
             })?;
             client = Some(client_config(ca.as_ref(), Some((cert, key)))?);
         }
+
         let mut server = ServerConfig::builder_with_provider(provider())
             .with_safe_default_protocol_versions()
             .expect("ring supports the default versions")
             .with_client_cert_verifier(verifier)
             .with_cert_resolver(identity);
+
         // A resumed session would outlive the certificate that opened it.
-        (server.session_storage, server.send_tls13_tickets) = (Arc::new(NoServerSessionStorage {}), 0);
+        server.session_storage = Arc::new(NoServerSessionStorage {});
+        server.send_tls13_tickets = 0;
         Ok(Loaded { files, server: server.into(), client, expiries, problem: None })
     }
 }
@@ -135,6 +144,7 @@ impl Credentials {
             let has_changed = files != self.loaded().files;
             has_changed.then(|| Loaded::new(self.purpose, files)).transpose()
         });
+
         match result {
             Ok(None) => self.loaded().problem = None,
             Ok(Some(loaded)) => {

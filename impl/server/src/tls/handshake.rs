@@ -35,6 +35,7 @@ impl Acceptor {
         // Without this option the connection still works.
         let _ = stream.set_nodelay(true);
         let Some(credentials) = self.credentials() else { return Ok(Stream::Plain(stream)) };
+
         // The box keeps the state of the handshake out of the task of every connection.
         finish(Box::pin(async {
             let mut first = [0];

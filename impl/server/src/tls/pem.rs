@@ -79,6 +79,7 @@ fn not_after(certificate: &[u8]) -> Option<u64> {
         let mut reader = SliceReader::new(sequence.value()).ok();
         std::iter::from_fn(move || AnyRef::decode(reader.as_mut()?).ok())
     }
+
     let signed = fields(AnyRef::from_der(certificate).ok()?).next()?;
     // The sequences before the validity are the signature algorithm and the issuer.
     let time = fields(fields(signed).filter(|field| field.tag() == Tag::Sequence).nth(2)?).nth(1)?;
@@ -99,6 +100,7 @@ pub(crate) fn client_config(
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
         roots
     });
+
     let builder = ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
     let builder = builder.expect("ring supports the default versions").with_root_certificates(roots);
     let mut config = match identity {

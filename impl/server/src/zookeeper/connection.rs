@@ -34,7 +34,9 @@ pub(super) async fn run(stream: TcpStream, acceptor: Acceptor, row: Row, port: A
         Err(error) if matches!(error.kind(), ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset) => return,
         Err(error) => return row.report(Fault::Tls, format_args!("refused a client: {error}")),
     };
-    let (mut inbox, patience) = (Inbox::default(), port.settings.frame_timeout);
+
+    let mut inbox = Inbox::default();
+    let patience = port.settings.frame_timeout;
     match timeout(patience, read_opening(&mut stream, &mut inbox, &row)).await {
         Ok(Some(Opening::Session(request, has_flag))) => {
             session::serve(&mut stream, inbox, (request, has_flag), &row, &port).await;
@@ -50,6 +52,7 @@ pub(super) async fn run(stream: TcpStream, acceptor: Acceptor, row: Row, port: A
             );
         }
     }
+
     // Closing a socket with unread input resets the connection, and the client may then lose the last replies.
     if let Ok(Ok(())) = timeout(LINGER, stream.shutdown()).await {
         let _ = timeout(LINGER, tokio::io::copy(&mut stream, &mut tokio::io::sink())).await;
@@ -61,6 +64,7 @@ async fn read_opening(stream: &mut Stream, inbox: &mut Inbox, row: &Row) -> Opti
         if let Some(word) = inbox.prefix().and_then(words::known) {
             return Some(Opening::Word(word));
         }
+
         match inbox.frame(MAX_HANDSHAKE_BYTES) {
             Ok(None) => {}
             Ok(Some(frame)) => {
@@ -87,10 +91,12 @@ fn handshake(frame: &[u8], row: &Row) -> Option<Opening> {
     getrandom::fill(&mut password)
         .inspect_err(|error| error!("cannot draw a session password: {error}"))
         .ok()?;
+
     let ip = match row.peer.ip() {
         IpAddr::V4(ip) => Some(ip.octets()),
         IpAddr::V6(_) => None,
     };
+
     match request::handshake(frame, password, ip) {
         Ok((request, has_flag)) => Some(Opening::Session(request, has_flag)),
         Err(error) => {

@@ -26,6 +26,7 @@ impl Inbox {
         if self.bytes.is_empty() {
             self.bytes.shrink_to(MAX_READ);
         }
+
         self.bytes.reserve(room.saturating_sub(self.bytes.len()).max(1));
         socket.read_buf(&mut self.bytes).await.is_ok_and(|count| count > 0)
     }

@@ -79,7 +79,9 @@ async fn accept(listener: Option<TcpListener>, acceptor: Acceptor, port: &Arc<Po
                     port.table.report(Fault::ConnectionLimit, Some(peer), why);
                     continue;
                 };
-                let (port, acceptor) = (Arc::clone(port), acceptor.clone());
+
+                let port = Arc::clone(port);
+                let acceptor = acceptor.clone();
                 tokio::spawn(async move {
                     connection::run(stream, acceptor, row, port).await;
                     drop(file);

@@ -91,6 +91,7 @@ impl Outbox {
             | ClientRequest::MultiRead(_) => LIST_BYTES,
             _ => 0,
         };
+
         let bytes = length as u64 + reserved;
         self.load.bytes += bytes;
         self.unanswered.push_back(Unanswered { header: call.header, echo: call.echo, bytes, since: now });
@@ -106,6 +107,7 @@ impl Outbox {
             Message::Event(_, change) => Unsent::Event(change),
             _ => return,
         };
+
         let bytes = unsent.bytes();
         self.load.bytes += bytes;
         if matches!(unsent, Unsent::Event(_)) {
@@ -154,6 +156,7 @@ impl Outbox {
         self.load.requests -= 1;
         self.load.bytes -= bytes;
         reply::reply(header, &echo, zxid, body, &mut self.encoded);
+
         let latency = now.duration_since(since);
         self.activity.traffic.record(latency);
         self.activity.last =
@@ -171,6 +174,7 @@ impl Outbox {
         if self.written < self.encoded.len() {
             return;
         }
+
         self.written = 0;
         self.encoded.clear();
         if self.unsent.is_empty() && self.unanswered.is_empty() {

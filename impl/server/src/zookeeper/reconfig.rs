@@ -13,15 +13,17 @@ pub(super) fn edits(
     version: i64,
     peers: &peers::Settings,
 ) -> Result<Vec<Edit>, String> {
-    let (joining, leaving) = (list(joining, |line| server(line, peers))?, list(leaving, id)?);
+    let joining = list(joining, |line| server(line, peers))?;
+    let leaving = list(leaving, id)?;
     let members = list(members, |line| server(line, peers))?;
     if members.is_empty() == (joining.is_empty() && leaving.is_empty()) {
         return Err("expected either the new members, or servers that join or leave".to_owned());
     }
+
     let expected = (version != -1).then_some(Edit::Expect(Zxid(version as u64)));
     let kept = (!members.is_empty()).then(|| Edit::Retain(members.iter().map(|server| server.id).collect()));
-    let (removed, put) =
-        (leaving.into_iter().map(Edit::Remove), joining.into_iter().chain(members).map(Edit::Put));
+    let removed = leaving.into_iter().map(Edit::Remove);
+    let put = joining.into_iter().chain(members).map(Edit::Put);
     Ok(expected.into_iter().chain(kept).chain(removed).chain(put).collect())
 }
 

@@ -37,6 +37,7 @@ pub(super) fn event(change: Change, out: &mut Vec<u8>) {
         Change::Data(path) => (3, path),
         Change::Children(path) => (4, path),
     };
+
     append_frame(
         &(Reply { xid: EVENT_XID, zxid: -1, error: 0 }, Event { kind, state: CONNECTED, path }),
         out,
@@ -50,6 +51,7 @@ pub(super) fn reply(request: Header, echo: &Echo, zxid: Zxid, body: &Body, out: 
         (_, Some(Error::Unimplemented)) => -1,
         _ => zxid.0 as i64,
     };
+
     let header = Reply { xid: request.xid, zxid, error: error.map_or(0, Error::code) };
     let names: Vec<(&str, String)>;
     let response = match (request.code, body, echo) {

@@ -23,7 +23,9 @@ pub(super) fn handshake(
     let session = (record.session != 0).then_some(SessionId(record.session as u64));
     let password = session.and(record.password.try_into().ok()).unwrap_or(fresh);
     let mut request = ConnectRequest::new(session, password, record.timeout_ms.try_into().unwrap_or(0));
-    (request.seen, request.ip, request.read_only) = (zxid(record.last_zxid), ip, record.read_only);
+    request.seen = zxid(record.last_zxid);
+    request.ip = ip;
+    request.read_only = record.read_only;
     Ok((request, has_flag))
 }
 
@@ -167,6 +169,7 @@ impl Call {
                 };
             }
         }
+
         let answered_as = |operation: &Operation<'_>| match operation.opcode() {
             opcode::CREATE_CONTAINER | opcode::CREATE_TTL => opcode::CREATE2,
             code => code,

@@ -24,11 +24,13 @@ impl ServerLine {
         if client.contains(';') {
             return Err("a second client port is for TLS; name it in secureClientPort instead".to_owned());
         }
+
         let addresses =
             server.split('|').map(|address| parse_server(address.trim())).collect::<Result<Vec<_>, _>>()?;
         if addresses.len() > 1 {
             warn!("server.{id} has several addresses; only the first is used");
         }
+
         let zk_addr = match client.trim() {
             "" => None,
             address if address.contains(':') => Some(address.parse()?),

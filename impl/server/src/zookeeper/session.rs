@@ -56,11 +56,16 @@ pub(super) async fn serve(
     port: &Port,
 ) {
     let (on, mut messages) = port.engine.open();
-    let (outbox, others) = (Outbox::new(request.password, has_flag), Load::default());
-    let (phase, waiting_since, is_at_end) = (Phase::Open, None, false);
+    let outbox = Outbox::new(request.password, has_flag);
+    let others = Load::default();
+    let phase = Phase::Open;
+    let waiting_since = None;
+    let is_at_end = false;
     let mut session = Session { port, row, on, phase, inbox, outbox, others, waiting_since, is_at_end };
     port.engine.send(Message::Connect(on, request));
-    let ((mut reader, mut writer), mut batch) = (stream.split(), Vec::new());
+
+    let (mut reader, mut writer) = stream.split();
+    let mut batch = Vec::new();
     while session.advance() {
         let deadline = session.waiting_since.map(|since| since + port.settings.frame_timeout);
         let may_read = !session.is_at_end && session.phase != Phase::Paused;
@@ -109,6 +114,7 @@ impl Session<'_> {
         if matches!(self.phase, Phase::Draining | Phase::Closed) {
             self.inbox.clear();
         }
+
         self.row.update(Activity { is_paused: self.phase == Phase::Paused, ..self.outbox.activity() });
         !self.has_too_many_events() && (self.phase != Phase::Closed || !self.outbox.bytes().is_empty())
     }
@@ -131,11 +137,13 @@ impl Session<'_> {
                     return self.refuse(Fault::Oversized, what);
                 }
             };
+
             self.waiting_since = None;
             if !self.has_room() {
                 self.phase = Phase::Paused;
                 return;
             }
+
             let length = frame.len();
             let Ok(call) = request::translate(frame, settings) else {
                 return self.refuse(
@@ -143,17 +151,20 @@ impl Session<'_> {
                     format_args!("a frame of {length} bytes, which has no header"),
                 );
             };
+
             self.inbox.consume(length);
             if let Some((fault, message)) = &call.fault {
                 self.row.report(*fault, format_args!("{message}"));
             }
+
             let (xid, request) = self.outbox.expect(call, length, now);
             self.port.engine.send(Message::Call { on: self.on, xid, request });
         }
     }
 
     fn has_room(&self) -> bool {
-        let (own, settings) = (self.outbox.load(), &self.port.settings);
+        let own = self.outbox.load();
+        let settings = &self.port.settings;
         own.requests == 0
             || own.requests < settings.max_outstanding.into()
                 && own.bytes < settings.max_buffered_bytes
@@ -163,9 +174,11 @@ impl Session<'_> {
 
     /// Whether the client's unread watch events exceed the limit. The client is then disconnected, and keeps its session.
     fn has_too_many_events(&self) -> bool {
-        let (bytes, settings) = (self.outbox.event_bytes(), &self.port.settings);
+        let bytes = self.outbox.event_bytes();
+        let settings = &self.port.settings;
         let is_server_full = self.outbox.load().bytes + self.others.bytes > settings.max_total_buffered_bytes;
         let limit = settings.max_event_bytes / if is_server_full { EVENT_SHARE } else { 1 };
+
         if bytes > limit {
             let message =
                 format_args!("closing a connection that has not read {bytes} bytes of watch events");
@@ -214,7 +227,8 @@ impl Session<'_> {
     }
 
     fn drain(&mut self) {
-        (self.phase, self.waiting_since) = (Phase::Draining, None);
+        self.phase = Phase::Draining;
+        self.waiting_since = None;
     }
 
     fn close(&mut self) {
@@ -225,7 +239,8 @@ impl Session<'_> {
     }
 
     fn set_closed(&mut self) {
-        (self.phase, self.waiting_since) = (Phase::Closed, Some(Instant::now()));
+        self.phase = Phase::Closed;
+        self.waiting_since = Some(Instant::now());
     }
 }
 

@@ -166,6 +166,7 @@ impl Table {
             );
             return None;
         }
+
         let id = rows.next;
         rows.next += 1;
         *rows.per_ip.entry(peer.ip()).or_default() += 1;
@@ -191,7 +192,9 @@ impl Table {
     pub(super) fn traffic(&self) -> Traffic {
         let rows = self.rows();
         let mut traffic = rows.closed;
-        rows.open.values().for_each(|entry| traffic.add(&entry.activity.traffic));
+        for entry in rows.open.values() {
+            traffic.add(&entry.activity.traffic);
+        }
         traffic
     }
 

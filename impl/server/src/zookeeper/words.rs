@@ -26,6 +26,7 @@ pub(super) fn answer(word: &str, port: &Port) -> String {
     if !port.settings.four_letter_words.iter().any(|allowed| allowed == word || allowed == "*") {
         return format!("{word} is not executed because it is not in the whitelist.\n");
     }
+
     let status = port.engine.status();
     match word {
         _ if UNSUPPORTED.contains(&word) => {
@@ -57,9 +58,13 @@ fn mode(status: &Status) -> &'static str {
 }
 
 fn summary(port: &Port, status: &Status) -> String {
-    let (traffic, connections) = (port.table.traffic(), port.table.entries().len());
-    let ((min, mean, max), Status { outstanding, zxid, nodes, .. }) = (traffic.latencies_ms(), status);
-    let (received, sent, mode) = (traffic.received, traffic.sent, mode(status));
+    let traffic = port.table.traffic();
+    let connections = port.table.entries().len();
+    let (min, mean, max) = traffic.latencies_ms();
+    let Status { outstanding, zxid, nodes, .. } = status;
+    let received = traffic.received;
+    let sent = traffic.sent;
+    let mode = mode(status);
     format!(
         "Latency min/avg/max: {min}/{mean:.4}/{max}\nReceived: {received}\nSent: {sent}\nConnections: {connections}\n\
          Outstanding: {outstanding}\nZxid: {zxid:#x}\nMode: {mode}\nNode count: {nodes}\n"
@@ -83,6 +88,7 @@ fn monitor(port: &Port, status: &Status) -> String {
         ("global_sessions", status.sessions),
         ("uptime", port.started.elapsed().as_millis() as u64),
     ];
+
     numbers.extend(
         std::fs::read_dir("/dev/fd").map(|files| ("open_file_descriptor_count", files.count() as u64)),
     );
@@ -94,12 +100,15 @@ fn monitor(port: &Port, status: &Status) -> String {
         let voters = connected.filter(|peer| peer.is_voter).count() as u64;
         numbers.push(("synced_followers", voters.saturating_sub(status.unadmitted_peers)));
     }
+
     let numbers: String = numbers.iter().map(|(name, value)| format!("zk_{name}\t{value}\n")).collect();
     format!("zk_version\t{VERSION}\nzk_server_state\t{}\nzk_avg_latency\t{mean:.4}\n{numbers}", mode(status))
 }
 
 fn configuration(port: &Port, status: &Status) -> String {
-    let ([plain, secure], per_ip, id) = (port.numbers, port.settings.max_connections_per_ip, status.id);
+    let [plain, secure] = port.numbers;
+    let per_ip = port.settings.max_connections_per_ip;
+    let id = status.id;
     let stored =
         Some(port.engine.links().membership()).filter(|it| it.number() > 0).map(|it| it.text() + "\n");
     let shown = port.settings.shown.iter().filter(|(key, _)| stored.is_none() || !key.starts_with("server."));
@@ -129,7 +138,9 @@ fn clients(port: &Port, is_detailed: bool) -> String {
         let Activity { load, traffic, is_paused, .. } = entry.activity;
         let details = if is_detailed { session(entry, port).unwrap_or_default() } else { String::new() };
         // The number in brackets is 1 while the server reads from the socket.
-        let (peer, reads, queued) = (entry.peer, u8::from(!is_paused), load.requests);
+        let peer = entry.peer;
+        let reads = u8::from(!is_paused);
+        let queued = load.requests;
         format!(
             " /{peer}[{reads}](queued={queued},recved={},sent={}{details})\n",
             traffic.received, traffic.sent

@@ -78,6 +78,7 @@ pub fn offered(state: &State, has_pairs: bool) -> Vec<Action> {
             all.push(Operation::Register(check, Value::Passing));
             all.extend([Value::Passing, Value::Critical].map(|status| Operation::Report(check, status)));
         }
+
         all.extend([
             Operation::Register(Id::Session(it), Value::Bound(Id::NodeCheck(it))),
             Operation::Renew(it),
@@ -89,6 +90,7 @@ pub fn offered(state: &State, has_pairs: bool) -> Vec<Action> {
             (0..2).flat_map(|session| [Operation::Acquire(it, session), Operation::Release(it, session)]),
         );
     }
+
     for (timer, since) in &state.timers {
         all.extend([*since, since - 1].map(|since| Operation::Elapse(*timer, since)));
     }

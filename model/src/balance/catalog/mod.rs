@@ -113,6 +113,7 @@ impl Spec for Catalog {
             let number = if action.len() > 1 { format!("({}) ", at + 1) } else { String::new() };
             format!("{number}{operation}{}", if after.refused.contains(&at) { ": refused" } else { "" })
         };
+
         Diagram {
             actor: Some(LANE.to_owned()),
             kind: self.kind(action).to_string(),

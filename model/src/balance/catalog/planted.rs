@@ -40,6 +40,7 @@ pub fn all() -> Vec<(&'static str, Scope<Catalog>)> {
         ("no-rollback", Defect::NoRollback, "RB-S34-atomic", "a refused transaction takes partial effect"),
         ("no-tombstone", Defect::NoTombstone, "RB-S35-index", "a result that becomes empty keeps its index"),
     ];
+
     let plant = |(name, defect, property, says)| {
         let model = Catalog::new(1, defect == Defect::NoRollback, Some(defect));
         let expect = vec![(property, Expectation::Violated { steps: 1 })];

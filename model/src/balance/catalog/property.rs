@@ -109,6 +109,7 @@ fn timers_run(_: &Catalog, state: &State) -> Verdict {
             _ => Ok(()),
         }
     };
+
     for id in Id::all() {
         let is_critical = state.get(id) == Some(Value::Critical);
         if let Id::InstanceCheck(node) = id {
@@ -147,10 +148,12 @@ fn nothing_changes(_: &Catalog, before: &State, _: &Action, after: &State) -> Ve
             [before, after].map(|state| state.get(id).map_or("missing".to_owned(), |it| it.to_string()));
         return Err(format!("{id} changes from {old} to {new}"));
     }
+
     let mut timers = before.timers.keys().chain(after.timers.keys());
     if let Some(timer) = timers.find(|timer| before.timers.get(timer) != after.timers.get(timer)) {
         return Err(format!("{timer} is started or stopped"));
     }
+
     let changed = Query::ALL.into_iter().find(|query| before.indexes.get(query) != after.indexes.get(query));
     changed.map_or(Ok(()), |query| Err(format!("the index of {query} changes")))
 }
@@ -158,7 +161,9 @@ fn nothing_changes(_: &Catalog, before: &State, _: &Action, after: &State) -> Ve
 /// The second operation of a transaction may undo the change of the first.
 fn indexes_follow(_: &Catalog, before: &State, action: &Action, after: &State) -> Verdict {
     Query::ALL.into_iter().try_for_each(|query| {
-        let (old, new, now) = (before.indexes[&query], after.indexes[&query], after.now);
+        let old = before.indexes[&query];
+        let new = after.indexes[&query];
+        let now = after.now;
         match before.result(query).ne(after.result(query)) {
             true if new != now => Err(format!(
                 "the result of {query} changes at index {now}, but the query still reports index {new}"

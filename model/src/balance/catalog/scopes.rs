@@ -13,6 +13,7 @@ pub fn tiered() -> Vec<(Tier, Scope<Catalog>)> {
         depth: None,
         expect: Vec::new(),
     };
+
     let says = "every sequence of operations on two nodes, services, sessions and keys, with late expiries";
     vec![
         (Tier::Quick, scope("transactions", "every transaction of up to two operations", 1, true)),

@@ -14,6 +14,7 @@ impl Catalog {
             if self.perform(&mut next, *operation).is_none() {
                 next.refused.push(at);
             }
+
             for query in Query::ALL {
                 let is_unnoticed = self.has(Defect::NoTombstone) && next.result(query).next().is_none();
                 if before.result(query).ne(next.result(query)) && !is_unnoticed {
@@ -21,6 +22,7 @@ impl Catalog {
                 }
             }
         }
+
         if next.refused.is_empty() || self.has(Defect::NoRollback) {
             return next;
         }
@@ -94,6 +96,7 @@ impl Catalog {
         if status == Value::Critical && !self.has(Defect::Survivor) {
             self.remove_children(next, check);
         }
+
         let Id::InstanceCheck(node) = check else { return };
         if status == Value::Critical {
             next.timers.entry(Timer::Deregister(node)).or_insert(next.now);
@@ -131,6 +134,7 @@ impl Catalog {
         if next.timers.get(&timer) != Some(&since) && !self.has(Defect::LateExpiry) {
             return;
         }
+
         next.timers.remove(&timer);
         match timer {
             Timer::Ttl(session @ Id::Session(_)) => self.remove(next, session),

@@ -61,13 +61,14 @@ pub fn all() -> Vec<Planted> {
 /// The defects in which a pick misuses a snapshot.
 fn snapshots() -> Vec<Planted> {
     let changing = |weights: &[u8]| Choose { changes: 2, ..Choose::new(Policy::Random, weights, 1) };
-    let (panicking, warming) =
-        (Choose { threshold: 50, ..changing(&[1, 0]) }, Choose { slow_start: 1, ..changing(&[1, 1]) });
+    let panicking = Choose { threshold: 50, ..changing(&[1, 0]) };
+    let warming = Choose { slow_start: 1, ..changing(&[1, 1]) };
     let replaced = "a pick takes a snapshot that was replaced before it began";
     let disabled = "hosts that are down are used although panic mode is disabled";
     let at_once = "a recovered host gets its full weight at once, without slow start";
     let torn = "a pick has the hosts of one snapshot and the weights of another";
     let blind = "a host is used although it has been down for a while";
+
     vec![
         plant("B03", Defect::B03, replaced, ("RB-S1", 3), changing(&[1, 1])),
         plant(
@@ -98,6 +99,7 @@ fn loads() -> Vec<Planted> {
     let unanswered = "a request is not counted until its host has answered";
     let unweighted =
         "loads are compared without weights, so a small host gets as many requests as a large one";
+
     vec![
         plant("B11", Defect::B11, "a cancelled request stays counted", ("RB-S9", 4), alone()),
         plant("B13", Defect::B13, unanswered, ("RB-S9", 3), alone()),
@@ -122,6 +124,7 @@ fn ejections() -> Vec<Planted> {
         ejected,
         ..Choose::new(Policy::Random, weights, requests)
     };
+
     let again = "a host is ejected again for a request that began before its ejection";
     let rounded = "more hosts are ejected than the bound allows";
     vec![

@@ -34,6 +34,7 @@ pub(super) fn claims(model: &Choose, claims: &mut Claims<Choose>) {
             .because(reason::least_loaded)
             .when_step(a_pick_compares);
     }
+
     if model.changes > 0 {
         claims
             .always_step(
@@ -82,6 +83,7 @@ fn admission_claims(model: &Choose, claims: &mut Claims<Choose>) {
             .because(reason::starts_slowly)
             .when_step(a_host_is_admitted_or_warms);
     }
+
     if model.threshold > 0 && model.changes > 1 {
         claims.sometimes("RB-R1", "panic mode is entered and left", panicked);
     }
@@ -95,6 +97,7 @@ fn admission_claims(model: &Choose, claims: &mut Claims<Choose>) {
             .because(reason::few_are_ejected)
             .when(a_host_is_ejected);
     }
+
     if model.failures > 0 && model.ticks > 1 {
         claims
             .always_step(
@@ -170,6 +173,7 @@ pub fn least_loaded(_: &Choose, before: &State, action: &Action, after: &State) 
     };
     let chosen = candidates.iter().filter(|candidate| candidate.host == host).collect::<Vec<_>>();
     let ([chosen], [first, others @ ..]) = (&chosen[..], candidates) else { return false };
+
     let with_new = |one: &Candidate| Candidate { load: one.load.map(|load| load + 1), ..*one };
     let mut rivals =
         others.iter().filter(|one| !others.iter().any(|other| is_less(&with_new(other), &with_new(one))));
@@ -200,9 +204,11 @@ pub fn is_of_one_version(model: &Choose, before: &State, action: &Action, after:
         return true;
     };
     let Request::Comparing(candidates) = &after.requests[usize::from(*request)] else { return true };
+
     let is_panic = is_panic(model, snapshot);
     candidates.iter().all(|Candidate { host, weight, .. }| {
-        let (status, whole) = (snapshot[usize::from(host.0)], model.weights[usize::from(host.0)]);
+        let status = snapshot[usize::from(host.0)];
+        let whole = model.weights[usize::from(host.0)];
         let steps = if is_panic { 1 } else { status.warmth + 1 };
         !status.is_draining && (is_panic || status.is_up()) && *weight == whole * steps
     })

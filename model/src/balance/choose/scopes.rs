@@ -54,6 +54,7 @@ fn of_snapshots() -> Vec<(Tier, Scope<Choose>)> {
         slow_start: 1,
         ..Choose::new(Policy::Random, weights, 2)
     };
+
     vec![
         (
             Full,

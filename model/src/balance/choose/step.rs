@@ -28,10 +28,12 @@ impl Choose {
                 Request::Refused | Request::Over | Request::Cancelled => {}
             }
         }
+
         if !state.is_announced {
             actions.push(Action::Announce);
             return;
         }
+
         if state.changes > 0 {
             actions.extend(self.hosts().map(|host| Action::Health { host }));
             let drained = self.hosts().filter(|host| !state.newest[at(*host)].is_draining);
@@ -59,6 +61,7 @@ impl Choose {
                 if *request != Request::Waiting || !is_drawn {
                     return None;
                 }
+
                 let snapshot = if self.planted == Some(Defect::Torn) { &state.previous } else { snapshot };
                 let candidate =
                     |host: &Host| Candidate { host: *host, weight: self.share(snapshot, *host), load: None };
@@ -127,7 +130,8 @@ impl Choose {
     /// Whether panic mode applies: too many hosts are down for the others to carry the load.
     fn is_panic(&self, snapshot: &[HostStatus]) -> bool {
         let (members, available) = self.members(snapshot);
-        let (part, whole) = (available.len() * 100, members.len() * usize::from(self.threshold));
+        let part = available.len() * 100;
+        let whole = members.len() * usize::from(self.threshold);
         match self.planted {
             Some(Defect::B09) => part <= whole,
             _ => part < whole,
@@ -155,6 +159,7 @@ impl Choose {
         let rotated = |start: usize, stride: usize, length: usize| {
             (0..length).map(|nth| eligible[(start + nth * stride) % count]).collect()
         };
+
         match self.policy {
             _ if count == 0 => vec![Vec::new()],
             Policy::TwoChoices if self.planted == Some(Defect::Lonely) && count == 1 => vec![Vec::new()],
@@ -180,7 +185,8 @@ impl Choose {
     fn least(&self, candidates: &[Candidate]) -> Option<Host> {
         let first = candidates.first().filter(|_| unread(candidates).is_none())?;
         let rival = rival(candidates).unwrap_or(first);
-        let ((load, weight), (other_load, other)) = (measures(first), measures(rival));
+        let (load, weight) = measures(first);
+        let (other_load, other) = measures(rival);
         let is_less = match self.planted {
             Some(Defect::Unweighted) => other_load < load,
             _ => other_load * weight < load * other,
@@ -198,6 +204,7 @@ impl Choose {
             Some(Defect::C05) => 2,
             _ => 1,
         };
+
         let failures = &mut next.failures[at(host)];
         match action {
             Action::Finish { .. } => *failures = 0,
@@ -212,11 +219,14 @@ impl Choose {
         if !next.is_announced {
             return None;
         }
+
         let before = next.newest.clone();
         match action {
             Action::Tick => {
                 next.ticks = next.ticks.checked_sub(1)?;
-                next.newest.iter_mut().for_each(|status| self.age(status));
+                for status in next.newest.iter_mut() {
+                    self.age(status);
+                }
                 self.eject(next, &before);
             }
             Action::Health { host } => {
@@ -233,6 +243,7 @@ impl Choose {
             }
             _ => return None,
         }
+
         self.readmit_if_none_left(&mut next.newest);
         self.reset_failures(next, &before);
         if next.newest != before {
@@ -254,7 +265,8 @@ impl Choose {
     /// requests that were sent before it went down.
     fn reset_failures(&self, next: &mut State, before: &[HostStatus]) {
         for (failures, (before, now)) in next.failures.iter_mut().zip(before.iter().zip(&next.newest)) {
-            let (was_up, is_up) = (before.is_up(), now.is_up());
+            let was_up = before.is_up();
+            let is_up = now.is_up();
             let is_reset = match self.planted {
                 Some(Defect::Grudge) => was_up && !is_up,
                 _ => !was_up || !is_up,
@@ -271,7 +283,9 @@ impl Choose {
         if self.planted == Some(Defect::Last) || self.hosts().any(is_available) {
             return;
         }
-        newest.iter_mut().for_each(|status| status.ejected = 0);
+        for status in newest.iter_mut() {
+            status.ejected = 0;
+        }
     }
 
     /// Ejects the hosts that have reached the failure threshold, up to the ejection limit. The last available
@@ -281,6 +295,7 @@ impl Choose {
             Some(Defect::Rounded) => (self.weights.len() * usize::from(self.ejected)).div_ceil(100),
             _ => self.weights.len() * usize::from(self.ejected) / 100,
         };
+
         for host in self.hosts() {
             // Do not eject a host that is readmitted in this tick: its failures date from before its
             // ejection.
@@ -313,7 +328,8 @@ fn rival(candidates: &[Candidate]) -> Option<&Candidate> {
 /// Whether the rival's lead is so small that chance decides. That cannot happen with equal weights.
 fn is_close(candidates: &[Candidate]) -> bool {
     let Some(rival) = rival(candidates) else { return false };
-    let ((load, weight), (other_load, other)) = (measures(&candidates[0]), measures(rival));
+    let (load, weight) = measures(&candidates[0]);
+    let (other_load, other) = measures(rival);
     let lead = load * other - other_load * weight;
     lead > 0 && lead * weight.min(other).pow(2) < weight * weight * other
 }

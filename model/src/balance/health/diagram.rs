@@ -17,8 +17,8 @@ pub(super) fn picture(model: &Check, before: &State, action: &Action, after: &St
     let now = after.status.map_or("unregistered", status_name);
     let (actor, label) = match action {
         Action::Register { incarnation, status } => {
-            let (status, again) =
-                (status_name(*status), if *incarnation <= before.incarnation { " again" } else { "" });
+            let status = status_name(*status);
+            let again = if *incarnation <= before.incarnation { " again" } else { "" };
             (
                 "registry",
                 format!(
@@ -41,6 +41,7 @@ pub(super) fn picture(model: &Check, before: &State, action: &Action, after: &St
         Action::Calm => ("check", "resets the flap count".to_owned()),
         Action::Reap => ("check", "requests the removal of the instance".to_owned()),
     };
+
     let probe = |probe: u8, from: &str, to: &str| DiagramMessage {
         key: format!("{from} {probe}"),
         kind: "Probe".to_owned(),
@@ -48,6 +49,7 @@ pub(super) fn picture(model: &Check, before: &State, action: &Action, after: &St
         from: from.to_owned(),
         to: to.to_owned(),
     };
+
     let sends = match action {
         Action::Probe => vec![probe(after.sent, "check", "instance")],
         _ => Vec::new(),

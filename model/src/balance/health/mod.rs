@@ -118,10 +118,12 @@ impl Model for Check {
             actions.extend([Status::Passing, Status::Critical].map(register));
             actions.push(Action::Remove { incarnation });
         }
+
         actions.extend([Action::Restart, Action::Calm, Action::Reap]);
         if !self.reports && state.sent < self.longest {
             actions.push(Action::Probe);
         }
+
         let results = [Status::Passing, Status::Warning, Status::Critical];
         let count = |probe| results.map(|result| Action::Count { probe, result });
         if self.reports && state.results.len() < usize::from(self.longest) {

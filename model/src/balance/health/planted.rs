@@ -43,6 +43,7 @@ pub fn all() -> Vec<Planted> {
         "a TTL deadline from before the last report takes effect",
         ("RB-S14", 3),
     );
+
     old_deadline.scope.model = Check { planted: Some(Defect::B23), ..Check::reporting() };
     vec![
         plant("B17", Defect::B17, "the first result decides, whatever the thresholds", ("RB-S12", 3)),

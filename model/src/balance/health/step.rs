@@ -16,10 +16,12 @@ impl Check {
                     Some(Defect::Resurrected) => incarnation <= state.incarnation && state.status.is_some(),
                     _ => incarnation <= state.incarnation,
                 };
+
                 if !is_old {
                     let is_timed = status == Status::Critical && self.planted != Some(Defect::Untimed);
                     let critical_since = is_timed.then_some(0);
-                    let (sent, status) = (state.sent, Some(status));
+                    let sent = state.sent;
+                    let status = Some(status);
                     next = State { incarnation, status, sent, critical_since, ..State::default() };
                 }
             }
@@ -72,6 +74,7 @@ impl Check {
         if status == before {
             return;
         }
+
         if status == Status::Critical {
             state.falls += if self.falls > 0 { 1 } else { 0 };
             state.critical_since.get_or_insert(state.results.len() as u8);
@@ -88,6 +91,7 @@ impl Check {
             Some(Defect::B19) if before == Status::Critical => return before,
             _ => {}
         }
+
         let layers = if self.planted == Some(Defect::Layered) { 2 } else { 1 };
         if state.ends_in(self.failures.pow(layers), true) {
             Status::Critical

@@ -29,7 +29,8 @@ pub(super) fn picture(before: &State, action: &Action, after: &State) -> Diagram
 
 /// The label of a request that succeeds.
 fn done(before: &State, action: &Action, after: &State) -> String {
-    let (index, now) = (after.index().0, after.now.0);
+    let index = after.index().0;
+    let now = after.now.0;
     match *action {
         Action::Set { value, .. } => format!("is set to {value}, and has index {index}"),
         Action::Delete { .. } => format!("is deleted, and has index {index}"),
@@ -51,6 +52,7 @@ fn refused(action: &Action) -> String {
         Some(Index(0)) => " as a new key".to_owned(),
         Some(seen) => format!(" at index {}", seen.0),
     };
+
     match action {
         Action::Set { value, seen } => format!("is not set to {value}{}", only(seen)),
         Action::Delete { seen } => format!("is not deleted{}", only(seen)),

@@ -9,6 +9,7 @@ pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
         let delay = if expected.is_resting { " during the lock-delay of its last holder" } else { "" };
         return Some(format!("the key should be held by {due}{delay}, but the code gives it to {holder}"));
     }
-    let (due, index) = (expected.index().0, found.index().0);
+    let due = expected.index().0;
+    let index = found.index().0;
     (due != index).then(|| format!("the index of the key should be {due}, but is {index}"))
 }

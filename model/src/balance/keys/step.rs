@@ -50,6 +50,7 @@ impl Keys {
         {
             return Ok(next.now);
         }
+
         next.is_resting = self.planted != Some(Defect::Undelayed);
         if session + 1 == self.sessions {
             (next.entry, next.deleted) = (None, next.now);
@@ -70,7 +71,8 @@ fn is_seen(state: &State, seen: Option<Index>) -> Result<(), Refusal> {
 fn write(next: &mut State, value: u8, holder: Option<Holder>) -> Index {
     let same = next.entry.filter(|entry| (entry.value, entry.holder) == (value, holder));
     let modified = same.map_or(next.now, |entry| entry.modified);
-    (next.entry, next.deleted) = (Some(Entry { value, modified, holder }), Index(0));
+    next.entry = Some(Entry { value, modified, holder });
+    next.deleted = Index(0);
     modified
 }
 

@@ -91,11 +91,13 @@ impl Model for Recovery {
         if state.settled == Some(Status::Critical) {
             actions.push(Action::Check(Reap));
         }
+
         for result in [Status::Passing, Status::Warning, Status::Critical] {
             if state.settled.is_none_or(|settled| settled == result) {
                 actions.push(Action::Check(Count { probe: Some(1), result }));
             }
         }
+
         if state.settled.is_none() {
             actions.extend([Status::Passing, Status::Critical].map(Action::Settle));
         }
@@ -188,7 +190,8 @@ impl Spec for Recovery {
 }
 
 fn why_not_admitted(run: &Violation<Recovery>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     let held = if model.check.is_held(&state.check) { ", because its flap damping never ends" } else { "" };
     Some(format!(
         "the instance came up for good {} and passes every probe, but stays {}{held}",

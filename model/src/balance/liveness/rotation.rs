@@ -94,6 +94,7 @@ impl Model for Rotation {
             let positions = if self.planted == Some(Defect::Restarted) { 1 } else { cycle };
             return actions.extend((0..positions).map(|position| Action::Draw { weights, position }));
         }
+
         if cycle > 0 {
             actions.push(Action::Request);
         }
@@ -177,6 +178,7 @@ impl Spec for Rotation {
                 format!("host {at} is {}, with weight {weight}", if *is_up { "up" } else { "down" }),
             ),
         };
+
         Diagram {
             actor: Some(actor.to_owned()),
             kind: self.kind(action).to_string(),

@@ -46,6 +46,7 @@ pub(super) fn picture(model: &Queries, before: &State, action: &Action, after: &
         Action::Hear { watcher } => format!("receives the result with index {}", now(watcher).known.0),
         Action::Leave { .. } => "abandons its query".to_owned(),
     };
+
     let actor = match action {
         Action::Append { .. } => None,
         Action::Apply { replica } | Action::Install { replica, .. } => Some(format!("replica{replica}")),

@@ -100,10 +100,12 @@ impl Model for Queries {
                 (0..1_u8 << self.lists).map(|bits| std::array::from_fn(|list| bits >> list & 1 == 1));
             actions.extend(subsets.map(|changes| Action::Append { changes }));
         }
+
         for replica in 0..self.replicas {
             actions.push(Action::Apply { replica });
             actions.extend((1..=length).map(|length| Action::Install { replica, length }));
         }
+
         for watcher in 0..self.watchers {
             actions.extend((0..self.replicas).map(|replica| Action::Ask { watcher, replica }));
             actions.extend([Action::Look { watcher }, Action::Hear { watcher }, Action::Leave { watcher }]);

@@ -41,6 +41,7 @@ pub fn all() -> Vec<Planted> {
     let lost = "a waiting client is not woken by a change";
     let blind = "installing a snapshot wakes no watcher";
     let cancelled = "each waiter wakes the next one, unless it is cancelled first";
+
     vec![
         plant("rewound", Defect::Rewound, older, ("RB-S17-replica", 4), Queries::new(1, 2)),
         plant("backwards", Defect::Backwards, back, ("RB-S17-watch", 7), Queries::new(1, 1)),

@@ -37,11 +37,13 @@ impl Queries {
         if self.planted == Some(Defect::Stalled) && *applied > 0 {
             return None;
         }
+
         for (index, is_changed) in indices.iter_mut().zip(changes) {
             if is_changed || self.planted == Some(Defect::WrongIndex) {
                 *index = Index::of(*applied);
             }
         }
+
         *applied += 1;
         if self.planted != Some(Defect::LostWake) {
             self.wake(state, replica, changes);
@@ -54,6 +56,7 @@ impl Queries {
         if usize::from(length) > state.log.len() || !is_newer && self.planted != Some(Defect::Rewound) {
             return None;
         }
+
         state.replicas[usize::from(replica)] = Replica { applied: length, indices: state.indices(length) };
         if self.planted != Some(Defect::BlindJump) {
             self.wake(state, replica, [true; LISTS]);

@@ -26,13 +26,16 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
         }
         Action::Report { instance, registration, number, is_passing } => {
             let result = if *is_passing { "passing" } else { "failing" };
-            let (number, registration) = (number.0, registration.0);
+            let number = number.0;
+            let registration = registration.0;
             (instance, format!("reports its check {number} as {result}, for registration {registration}"))
         }
         Action::Maintain { instance, is_on: true } => (instance, "is taken out of service".to_owned()),
         Action::Maintain { instance, is_on: false } => (instance, "is put back into service".to_owned()),
     };
-    let (at, now) = (usize::from(*instance), after.now.0);
+
+    let at = usize::from(*instance);
+    let now = after.now.0;
     let outcome = match (after.reply, after.records[at]) {
         (Some(Reply::Unknown), None) if after.removed[at] == after.now => {
             format!(": it is not registered yet, but the removal is recorded at index {now}")
@@ -45,6 +48,7 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
         }
         (_, None) => format!("; at index {now} it is not registered"),
     };
-    let (kind, label) = (kind(action).to_string(), format!("{what}{outcome}"));
+    let kind = kind(action).to_string();
+    let label = format!("{what}{outcome}");
     Diagram { actor: Some(format!("i{instance}")), kind, label, ..Diagram::default() }
 }

@@ -21,16 +21,19 @@ pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
         }
         None => "no registration".to_owned(),
     };
+
     let rule = match expected.reply {
         Some(Reply::Stale) => "the request was sent before a later change and must be refused, so ",
         Some(Reply::Unknown) => "the request is not for the current registration and must be refused, so ",
         Some(Reply::Registered) => "only an unregistered instance gets a new registration, so ",
         _ => "",
     };
+
     let records = expected.records.iter().map(describe).zip(found.records.iter().map(describe));
     if let Some((at, (due, own))) = records.enumerate().find(|(_, it)| it.0 != it.1) {
         return Some(format!("{rule}instance {at} should have {due}, but the code gives it {own}"));
     }
+
     let at = (0..LISTS.len()).find(|at| expected.lists[*at] != found.lists[*at])?;
     Some(format!(
         "{rule}{} should have index {}, but has {}",

@@ -93,7 +93,8 @@ impl Model for Registry {
 
     fn init_states(&self) -> Vec<State> {
         let instances = usize::from(self.instances);
-        let (records, removed) = (vec![None; instances], vec![Index(0); instances]);
+        let records = vec![None; instances];
+        let removed = vec![Index(0); instances];
         vec![State { now: Index(1), records, removed, lists: [Index(1); LISTS.len()], reply: None }]
     }
 

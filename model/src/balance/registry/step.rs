@@ -31,7 +31,8 @@ impl Registry {
                         if record.registration == registration || self.planted == Some(Defect::B23) =>
                     {
                         if number > record.number {
-                            (record.number, record.is_passing) = (number, is_passing);
+                            record.number = number;
+                            record.is_passing = is_passing;
                             Reply::Done
                         } else {
                             Reply::Stale
@@ -64,7 +65,10 @@ impl Registry {
                 }
             }
             _ if !is_known => return Reply::Stale,
-            Some(record) => (record.described, record.is_tagged) = (now, is_tagged),
+            Some(record) => {
+                record.described = now;
+                record.is_tagged = is_tagged;
+            }
             record => {
                 *record = Some(Record {
                     registration: now,

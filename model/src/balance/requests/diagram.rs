@@ -31,6 +31,7 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
         Action::Expire { request } => (*request, "exceeds its deadline and fails".to_owned()),
         Action::Leave { request } => (*request, "is abandoned by its client".to_owned()),
     };
+
     let lane = format!("r{request}");
     let sends = match action {
         Action::Try { host, .. } => vec![DiagramMessage {

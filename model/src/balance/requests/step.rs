@@ -15,13 +15,15 @@ impl Requests {
                 if request.client != Client::Absent {
                     return None;
                 }
-                (request.client, request.is_safe) = (Client::Waiting, is_safe);
+                request.client = Client::Waiting;
+                request.is_safe = is_safe;
             }
             Action::Try { request, host } => {
                 let request = usize::from(request);
                 if !self.may_try(state, state.requests.get(request)?, host) {
                     return None;
                 }
+
                 if state.requests[request].tries.is_empty() {
                     next.left = (state.left + u16::from(self.percent)).min(self.max_budget());
                 } else if self.planted != Some(Defect::Unbounded) && !state.requests[request].is_unreached() {
@@ -55,11 +57,13 @@ impl Requests {
             return false;
         }
         let Some(last) = request.tries.last() else { return true };
+
         let may_repeat = match last.fate {
             Fate::Unreached => true,
             Fate::Broken | Fate::Late => request.is_safe || self.planted == Some(Defect::Executed),
             Fate::Running | Fate::Answered | Fate::Abandoned => false,
         };
+
         let is_untried = !request.has_tried(host) || self.planted == Some(Defect::B15);
         let has_budget =
             state.left >= 100 || request.is_unreached() || self.planted == Some(Defect::Unbounded);
@@ -76,6 +80,7 @@ impl Requests {
         if request.client != Client::Waiting {
             return None;
         }
+
         let last = request.tries.last()?;
         match last.fate {
             Fate::Running | Fate::Abandoned => None,
@@ -92,6 +97,7 @@ impl Requests {
         if request.client != Client::Waiting {
             return None;
         }
+
         request.client = client;
         if request.running().is_some() && self.planted != Some(Defect::B11) {
             request.tries.last_mut().expect("a running request must have an attempt").fate = fate;

@@ -67,6 +67,7 @@ impl Schedule {
             let weights = 0..=self.heaviest;
             weights.flat_map(|weight| [true, false].map(|is_up| Host { weight, is_up }))
         };
+
         (0..self.hosts).fold(vec![Vec::new()], |snapshots, _| {
             let longer = |hosts: &Vec<Host>| {
                 let hosts = hosts.clone();
@@ -82,7 +83,8 @@ impl Model for Schedule {
     type Action = Action;
 
     fn init_states(&self) -> Vec<State> {
-        let (credits, turns) = (vec![0; self.hosts], vec![0; self.hosts]);
+        let credits = vec![0; self.hosts];
+        let turns = vec![0; self.hosts];
         let begin = |hosts| State { hosts, credits: credits.clone(), turns: turns.clone(), last: None };
         self.snapshots().into_iter().map(begin).collect()
     }

@@ -93,6 +93,7 @@ fn why_not_smooth(run: &Violation<Schedule>) -> Option<String> {
             list(&state.credits)
         ));
     }
+
     Some(format!(
         "hosts with the weights {} have had {} picks in this cycle, so one is a full pick ahead of \
          its share",

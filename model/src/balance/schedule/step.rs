@@ -22,7 +22,10 @@ impl Schedule {
         if is_cycle_over && self.planted == Some(Defect::B01) {
             return State { last: None, ..next };
         }
-        hosts.iter().for_each(|host| next.credits[*host] += weight(host));
+
+        for host in hosts.iter() {
+            next.credits[*host] += weight(host);
+        }
         // `max_by_key` returns the last maximum, so iterate in reverse to get the first.
         let greatest = hosts.iter().rev().max_by_key(|host| next.credits[**host]).copied();
         next.last = greatest.map(|host| host as u8);

@@ -7,6 +7,7 @@ pub(super) fn refusal(model: &Sessions, state: &State, action: &Action) -> Optio
     let (Action::Tick(server) | Action::Hear(server) | Action::Propose(server)) = *action else {
         return None;
     };
+
     let watch = state.servers.get(usize::from(server.0))?;
     let quiet = plural(watch.quiet, "tick");
     Some(match action {

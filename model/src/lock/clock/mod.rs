@@ -97,6 +97,7 @@ impl Model for Sessions {
         if state.writes(end) < self.writes {
             actions.push(Action::Order(Entry::Write));
         }
+
         for server in (0..self.servers).map(Server) {
             if state.reigns(end).count() < usize::from(self.reigns) {
                 actions.push(Action::Order(Entry::Lead(server)));

@@ -61,7 +61,8 @@ fn the_clock_ticks(_: &Sessions, _: &State, action: &Action, _: &State) -> bool 
 }
 
 fn why_premature(run: &Violation<Sessions>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     Some(format!(
         "the session expires after {} of its leader without a heartbeat, but it takes {} to be sure \
          that a full timeout of {} has passed",
@@ -72,9 +73,11 @@ fn why_premature(run: &Violation<Sessions>) -> Option<String> {
 }
 
 fn why_late(run: &Violation<Sessions>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     let waiting = (0..).zip(&state.servers).filter(|(_, it)| !it.closing && state.is_open(it.applied));
     let (server, watch) = waiting.max_by_key(|(_, it)| it.silence)?;
+
     Some(format!(
         "server {server} has not proposed the expiry after {} ticks without a heartbeat, although the \
          timeout is {}",

@@ -29,7 +29,8 @@ impl Sessions {
                 let watch = leader_watch(&mut next, server)?;
                 watch.closing = true;
                 let applied = watch.applied;
-                let (reign, known) = (state.reigns(applied).count() as u8, state.writes(applied));
+                let reign = state.reigns(applied).count() as u8;
+                let known = state.writes(applied);
                 next.proposed.push(Entry::Expire { reign, known });
             }
         }
@@ -57,6 +58,7 @@ impl Sessions {
                 self.record_silence(state, entry);
             }
         }
+
         state.log.push(entry);
         Some(())
     }
@@ -79,7 +81,8 @@ impl Sessions {
         watch.applied += 1;
         match entry {
             Entry::Lead(leader) if leader == server && self.planted == Some(Defect::L15) => {
-                (watch.quiet, watch.silence) = (self.timeout, 0);
+                watch.quiet = self.timeout;
+                watch.silence = 0;
             }
             Entry::Open | Entry::Write | Entry::Lead(_) => {
                 *watch = Watch { applied: watch.applied, ..Watch::default() };

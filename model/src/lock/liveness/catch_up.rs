@@ -140,6 +140,7 @@ impl Model for CatchUp {
         if state.compacted + 1 < state.committed {
             actions.push(Action::Compact);
         }
+
         for (at, learner) in state.learners.iter().enumerate() {
             if learner.inbox.is_empty() && learner.reply.is_none() {
                 actions.push(Action::Ping(at));
@@ -157,9 +158,9 @@ impl Model for CatchUp {
         match action {
             Action::Commit => {
                 next.committed += 1;
-                next.learners
-                    .iter_mut()
-                    .for_each(|learner| learner.inbox.push(Message::Entry(next.committed)));
+                for learner in next.learners.iter_mut() {
+                    learner.inbox.push(Message::Entry(next.committed));
+                }
             }
             Action::Compact => next.compacted += 1,
             Action::Ping(at) => next.learners[at].inbox.push(Message::Ping),
@@ -231,6 +232,7 @@ impl Spec for CatchUp {
                 .extend(new.inbox.iter().skip(old.inbox.len()).map(|message| to_learner(at, *message)));
             diagram.sends.extend(reply(after, at).filter(|_| old.reply.is_none()));
         }
+
         let name =
             |message: &Option<DiagramMessage>| message.as_ref().map_or(String::new(), |it| it.label.clone());
         let (actor, label) = match *action {
@@ -249,11 +251,13 @@ impl Spec for CatchUp {
                 ("leader", format!("receives {} from the {}", name(&diagram.receives), LEARNERS[at]))
             }
             Action::Lose(at) => {
-                (diagram.drops, diagram.fault) = (Vec::from_iter(next(at)), Some("loss".to_owned()));
+                diagram.drops = Vec::from_iter(next(at));
+                diagram.fault = Some("loss".to_owned());
                 (LEARNERS[at], format!("misses {}", name(&next(at))))
             }
             Action::LoseReply(at) => {
-                (diagram.drops, diagram.fault) = (Vec::from_iter(reply(before, at)), Some("loss".to_owned()));
+                diagram.drops = Vec::from_iter(reply(before, at));
+                diagram.fault = Some("loss".to_owned());
                 ("leader", format!("misses the reply of the {}", LEARNERS[at]))
             }
             Action::Wipe(at) => {

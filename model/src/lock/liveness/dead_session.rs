@@ -65,7 +65,8 @@ impl DeadSession {
         // Only the safety claims read `silence` and `ended_after`.
         clock.ended_after = None;
         for watch in &mut clock.servers {
-            (watch.quiet, watch.silence) = (watch.quiet.min(self.clock.timeout + 1), 0);
+            watch.quiet = watch.quiet.min(self.clock.timeout + 1);
+            watch.silence = 0;
         }
         Some(State { clock, is_dead: state.is_dead }).filter(|next| next != state)
     }
@@ -79,7 +80,9 @@ impl Model for DeadSession {
     fn init_states(&self) -> Vec<State> {
         let mut clock = self.clock.init_states().remove(0);
         clock.log = vec![Entry::Open, Entry::Lead(Server(0))];
-        clock.servers.iter_mut().for_each(|watch| watch.applied = 2);
+        for watch in clock.servers.iter_mut() {
+            watch.applied = 2;
+        }
         vec![State { clock, is_dead: false }]
     }
 

@@ -133,12 +133,15 @@ fn client(action: &Action) -> Option<Client> {
 
 /// The state without its log position, its tokens and its last reply.
 fn without_tokens(mut state: State) -> State {
-    state.holders.iter_mut().for_each(|hold| hold.token = Token(0));
+    for hold in state.holders.iter_mut() {
+        hold.token = Token(0);
+    }
     State { now: Token(0), reply: None, ..state }
 }
 
 fn why_waiting(run: &Violation<Grants>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     let when = run.when(|it| it.standing(PATIENT) == Reply::Waits);
     Some(format!(
         "client {} began to wait {when} for {} of the lock's {} shares, and is passed over forever",

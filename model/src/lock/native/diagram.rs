@@ -28,6 +28,7 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
         ),
         Action::Elapsed { is_over: false } => ("lock".to_owned(), "some time has passed".to_owned()),
     };
+
     let outcome = match after.reply {
         Some(Reply::Holds(token)) => format!(": holds the lock, with token {}", token.0),
         Some(Reply::Waits) => match after.queue.iter().find(|wait| lane(wait.client) == actor) {
@@ -38,7 +39,8 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
         Some(Reply::Expired) => ": its session has ended".to_owned(),
         Some(Reply::Free | Reply::Nothing) | None => String::new(),
     };
-    let (kind, label) = (kind(action).to_string(), format!("{what}{outcome}"));
+    let kind = kind(action).to_string();
+    let label = format!("{what}{outcome}");
     Diagram { actor: Some(actor), kind, label, ..Diagram::default() }
 }
 

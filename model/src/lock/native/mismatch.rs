@@ -8,6 +8,7 @@ pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
         named("client", state.holders.iter().map(|it| format!("{} (token {})", it.client.0, it.token.0)))
     };
     let queue = |state: &State| named("client", state.queue.iter().map(|it| it.client.0));
+
     if holders(expected) != holders(found) {
         return Some(format!(
             "after this step the lock should be held by {}, but in the code it is held by {}",
@@ -15,9 +16,11 @@ pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
             holders(found)
         ));
     }
+
     if queue(expected) != queue(found) {
         return Some(format!("the queue should have {}, but has {}", queue(expected), queue(found)));
     }
+
     (expected.delayed != found.delayed).then(|| {
         format!("lock-delays should block a share of {}, but block {}", expected.delayed, found.delayed)
     })

@@ -68,6 +68,7 @@ pub fn mutual_exclusion(model: &Native, state: &State) -> Result<(), String> {
     if state.taken() <= model.capacity {
         return Ok(());
     }
+
     let holders = state.holders.iter().map(|hold| format!("client {}", hold.client.0));
     Err(format!(
         "{} hold the lock, but its capacity is {}",
@@ -110,6 +111,7 @@ pub fn delay_honoured(_: &Native, before: &State, action: &Action, after: &State
         let held = before.holders.iter().filter(|hold| hold.client == *client && hold.is_delayed);
         held.map(|hold| hold.share).sum::<u8>()
     };
+
     after.delayed
         == match action {
             Action::Expire { client } => before.delayed + held(client),

@@ -15,6 +15,7 @@ impl Native {
             let is_same_share = state.share(client) == Some(share) || self.planted == Some(Defect::Misled);
             return if is_same_share { standing } else { Reply::Unfit };
         }
+
         let fits = state.taken() + share <= self.capacity || self.planted == Some(Defect::Taken);
         let is_grantable = fits && (state.queue.is_empty() || self.planted == Some(Defect::Barging));
         if is_grantable {
@@ -31,6 +32,7 @@ impl Native {
             if state.taken() + next.share > self.capacity {
                 return;
             }
+
             state.queue.remove(0);
             let Wait { client, share, is_delayed, .. } = next;
             let token = match self.planted {
@@ -90,11 +92,13 @@ impl Native {
                 Reply::Nothing
             }
         };
+
         let is_forgotten = match self.planted {
             Some(Defect::C03) => matches!(action, Action::Cancel { .. } | Action::Elapsed { .. }),
             Some(Defect::L09) => matches!(action, Action::Close { .. } | Action::Expire { .. }),
             _ => false,
         };
+
         if !is_forgotten {
             self.grant(&mut next);
         }

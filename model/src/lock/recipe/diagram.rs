@@ -35,6 +35,7 @@ pub(super) fn picture(model: &Recipe, action: &Action, after: &State) -> Diagram
             (server_lane(after.leader), "becomes leader, because the old leader failed".to_owned())
         }
     };
+
     let fault = match action {
         Action::Lose(_) => Some("loss".to_owned()),
         Action::Failover => Some("crash".to_owned()),

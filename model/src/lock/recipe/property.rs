@@ -47,6 +47,7 @@ pub(super) fn claims(model: &Recipe, claims: &mut Claims<Recipe>) {
             granted_in_the_end,
         )
         .sometimes("LK-R1", "the lock is handed over from one client to another", handed_over);
+
     // A herd needs a holder and two waiters.
     if model.clients > 2 {
         claims
@@ -76,6 +77,7 @@ fn fault_claims(model: &Recipe, claims: &mut Claims<Recipe>) {
             )
             .sometimes("LK-R3", "a session expires while its client holds the lock", expired_holding);
     }
+
     if model.losses > 0 {
         claims.sometimes("LK-R4", "the reply to a create request is lost", unsure);
     }

@@ -46,11 +46,13 @@ impl Recipe {
             if self.expiries > 0 {
                 actions.extend([Action::Expire(client), Action::Learn(client)]);
             }
+
             if self.moves > 0 {
                 let others = (0..self.servers).map(Server).filter(|server| *server != member.server);
                 actions.extend(others.map(|server| Action::Move(client, server)));
             }
         }
+
         if self.servers > 1 {
             actions.extend((0..self.servers).map(|server| Action::Apply(Server(server))));
         }
@@ -80,11 +82,13 @@ impl Recipe {
         if self.planted == Some(Defect::L03) {
             return self.create(state, client);
         }
+
         let upto = match self.planted {
             Some(Defect::L03Sync) => state.view(client),
             _ => sync(state, client),
         };
         let own = state.queue(upto).find(|(_, owner)| *owner == client);
+
         match own {
             Some((token, _)) => set(state, client, Phase::Queued(token)),
             None if state.has_ended(client, upto) => set(state, client, Phase::Lost),
@@ -100,9 +104,11 @@ impl Recipe {
             Phase::Queued(node) => node,
             _ => return None,
         };
+
         let upto = state.view(client);
         let queue: Vec<Token> = state.queue(upto).map(|(token, _)| token).collect();
         state.clients[usize::from(client.0)].seen = upto;
+
         let before = queue.iter().copied().filter(|other| *other < node).max();
         let exists = queue.contains(&node) || self.planted == Some(Defect::L09);
         match before {
@@ -198,7 +204,8 @@ fn append(state: &mut State, entry: Entry) -> Token {
 }
 
 fn sync(state: &mut State, client: Client) -> u8 {
-    let (end, server) = (state.end(), state.clients[usize::from(client.0)].server);
+    let end = state.end();
+    let server = state.clients[usize::from(client.0)].server;
     state.servers[usize::from(server.0)] = end;
     state.clients[usize::from(client.0)].seen = end;
     end
@@ -222,7 +229,8 @@ fn catch_up(state: &mut State, server: Server) -> Option<()> {
 /// clients move to the new leader.
 fn failover(state: &mut State) -> Option<()> {
     state.failovers = state.failovers.checked_sub(1)?;
-    let (old, end) = (state.leader, state.end());
+    let old = state.leader;
+    let end = state.end();
     state.leader = Server((old.0 + 1) % state.servers.len() as u8);
     (state.leader != old).then_some(())?;
     state.servers[usize::from(state.leader.0)] = end;

@@ -26,12 +26,14 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
             ("leader".to_owned(), format!("expires the session of client {}", session.0.0))
         }
     };
+
     let refusal = match after.reply {
         Some(Reply::Refused(_, why)) => format!(": {why:?}"),
         Some(Reply::Void) => ": too late".to_owned(),
         _ => String::new(),
     };
-    let (kind, label) = (kind(action).to_string(), format!("{label}{refusal}"));
+    let kind = kind(action).to_string();
+    let label = format!("{label}{refusal}");
     Diagram { actor: Some(actor), kind, label, ..Diagram::default() }
 }
 

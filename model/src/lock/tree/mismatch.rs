@@ -10,6 +10,7 @@ pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
             .keys()
             .filter(|it| !other.sessions.contains_key(it))
             .map(|it| format!("the session of client {}", it.0.0));
+
         let nodes = one
             .nodes
             .keys()
@@ -17,6 +18,7 @@ pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
             .map(|path| format!("node {path}"));
         Some(Vec::from_iter(sessions.chain(nodes))).filter(|all| !all.is_empty()).map(list)
     };
+
     let rule = match expected.reply {
         Some(Reply::Void) => {
             "the leader decided on this request before the last write or leader change, so it must have no effect"

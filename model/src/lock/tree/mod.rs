@@ -103,6 +103,7 @@ impl Tree {
             Action::Reap { path: "/l".to_owned() },
             Action::Lead { reign: state.reign + 1 },
         ];
+
         if let Some(known) = state.sessions.get(&one) {
             writes.push(Action::Expire { session: one, reign: state.reign, known: *known });
             writes.push(Action::Expire { session: one, reign: state.reign - 1, known: *known });

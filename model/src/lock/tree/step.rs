@@ -40,10 +40,13 @@ impl Tree {
         if state.sessions.remove(&session).is_none() {
             return Reply::Void;
         }
+
         let belongs = |(_, node): &(&String, &Node)| node.kind == Kind::Ephemeral(session);
         let paths: Vec<String> = state.nodes.iter().filter(belongs).map(|(path, _)| path.clone()).collect();
         let left = usize::from(self.planted == Some(Defect::L13Close));
-        paths.iter().skip(left).for_each(|path| remove(state, path));
+        for path in paths.iter().skip(left) {
+            remove(state, path);
+        }
         Reply::Over
     }
 
@@ -53,6 +56,7 @@ impl Tree {
             None if self.planted == Some(Defect::L13) => {}
             None => return Reply::Refused(0, Refusal::SessionExpired),
         }
+
         let before = state.clone();
         let mut outcomes = Vec::new();
         for operation in operations {
@@ -80,6 +84,7 @@ impl Tree {
             let fits = expected.is_none_or(|expected| expected == node.version);
             fits.then_some(node.version).ok_or(Refusal::BadVersion)
         };
+
         match operation {
             Operation::Create { path, lifetime, sequential } => {
                 self.create(state, session, path, *lifetime, *sequential)
@@ -96,7 +101,8 @@ impl Tree {
                 version(path, expected)?;
                 let now = state.now;
                 let node = state.nodes.get_mut(path).ok_or(Refusal::NoNode)?;
-                (node.version, node.changed) = (node.version + 1, now);
+                node.version = node.version + 1;
+                node.changed = now;
                 Ok(Outcome::Set(node.version))
             }
             Operation::Check { path, expected } => version(path, expected).map(|_| Outcome::Checked),
@@ -123,20 +129,25 @@ impl Tree {
         if matches!(above.kind, Kind::Ephemeral(_)) {
             return Err(Refusal::NoChildrenForEphemerals);
         }
+
         let now = state.now;
         let kind = match lifetime {
             Lifetime::Persistent => Kind::Persistent,
             Lifetime::Ephemeral => Kind::Ephemeral(session),
             Lifetime::Container => Kind::Container,
         };
+
         let mut node =
             Node { kind, created: now, changed: now, children_changed: now, version: 0, births: 0 };
         if self.planted == Some(Defect::L11) {
             node.created.0 = above.births + 1;
         }
+
         if let Some(above) = state.nodes.get_mut(parent(&path)) {
-            (above.births, above.children_changed) = (above.births + 1, now);
+            above.births = above.births + 1;
+            above.children_changed = now;
         }
+
         state.nodes.insert(path.clone(), node);
         Ok(Outcome::Created(path))
     }

@@ -34,6 +34,7 @@ pub(super) fn picture(action: &Action, is_shortened: bool) -> Diagram {
         }
         Action::Read { read, server } => (lane(server), format!("answers read {}", read.0)),
     };
+
     let label = if is_shortened { format!("{label}, and the log drops its last entry") } else { label };
     let fault = match action {
         Action::Restart { .. } => Some("restart".to_owned()),

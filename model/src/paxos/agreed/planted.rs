@@ -39,7 +39,8 @@ pub struct Planted {
 
 /// Every planted variant, in order.
 pub fn all() -> Vec<Planted> {
-    let (plain, reading) = (Agreed::new, Agreed::reading);
+    let plain = Agreed::new;
+    let reading = Agreed::reading;
     let evicting = Agreed { evictions: 1, ..plain() };
     vec![
         plant("P01", Defect::P01, "a leader change removes an entry from the log", plain(), ("PX-S4", 3)),

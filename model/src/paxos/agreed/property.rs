@@ -43,6 +43,7 @@ pub(super) fn claims(model: &Agreed, claims: &mut Claims<Agreed>) {
             .when(a_snapshot_is_installed)
             .sometimes("PX-R6", "a snapshot is installed", a_snapshot_is_installed);
     }
+
     if model.evictions > 0 {
         claims
             .always(
@@ -58,6 +59,7 @@ pub(super) fn claims(model: &Agreed, claims: &mut Claims<Agreed>) {
                 refused_unknowing,
             );
     }
+
     if model.reads > 0 {
         claims
             .always(
@@ -102,7 +104,8 @@ pub fn snapshot_exact(_: &Agreed, state: &State) -> bool {
 pub fn reads_see_answers(_: &Agreed, state: &State) -> Result<(), Reason> {
     let misses = |read: &Read| read.answer.is_some_and(|answer| answer < read.covers);
     let Some((id, read)) = state.reads.iter().find(|(_, read)| misses(read)) else { return Ok(()) };
-    let (shown, covers) = (read.answer.unwrap_or_default().0, read.covers.0);
+    let shown = read.answer.unwrap_or_default().0;
+    let covers = read.covers.0;
     let why =
         format!("read {} sees {shown} entries, but replies had revealed {covers} before it began", id.0);
     Err(Reason::new(why).refuses(format!("read {}", id.0)))

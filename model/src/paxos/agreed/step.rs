@@ -42,6 +42,7 @@ impl Agreed {
             }
             actions.push(Action::Order { stamp });
         }
+
         actions.extend((0..self.evictions).map(|client| Action::Evict { client: Client(client) }));
         for server in servers() {
             actions.push(Action::Apply { server });
@@ -53,6 +54,7 @@ impl Agreed {
                 actions.extend(points().map(|upto| Action::Restart { server, upto }));
             }
         }
+
         for read in (0..self.reads).map(ReadId) {
             actions.push(Action::AskRead { read });
             let points = (0..=state.end().0).map(Index);

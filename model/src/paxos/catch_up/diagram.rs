@@ -35,7 +35,8 @@ pub(super) fn picture(model: &CatchUp, before: &State, action: Action) -> Diagra
         }
         Action::Lose { index } => {
             diagram.drops.push(drawn(before.network[usize::from(index)]));
-            (diagram.actor, diagram.fault) = (None, Some("loss".to_owned()));
+            diagram.actor = None;
+            diagram.fault = Some("loss".to_owned());
             format!("{} is lost", diagram.drops[0].label)
         }
         Action::Restart => {

@@ -35,12 +35,14 @@ impl CatchUp {
             Action::Lose { index } => _ = next.network.remove(index.into()),
             Action::Restart => next.pin = None,
         }
+
         if matches!(action, Action::Lose { .. } | Action::EarlyHeartbeat | Action::Restart) {
             next.faults -= 1;
         }
         if state.learned >= state.target {
             next.target = next.end;
         }
+
         next.network.sort_unstable();
         Some(next)
     }

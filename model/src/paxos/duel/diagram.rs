@@ -14,10 +14,12 @@ pub(super) fn picture(model: &Duel, before: &State, action: Action) -> Diagram {
     if let Some(phase) = phase(before, action) {
         diagram = PAXOS.picture(&before.paxos, &phase, &after.paxos);
     }
+
     diagram.label = diagram.label.replace(NO_VOTE, "");
     for sent in diagram.sends.iter_mut().chain(&mut diagram.reads).chain(&mut diagram.receives) {
         *sent = arrow(&sent.kind, sent.label.replace(NO_VOTE, ""), &sent.from, &sent.to);
     }
+
     match action {
         Action::Prepare { proposer } if before.ballot(proposer).is_some() => {
             diagram.label = diagram.label.replacen(" sends ", " is rejected, and sends ", 1);
@@ -33,7 +35,9 @@ pub(super) fn picture(model: &Duel, before: &State, action: Action) -> Diagram {
         }
         _ => {}
     }
-    let (old, new) = (after.ballots(), after.normalised().ballots());
+
+    let old = after.ballots();
+    let new = after.normalised().ballots();
     let changed = old.iter().zip(new.iter()).filter(|(old, new)| old != new);
     let changed: Vec<String> = changed.map(|(old, new)| format!("{} as {}", old.0, new.0)).collect();
     if !changed.is_empty() {

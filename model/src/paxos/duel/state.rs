@@ -47,10 +47,12 @@ impl State {
 
     /// This state with the smallest ballots that have the same order and the same owners.
     pub(super) fn normalised(mut self) -> State {
-        let (old, mut new) = (self.ballots(), Vec::new());
+        let old = self.ballots();
+        let mut new = Vec::new();
         for ballot in old.iter() {
             new.push(ballot_above(new.last().copied(), owner(*ballot)));
         }
+
         let renumber = |ballot: &mut Ballot| *ballot = new[old.range(..*ballot).len()];
         self.paxos.acceptors.iter_mut().filter_map(|memory| memory.promised.as_mut()).for_each(renumber);
         let messages = self.paxos.messages.iter().copied().map(|mut message| {

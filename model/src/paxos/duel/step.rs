@@ -12,12 +12,14 @@ impl Duel {
         if !PAXOS.chosen(&state.paxos).is_empty() {
             return;
         }
+
         for proposer in (0..PROPOSERS).map(Proposer) {
             actions.push(Action::Propose { proposer });
             for acceptor in live(state) {
                 actions
                     .extend([Action::Promise { acceptor, proposer }, Action::Accept { acceptor, proposer }]);
             }
+
             if state.leader.is_none_or(|leader| leader == proposer) && needs_ballot(state, proposer) {
                 actions.push(Action::Prepare { proposer });
             }
@@ -25,6 +27,7 @@ impl Duel {
                 actions.push(Action::Stabilise { leader: proposer });
             }
         }
+
         // The acceptors are interchangeable, so it suffices that the last one can crash.
         if state.crashed.is_none() {
             actions.extend(live(state).last().map(|acceptor| Action::Crash { acceptor }));
@@ -45,7 +48,10 @@ impl Duel {
                         .messages
                         .retain(|sent| owner(ballot_of(sent)) != proposer || ballot_of(sent) == ballot);
                 }
-                paxos.acceptors.iter_mut().for_each(|memory| memory.accepted = None);
+
+                for memory in paxos.acceptors.iter_mut() {
+                    memory.accepted = None;
+                }
                 (paxos != state.paxos).then_some(State { paxos, ..*state })
             }
         }

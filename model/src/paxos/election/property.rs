@@ -54,9 +54,11 @@ fn why_cut_off(run: &Violation<Election>) -> Option<String> {
 }
 
 fn why_not_led(run: &Violation<Election>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     let connected = named("replica", REPLICAS.into_iter().filter(|id| state.connected(*id).next().is_some()));
     let contenders = state.with_role(Role::Leader).chain(state.with_role(Role::Candidate));
+
     Some(match state.with_role(Role::Leader).next() {
         _ if is_led(model, state) => {
             format!("{} keep competing for the leadership", named("replica", contenders))

@@ -13,16 +13,19 @@ impl Election {
         for replica in REPLICAS {
             self.messages(state, replica, &mut messages);
         }
+
         messages.retain(|action| self.apply(state, *action) != *state);
         if messages.is_empty() {
             actions.extend(REPLICAS.map(|replica| Action::Timer { replica }));
         }
+
         actions.extend(messages);
         for from in REPLICAS {
             actions.extend(
                 peers(from).filter(|to| state.is_up(from, *to)).map(|to| Action::LinkDown { from, to }),
             );
         }
+
         if state.early_timeouts > 0 {
             actions.extend(REPLICAS.map(|replica| Action::EarlyTimeout { replica }));
         }
@@ -53,7 +56,9 @@ impl Election {
         let mut next = state.clone();
         match action {
             Action::Campaign { replica, above } => {
-                next.replicas.iter_mut().for_each(|other| other.promised += u8::from(other.promised > above));
+                for other in next.replicas.iter_mut() {
+                    other.promised += u8::from(other.promised > above);
+                }
                 next.replicas[usize::from(replica)] =
                     Replica { role: Role::Candidate, promised: above + 1, has_contact: false };
             }
@@ -70,6 +75,7 @@ impl Election {
             }
             Action::LinkDown { from, to } => next.down[usize::from(from)][usize::from(to)] = true,
         }
+
         by_rank(next.replicas.iter_mut().map(|replica| &mut replica.promised).collect());
         next
     }
@@ -77,7 +83,8 @@ impl Election {
     /// A replica has had no contact for a period. For a leader, this is the quorum check.
     fn time_out(&self, replica: &mut Replica) {
         if !(replica.role == Role::Leader && self.planted == Some(Defect::P39)) {
-            (replica.role, replica.has_contact) = (Role::PreCandidate, false);
+            replica.role = Role::PreCandidate;
+            replica.has_contact = false;
         }
     }
 }
@@ -85,10 +92,12 @@ impl Election {
 /// The peer `to` receives the ballot of the candidate or leader `from`, and replies.
 fn exchange(state: &mut State, from: u8, to: u8) {
     let follower = |promised| Replica { role: Role::Follower, promised, has_contact: true };
-    let (ballot, promised) = (state.replica(from).promised, state.replica(to).promised);
+    let ballot = state.replica(from).promised;
+    let promised = state.replica(to).promised;
     if ballot >= promised {
         state.replicas[usize::from(to)] = follower(ballot);
     }
+
     if state.is_up(to, from) {
         let leader = Replica { role: Role::Leader, promised: ballot, has_contact: true };
         state.replicas[usize::from(from)] = if ballot >= promised { leader } else { follower(promised) };

@@ -38,7 +38,8 @@ pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &Stat
             diagram.sends = acceptors().map(prepare).collect();
         }
         Action::Promise { acceptor, ballot } => {
-            let (own, owner) = (replica_id(model, Replica(acceptor.0)), owner(before, ballot));
+            let own = replica_id(model, Replica(acceptor.0));
+            let owner = owner(before, ballot);
             let promise = promise(model, before, acceptor, ballot);
             diagram.label = format!("{} answers {}", voter(model, acceptor), promise.label);
             diagram.receives = Some(message("Prepare", ballot, "", owner, own.clone()));
@@ -58,9 +59,11 @@ pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &Stat
             diagram.actor = Some(owner);
         }
         Action::Accept { acceptor, ballot, slot } => {
-            let (own, voter) = (replica_id(model, Replica(acceptor.0)), voter(model, acceptor));
+            let own = replica_id(model, Replica(acceptor.0));
+            let voter = voter(model, acceptor);
             let what =
                 before.proposed.get(&(ballot, slot)).map_or(String::new(), |value| in_slot(slot, *value));
+
             // With slow disks, a separate step sends the vote.
             let learners = if after.disks.is_empty() { after.learned.len() } else { 0 };
             diagram.label = format!("{voter} votes for {what} at ballot {}", ballot.0);
@@ -101,6 +104,7 @@ fn promise(model: &Log, state: &State, acceptor: Acceptor, ballot: Ballot) -> Di
     let votes = state.votes.get(acceptor.0 as usize).into_iter().flat_map(|votes| votes.keys());
     let mut slots: Vec<Slot> = votes.map(|(slot, _)| *slot).collect();
     slots.dedup();
+
     let first = state.reports_from(acceptor, ballot);
     let votes = slots.into_iter().filter(|slot| *slot >= first).filter_map(|slot| {
         let (voted, value) = state.report(acceptor, slot, ballot)?;
@@ -109,6 +113,7 @@ fn promise(model: &Log, state: &State, acceptor: Acceptor, ballot: Ballot) -> Di
     let compacted = (first > Slot(0)).then(|| format!("votes below slot {} are forgotten", first.0));
     let votes: Vec<String> = compacted.into_iter().chain(votes).collect();
     let report = if votes.is_empty() { "no vote".to_owned() } else { votes.join(", ") };
+
     // Only the label includes the reported votes. The message's key must not change when the acceptor votes
     // again.
     DiagramMessage { label: format!("{} ({report})", base.label), ..base }

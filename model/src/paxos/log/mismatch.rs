@@ -53,6 +53,7 @@ fn of_acceptor(state: &State, acceptor: Acceptor, does: &str, ballot: Ballot) ->
             acceptor.0
         ));
     }
+
     let objection = match state.believed(acceptor) {
         promised if promised > ballot => format!("it has already promised the higher ballot {}", promised.0),
         _ if !state.owner.contains_key(&ballot) => {
@@ -68,6 +69,7 @@ fn of_proposal(model: &Log, state: &State, ballot: Ballot, slot: Slot, value: Va
     if let Some(first) = state.proposed.get(&(ballot, slot)) {
         return Some(format!("it has already proposed {first} there"));
     }
+
     if promisers().count() < model.phase1.into() {
         return Some(format!(
             "that takes {} promises, and it was promised by {}",
@@ -75,6 +77,7 @@ fn of_proposal(model: &Log, state: &State, ballot: Ballot, slot: Slot, value: Va
             only("acceptor", promisers().map(|it| it.0))
         ));
     }
+
     if let Some(silent) = promisers().find(|it| slot < state.reports_from(*it, ballot)) {
         return Some(format!(
             "acceptor {} has compacted that slot into a snapshot, so its promise cannot report the votes \
@@ -82,6 +85,7 @@ fn of_proposal(model: &Log, state: &State, ballot: Ballot, slot: Slot, value: Va
             silent.0
         ));
     }
+
     let ((highest, voted), by) =
         promisers().filter_map(|it| Some((state.report(it, slot, ballot)?, it))).max()?;
     (voted != value).then(|| {
@@ -98,6 +102,7 @@ fn of_decision(model: &Log, state: &State, slot: Slot, value: Value) -> Option<S
             state.acceptors().filter(|it| state.vote(*it, slot, *ballot) == Some(value)).map(|it| it.0),
         )
     };
+
     let most = state.owner.keys().map(voters).max_by_key(Vec::len).unwrap_or_default();
     (most.len() < model.phase2.into()).then(|| {
         format!(
@@ -120,7 +125,9 @@ pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
                 acceptor.0, slot.0, ballot.0
             ));
         }
-        let (promised, stored) = (expected.promised(acceptor).0, found.promised(acceptor).0);
+
+        let promised = expected.promised(acceptor).0;
+        let stored = found.promised(acceptor).0;
         (promised != stored).then(|| {
             format!(
                 "acceptor {} has promised ballot {promised}, but its disk has ballot {stored}",

@@ -246,6 +246,7 @@ impl Log {
         if self.disks {
             start = start.with_disks();
         }
+
         if self.submitted_at_start {
             start.submitted.extend(1..=self.commands);
             if self.executes() {

@@ -34,10 +34,12 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
             a_proposal_is_refused,
         );
     }
+
     claims.sometimes("PX-R5", "a no-op is chosen", a_noop_is_chosen);
     if model.ballots > model.proposers {
         claims.sometimes("PX-R7", "a leader steps down and is elected again", a_leader_returns);
     }
+
     if model.learners > 0 {
         claims
             .at_end(
@@ -68,6 +70,7 @@ fn decision_claims(model: &Log, claims: &mut Claims<Log>) {
             .because(reason::integrity)
             .when(something_is_learned);
     }
+
     claims
         .always_step("PX-S4", "stability: a chosen or learned value never changes", stability)
         .because(reason::stability)
@@ -121,6 +124,7 @@ fn ballot_claims(model: &Log, claims: &mut Claims<Log>) {
             .because(reason::safe_at)
             .when(proposed_above_another_ballot);
     }
+
     claims
         .always_step(
             "PX-S12",
@@ -161,6 +165,7 @@ pub fn stability(model: &Log, before: &State, _: &Action, after: &State) -> bool
         .iter()
         .zip(&after.learned)
         .all(|(before, after)| before.iter().all(|(slot, value)| after.get(slot) == Some(value)));
+
     let still_decided =
         before.decided.iter().all(|(slot, decision)| after.decided.get(slot) == Some(decision));
     still_learned
@@ -257,6 +262,7 @@ pub fn no_hole(_: &Log, state: &State) -> Result<(), Reason> {
         (0..).zip(learned.keys()).find(|(expected, slot)| slot.0 != *expected).map(|(expected, _)| expected)
     };
     let first = (0..).zip(&state.learned).find_map(|(learner, learned)| Some((learner, hole(learned)?)));
+
     first.map_or(Ok(()), |(learner, slot): (usize, u64)| {
         let why =
             format!("no further step is possible, and learner {learner} has learned nothing in slot {slot}");

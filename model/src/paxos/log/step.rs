@@ -45,6 +45,7 @@ impl Log {
         if state.submitted.contains(&command) {
             return None;
         }
+
         let mut next = state.clone();
         next.submitted.insert(command);
         if !state.replicas.is_empty() {
@@ -70,6 +71,7 @@ impl Log {
         if !high_enough || !state.owner.contains_key(&ballot) {
             return None;
         }
+
         let mut next = state.clone();
         write_promise(&mut next, acceptor, ballot);
         Some(next)
@@ -92,11 +94,13 @@ impl Log {
             Value::Noop => true,
             Value::Command(command) => state.submitted.contains(&command),
         };
+
         // An acceptor that has compacted the slot reports nothing about it. That must not be read as "no
         // vote".
         let silent = |acceptor: &Acceptor| slot < state.reports_from(*acceptor, ballot);
         let report = |acceptor| if silent(&acceptor) { None } else { state.report(acceptor, slot, ballot) };
         let heeded = |acceptor: &Acceptor| !silent(acceptor) || self.planted == Some(Defect::P21);
+
         // Whether enough acceptors for a quorum have promised `ballot` and report no vote above `highest`.
         let quorum_up_to = |highest: Option<Ballot>| {
             let reported = |acceptor| report(acceptor).map(|(ballot, _)| ballot);
@@ -109,6 +113,7 @@ impl Log {
         if self.planted == Some(Defect::P17) && below_a_reported_slot(state, ballot, slot) {
             return false;
         }
+
         let mut reports = state.promisers(ballot).filter_map(report);
         let adopted = |(highest, reported)| reported == value && quorum_up_to(Some(highest));
         (submitted && quorum_up_to(None)) || reports.any(adopted)
@@ -120,6 +125,7 @@ impl Log {
         if ballot < state.believed(acceptor) || state.has_voted(acceptor, slot, ballot) {
             return None;
         }
+
         let mut next = state.clone();
         write_promise(&mut next, acceptor, ballot);
         write_vote(&mut next, acceptor, (slot, ballot), value);
@@ -147,6 +153,7 @@ impl Log {
             };
             return state.acceptors().filter(voted).count() >= quorum;
         }
+
         let mut proposals = state.proposed.iter().filter(|((_, other_slot), _)| *other_slot == slot);
         proposals.any(|((ballot, _), proposed)| *proposed == value && self.counted(state, *ballot, slot))
     }

@@ -26,6 +26,7 @@ impl Log {
         if is_distinguished(state) {
             return vec![state.clone()];
         }
+
         let mut images = Vec::new();
         for order in permutations(state.promised.len()) {
             let order: Vec<Acceptor> = order.iter().map(|acceptor| Acceptor(*acceptor as u8)).collect();

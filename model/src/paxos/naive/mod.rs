@@ -148,12 +148,14 @@ impl Naive {
         if let Some(start) = self.start {
             return vec![start.map(Some)];
         }
+
         let mut own = Vec::new();
         for first in 1..=3 {
             for second in 1..=3 {
                 own.extend((1..=3).map(|third| [Some(first), Some(second), Some(third)]));
             }
         }
+
         if self.variant == Variant::N6 {
             // Try the highest initial values first: no proposer can propose them, which gives the simplest
             // counterexample.

@@ -19,6 +19,7 @@ pub fn scopes(variant: Variant) -> Vec<Scope<Naive>> {
     let broken = |steps| Expectation::Violated { steps };
     let plain =
         |says, expect| Scope { name: "two-proposers", says, model: model.clone(), depth: None, expect };
+
     match variant {
         Variant::N1 => vec![plain(
             "a learner that takes the smallest agreed value can change what it has learned",

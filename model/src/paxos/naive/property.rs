@@ -16,6 +16,7 @@ pub(super) fn claims(model: &Naive, claims: &mut Claims<Naive>) {
             .because(why_no_agreement)
             .when(two_have_learned);
     }
+
     claims
         .always("PX-S2", "validity: a learned value was proposed", validity)
         .because(why_invalid)
@@ -58,6 +59,7 @@ pub fn ends_learned(model: &Naive, state: &State) -> Result<(), String> {
     if learned(model, state) {
         return Ok(());
     }
+
     let known = (0..).zip(&state.learners).map(|(number, learner)| {
         let agreed =
             learner.agreed.iter().map(|(acceptor, value)| format!("{value} from acceptor {acceptor}"));
@@ -65,6 +67,7 @@ pub fn ends_learned(model: &Naive, state: &State) -> Result<(), String> {
         let agreed = if agreed.is_empty() { "nothing".to_owned() } else { agreed };
         format!("learner {number} has received {agreed}")
     });
+
     Err(format!(
         "no further step is possible, and too few acceptors agree for a value to be learned: {}",
         known.collect::<Vec<_>>().join("; ")

@@ -22,9 +22,11 @@ impl Naive {
                 actions.extend((1..=self.numbers()).map(|number| Action::Propose { proposer, number }));
             }
         }
+
         let alive = |proposal: &&Proposal| !state.acceptors[proposal.acceptor as usize].crashed;
         actions.extend(state.proposals.iter().filter(alive).map(|proposal| Action::Receive(*proposal)));
         actions.extend(state.agrees.iter().map(|agree| Action::Learn(*agree)));
+
         let crashed = state.acceptors.iter().filter(|acceptor| acceptor.crashed).count();
         if crashed < self.crashes as usize {
             actions.extend((0..self.acceptors()).map(|acceptor| Action::Crash { acceptor }));
@@ -46,11 +48,13 @@ impl Naive {
         if !next.proposals.remove(&proposal) {
             return None;
         }
+
         let number = state.drawn[proposal.proposer as usize]?;
         let acceptor = &mut next.acceptors[proposal.acceptor as usize];
         if acceptor.crashed {
             return None;
         }
+
         if let Some(number) = self.answer(&mut acceptor.own, number) {
             let to_each = |learner| Agree { acceptor: proposal.acceptor, learner, number };
             next.agrees.extend((0..self.learners).map(to_each));

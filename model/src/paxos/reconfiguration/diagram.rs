@@ -16,6 +16,7 @@ pub(super) fn picture(action: &Action) -> Diagram {
         Action::Enter(node, number) => format!("node {node} enters configuration {number}"),
         Action::Wipe(node) => format!("node {node} loses its disk"),
     };
+
     Diagram {
         actor: Some(format!("n{}", action.node())),
         kind: action.kind().to_string(),

@@ -22,6 +22,7 @@ pub fn all() -> Vec<Scope<Reconfiguration>> {
         depth: Some(steps),
         expect: vec![(property, Expectation::Violated { steps })],
     };
+
     vec![
         planted(
             "past-the-stop",

@@ -38,8 +38,8 @@ impl fmt::Display for Entry {
         match self {
             Entry::Command(name) => write!(f, "command {name}"),
             Entry::Stop(Configuration { number, voters }) => {
-                let (old, voters) =
-                    (number.saturating_sub(1), named("node", voters.iter().map(|(node, _)| node)));
+                let old = number.saturating_sub(1);
+                let voters = named("node", voters.iter().map(|(node, _)| node));
                 write!(f, "the stop entry from configuration {old} to {number} (new voters: {voters})")
             }
         }

@@ -12,6 +12,7 @@ pub(super) fn possible(model: &Reconfiguration, state: &State, actions: &mut Vec
             actions.push(action);
         }
     };
+
     for (id, node) in state.nodes.iter().enumerate() {
         for (number, vote) in &model.proposals {
             if *number == node.entered || is_old_proposal(model, state, node, vote) {
@@ -20,7 +21,10 @@ pub(super) fn possible(model: &Reconfiguration, state: &State, actions: &mut Vec
             }
             offer(Action::Execute(id, vote.slot, vote.entry.clone()));
         }
-        (0..node.configurations.len()).for_each(|number| offer(Action::Enter(id, number)));
+
+        for number in 0..node.configurations.len() {
+            offer(Action::Enter(id, number));
+        }
         if model.wiped == Some(id) && node.disk == 0 {
             offer(Action::Wipe(id));
         }
@@ -28,13 +32,16 @@ pub(super) fn possible(model: &Reconfiguration, state: &State, actions: &mut Vec
 }
 
 fn is_enabled(model: &Reconfiguration, state: &State, action: &Action) -> bool {
-    let (id, node) = (action.node(), &state.nodes[action.node()]);
+    let id = action.node();
+    let node = &state.nodes[action.node()];
     let Some((first, own)) = node.configurations.get(node.entered) else { return false };
+
     let is_voter = own
         .voters
         .iter()
         .any(|(voter, disk)| *voter == id && (*disk == node.disk || model.has(Defect::AnyDisk)));
     let promised = state.acceptors.get(&(node.entered, (id, node.disk))).map_or(0, |it| it.promised);
+
     match action {
         Action::Promise(_, ballot) => is_voter && *ballot > promised,
         Action::Vote(_, vote) => {
@@ -77,6 +84,7 @@ pub(super) fn apply(model: &Reconfiguration, state: &State, action: Action) -> O
     let node = &mut next.nodes[action.node()];
     let voter = (action.node(), node.disk);
     let own = (node.entered, voter);
+
     match action {
         Action::Promise(_, ballot) => next.acceptors.entry(own).or_default().promised = ballot,
         Action::Vote(_, vote) => {

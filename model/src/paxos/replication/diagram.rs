@@ -59,6 +59,7 @@ fn drawn(message: Message) -> DiagramMessage {
         let sent = arrow(kind, format!("{kind} slot {slot}"), from, to);
         DiagramMessage { key: format!("{} {slot}", sent.key), ..sent }
     };
+
     match message {
         Message::Request => arrow("Request", "Request".to_owned(), "client", "leader"),
         Message::Reply => arrow("Reply", "Reply".to_owned(), "leader", "client"),

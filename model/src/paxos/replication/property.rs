@@ -46,12 +46,14 @@ fn unchosen(state: &State, slot: usize) -> &'static str {
 
 fn why_hole(run: &Violation<Replication>) -> Option<String> {
     let state = run.last;
-    let (hole, chosen) = (state.executed(), state.log.iter().rposition(|slot| *slot == Slot::Chosen)?);
+    let hole = state.executed();
+    let chosen = state.log.iter().rposition(|slot| *slot == Slot::Chosen)?;
     Some(format!("slot {chosen} is chosen, but slot {hole} stays a hole: {}", unchosen(state, hole)))
 }
 
 fn why_waiting(run: &Violation<Replication>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     Some(match state.command.map(usize::from) {
         None => "the client's command never gets a slot".to_owned(),
         Some(slot) if !is_chosen(model, state) => {

@@ -70,7 +70,8 @@ pub enum Message {
 impl State {
     /// The state after phase 1, whose promises reported `log`.
     pub(super) fn new(log: Vec<Slot>) -> State {
-        let (votes, network) = (Set::new(), Set::new());
+        let votes = Set::new();
+        let network = Set::new();
         State {
             log,
             command: None,

@@ -11,6 +11,7 @@ pub(super) fn possible(state: &State, actions: &mut Vec<Action>) {
         actions.push(Action::Recover);
         return;
     }
+
     actions.extend(state.network.iter().copied().map(Action::Deliver));
     actions.extend((state.client != Client::Answered).then_some(Action::Request));
     actions.push(Action::Resend);
@@ -28,7 +29,9 @@ impl Replication {
             Action::Recover => {
                 let is_skipped = |slot: Slot| slot == Slot::Hole && self.planted == Some(Defect::P17);
                 let open = (0..).zip(&state.log).filter(|(_, slot)| !is_skipped(**slot));
-                open.for_each(|(slot, _)| propose(&mut next, slot));
+                for (slot, _) in open {
+                    propose(&mut next, slot);
+                }
             }
             Action::Request => {
                 next.client = Client::Waiting;

@@ -36,7 +36,8 @@ pub(super) fn picture(model: &Paxos, before: &State, action: &Action, after: &St
             (proposer_id(proposer), label, None)
         }
         Action::Accept { acceptor, proposer, vote } => {
-            let (old, new) = (model.learned(before), model.learned(after));
+            let old = model.learned(before);
+            let new = model.learned(after);
             let mut label = format!("acceptor {} votes: {what}", acceptor.0);
             if new != old {
                 label += &format!(
@@ -50,6 +51,7 @@ pub(super) fn picture(model: &Paxos, before: &State, action: &Action, after: &St
             (acceptor_id(acceptor), format!("acceptor {} crashes and restarts", acceptor.0), None)
         }
     };
+
     let reads = match *action {
         Action::Propose { proposer, vote } => promises(before, proposer, vote.ballot),
         _ => Vec::new(),
@@ -87,6 +89,7 @@ fn copies(message: &Message, state: &State) -> impl Iterator<Item = DiagramMessa
             ("Accept", label, acceptor_id(acceptor), vec!["l".to_owned()])
         }
     };
+
     to.into_iter().map(move |to| DiagramMessage {
         key: format!("{label} {from} {to}"),
         kind: kind.to_owned(),

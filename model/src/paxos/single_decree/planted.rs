@@ -89,6 +89,7 @@ fn of_proposers() -> Vec<(Tier, Planted)> {
     let quorum_of_one = Paxos { quorum: 1, ..Paxos::new() };
     let four_acceptors = Paxos { acceptors: 4, ..Paxos::new() };
     let twice = broken(Defect::P13);
+
     vec![
         (Quick, Planted::new("P01", "p01", ignored, broken(Defect::P01), &[("PX-S1", 12), ("PX-S10", 9)])),
         (Quick, Planted::new("P09", "p09", one, quorum_of_one, &[("PX-S1", 8), ("PX-S10", 3)])),
@@ -109,6 +110,7 @@ fn of_acceptors() -> Vec<(Tier, Planted)> {
     let restart = Paxos { restarts: 1, ..broken(Defect::P05) };
     let lowering = broken(Defect::P07);
     let lowered = [("PX-S7", 4), ("PX-S10", 6), ("PX-S9", 10), ("PX-S1", 12)];
+
     vec![
         (
             Full,
@@ -131,7 +133,9 @@ fn of_ballots() -> Vec<(Tier, Planted)> {
         "two proposers share a ballot but only one gets promises: only ballot uniqueness is violated";
     let twice = "an acceptor answers a second prepare at the same ballot, which violates nothing";
     let one_ballot = Paxos { ballots: 1, ..broken(Defect::P11) };
-    let (numbering, answering) = (broken(Defect::P11Ballots), broken(Defect::P11Promises));
+    let numbering = broken(Defect::P11Ballots);
+    let answering = broken(Defect::P11Promises);
+
     vec![
         (Quick, Planted::new("P11", "p11", both, one_ballot, &[("PX-S5", 2), ("PX-S6", 8), ("PX-S1", 12)])),
         (Full, Planted::new("P11", "p11-ballots", shared, numbering, &[("PX-S5", 2)]).and_nothing_else()),

@@ -108,11 +108,14 @@ fn quorums(model: &Paxos, state: &State, when: impl Fn(Value) -> String) -> Stri
             vote.ballot.0
         )
     });
-    let (learned, known) = (model.learned(state), model.chosen(state));
+
+    let learned = model.learned(state);
+    let known = model.chosen(state);
     let learned = learned.difference(&known);
     let learned: Vec<_> = learned.map(|value| value.0).collect();
     let learned = (!learned.is_empty()).then(|| {
-        let (values, quorum) = (named("value", learned), model.quorum);
+        let values = named("value", learned);
+        let quorum = model.quorum;
         format!("the learner learns {values} without {quorum} votes for the same value at one ballot")
     });
     chosen.chain(learned).collect::<Vec<_>>().join(", and ")
@@ -173,8 +176,10 @@ pub fn vote_honest(_: &Paxos, before: &State, _: &Action, after: &State) -> Resu
         Some(vote) => format!("value {} at ballot {}", vote.value.0, vote.ballot.0),
         None => "none".to_owned(),
     };
+
     for acceptor in after.acceptors() {
-        let (last, now) = (before.memory(acceptor).accepted, after.memory(acceptor).accepted);
+        let last = before.memory(acceptor).accepted;
+        let now = after.memory(acceptor).accepted;
         if now.map(|vote| vote.ballot) < last.map(|vote| vote.ballot) {
             return Err(format!(
                 "the last vote of acceptor {} goes back from {} to {}",
@@ -184,11 +189,13 @@ pub fn vote_honest(_: &Paxos, before: &State, _: &Action, after: &State) -> Resu
             ));
         }
     }
+
     for message in after.messages.difference(&before.messages) {
         if let Message::Promise { acceptor, reported: Some(vote), .. } = message
             && !before.voted(*acceptor, *vote)
         {
-            let (own, last) = (cast(Some(*vote)), cast(before.memory(*acceptor).accepted));
+            let own = cast(Some(*vote));
+            let last = cast(before.memory(*acceptor).accepted);
             return Err(format!(
                 "acceptor {} reports a vote for {own}, but its last vote is {last}",
                 acceptor.0

@@ -27,6 +27,7 @@ impl Paxos {
                     actions.push(Action::Prepare { ballot, proposer });
                     continue;
                 }
+
                 actions.extend(state.acceptors().map(|acceptor| Action::Promise {
                     acceptor,
                     ballot,
@@ -36,6 +37,7 @@ impl Paxos {
                 actions.extend(self.values().map(propose));
             }
         }
+
         for (proposer, vote) in state.proposals() {
             actions.extend(state.acceptors().map(|acceptor| Action::Accept { acceptor, proposer, vote }));
         }
@@ -72,6 +74,7 @@ impl Paxos {
         if !high_enough || !state.messages.contains(&Message::Prepare { ballot, proposer }) {
             return None;
         }
+
         let reported = match self.planted {
             Some(Defect::P03) => memory.accepted.map(|vote| Vote { ballot, ..vote }),
             _ => memory.accepted,
@@ -114,6 +117,7 @@ impl Paxos {
         if self.planted == Some(Defect::P01) {
             return quorum_up_to(Some(ballot));
         }
+
         let mut reports = state.promises(ballot, proposer).filter_map(|(_, reported)| reported);
         quorum_up_to(None) || reports.any(|vote| vote.value == value && quorum_up_to(Some(vote.ballot)))
     }
@@ -127,6 +131,7 @@ impl Paxos {
         {
             return None;
         }
+
         let mut next = state.clone();
         next.acceptors[acceptor.0 as usize].promised = Some(vote.ballot);
         next.acceptors[acceptor.0 as usize].accepted = Some(vote);

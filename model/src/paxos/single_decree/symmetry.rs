@@ -47,6 +47,7 @@ fn renamed(state: &State, name: impl Fn(Value) -> Value) -> State {
         Message::Accept { acceptor, vote: cast } => Message::Accept { acceptor, vote: vote(cast) },
         Message::Prepare { .. } => *message,
     };
+
     let memory = |memory: &Memory| Memory { accepted: memory.accepted.map(vote), ..*memory };
     State {
         acceptors: state.acceptors.iter().map(memory).collect(),

@@ -36,6 +36,7 @@ fn vote_for(state: &State, acceptor: Acceptor, ballot: Ballot, value: Value) -> 
     if !may_vote || !alone || !some_quorum_shows_safe(state, ballot, value) {
         return None;
     }
+
     let mut next = *state;
     next.acceptors[acceptor.0 as usize].votes[ballot.0 as usize] = Some(value);
     next.acceptors[acceptor.0 as usize].promised = Some(ballot);

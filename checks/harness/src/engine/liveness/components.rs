@@ -42,10 +42,14 @@ impl Question<'_> {
     /// For each state: whether it is *pending*, that is, a run can be in it while the claim applies and can still be violated.
     pub(super) fn pending_states(&self) -> Vec<bool> {
         let mut is_pending = vec![false; self.graph.ids()];
-        self.graph.states().for_each(|id| is_pending[id as usize] = self.begins_at(id));
+        for id in self.graph.states() {
+            is_pending[id as usize] = self.begins_at(id);
+        }
+
         if self.graph.states().all(|id| is_pending[id as usize] || !self.stays_pending_at(id)) {
             return is_pending;
         }
+
         let mut stack = Vec::new();
         for first in self.graph.states().filter(|id| self.begins_at(*id)) {
             stack.push(first);
@@ -88,12 +92,15 @@ impl Components {
             again: Vec::new(),
             is_found: false,
         };
+
         // Later states first: most of their successors are finished by then, so the graph is read almost in order.
         finder.split((0..is_pending.len() as u32).rev());
         while !finder.again.is_empty() {
             // The remains of different components cannot form a new component together, so one pass serves them all.
             let states = std::mem::take(&mut finder.again);
-            states.iter().for_each(|id| finder.marks[*id as usize] = UNVISITED);
+            for id in states.iter() {
+                finder.marks[*id as usize] = UNVISITED;
+            }
             finder.split(states.into_iter());
         }
         finder.is_found.then_some(Components(finder.marks))
@@ -136,7 +143,8 @@ struct Finder<'g> {
 impl<'g> Finder<'g> {
     /// Judges each strongly connected component of the unvisited states. This is Tarjan's algorithm without recursion.
     fn split(&mut self, roots: impl Iterator<Item = u32>) {
-        let (mut path, mut stack): (Vec<Frame<'g>>, Vec<u32>) = (Vec::new(), Vec::new());
+        let mut path: Vec<Frame<'g>> = Vec::new();
+        let mut stack: Vec<u32> = Vec::new();
         for root in roots {
             if self.marks[root as usize] == UNVISITED {
                 path.push(self.enter(root, &mut stack));
@@ -150,7 +158,8 @@ impl<'g> Finder<'g> {
                     // The marks of finished states are higher than all numbers of visit.
                     Some(Some(to)) => frame.lowest = frame.lowest.min(self.marks[to as usize]),
                     None => {
-                        let (id, lowest) = (frame.id, frame.lowest);
+                        let id = frame.id;
+                        let lowest = frame.lowest;
                         path.pop();
                         if lowest == self.marks[id as usize] {
                             self.judge(&stack[lowest as usize - 1..]);
@@ -174,18 +183,23 @@ impl<'g> Finder<'g> {
     fn judge(&mut self, component: &[u32]) {
         let question = self.question;
         let misses_goal = component.iter().any(|id| !question.is_goal(*id));
-        component
-            .iter()
-            .for_each(|id| self.marks[*id as usize] = if misses_goal { CURRENT } else { EXCLUDED });
+        for id in component.iter() {
+            self.marks[*id as usize] = if misses_goal { CURRENT } else { EXCLUDED };
+        }
+
         if !misses_goal {
             return;
         }
-        component.iter().for_each(|id| self.count(*id));
+
+        for id in component.iter() {
+            self.count(*id);
+        }
         let is_neglected = |constraint: &u32, strong: bool| {
             let Tally { enabled, is_fulfilled, .. } = self.tallies[*constraint as usize];
             let is_due = if strong { enabled > 0 } else { enabled as usize == component.len() };
             question.is_strong[*constraint as usize] == strong && is_due && !is_fulfilled
         };
+
         let is_hopeless = self.touched.iter().any(|constraint| is_neglected(constraint, false));
         let is_fair = !is_hopeless && !self.touched.iter().any(|constraint| is_neglected(constraint, true));
         if !is_hopeless && !is_fair {
@@ -200,9 +214,12 @@ impl<'g> Finder<'g> {
             };
             self.again.extend(component.iter().filter(|id| !must_be_avoided(**id)));
         }
+
         self.is_found |= is_fair;
         let mark = if is_fair { FAIR + component[0] } else { EXCLUDED };
-        component.iter().for_each(|id| self.marks[*id as usize] = mark);
+        for id in component.iter() {
+            self.marks[*id as usize] = mark;
+        }
         for constraint in self.touched.drain(..) {
             self.tallies[constraint as usize] = Tally::default();
         }
@@ -212,15 +229,17 @@ impl<'g> Finder<'g> {
     fn count(&mut self, id: u32) {
         let Question { graph, effects, .. } = self.question;
         for edge in graph.edges(id) {
-            let (effect, changes_state) = (&effects[edge.label as usize], edge.to != Some(id));
+            let effect = &effects[edge.label as usize];
+            let changes_state = edge.to != Some(id);
             for constraint in effect.serves.iter().filter(|_| changes_state) {
                 let tally = self.tally(*constraint);
                 tally.enabled += u32::from(tally.last.replace(id) != Some(id));
             }
+
             if edge.to.is_some_and(|to| self.marks[to as usize] == CURRENT) {
-                effect
-                    .fulfils(changes_state)
-                    .for_each(|constraint| self.tally(constraint).is_fulfilled = true);
+                for constraint in effect.fulfils(changes_state) {
+                    self.tally(constraint).is_fulfilled = true;
+                }
             }
         }
     }

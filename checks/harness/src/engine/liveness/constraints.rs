@@ -64,6 +64,7 @@ impl Constraints {
             let all: Vec<&str> = kinds.iter().map(|kind| kind.0).collect();
             format!("fairness is assumed of the kind {kind}, but the model has only {}", all.join(", "))
         });
+
         Constraints {
             assumptions: assumptions(stated),
             numbers: HashMap::new(),
@@ -96,6 +97,7 @@ impl Constraints {
                 }
                 continue;
             }
+
             let key = (index, class.owner.filter(|_| fairness.is_per_owner()));
             constraints.push(*self.numbers.entry(key).or_insert_with(|| {
                 self.is_strong.push(fairness.is_strong());

@@ -127,7 +127,9 @@ impl Recording {
             if let Target::State(print) = target { table.touch(*print) } else { 0 }
         };
         std::hint::black_box(self.steps.iter().fold(0, |sum, step| sum ^ touch(step)));
-        let (mut first_step, mut first_flag) = (0, 0);
+
+        let mut first_step = 0;
+        let mut first_flag = 0;
         for (id, steps, flags) in self.pending.drain(..) {
             let start = self.bytes.len();
             self.bytes.extend_from_slice(&self.flags[first_flag..flags]);
@@ -135,8 +137,10 @@ impl Recording {
                 Some(()) => self.finished.push((id, (self.bytes.len() - start) as u32)),
                 None => self.bytes.truncate(start),
             }
-            (first_step, first_flag) = (steps, flags);
+            first_step = steps;
+            first_flag = flags;
         }
+
         self.steps.clear();
         self.flags.clear();
     }
@@ -151,6 +155,7 @@ fn write_edges(bytes: &mut Vec<u8>, id: u32, steps: &[(u32, Target)], table: &Ta
             Target::Unchanged => Some(id),
             Target::Withheld => None,
         };
+
         write(bytes, label << 1 | u32::from(to.is_some()));
         if let Some(to) = to {
             let distance = to.wrapping_sub(previous).cast_signed();
@@ -171,7 +176,8 @@ fn write(bytes: &mut Vec<u8>, mut number: u32) {
 
 #[inline]
 fn read(bytes: &mut &[u8]) -> u32 {
-    let (mut number, mut shift) = (0, 0);
+    let mut number = 0;
+    let mut shift = 0;
     while let Some((byte, rest)) = bytes.split_first() {
         *bytes = rest;
         number |= u32::from(byte & 0x7f) << shift;
@@ -201,7 +207,9 @@ pub(super) struct Graph {
 impl Graph {
     /// An empty graph for this many initial states and liveness claims.
     pub(super) fn new(initial: u32, claims: usize) -> Graph {
-        let (labels, positions, pieces) = (Vec::new(), Vec::new(), vec![Vec::new()]);
+        let labels = Vec::new();
+        let positions = Vec::new();
+        let pieces = vec![Vec::new()];
         Graph {
             initial,
             labels,
@@ -219,6 +227,7 @@ impl Graph {
             self.labels.resize(self.labels.len().max(index as usize + 1), None);
             self.labels[index as usize] = Some(label);
         }
+
         self.has_withheld |= recording.has_withheld;
         self.positions.resize(ids as usize, UNEXPANDED);
         let mut bytes = recording.bytes.as_slice();

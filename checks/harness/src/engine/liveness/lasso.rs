@@ -28,6 +28,7 @@ pub(super) fn build(question: Question<'_>, components: &Components) -> Option<L
             graph.is_expanded(to) && ((applies && question.stays_pending_at(to)) || question.begins_at(to));
         graph.is_expanded(to).then_some((to, applies))
     };
+
     let starts: Vec<Place> = (0..graph.initial).filter_map(|id| arrive((id, false), id)).collect();
     // For `eventually`, a run that returns to an initial state after the goal has satisfied the claim.
     let is_once = question.form == quorate_spec::Liveness::Eventually;
@@ -55,7 +56,10 @@ fn shortest(
     let index = |(id, applies): Place| id as usize * 2 + usize::from(applies);
     // For each place: the index of the place before it, plus 1. A start is its own parent, and 0 is not visited.
     let mut parents = vec![0_u32; graph.ids() * 2];
-    starts.iter().for_each(|start| parents[index(*start)] = index(*start) as u32 + 1);
+    for start in starts.iter() {
+        parents[index(*start)] = index(*start) as u32 + 1;
+    }
+
     let mut queue = VecDeque::from_iter(starts.iter().copied());
     let (mut at, last) = 'search: loop {
         let from = queue.pop_front()?;
@@ -70,12 +74,15 @@ fn shortest(
             }
         }
     };
+
     let mut steps = vec![last];
     while parents[at] as usize - 1 != at {
-        let (parent, to) = (parents[at] as usize - 1, (at / 2) as u32);
+        let parent = parents[at] as usize - 1;
+        let to = (at / 2) as u32;
         steps.push((graph.edges((parent / 2) as u32).find(|edge| edge.to == Some(to))?.label, to));
         at = parent;
     }
+
     steps.reverse();
     Some(((at / 2) as u32, steps))
 }
@@ -98,11 +105,13 @@ impl Loop<'_> {
             if here != self.entry {
                 closed.extend(self.path(here, &|_, _, to| to == self.entry)?);
             }
+
             let neglected = self.neglected(&closed);
             let needs_miss = self.states(&closed).all(|id| question.is_goal(id));
             if neglected.is_empty() && !needs_miss {
                 return Some(closed);
             }
+
             let helps = |from: u32, label: u32, to: u32| {
                 let is_fulfilled = |constraint: u32| neglected.contains(&constraint);
                 let enabled = self.enabled(to);
@@ -145,6 +154,7 @@ impl Loop<'_> {
             due.retain(|constraint| is_strong[*constraint as usize] || enabled.contains(constraint));
             due.extend(enabled.into_iter().filter(|constraint| is_strong[*constraint as usize]));
         }
+
         for (from, (label, to)) in self.states(steps).zip(steps) {
             effects[*label as usize].fulfils(from != *to).for_each(|constraint| _ = due.remove(&constraint));
         }

@@ -36,7 +36,9 @@ pub(super) fn loop_by<M: Model<Action: Clone>, S: Subject<M>>(
 ) -> Option<usize> {
     let (form, Shape::Always(goal)) = (claim.liveness()?, claim.shape()) else { return None };
     let last = print(steps.last().map_or(init, |(_, state)| state));
-    let (mut visits, mut may_repeat) = (Vec::new(), false);
+    let mut visits = Vec::new();
+    let mut may_repeat = false;
+
     for index in 0..=steps.len() {
         let state = index.checked_sub(1).map_or(init, |before| &steps[before].1);
         let mut visit = Visit {
@@ -46,6 +48,7 @@ pub(super) fn loop_by<M: Model<Action: Clone>, S: Subject<M>>(
             enabled: Vec::new(),
             taken: None,
         };
+
         may_repeat |= visit.print == last;
         if may_repeat {
             visit.enabled = subject.withheld(model, state);
@@ -101,6 +104,7 @@ fn is_fair(visits: &[Visit], constraints: &mut Constraints) -> bool {
         let effect = pair[0].taken.as_ref().map(|label| constraints.effect(label)).unwrap_or_default();
         fulfilled.extend(effect.fulfils(pair[0].print != pair[1].print));
     }
+
     let mut enabled_in = |visit: &Visit| -> HashSet<u32> {
         visit.enabled.iter().flat_map(|label| constraints.effect(label).serves).collect()
     };

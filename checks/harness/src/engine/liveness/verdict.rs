@@ -53,6 +53,7 @@ impl Cycles {
             Some(Entry { number, form: (*form)?, lasso: None, is_awaited: false, withheld: None })
         };
         let entries: Vec<Entry> = forms.iter().enumerate().filter_map(entry).collect();
+
         (!entries.is_empty()).then(|| Cycles {
             graph: Graph::new(initial as u32, entries.len()),
             constraints: Constraints::new(fairness, kinds),
@@ -98,14 +99,17 @@ impl Cycles {
         };
         let effects: Vec<Effect> = graph.labels.iter().map(effect).collect();
         let withheld = withheld(graph, &effects);
+
         for (claim, entry) in self.entries.iter_mut().enumerate().filter(|(_, entry)| entry.lasso.is_none()) {
-            let (is_strong, form) = (self.constraints.is_strong.as_slice(), entry.form);
+            let is_strong = self.constraints.is_strong.as_slice();
+            let form = entry.form;
             let question = Question { graph, effects: &effects, is_strong, claim, form };
             let is_pending = question.pending_states();
             entry.is_awaited = is_pending.contains(&true);
             entry.lasso = Components::find(question, &is_pending).map(|components| {
                 lasso::build(question, &components).expect("expected a fair component to have a lasso")
             });
+
             // Only `eventually` is settled for good. Beyond a bound, any other claim may apply anew.
             let matters = |(id, _): &&(u32, Kind)| form != Liveness::Eventually || is_pending[*id as usize];
             let kinds = withheld.iter().filter(matters).map(|(_, kind)| *kind);
@@ -159,6 +163,7 @@ where
         if let Some(why) = &cycles.constraints.mistake {
             return Verdict::Unsound { why: why.clone() };
         }
+
         let entry = cycles.entries.iter().find(|entry| entry.number == number);
         let Some(lasso) = entry.and_then(|entry| entry.lasso.as_ref()) else {
             return match cycles.limit(number).filter(|_| plain.is_green()) {
@@ -167,6 +172,7 @@ where
                 None => plain,
             };
         };
+
         let replay = || self.replay(lasso, &cycles.graph).filter(|run| self.is_lasso(claim, run));
         catch_unwind(AssertUnwindSafe(replay)).ok().flatten().map(Verdict::Violated).unwrap_or_else(|| {
             let why = format!("claim {} gave a different result when its loop was replayed", claim.id());
@@ -185,8 +191,10 @@ where
         let has_id = |state: &M::State, id: u32| table.find(self.keep.fingerprint(model, state)) == Some(id);
         let (_, init) = steps::initial(model).into_iter().find(|(_, state)| has_id(state, lasso.init))?;
         let mut run = Run { init, steps: Vec::new() };
+
         for (label, to) in &lasso.steps {
-            let (state, label) = (run.last(), graph.labels[*label as usize].as_ref()?);
+            let state = run.last();
+            let label = graph.labels[*label as usize].as_ref()?;
             let step = steps::offers(model, state).into_iter().find_map(|action| {
                 let next = steps::take(model, state, action.clone()).filter(|next| has_id(next, *to))?;
                 (self.subject.label(model, state, &action) == *label).then_some((action, next))

@@ -44,6 +44,7 @@ where
             // A worker has nothing to report. `Check::run` catches this, and no panic message is printed.
             std::panic::resume_unwind(Box::new("the coordinator reports the results"));
         }
+
         if ending != Ending::Declined {
             match finish(share, ending) {
                 Some(report) if !report.remarks.again => return report,
@@ -63,18 +64,23 @@ where
     S: Subject<M> + Send,
 {
     let Share { search, control, progress, merged, flaws, began, .. } = share;
-    let (model, mut progress) = (search.model, progress.or_else(|| search.begin().ok())?);
+    let model = search.model;
+    let mut progress = progress.or_else(|| search.begin().ok())?;
+
     // Nothing is merged if a process was lost before the search began.
     if merged.total.found > 0 {
-        (progress.total, progress.decisions, progress.levels) =
-            (merged.total, merged.decisions, merged.levels);
+        progress.total = merged.total;
+        progress.decisions = merged.decisions;
+        progress.levels = merged.levels;
     }
+
     progress.reach = None;
     let table = progress.table.get_mut().ok()?;
     let mut follow = |path: &[u32]| quietly(|| enter(model, search.keep, table, path)).ok().flatten();
     for decision in progress.decisions.iter_mut().flatten() {
         decision.at.id = follow(&merged.paths[decision.at.id as usize])?.0;
     }
+
     let ended = match (ending, merged.end) {
         (Ending::Lost(limit), _) => Ended::Bounded { limit, frontier: *progress.levels.last()? },
         (_, Some(End::Complete)) => Ended::Complete,
@@ -87,10 +93,14 @@ where
         }
         (_, None) => return None,
     };
-    flaws.impure.into_iter().for_each(|says| search.purity.note(says));
+
+    for says in flaws.impure {
+        search.purity.note(says);
+    }
     let mut report = report(&search, &mut progress, &control, ended, (began, flaws.nanoseconds as f64 / 1e9));
     report.sample.hash_broken += flaws.hash_broken;
     report.sample.eq_broken += flaws.eq_broken;
+
     // A worker may describe the same failure with another example, so its failures count only if they are the first.
     for (own, others) in
         [(&mut report.asymmetries, flaws.merged), (&mut report.remarks.failures, flaws.failures)]
@@ -99,6 +109,7 @@ where
             *own = others;
         }
     }
+
     label_counts(&mut report.remarks.lines);
     label_counts(&mut report.remarks.reductions);
     report.mark_unsound();
@@ -117,7 +128,9 @@ where
         let action = path::action(model, run.last(), *number)?;
         run.steps.push((action.clone(), model.next_state(run.last(), action)?));
     }
-    let (mut id, mut ids) = (ROOT, Ids::default());
+
+    let mut id = ROOT;
+    let mut ids = Ids::default();
     for (state, number) in run.states().zip(path) {
         let print = keep.fingerprint(model, state);
         while !table.reserve(&mut ids, 1) {

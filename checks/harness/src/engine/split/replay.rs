@@ -17,24 +17,30 @@ where
     K: Keep<M, Kept = M::State>,
     S: Subject<M>,
 {
-    let (Search { model, keep, subject, .. }, mut previous) = (search, &[][..]);
+    let Search { model, keep, subject, .. } = search;
+    let mut previous = &[][..];
     let mut ancestors = Ancestors::new();
     let examiner = Examiner { model: *model, keep: *keep, subject: *subject, claims: &search.claims };
+
     for path in paths {
         let shared = path.iter().zip(previous).take_while(|(one, other)| one == other).count();
         let suffix: Vec<u32> = path[shared..].iter().rev().copied().collect();
         previous = &[];
+
         // The process that found the path has reported any panic.
         drop(quietly(|| {
             let _expansion = Expansion::of(&());
             let state = keep.keep(ancestors.follow(*model, shared, &suffix)?);
             previous = path.split_last()?.1;
             examiner.exercise(&state);
+
             // The test of a symmetry looks one step further.
             let actions = (0..).map_while(|number| path::action(*model, &state, number));
             for action in actions.take_while(|_| keep.is_quotient()) {
                 let next = model.next_state(&state, action).filter(|next| model.within_boundary(next));
-                next.iter().for_each(|next| examiner.exercise(next));
+                for next in next.iter() {
+                    examiner.exercise(next);
+                }
             }
             Some(())
         }));

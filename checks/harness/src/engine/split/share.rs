@@ -96,6 +96,7 @@ where
         if self.level.has_diverged || self.level.panic.is_some() {
             return;
         }
+
         // These steps use the same caches as those of an expansion.
         let _expansion = Expansion::of(&());
         match caught(|| push(self)) {
@@ -114,8 +115,10 @@ where
     fn visit_queued(&mut self) {
         let expands = self.expands();
         let Search { model, keep, subject, ref claims, options, ref purity } = self.search;
-        let (rules, level) = (Rules { model, subject, claims }, &mut self.level);
+        let rules = Rules { model, subject, claims };
+        let level = &mut self.level;
         let has_step_claims = claims.iter().any(|claim| matches!(claim.shape(), Shape::AlwaysStep(_)));
+
         while level.visited < level.queued {
             let index = level.visited;
             let number = self.merged.total.examined + u64::from(index);
@@ -132,6 +135,7 @@ where
                 // This makes the visit return the state.
                 is_repeated: is_sampled || level.retains,
             };
+
             level.visited += 1;
             self.notes.doing = None;
             if let Some(state) =
@@ -142,6 +146,7 @@ where
                 }
                 self.parents.extend(level.retains.then_some(state));
             }
+
             if take_evidence() {
                 level.evidence.push(index);
             }
@@ -150,7 +155,8 @@ where
 
     /// Records the claims that the merged level decided, and says whether the search ends. The level `found` new states.
     fn end_level(&mut self, found: u64, limit: Option<String>) -> Option<End> {
-        let (expands, options) = (self.expands(), self.search.options);
+        let expands = self.expands();
+        let options = self.search.options;
         let Merged { total, decisions, levels, is_partial, .. } = &mut self.merged;
         let is_violated = self.search.decide(levels.len() as u32, total, decisions);
         let too_many =
@@ -161,12 +167,14 @@ where
         if !expands {
             return Some(End::Bounded(format!("depth {}", levels.len() - 1), *levels.last()?));
         }
+
         levels.extend((found > 0).then_some(found));
         let stops = match options.stop {
             Stop::Exhausted => false,
             Stop::FirstViolation => is_violated,
             Stop::AllDecided => decisions.iter().all(Option::is_some),
         };
+
         if stops && (*is_partial || found > 0) {
             Some(End::Stopped)
         } else {
@@ -189,6 +197,7 @@ where
             let progress = self.progress.insert(self.search.begin().ok()?);
             progress.frontier.chunks.clear();
             self.merged = Merged::new(progress.total.clone());
+
             let initial = model.init_states();
             let table = progress.table.get_mut().ok()?;
             let numbers = progress.frontier.order.iter().map(|id| unlink(table.link(*id)).1);
@@ -207,7 +216,9 @@ where
         let parent = self.parents.pop_front();
         if !actions.is_empty() {
             self.rebuild(actions.len(), |Share { search, queue, .. }| {
-                let (parent, mut offered, mut sum) = (parent?, Vec::new(), 0);
+                let parent = parent?;
+                let mut offered = Vec::new();
+                let mut sum = 0;
                 search.model.actions(&parent, &mut offered);
                 for number in actions {
                     let state = search.model.next_state(&parent, offered.get(*number as usize)?.clone())?;
@@ -254,17 +265,20 @@ where
         if self.process > 0 {
             marked.extend(&self.level.evidence);
         }
+
         marked.sort_unstable();
         marked.dedup();
         marked
     }
 
     fn summary(&mut self, paths: Vec<Vec<u32>>, found: u64, checksum: u128) -> Vec<u8> {
-        let (marked, level) = (self.marked(), take(&mut self.level));
+        let marked = self.marked();
+        let level = take(&mut self.level);
         let path = |index| Some(paths[marked.binary_search(&index).ok()?].clone());
         let locate = |index, action| Some(Location { path: path(index)?, action });
         let mut tally = Tally::new(self.search.claims.len(), &[]);
         tally.absorb(&mut self.notes.tally);
+
         let positions = tally.positions.iter().map(|at| at.and_then(|at| locate(at.id, at.action)));
         let own = format!("process {}", self.process);
         encode(&Summary {
@@ -295,12 +309,14 @@ where
         if any(|one| one.is_void) {
             return Next::Restart;
         }
+
         let limit = summaries.iter().find_map(|one| one.limit.clone());
         let is_whole = limit.is_none() && !any(|one| one.panic.is_some());
         let checksum = summaries.iter().fold(0, |sum, one| one.checksum.wrapping_add(sum));
         if any(|one| one.has_diverged) || (is_whole && checksum != 0) {
             return Next::Diverged;
         }
+
         let before = self.merged.total.found;
         for (process, summary) in (0..).zip(summaries) {
             if self.process == 0 && process > 0 && !self.merged.is_partial {
@@ -311,12 +327,14 @@ where
                 matches!(shape(claim), Shape::Always(_) | Shape::Sometimes(_))
             });
         }
+
         let found = self.merged.total.found - before;
         self.merged.end = self.merged.end.take().or_else(|| self.end_level(found, limit));
         let Merged { total, levels, end, .. } = &self.merged;
         self.notes.recent.prepare(total.found, false);
         self.control.level.store(levels.len() as u32, Relaxed);
         self.control.open.store(found, Relaxed);
+
         let successors: u64 = total.coverage.counts().iter().map(|(_, count)| count).sum();
         match end {
             Some(_) => Next::End,
@@ -329,13 +347,16 @@ where
         let Search { model, keep, subject, .. } = self.search;
         self.parents = VecDeque::new();
         let mut flaws = Flaws { is_void: subject.is_void(model), ..Flaws::default() };
+
         // The coordinator makes these tests when it builds the report.
         if self.process > 0 {
             flaws.impure =
                 self.search.impurities(&Initial::default()).0.into_iter().map(|one| one.says).collect();
             let own = keep.flaws();
-            (flaws.hash_broken, flaws.eq_broken, flaws.merged) =
-                (own.audit.hash_broken, own.audit.eq_broken, own.merged);
+            flaws.hash_broken = own.audit.hash_broken;
+            flaws.eq_broken = own.audit.eq_broken;
+            flaws.merged = own.merged;
+
             // A worker has seen only a part of the steps, so to its model the search is incomplete.
             match caught(|| subject.after(model, false)) {
                 Ok(remarks) => {
@@ -349,7 +370,9 @@ where
     }
 
     fn merge_flaws(&mut self, flaws: &[Vec<u8>]) -> Next {
-        flaws.iter().for_each(|bytes| self.flaws.add(decode(bytes)));
+        for bytes in flaws.iter() {
+            self.flaws.add(decode(bytes));
+        }
         if self.flaws.is_void { Next::Restart } else { Next::End }
     }
 
@@ -359,7 +382,9 @@ where
         let fresh = Share::new(model, keep, subject, options, self.process);
         *self = Share { attempts: self.attempts + 1, began: self.began, ..fresh };
         keep.flaws();
-        let (claims, options) = (subject.claims(model), &Options { threads: 1, ..options.clone() });
+
+        let claims = subject.claims(model);
+        let options = &Options { threads: 1, ..options.clone() };
         let search = Search { model, keep, subject, claims, options, purity: Purity::new() };
         self.attempts < MAX_SEARCHES && caught(|| once(&search).remarks.again) == Ok(true)
     }

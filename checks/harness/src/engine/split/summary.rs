@@ -54,6 +54,7 @@ impl Flaws {
                 *own = other;
             }
         }
+
         self.hash_broken += other.hash_broken;
         self.eq_broken += other.eq_broken;
         self.is_void |= other.is_void;
@@ -83,21 +84,25 @@ pub(super) struct Merged {
 
 impl Merged {
     pub(super) fn new(total: Tally) -> Self {
-        let (decisions, levels) = (vec![None; total.triggers.len()], vec![total.found]);
+        let decisions = vec![None; total.triggers.len()];
+        let levels = vec![total.found];
         Merged { total, decisions, paths: Vec::new(), levels, end: None, is_partial: false }
     }
 
     /// Adds the summary of the next process, except for the work that one thread would have skipped: everything after
     /// a panic, and all steps after a violation that stops the search.
     pub(super) fn add(&mut self, process: u32, summary: Summary, is_about_states: &dyn Fn(usize) -> bool) {
-        let (total, expands) = (&mut self.total, !self.is_partial);
+        let total = &mut self.total;
+        let expands = !self.is_partial;
         if self.end.is_some() {
             return;
         }
+
         for (claim, (triggers, at)) in summary.claims.into_iter().enumerate() {
             if !expands && !is_about_states(claim) {
                 continue;
             }
+
             total.triggers[claim] += triggers;
             if let (Some(Location { path, action }), None) = (at, total.positions[claim]) {
                 total.positions[claim] =
@@ -105,16 +110,19 @@ impl Merged {
                 self.paths.push(path);
             }
         }
+
         total.examined += summary.examined;
         if let Some((at, message)) = summary.panic.filter(|(at, _)| expands || at.action.is_none()) {
             self.end = Some(End::Panicked(at, message));
         }
+
         if expands {
             for (name, count) in summary.coverage {
                 let known = total.coverage.counts().iter().map(|(kind, _)| *kind).find(|kind| kind.0 == name);
                 // `Kind` needs a `&'static str`. Each undeclared kind is leaked once.
                 total.coverage.put(known.unwrap_or_else(|| Kind(name.leak())), count);
             }
+
             total.transitions += summary.transitions;
             total.outside += summary.outside;
             total.found += summary.found;

@@ -17,10 +17,12 @@ pub(super) fn alive(acting: Acting) -> Vec<Box<[u64]>> {
             predecessors[*to as usize].push(from as u32);
         }
     }
+
     // Successors mostly have higher indices than their predecessors, so one backward pass does nearly all the
     // work.
     let mut queue: Vec<u32> = (0..alive.len() as u32).collect();
     let mut queued = vec![true; alive.len()];
+
     while let Some(at) = queue.pop() {
         queued[at as usize] = false;
         for &before in &predecessors[at as usize] {

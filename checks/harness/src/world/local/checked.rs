@@ -71,6 +71,7 @@ impl<M: Checkable> Checked<M> {
             envelopes: Vec::new(),
             refuted: Vec::new(),
         };
+
         Checked {
             predicate,
             kept,
@@ -93,6 +94,7 @@ impl<M: Checkable> Checked<M> {
         {
             return false;
         }
+
         if self.is_new(key(node, crashes) ^ envelope.digest().wrapping_mul(MIX)) {
             let mut record = self.record.lock().unwrap_or_else(PoisonError::into_inner);
             let state = record.state(envelope.to.0, node, crashes);
@@ -105,12 +107,15 @@ impl<M: Checkable> Checked<M> {
 
     /// Records a step of the search from one local state of replica `id` to another.
     pub(crate) fn step(&self, id: u16, from: (&Shared<Node<M>>, u8), to: (&Shared<Node<M>>, u8)) {
-        let (before, after) = (key(from.0, from.1), key(to.0, to.1));
+        let before = key(from.0, from.1);
+        let after = key(to.0, to.1);
         if before == after || !self.is_new(before.rotate_left(1) ^ after.wrapping_mul(MIX)) {
             return;
         }
+
         let mut record = self.record.lock().unwrap_or_else(PoisonError::into_inner);
-        let (from, to) = (record.state(id, from.0, from.1), record.state(id, to.0, to.1));
+        let from = record.state(id, from.0, from.1);
+        let to = record.state(id, to.0, to.1);
         if from != to && !record.states[from as usize].next.contains(&to) {
             record.states[from as usize].next.push(to);
             let dropped = record.states[from as usize].messages.clone();
@@ -204,9 +209,11 @@ impl<M: Checkable> Record<M> {
             if dropped.messages[word] >> (number % 64) & 1 == 1 {
                 continue;
             }
+
             dropped.messages[word] |= 1 << (number % 64);
             tried += 1;
             let envelope = &self.envelopes[number as usize];
+
             // While the replica is down nothing is delivered.
             if dropped.node.driver().is_some() && !is_idle(&dropped.node, envelope, &mut None) {
                 let variant = discriminant(&envelope.message);

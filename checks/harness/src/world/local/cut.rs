@@ -52,7 +52,9 @@ type Receivers = WorldModel<Receiver, ()>;
 fn receivers(reduced: bool, max_steps: usize) -> Receivers {
     let mut scope = Scope::new("hearers", 2, ());
     scope.requests = vec![1, 2, 3];
-    (scope.crashes, scope.reduced) = (1, reduced);
+    scope.crashes = 1;
+    scope.reduced = reduced;
+
     let mut model = WorldModel::new(scope).claim(|claims: &mut Claims<Receivers>| {
         claims.always("once", "no message is counted twice", |_, world: &World<Receiver, ()>| {
             **world.node(NodeId(1)).durable() <= 3
@@ -72,8 +74,10 @@ fn a_truncated_local_graph_drops_no_message() {
     let whole = receivers(false, 0);
     let all = graph(&whole, 100_000);
     assert_eq!(all.open, 0);
+
     let uncut = receivers(true, usize::MAX).local_graph().expect("expected the scope to have a local graph");
-    let (mut dead, mut cuts) = (0, 0);
+    let mut dead = 0;
+    let mut cuts = 0;
     for max_steps in (0..uncut.steps).step_by(3).chain([usize::MAX]) {
         let cut = receivers(true, max_steps).local_graph().expect("expected the scope to have a local graph");
         let is_open = cut.describe().contains("of them open, where no message is dropped");
@@ -82,7 +86,8 @@ fn a_truncated_local_graph_drops_no_message() {
         dead = 0;
         for world in &all.states {
             for sent in world.network().messages() {
-                let (node, crashes) = (world.node(sent.to), world.left().crashes.of(sent.to));
+                let node = world.node(sent.to);
+                let crashes = world.left().crashes.of(sent.to);
                 let status = cut.status(node, crashes, sent);
                 if !cut.is_closed(sent.to, node, crashes) {
                     assert_eq!(status, MessageStatus::Alive, "{max_steps} steps: {sent:?} in {node:?}");
@@ -92,6 +97,7 @@ fn a_truncated_local_graph_drops_no_message() {
         }
         assert!(!is_open || dead == 0, "{max_steps} steps: a truncated graph must drop nothing");
     }
+
     assert!(cuts > 5, "expected more than 5 truncated graphs, got {cuts}");
     assert!(dead > 0, "the complete graph must find dead messages");
 }

@@ -54,10 +54,12 @@ impl<'a, M: Checkable> Builder<'a, M> {
         perform: Perform<'a, M>,
         within: Within<'a, M>,
     ) -> Self {
-        let (replicas, mut inboxes) = (usize::from(replicas), Vec::new());
+        let replicas = usize::from(replicas);
+        let mut inboxes = Vec::new();
         for _ in 0..replicas {
             inboxes.push(Vec::new());
         }
+
         Builder {
             perform,
             within,
@@ -98,6 +100,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
         let nothing = self.graph.budgets.nothing();
         let state = self.state(missing.id, &missing.node, missing.crashes);
         self.graph.reach(state, nothing);
+
         let message = match &missing.step {
             Step::Message(envelope) => {
                 self.sent_at_start(envelope);
@@ -117,6 +120,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
                 None => break,
             }
         }
+
         let (missing_steps, since_missing) = Default::default();
         Reduction { graph: self.graph.finish(), steps: self.steps, missing_steps, since_missing }
     }
@@ -165,20 +169,24 @@ impl<'a, M: Checkable> Builder<'a, M> {
                 Edge { message: None, used: Used::default(), to, sends: Box::default(), is_forced: false };
             self.graph.add(state, edge);
         }
+
         let Some(driver) = node.driver() else {
             self.take(state, &Step::Restart, Used::default(), None, None, false);
             return;
         };
+
         for (at, (kind, _)) in self.timers.clone().into_iter().enumerate() {
             if driver.armed().contains(&kind) {
                 let used = Used { timer: Some(at), ..Used::default() };
                 self.take(state, &Step::Timer(kind), used, None, None, false);
             }
         }
+
         for (id, request) in self.requests.clone() {
             let used = Used { request: Some(id.0 as usize), ..Used::default() };
             self.take(state, &Step::Request { id, request }, used, None, None, false);
         }
+
         if node.next_sync().is_some() {
             self.take(state, &Step::Sync, Used::default(), None, None, false);
         }
@@ -189,6 +197,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
                     self.take(state, &Step::Crash { keep }, used(), None, None, false);
                 }
             }
+
             if self.crash_takes != CrashLoss::Memory {
                 self.take(state, &Step::Wipe, used(), None, None, false);
             }
@@ -210,6 +219,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
         if node.driver().is_none() || !self.graph.is_due(state, number) {
             return;
         }
+
         let id = self.graph.states[state as usize].id;
         let envelope = self.inboxes[usize::from(id.0)][number as usize].clone();
         if is_idle(node, &envelope, scratch) {
@@ -236,6 +246,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
         if let Some(number) = message {
             self.graph.tried(state, number);
         }
+
         let transition = (self.perform)(id, &node, step, crashes, cut);
         let possible = transition.filter(|transition| is_forced || (self.within)(id, transition));
         let Some(transition) = possible else {
@@ -247,10 +258,12 @@ impl<'a, M: Checkable> Builder<'a, M> {
             }
             return;
         };
+
         transition.known.store(true, Relaxed);
         if transition.idle && !is_forced {
             return;
         }
+
         let crashes_after = crashes - u8::from(used.crash || cut.is_some()).min(crashes);
         let to = self.state(id, &transition.node, crashes_after);
         let mut sends = Vec::new();
@@ -260,10 +273,12 @@ impl<'a, M: Checkable> Builder<'a, M> {
                 sends.push((sent.to, self.intern_message(sent)));
             }
         }
+
         let edge = self.graph.add(state, Edge { message, used, to, sends: sends.into(), is_forced });
         if let (Some(number), false) = (message, transition.idle) {
             self.graph.acts(state, number);
         }
+
         self.graph.follow(state, edge);
         if self.crash_within && crashes > 0 && cut.is_none() && !used.crash {
             let used = Used { crash: true, ..used };

@@ -69,14 +69,17 @@ impl Budgets {
     /// Joins two labels into one that includes both causal pasts, for a replica that may crash `crashes_left`
     /// more times. Returns `None` if both cannot occur in the same run.
     pub(super) fn join(&self, one: &Label, other: &Label, crashes_left: u8) -> Option<Label> {
-        let (mut both, fixed) = (*one, self.fixed());
+        let mut both = *one;
+        let fixed = self.fixed();
         for at in fixed..self.fields {
-            let (mine, theirs) = (one.0[at], other.0[at]);
+            let mine = one.0[at];
+            let theirs = other.0[at];
             if mine != 0 && theirs != 0 && mine != theirs {
                 return None;
             }
             both.0[at] = mine.max(theirs);
         }
+
         for (mine, theirs) in both.0[..fixed].iter_mut().zip(&other.0) {
             *mine = (*mine).max(*theirs);
         }
@@ -85,13 +88,16 @@ impl Budgets {
 
     /// The label after replica `id` uses the budgets in `used`; `None` if that exceeds them.
     pub(super) fn spend(&self, label: &Label, id: NodeId, used: &Used, crashes_left: u8) -> Option<Label> {
-        let (mut label, id, kinds) = (*label, usize::from(id.0), self.timers.len());
+        let mut label = *label;
+        let id = usize::from(id.0);
+        let kinds = self.timers.len();
         if let Some(kind) = used.timer {
             label.0[id * kinds + kind] = label.0[id * kinds + kind].saturating_add(1);
         }
         if used.crash {
             label.0[self.replicas * kinds + id] += 1;
         }
+
         if let Some(request) = used.request {
             let asked = label.0[..self.fields].get_mut(self.fixed() + self.replicas + request)?;
             if *asked != 0 {
@@ -105,7 +111,10 @@ impl Budgets {
     fn fits(&self, label: &Label, crashes_left: u8) -> bool {
         let kinds = self.timers.len();
         assert!(kinds <= MAX_TIMER_BUDGETS);
-        let (mut fired, mut crashes, fixed) = ([0; MAX_TIMER_BUDGETS], 0, self.fixed());
+        let mut fired = [0; MAX_TIMER_BUDGETS];
+        let mut crashes = 0;
+        let fixed = self.fixed();
+
         for id in 0..self.replicas {
             for (kind, budget) in self.timers.iter().enumerate() {
                 fired[kind] += u32::from(label.0[id * kinds + kind]);
@@ -113,17 +122,20 @@ impl Budgets {
                     return false;
                 }
             }
-            let (suffered, foretold) =
-                (label.0[self.replicas * kinds + id], label.0[fixed + id].saturating_sub(1));
+
+            let suffered = label.0[self.replicas * kinds + id];
+            let foretold = label.0[fixed + id].saturating_sub(1);
             crashes += u32::from(suffered.max(foretold));
         }
+
         let left = if self.foretold { 0 } else { u32::from(crashes_left) };
         crashes + left <= u32::from(self.crashes)
     }
 
     /// The greatest lower bound of two labels. It allows every step that either label allows.
     fn common(&self, one: &Label, other: &Label) -> Label {
-        let (mut common, fixed) = (*one, self.fixed());
+        let mut common = *one;
+        let fixed = self.fixed();
         for (at, (mine, theirs)) in common.0.iter_mut().zip(&other.0).enumerate() {
             *mine = if at < fixed || mine == theirs { (*mine).min(*theirs) } else { 0 };
         }
@@ -136,11 +148,13 @@ impl Budgets {
         if labels.iter().any(|(label, _)| self.allows(label, &new)) {
             return false;
         }
+
         labels.retain(|(label, _)| !self.allows(&new, label));
         if labels.len() < MAX_LABELS {
             labels.push((new, now));
             return true;
         }
+
         // The set is full: merge the new label with the most similar one.
         let weight = |label: &Label| label.0.iter().filter(|field| **field != 0).count();
         let common =
@@ -150,7 +164,10 @@ impl Budgets {
 
     /// Whether `one` allows every step that `other` allows.
     fn allows(&self, one: &Label, other: &Label) -> bool {
-        let (fixed, mine, theirs) = (self.fixed(), one.0.as_chunks::<8>().0, other.0.as_chunks::<8>().0);
+        let fixed = self.fixed();
+        let mine = one.0.as_chunks::<8>().0;
+        let theirs = other.0.as_chunks::<8>().0;
+
         // Few fields differ, so compare eight at a time.
         for word in 0..self.fields.div_ceil(8) {
             let mut different = u64::from_le_bytes(mine[word]) ^ u64::from_le_bytes(theirs[word]);

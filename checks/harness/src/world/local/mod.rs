@@ -166,6 +166,7 @@ impl Closed {
         } else {
             String::new()
         };
+
         format!(
             "by a local graph of {}{cut} and {}",
             plural(self.states.len(), "state"),

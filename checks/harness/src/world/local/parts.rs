@@ -32,6 +32,7 @@ pub(super) fn is_idle<M: Checkable>(
         own.message(envelope.from, envelope.message.clone(), &mut out);
         own == *driver
     }));
+
     // A world has no real clock, so setting or cancelling a timer matters only if it changes the driver's set
     // of armed timers.
     let shows = |output: &Output<M>| !matches!(output, Output::SetTimer(_) | Output::CancelTimer(_));

@@ -197,24 +197,34 @@ impl LocalGraph {
         let since = std::mem::replace(&mut self.states[state as usize].edges[edge].1, self.now);
         let Local { id, crashes, labels, edges, .. } = &self.states[state as usize];
         let Edge { message, used, to, is_forced, .. } = &edges[edge].0;
-        let (id, to, crashes) = (*id, *to, *crashes);
+        let id = *id;
+        let to = *to;
+        let crashes = *crashes;
         let after = self.states[to as usize].crashes;
         let mut pasts = Vec::new();
         let mut add = |past: &Label| {
             pasts.extend(self.budgets.spend(past, id, used, after));
         };
+
         match message {
             _ if *is_forced => add(&self.budgets.nothing()),
-            None => labels.iter().filter(|(_, added)| *added >= since).for_each(|(past, _)| add(past)),
+            None => {
+                for (past, _) in labels.iter().filter(|(_, added)| *added >= since) {
+                    add(past);
+                }
+            }
             Some(number) => {
                 let sent = &self.inboxes[usize::from(id.0)][*number as usize].labels;
                 for (here, reached) in labels {
                     let new = sent.iter().filter(|(_, added)| *added.max(reached) >= since);
                     let joins = new.filter_map(|(sent, _)| self.budgets.join(here, sent, crashes));
-                    joins.for_each(|past| add(&past));
+                    for past in joins {
+                        add(&past);
+                    }
                 }
             }
         }
+
         for past in pasts {
             if to != state {
                 self.reach(to, past);
@@ -236,7 +246,10 @@ impl LocalGraph {
             bits.resize(widths[usize::from(id.0)], 0);
             bits.into()
         };
-        let (mut acts, mut successors, mut tried) = (Vec::new(), Vec::new(), Vec::new());
+        let mut acts = Vec::new();
+        let mut successors = Vec::new();
+        let mut tried = Vec::new();
+
         for (local, open) in self.states.into_iter().zip(&open) {
             let bits = if *open { vec![u64::MAX; widths[usize::from(local.id.0)]] } else { local.acts };
             acts.push(wide(bits, local.id));
@@ -246,6 +259,7 @@ impl LocalGraph {
             next.dedup();
             successors.push(next);
         }
+
         let alive = alive(Acting { acts, successors });
         Closed { states: self.index, messages: self.message_index, alive, open, tried }
     }

@@ -29,6 +29,7 @@ impl<M: Machine + Debug> Debug for Node<M> {
                 waiting.push(effect);
             }
         }
+
         let mut node = f.debug_struct("Node");
         node.field("memory", &self.driver.as_ref().map(Driver::machine));
         node.field("armed", &self.driver.as_ref().map(Driver::armed));

@@ -20,6 +20,7 @@ pub(crate) fn boot<M: Checkable, G>(scope: &Scope<M, G>, interner: &Interner, id
         log: Vec::new(),
         lost: 0,
     };
+
     let writes = Writes { now: Persistence::Atomic, after_crash: Persistence::Atomic };
     let mut stage = Stage::new(scope, interner, id, down.clone(), writes, None);
     stage.restart();
@@ -51,6 +52,7 @@ pub(crate) fn perform<'s, M: Checkable, G>(
             stage.drive(|driver, out| driver.request(*id, request.clone(), out));
         }
     }
+
     if let Some(cut) = cut {
         stage.crash(cut.keep);
     }
@@ -147,6 +149,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             if self.cut_off() {
                 return;
             }
+
             let is_shown = matches!(output, Output::Send { .. } | Output::Reply { .. });
             self.is_early |= is_shown && !self.node.unsynced.is_empty() && self.scope.loses_no_write();
             match output {
@@ -165,6 +168,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
                 }
                 Output::CancelTimer(_) => {}
             }
+
             self.unsynced_at.push(self.node.unsynced.len());
             if let Some(left) = &mut self.outputs_left {
                 *left -= 1;
@@ -224,16 +228,19 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             codec.append(&mut torn, lost);
             self.node.log.extend_from_slice(&torn[..torn.len() / 2]);
         }
+
         let (writes, whole) = codec.recover(&self.node.log);
         assert_eq!(
             whole, synced,
             "replica {}: recovery kept {whole} bytes, expected the {synced} synced bytes",
             self.id
         );
+
         let mut durable = (self.scope.disk)(self.id, self.node.lost);
         for write in &writes {
             (self.scope.persist)(&mut durable, write);
         }
+
         assert_eq!(
             durable, *self.node.durable,
             "replica {}: the recovered state differs from the synced one",
@@ -268,24 +275,29 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             driver.shrink_to_fit();
         }
         let is_silent = self.is_silent();
+
         // Random runs need not recognise a stutter that has an observable effect.
         let is_same = (self.interner.is_digested || self.seen.is_empty()) && self.node == **before;
         let node = if is_same { before.clone() } else { self.interner.share(Part::Node, self.node) };
         let mut sends = Vec::new();
+
         for seen in &self.seen {
             if let Observation::Sent { to, message } = seen {
                 let envelope = Envelope { to: *to, from: self.id, message: message.clone() };
                 sends.push(self.interner.share(Part::Message, envelope));
             }
         }
+
         let Stage { interner, id, seen, unsynced_at, set, out_of_scope, is_early, .. } = self;
-        let (known, out_of_scope) = (AtomicBool::new(false), AtomicBool::new(out_of_scope || is_early));
+        let known = AtomicBool::new(false);
+        let out_of_scope = AtomicBool::new(out_of_scope || is_early);
         let outputs = Outputs { id, seen, sends, unsynced_at, set };
         let outputs = if interner.is_active() {
             interner.share(Part::Outputs, outputs)
         } else {
             Shared::wrap(outputs, false)
         };
+
         Transition {
             node,
             outputs,

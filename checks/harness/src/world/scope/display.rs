@@ -8,7 +8,8 @@ use std::fmt;
 
 impl<M: Machine, G> fmt::Display for Scope<M, G> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (replicas, requests) = (self.replicas.into(), self.requests.len());
+        let replicas = self.replicas.into();
+        let requests = self.requests.len();
         f.write_str(&count(replicas, "replica"))?;
         if requests > 0 || self.clients.is_none() {
             write!(f, ", {}", count(requests, "request"))?;
@@ -16,6 +17,7 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
         if let Some((words, _)) = self.bound {
             write!(f, ", {words}")?;
         }
+
         for ((kind, role), budget) in &self.role_timers {
             write!(f, ", {role} {kind:?} {}", fires(*budget))?;
         }
@@ -23,6 +25,7 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
             let other = if self.role_timers.keys().any(|(of, _)| of == kind) { "any other " } else { "" };
             write!(f, ", {other}{kind:?} {}", paced(*budget, self.pace(*kind)))?;
         }
+
         for (longer, shorter) in &self.outlasts {
             write!(f, ", {longer:?} outlasts {shorter:?}")?;
         }
@@ -34,12 +37,14 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
             CrashLoss::Disk => " with disk loss",
             CrashLoss::Either => " with possible disk loss",
         };
+
         let crashes = count(self.crashes.into(), "crash");
         write!(f, ", {crashes}{takes}{foretold}{within}{comeback}")?;
         match self.persistence {
             Persistence::Atomic => write!(f, ", atomic writes")?,
             Persistence::Asynchronous => write!(f, ", unsynced suffix lost")?,
         }
+
         match self.network {
             NetworkKind::Monotone => write!(f, ", reorder+duplicate+delay")?,
             NetworkKind::Lossy { drops, duplicates } if self.is_fifo() => {
@@ -50,6 +55,7 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
                 write!(f, ", reorder, {drops} lost, {duplicates} duplicated")?;
             }
         }
+
         if self.partitions > 0 {
             write!(f, ", {}", count(self.partitions.into(), "partition"))?;
         }
@@ -57,12 +63,14 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
             let fail = if self.links == 1 { "fails" } else { "fail" };
             write!(f, ", {} {fail}", plural(self.links, "one-way link"))?;
         }
+
         if self.has_connections() {
             write!(f, ", ordered connections, {} cut", self.cuts)?;
         }
         if let Some((asks, _)) = self.clients {
             write!(f, ", {} based on earlier replies", plural(asks, "client request"))?;
         }
+
         let modes = [
             (
                 self.has_pace(Pace::Retry) && self.network != NetworkKind::Monotone,

@@ -182,6 +182,7 @@ impl<A: Replicated> Machine for Sequencer<A> {
             waiting: Map::new(),
             indexed: Set::new(),
         };
+
         for entry in durable {
             server.apply(entry);
         }
@@ -193,6 +194,7 @@ impl<A: Replicated> Machine for Sequencer<A> {
             // Sync first: any later output may reveal the earlier entries, so those must be durable.
             effects.barrier();
         }
+
         match input {
             Input::Start => self.arm(effects),
             Input::Message { from, message } => self.receive(from, message, effects),
@@ -227,6 +229,7 @@ impl<A: Replicated> Sequencer<A> {
         if self.is_settled(&stamp) {
             return effects.reply(id, self.outcome(&stamp));
         }
+
         self.wait(id, Waiting::Command(stamp), effects);
         if self.id == FIRST {
             self.order(Entry::Command { stamp, command }, effects);
@@ -258,7 +261,9 @@ impl<A: Replicated> Sequencer<A> {
             }
             Message::Entries { first, entries } => {
                 if first == self.applied {
-                    entries.iter().for_each(|entry| effects.publish(self.apply(entry)));
+                    for entry in entries.iter() {
+                        effects.publish(self.apply(entry));
+                    }
                     self.answer(effects);
                 }
             }
@@ -297,8 +302,10 @@ impl<A: Replicated> Sequencer<A> {
         effects: &mut Effects<Self>,
     ) {
         let Some(state) = A::restore(state) else { return };
-        (self.applied, self.state) = (index, state);
-        (self.table, self.evicted) = (table.into_iter().collect(), evicted.into_iter().collect());
+        self.applied = index;
+        self.state = state;
+        self.table = table.into_iter().collect();
+        self.evicted = evicted.into_iter().collect();
         effects.publish(Notice::Installed { index });
         self.answer(effects);
     }
@@ -318,6 +325,7 @@ impl<A: Replicated> Sequencer<A> {
                 effects.send(to, Message::Entries { first: self.applied - entries.len() as u64, entries });
             }
         }
+
         self.newest = self.config.before(&self.newest);
         self.answer(effects);
         self.arm(effects);
@@ -375,11 +383,14 @@ impl<A: Replicated> Sequencer<A> {
         if self.id != FIRST || self.applied == 0 {
             return;
         }
+
         if self.config.servers > 1 {
             effects.set_timer(Timer::Snapshot);
         }
         let clients: Set<u64> = self.table.keys().map(|stamp| stamp.client).collect();
-        clients.into_iter().for_each(|client| effects.set_timer(Timer::Evict(client)));
+        for client in clients {
+            effects.set_timer(Timer::Evict(client));
+        }
     }
 
     fn send_snapshot(&mut self, effects: &mut Effects<Self>) {
@@ -388,7 +399,9 @@ impl<A: Replicated> Sequencer<A> {
         let table: Vec<_> = self.table.iter().map(|(stamp, done)| (*stamp, done.clone())).collect();
         let evicted: Vec<u64> = self.evicted.iter().copied().collect();
         let snapshot = Message::Snapshot { index: self.applied, state, table, evicted };
-        self.others().for_each(|to| effects.send(to, snapshot.clone()));
+        for to in self.others() {
+            effects.send(to, snapshot.clone());
+        }
     }
 
     fn others(&self) -> impl Iterator<Item = NodeId> + use<A> {

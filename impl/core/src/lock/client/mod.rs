@@ -211,6 +211,7 @@ impl<M: Plain + Ord> Client<M> {
             Request::Guarded(operations) => self.way.guard(operations),
             Request::Sync => Some(ClientRequest::Sync),
         };
+
         match request {
             None => effects.reply(id, Response::NotHeld),
             Some(_) if self.standing != SessionState::Connected => effects.reply(id, Response::Suspended),
@@ -226,10 +227,12 @@ impl<M: Plain + Ord> Client<M> {
         if !wants && self.way.is_idle() {
             return effects.publish(Notice::Free);
         }
+
         // If the application acquires during a release, report `Free` now, without waiting for the server's reply.
         if std::mem::replace(&mut self.owes, !wants) && wants {
             effects.publish(Notice::Free);
         }
+
         match (self.standing, self.session) {
             (SessionState::Lost, _) if wants => self.connect(effects),
             (SessionState::Connected, Some(session)) => {
@@ -242,7 +245,9 @@ impl<M: Plain + Ord> Client<M> {
 
     fn connect(&mut self, effects: &mut Effects<Self>) {
         self.standing = SessionState::Connecting;
-        (self.xid, self.asked, self.is_unheard) = (0, 0, false);
+        self.xid = 0;
+        self.asked = 0;
+        self.is_unheard = false;
         let Config { timeout_ms, password, .. } = self.config;
         let hello = ConnectRequest { session: self.session, password, timeout_ms };
         self.send(FrontendMessage::Hello(self.on, hello), effects);
@@ -266,6 +271,7 @@ impl<M: Plain + Ord> Client<M> {
             self.send(FrontendMessage::Closed(self.on), effects);
             return self.suspend(effects);
         }
+
         self.is_unheard = true;
         self.send(FrontendMessage::Call(self.on, Call { xid: PING, wish: ClientRequest::Ping }), effects);
         effects.set_timer(Timer::Ping);
@@ -277,6 +283,7 @@ impl<M: Plain + Ord> Client<M> {
         for id in std::mem::take(&mut self.calls).into_values() {
             effects.reply(id, Response::Unknown);
         }
+
         if self.standing == SessionState::Connected {
             effects.cancel_timer(Timer::Ping);
             effects.publish(Notice::Suspended);
@@ -290,7 +297,8 @@ impl<M: Plain + Ord> Client<M> {
     fn on_message(&mut self, message: FrontendMessage<M>, effects: &mut Effects<Self>) {
         match message {
             FrontendMessage::Welcome(_, ConnectResponse::Open { session, timeout_ms }) => {
-                (self.standing, self.timeout_ms) = (SessionState::Connected, timeout_ms);
+                self.standing = SessionState::Connected;
+                self.timeout_ms = timeout_ms;
                 effects.cancel_timer(Timer::Welcome);
                 effects.set_timer(Timer::Ping);
                 effects.publish(Notice::Connected);
@@ -299,8 +307,10 @@ impl<M: Plain + Ord> Client<M> {
                 self.take(step, effects);
             }
             FrontendMessage::Welcome(_, ConnectResponse::Over) => {
-                (self.standing, self.session) = (SessionState::Lost, None);
-                (self.wants, self.owes) = (false, false);
+                self.standing = SessionState::Lost;
+                self.session = None;
+                self.wants = false;
+                self.owes = false;
                 self.way.forget();
                 effects.cancel_timer(Timer::Welcome);
                 self.on = self.on.next();
@@ -361,6 +371,7 @@ impl<M: Plain + Ord> Client<M> {
                 Some(request)
             }
         };
+
         let again = || Some((self.wants, self.session?)).filter(|(wants, _)| *wants);
         match (call, again()) {
             (Some(request), _) => self.call_for_lock(request, effects),

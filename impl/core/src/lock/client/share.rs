@@ -115,6 +115,7 @@ impl Share {
             // The session has moved or ended. The server closes the connection next.
             _ => return Step::Nothing,
         };
+
         match (self.phase, reply) {
             (Phase::Asking | Phase::Waiting, LockReply::Holds(token)) => self.hold(token),
             (Phase::Asking, LockReply::Waits) => {

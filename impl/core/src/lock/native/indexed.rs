@@ -55,7 +55,8 @@ impl IndexedLock {
     }
 
     pub(super) fn to_lock(&self) -> Lock {
-        let (holders, queue) = (self.holders.iter().copied().collect(), self.queue.iter().copied().collect());
+        let holders = self.holders.iter().copied().collect();
+        let queue = self.queue.iter().copied().collect();
         Lock { capacity: self.capacity, holders, queue, delays: self.delays.clone() }
     }
 
@@ -122,7 +123,8 @@ pub(super) struct Edit<'a>(&'a mut IndexedLock);
 impl Edit<'_> {
     /// Grants the lock to a new session if it is free, and otherwise queues the session if that may wait.
     pub(super) fn join(self, now: Zxid, session: SessionId, demand: Demand) -> LockReply {
-        let (lock, Demand { share, until_ms, delay_ms, asked_ms, .. }) = (self.0, demand);
+        let lock = self.0;
+        let Demand { share, until_ms, delay_ms, asked_ms, .. } = demand;
         let is_free = lock.queue.is_empty() && lock.fits(share);
         match (is_free, until_ms) {
             (true, _) => {
@@ -175,9 +177,15 @@ impl Edit<'_> {
 impl From<Lock> for IndexedLock {
     fn from(lock: Lock) -> IndexedLock {
         let mut indexed = IndexedLock::new(lock.capacity);
-        lock.holders.into_iter().for_each(|hold| indexed.add_holder(hold));
-        lock.queue.into_iter().for_each(|wait| indexed.queue.push(wait.session, wait));
-        lock.delays.into_iter().for_each(|delay| indexed.add_delay(delay));
+        for hold in lock.holders {
+            indexed.add_holder(hold);
+        }
+        for wait in lock.queue {
+            indexed.queue.push(wait.session, wait);
+        }
+        for delay in lock.delays {
+            indexed.add_delay(delay);
+        }
         indexed
     }
 }

@@ -61,6 +61,8 @@ impl<T: Eq> Eq for Line<T> {}
 impl<T: Hash> Hash for Line<T> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.len().hash(state);
-        self.iter().for_each(|value| value.hash(state));
+        for value in self.iter() {
+            value.hash(state);
+        }
     }
 }

@@ -76,7 +76,8 @@ impl Node {
     ) {
         let leads = self.in_office().is_some();
         let Node { agent: Some(agent), config, state, proposer, heartbeats, .. } = self else { return };
-        let (catalog, index) = (state.catalog(), state.zxid().0);
+        let catalog = state.catalog();
+        let index = state.zxid().0;
         let is_reconfigured = state.configuration() > 0;
         step(
             agent,
@@ -107,7 +108,9 @@ impl Agent {
     pub(super) fn reload(&mut self, host: &mut Host) {
         self.must_join |= !self.is_listed_as_alive(host);
         self.timers = Deadlines::default();
-        host.catalog.countdowns().for_each(|countdown| self.schedule(&countdown.timer, host));
+        for countdown in host.catalog.countdowns() {
+            self.schedule(&countdown.timer, host);
+        }
         self.reload_monitors(host);
         self.watches.wake_changed(host);
     }
@@ -142,13 +145,16 @@ impl Agent {
         if !host.heartbeats.is_ready() || self.is_joining {
             return;
         }
+
         if !self.must_join {
             return std::mem::take(&mut self.held)
                 .into_iter()
                 .for_each(|(on, request)| self.begin(on, request, host));
         }
+
         if host.catalog.is_used() || (!self.held.is_empty() && self.unsupported(host).is_none()) {
-            (self.must_join, self.is_joining) = (false, true);
+            self.must_join = false;
+            self.is_joining = true;
             host.propose(JOIN, vec![Operation::Join(host.proposer.id.node, Arc::clone(&self.member))]);
         }
     }
@@ -157,13 +163,14 @@ impl Agent {
         if !host.heartbeats.is_ready() {
             return self.watches.interrupt(host);
         }
+
         self.clock += 1;
         self.propose_elapsed(host);
         self.run_monitors(host);
         if let Some(member) = self.unsupported(host).filter(|_| !host.catalog.is_used()) {
-            std::mem::take(&mut self.held)
-                .into_keys()
-                .for_each(|on| host.reply(on, CatalogReply::Unsupported(member)));
+            for on in std::mem::take(&mut self.held).into_keys() {
+                host.reply(on, CatalogReply::Unsupported(member));
+            }
         }
     }
 

@@ -52,7 +52,9 @@ impl Agent {
     pub(super) fn reload_monitors(&mut self, host: &mut Host) {
         let listed = host.catalog.query(&Query::NodeChecks(self.member.node.name.clone())).checks;
         let ids = listed.iter().map(|(_, check)| &check.id).chain(self.monitors.running.keys());
-        ids.cloned().collect::<Vec<_>>().iter().for_each(|id| self.monitor(id, host));
+        for id in ids.cloned().collect::<Vec<_>>().iter() {
+            self.monitor(id, host);
+        }
     }
 
     /// Starts, restarts or stops the probes of a check, as the catalog demands.
@@ -60,6 +62,7 @@ impl Agent {
         let id = id.to_ascii_lowercase_smolstr();
         let check = host.catalog.check(&self.member.node.name, &id);
         let check = check.filter(|check| check.defined.is_some() && check.definition.interval_ms > 0);
+
         // A status that this monitor has not reported is from before a restart of the server. The thresholds must count from it.
         if let (Some(check), Some(monitor)) = (check, self.monitors.running.get_mut(&id))
             && check.defined == monitor.check.defined
@@ -68,15 +71,18 @@ impl Agent {
             monitor.check = Arc::clone(check);
             return;
         }
+
         self.monitors.running.remove(&id);
-        [Timer::Next, Timer::Calm]
-            .into_iter()
-            .for_each(|timer| self.monitors.timers.remove(&(id.clone(), timer)));
+        for timer in [Timer::Next, Timer::Calm] {
+            self.monitors.timers.remove(&(id.clone(), timer));
+        }
+
         let Some(check) = check else { return };
         let health = Health::recover(&settings(&check.definition), NodeId(0), &());
         self.monitors
             .running
             .insert(id.clone(), Monitor { check: Arc::clone(check), health, awaited: None, reported: None });
+
         // A check has at most one probe in each tick, so no earlier monitor has used the numbers above the clock.
         let request = HealthRequest::Registered {
             incarnation: Incarnation(1),
@@ -99,17 +105,20 @@ impl Agent {
         if monitor.awaited.take_if(|it| *it == probe.number).is_none() {
             return;
         }
+
         let message = ProbeMessage::Answer(probe.number, result);
         self.step_monitor(&id, Input::Message { from: INSTANCE, message }, host);
         let Some(Monitor { check, health, reported, .. }) = self.monitors.running.get_mut(&id) else {
             return;
         };
+
         let status = health.status().unwrap_or(check.status);
         let has_changed = status != check.status || reported.is_some_and(|(last, _)| last != status);
         let is_output_due = reported.is_none_or(|(_, at)| at + host.ticks(OUTPUT_INTERVAL_MS) <= self.clock);
         if has_changed || (status == result && output != check.output && is_output_due) {
             *reported = Some((status, self.clock));
-            let (node, defined) = (check.node.clone(), check.defined);
+            let node = check.node.clone();
+            let defined = check.defined;
             host.propose(0, vec![Operation::Report { node, check: id, defined, status, output }]);
         }
     }
@@ -117,8 +126,10 @@ impl Agent {
     /// The program times probes out, and the catalog deregisters instances, so the machine's timers for those are not used.
     fn step_monitor(&mut self, id: &Name, input: Input<Health>, host: &mut Host) {
         let Some(Monitor { check, health, awaited, .. }) = self.monitors.running.get_mut(id) else { return };
-        let (mut effects, is_first) = (Effects::default(), matches!(input, Input::Request { .. }));
+        let mut effects = Effects::default();
+        let is_first = matches!(input, Input::Request { .. });
         health.handle(input, &mut effects);
+
         let random = foldhash::quality::FixedState::default().hash_one((&check.node, id, self.clock));
         for effect in effects.drain() {
             match effect {

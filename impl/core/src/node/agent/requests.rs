@@ -13,11 +13,13 @@ fn is_local(request: &CatalogRequest, host: &Host) -> bool {
         CatalogRequest::Execute(transaction, consistency) if transaction.is_read_only() => (*consistency, 0),
         _ => return false,
     };
+
     let is_fresh_enough = match consistency {
         Consistency::Stale => true,
         Consistency::Default => host.leads && host.heartbeats.is_ready(),
         Consistency::Consistent => false,
     };
+
     // A client that has seen more comes from a node that is ahead, or from another cluster. Only the leader can tell.
     is_fresh_enough && seen <= host.index
 }

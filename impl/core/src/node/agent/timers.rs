@@ -36,7 +36,9 @@ impl Agent {
     pub(super) fn follow_role(&mut self, host: &Host) {
         if std::mem::replace(&mut self.leads, host.leads) != host.leads {
             let of_leader = host.catalog.countdowns().filter(|countdown| owner(&countdown.timer).is_none());
-            of_leader.for_each(|countdown| self.schedule(&countdown.timer, host));
+            for countdown in of_leader {
+                self.schedule(&countdown.timer, host);
+            }
         }
     }
 
@@ -55,6 +57,7 @@ impl Agent {
                 host.catalog.countdown(&timer).map(|countdown| Operation::Elapse(timer, countdown.since)),
             );
         }
+
         if !elapsed.is_empty() {
             host.propose(0, elapsed);
         }

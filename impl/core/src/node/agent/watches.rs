@@ -38,6 +38,7 @@ impl Watches {
         if index > seen {
             return host.reply(on, result(&query, host));
         }
+
         let topic = query.topic();
         self.watchers.insert(on, (topic.clone(), consistency));
         let group = self.groups.entry(topic).or_insert(Group { query, index, watchers: BTreeSet::new() });
@@ -73,7 +74,9 @@ impl Watches {
     pub(super) fn wake_changed(&mut self, host: &mut Host) {
         let changed = self.groups.iter().filter(|(_, group)| host.catalog.index(&group.query) != group.index);
         let topics: Vec<Key> = changed.map(|(topic, _)| topic.clone()).collect();
-        topics.iter().for_each(|topic| self.answer(topic, host));
+        for topic in topics.iter() {
+            self.answer(topic, host);
+        }
     }
 
     /// Ends the watches that need a quorum.

@@ -135,12 +135,15 @@ impl Node {
             membership.voters().find(|it| it.node == leader).unwrap_or(&membership.members[0]).node
         });
         self.cluster.membership = Some(Arc::clone(&membership));
-        let (upto, was_stopped, old) =
-            (self.state.applied(), self.replica.is_stopped(), self.replica.durable());
-        let (log, id) =
-            (self.cluster.log(&self.config), self.cluster.own_replica(&self.config, self.id(), old));
+
+        let upto = self.state.applied();
+        let was_stopped = self.replica.is_stopped();
+        let old = self.replica.durable();
+        let log = self.cluster.log(&self.config);
+        let id = self.cluster.own_replica(&self.config, self.id(), old);
         let admitted = log.members().votes(id);
         let disk = old.successor(upto, admitted);
+
         // A snapshot of the new configuration must never be on the disk together with votes of the old one.
         self.deferred.persist(if disk.snapshot_upto() == upto {
             Write::Checkpoint(Box::new(Checkpoint::of(&disk, self.proposer.id.start)))
@@ -153,11 +156,13 @@ impl Node {
         } else if heir == Some(self.id()) {
             self.replica.campaign(&mut self.from_log);
         }
+
         self.term = None;
         // A checkpoint takes its configuration from its snapshot.
         if self.capture.take().is_some() {
             self.begin_capture();
         }
+
         self.continue_catch_up();
         effects.publish(Notice::Reconfigured(membership));
     }
@@ -177,7 +182,8 @@ impl Node {
         message: LogMessage,
         effects: &mut Effects<Node>,
     ) {
-        let (from, own) = (self.cluster.replica_of(&self.config, sender), self.cluster.configuration());
+        let from = self.cluster.replica_of(&self.config, sender);
+        let own = self.cluster.configuration();
         if configuration == own {
             self.replica.handle(Input::Message { from, message }, &mut self.from_log);
         } else if (configuration < own && message.requests_catch_up())

@@ -36,6 +36,7 @@ impl Survey<'_> {
         {
             return Err(Refusal::StillVotes(member.server.id));
         }
+
         self.check_quorum(self.current).map_err(|_| Refusal::NoQuorum)?;
         let was_voter =
             |member: &Member| self.current.by_node(member.node).is_some_and(|old| old.server.is_voter);
@@ -46,6 +47,7 @@ impl Survey<'_> {
         if !arrivals.is_empty() {
             return self.checked(self.current.edited(&arrivals)?).map(Step::Prepare);
         }
+
         for member in next.members.iter_mut().filter(|member| begins_voting(member)) {
             member.disk = Some(self.caught_up(member)?.disk);
         }
@@ -72,6 +74,7 @@ impl Survey<'_> {
         let voters: Vec<u64> = membership.voters().map(|member| member.server.id).collect();
         let unavailable: Vec<u64> =
             membership.voters().filter(|it| !can_vote(it)).map(|it| it.server.id).collect();
+
         if unavailable.len() * 2 < voters.len() {
             Ok(())
         } else {

@@ -45,6 +45,7 @@ impl Node {
             source.silence > patience
         });
         self.continue_catch_up();
+
         let is_settled = if self.is_removed() { self.is_released() } else { self.state.leader().is_some() };
         if self.cluster.has_requests() || (self.cluster.configuration() > 0 && !is_settled) {
             self.poll_members(effects);
@@ -52,7 +53,8 @@ impl Node {
     }
 
     pub(super) fn continue_catch_up(&mut self) {
-        let (own, is_removed) = (self.cluster.configuration(), self.is_removed());
+        let own = self.cluster.configuration();
+        let is_removed = self.is_removed();
         self.cluster.source.take_if(|source| source.configuration <= own || is_removed);
         if let Some(source) = self.cluster.source {
             self.replica
@@ -102,17 +104,20 @@ impl Node {
         report: Report,
         effects: &mut Effects<Node>,
     ) {
-        let (own, Report { progress, expected_disk, polled, is_reply }) = (self.progress(), report);
+        let own = self.progress();
+        let Report { progress, expected_disk, polled, is_reply } = report;
         // Empty disks can admit each other to a second configuration 0, whose log must not be continued with this cluster's.
         if own.configuration == 0 && own.votes && expected_disk.is_some_and(|disk| disk != own.disk) {
             self.has_failed = true;
             return effects.publish(Notice::Superseded);
         }
+
         if !is_reply {
             self.report(from, Some(polled), effects);
         } else if self.cluster.has_requests() && polled <= self.now {
             self.cluster.replies.insert(from, (polled, progress));
         }
+
         if self.is_removed() {
             if progress.establishes(own.configuration) {
                 self.release(effects);

@@ -108,6 +108,7 @@ impl Node {
                 self.answer(on, MembershipReply::Listed(Arc::clone(&current), replies), effects);
             }
         }
+
         if let Some(mut change) = self.cluster.change.take() {
             match self.advance_change(&mut change, &current, effects) {
                 Ok(false) => self.cluster.change = Some(change),
@@ -115,6 +116,7 @@ impl Node {
                 Err(refusal) => self.answer(change.on, MembershipReply::Refused(refusal), effects),
             }
         }
+
         if !self.cluster.has_requests() {
             self.cluster.replies.clear();
         }
@@ -178,11 +180,14 @@ impl Node {
         if let Some(member) = self.cluster.outdated.iter().find_map(|node| current.by_node(*node)) {
             return Err(Refusal::Outdated(member.server.id));
         }
-        let (waited, period) = (self.now - since, u64::from(self.config.ready_ticks));
+
+        let waited = self.now - since;
+        let period = u64::from(self.config.ready_ticks);
         let survey =
             Survey { current, replies: &self.replies_since(since, current), goal: goal.max(current.version) };
         let is_settled = self.is_ready() && self.progress().is_established;
         let moves = edits.iter().any(|edit| matches!(edit, Edit::Replace { peer_addr: Some(_), .. }));
+
         match if is_settled { survey.next_step(edits) } else { Err(Refusal::NoQuorum) } {
             // The server gets time to say that it still votes at its old address.
             Ok(Step::Prepare(_)) if moves && waited < self.config.retry_ticks.into() => Ok(None),
@@ -196,6 +201,7 @@ impl Node {
         if !self.frontend.clients.contains_key(&on) {
             return effects.send(on.client, Message::MembershipReply(on, Box::new(reply)));
         }
+
         let body = match reply {
             MembershipReply::Refused(Refusal::Conflict) => lock::Error::BadVersion.into(),
             MembershipReply::Refused(Refusal::Outdated(_)) => Body::Refused(Error::ReconfigDisabled),

@@ -136,13 +136,15 @@ impl<O: Plain> Table<O> {
     /// The [`Refusal`] that says why the command was not executed.
     #[inline(always)]
     pub fn execute(&mut self, index: u64, stamp: &CommandId, run: impl FnOnce() -> O) -> Result<&O, Refusal> {
-        let (shard, is_static) = (self.shard_of(stamp.client), self.is_static(stamp.client));
+        let shard = self.shard_of(stamp.client);
+        let is_static = self.is_static(stamp.client);
         let shard = &mut self.shards[shard];
         let client = if is_static {
             shard.get_at_mut(static_index(stamp.client), stamp.client)
         } else {
             shard.get_mut(stamp.client)
         };
+
         let client = client.ok_or(Refusal::NoSession)?;
         client.active = index;
         client.acknowledge(stamp.acknowledged.min(stamp.sequence));
@@ -175,13 +177,17 @@ impl<O: Plain> Table<O> {
         let others = u64::from(limits.sessions).div_ceil(CLIENTS_PER_SHARD).max(1).next_power_of_two();
         let shards = (0..residents + others).map(|_| Shard::default()).collect();
         let mut table = Table { limits, open: 0, shards };
+
         for client in clients {
             let is_full = table.open == limits.sessions && !table.is_static(client.id);
             if !is_full && client.fits(limits.pipeline) {
                 table.insert(client.clone());
             }
         }
-        (0..limits.residents).for_each(|client| table.insert(Client::new(ClientId(client.into()), 0)));
+
+        for client in 0..limits.residents {
+            table.insert(Client::new(ClientId(client.into()), 0));
+        }
         table
     }
 
@@ -210,7 +216,8 @@ impl<O: Plain> Table<O> {
 
     /// Adds a client, unless it is already present.
     fn insert(&mut self, client: Client<O>) {
-        let (shard, is_static) = (self.shard_of(client.id), self.is_static(client.id));
+        let shard = self.shard_of(client.id);
+        let is_static = self.is_static(client.id);
         if self.shards[shard].insert(client) {
             self.open += u32::from(!is_static);
         }

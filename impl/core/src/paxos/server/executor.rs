@@ -109,7 +109,8 @@ pub(super) struct Capture<A: Replicated> {
 impl<A: Replicated> Capture<A> {
     /// Starts a capture of the current state.
     pub(super) fn new(executor: &mut Executor<A>) -> Self {
-        let (clients, state) = (executor.clients.view(), executor.state.view());
+        let clients = executor.clients.view();
+        let state = executor.state.view();
         Capture { upto: executor.applied, at: 0, clients, state }
     }
 

@@ -26,6 +26,7 @@ impl<A: Replicated> Server<A> {
             }
             _ => {}
         }
+
         effects.publish(Notice::Capturing(capture.upto));
         effects.set_timer(TimerKind::Capture);
         self.capture = Some(capture);

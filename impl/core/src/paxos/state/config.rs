@@ -166,6 +166,7 @@ impl Config {
             let Quorums { prepare, accept } = self.quorums;
             return Err(ConfigError::DisjointQuorums { replicas: self.replicas, prepare, accept });
         }
+
         let limits =
             [("window", self.window), ("batch", self.batch), ("chunk", self.chunk), ("chunks", self.chunks)];
         for (limit, value) in limits {
@@ -173,6 +174,7 @@ impl Config {
                 return Err(ConfigError::Zero { limit });
             }
         }
+
         if self.reach < self.batch {
             return Err(ConfigError::ShortReach { reach: self.reach, batch: self.batch });
         }

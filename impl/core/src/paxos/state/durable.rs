@@ -214,6 +214,7 @@ impl<C: Plain, S: Plain> Durable<C, S> {
                 learned.push((first.after(part[0]), values.collect()));
             }
         }
+
         for (first, values) in learned {
             self.log.put(first.0, Ballot::ZERO, values);
         }

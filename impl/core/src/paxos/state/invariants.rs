@@ -21,9 +21,13 @@ impl<C: Plain, S: Plain> Replica<C, S> {
     }
 
     fn assert_log(&self) {
-        let (id, chosen, promised) = (self.id, self.chosen(), self.promised());
-        let (on_disk, end) = (self.durable.chosen, self.durable.end());
-        let (offset, compacted) = (self.durable.log.offset(), self.durable.snapshot_upto());
+        let id = self.id;
+        let chosen = self.chosen();
+        let promised = self.promised();
+        let on_disk = self.durable.chosen;
+        let end = self.durable.end();
+        let offset = self.durable.log.offset();
+        let compacted = self.durable.snapshot_upto();
         assert!(
             offset <= compacted.0,
             "replica {id}: log truncated at {offset}, past its snapshot at {compacted}"
@@ -39,13 +43,17 @@ impl<C: Plain, S: Plain> Replica<C, S> {
                 pin.from
             );
         }
+
         if let Some(partial) = &self.durable.partial {
-            let (upto, of, have) = (partial.upto, partial.of, partial.chunks.len());
+            let upto = partial.upto;
+            let of = partial.of;
+            let have = partial.chunks.len();
             assert!(
                 partial.next() < of,
                 "replica {id}: snapshot at {upto} has {have} of {of} chunks, but is still partial"
             );
         }
+
         assert!(
             on_disk <= chosen && chosen <= end,
             "replica {id}: expected chosen on disk {on_disk} <= chosen {chosen} <= log end {end}"
@@ -66,7 +74,8 @@ impl<C: Plain, S: Plain> Replica<C, S> {
     }
 
     fn assert_candidate(&self, candidate: &Candidate<C>) {
-        let (id, quorum) = (self.id, self.config.quorums.prepare);
+        let id = self.id;
+        let quorum = self.config.quorums.prepare;
         assert_eq!(self.promised().node, id, "replica {id} campaigns with another replica's ballot");
         assert!(
             !candidate.promises.reached(quorum),
@@ -75,8 +84,11 @@ impl<C: Plain, S: Plain> Replica<C, S> {
     }
 
     fn assert_leader(&self, leader: &Leader<C>) {
-        let (id, chosen, ballot) = (self.id, self.chosen(), self.promised());
+        let id = self.id;
+        let chosen = self.chosen();
+        let ballot = self.promised();
         let Leader { floor, next, .. } = *leader;
+
         assert_eq!(
             (ballot.node, ballot.incarnation),
             (id, self.incarnation),
@@ -86,6 +98,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
             floor <= chosen && chosen <= next,
             "replica {id}: expected floor {floor} <= chosen {chosen} <= next {next}"
         );
+
         let voted = self.durable.voted_upto(ballot, floor.max(Slot(self.durable.log.offset())));
         assert!(voted >= next, "replica {id} proposed up to {next}, but voted only up to {voted}");
         for mark in &leader.acked {
@@ -94,6 +107,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
                 "replica {id}: expected chosen {chosen} < acknowledged {mark} <= next {next}"
             );
         }
+
         let rounds: Vec<_> = leader.reads.waiting.iter().map(|read| read.round).collect();
         let last = leader.reads.round;
         assert!(
@@ -106,6 +120,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
                 "replica {id}: expected holds {holds} <= matched {matched} <= sent {sent} <= next {next}"
             );
         }
+
         let waiting = leader.queue.len();
         assert!(
             waiting <= self.config.queue as usize,

@@ -78,6 +78,7 @@ impl Change {
         let client = |text: &Option<String>| {
             text.as_ref().map(|it| it.parse().map(|it: Address| it.to_string())).transpose()
         };
+
         Ok(match self {
             Change::Add { id, peer_addr, zk_addr, observer } => {
                 let mut server = Server::new(*id, !observer, peer(peer_addr)?);
@@ -87,7 +88,8 @@ impl Change {
             Change::Promote { id } => vec![Edit::Promote(*id)],
             Change::Remove { ids } => ids.iter().copied().map(Edit::Remove).collect(),
             Change::Replace { id, peer_addr, zk_addr } => {
-                let (peer_addr, client_addr) = (peer_addr.as_ref().map(peer).transpose()?, client(zk_addr)?);
+                let peer_addr = peer_addr.as_ref().map(peer).transpose()?;
+                let client_addr = client(zk_addr)?;
                 vec![Edit::Replace { id: *id, peer_addr, client_addr }]
             }
         })
@@ -111,6 +113,7 @@ impl Change {
                 let _ = writeln!(io::stderr(), "waiting for server {id} to connect and to catch up");
             });
         }
+
         loop {
             match remote.call(Method::POST, PATH, serde_json::to_value(self).ok()).await? {
                 Outcome::Changed { configuration, voters, observers } => {
@@ -156,6 +159,7 @@ fn refuse(refusal: &Refusal, engine: &Handle) -> Answer {
     };
     let waiting =
         |reason| json(&Outcome::Waiting(reason)).map(|it| (StatusCode::ACCEPTED, it).into_response());
+
     match refusal {
         Refusal::Silent(id) => {
             let problem =

@@ -36,10 +36,13 @@ pub(super) async fn serve(State(engine): State<Handle>) -> Answer {
     let Some(MembershipReply::Listed(membership, replies)) = reply else {
         return Err((StatusCode::SERVICE_UNAVAILABLE, "the server is stopping".to_owned()));
     };
-    let (peers, configuration) = (engine.peers(), membership.number());
+
+    let peers = engine.peers();
+    let configuration = membership.number();
     let row = |Member { server, node, .. }: &Member| {
         let progress = replies.iter().find(|(other, _)| other == node).map(|(_, progress)| progress);
-        let (peer, id) = (peers.iter().find(|peer| peer.node == *node), server.id);
+        let peer = peers.iter().find(|peer| peer.node == *node);
+        let id = server.id;
         let is_outdated = peer.is_some_and(|peer| peer.version == Some(1));
         let problem = match progress {
             None if is_outdated => Some("connected, with an older release".to_owned()),
@@ -54,9 +57,12 @@ pub(super) async fn serve(State(engine): State<Handle>) -> Answer {
             }
             Some(_) => None,
         };
+
         let votes =
             (!is_outdated).then(|| progress.is_some_and(|it| it.votes && it.configuration >= configuration));
-        let (peer_addr, zk_addr) = (server.peer_addr.clone(), server.client_addr.clone());
+        let peer_addr = server.peer_addr.clone();
+        let zk_addr = server.client_addr.clone();
+
         Row {
             id,
             voter: server.is_voter,
@@ -82,6 +88,7 @@ pub(super) async fn run(remote: &Remote) -> Result<String, String> {
         } else {
             "observer"
         };
+
         // A single server may have no port for peers.
         let address = if peer_addr.ends_with(":0") { "-" } else { peer_addr };
         let zxid = zxid.map_or("-".to_owned(), |zxid| format!("{zxid:#x}"));
@@ -97,6 +104,7 @@ pub(super) async fn run(remote: &Remote) -> Result<String, String> {
             .map(str::to_owned),
         );
     }
+
     let width = |column: usize| table.iter().map(|row| row[column].len()).max().unwrap_or(0);
     let line = |row: &[String; 6]| {
         (0..5).map(|at| format!("{:1$}  ", row[at], width(at))).collect::<String>() + &row[5] + "\n"
@@ -112,6 +120,7 @@ fn tolerance(members: &[Row]) -> String {
     else {
         return "the membership cannot change until every server is upgraded".to_owned();
     };
+
     let all = voters.count();
     match voting.checked_sub(all / 2 + 1) {
         None => format!("{voting} of {all} voters vote, which is no quorum"),

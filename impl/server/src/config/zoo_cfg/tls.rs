@@ -27,6 +27,7 @@ impl File {
             keys.inspect(|_| warn!("ssl.keyStore.location is not used without secureClientPort"));
             return Ok(());
         }
+
         options.tls_cert_file = self.require("ssl.keyStore.location", keys, &flags.tls_cert_file)?;
         options.tls_key_file = options.tls_cert_file.clone();
         if needs_certificate {
@@ -46,6 +47,7 @@ impl File {
         if self.take_with("ssl.quorum.clientAuth", needs_certificate)? == Some(false) {
             warn!("ssl.quorum.clientAuth is ignored: TLS between servers is always mutual");
         }
+
         if self.take_with("ssl.quorum.hostnameVerification", switch)? == Some(false)
             && flags.peer_tls_name.is_none()
         {
@@ -53,11 +55,13 @@ impl File {
                 "ssl.quorum.hostnameVerification is ignored: each certificate needs its host, or --peer-tls-name"
             );
         }
+
         let [keys, trusted] = self.take_stores("ssl.quorum.")?;
         if options.peer_tls.is_none() {
             keys.inspect(|_| warn!("ssl.quorum.keyStore.location is not used without sslQuorum"));
             return Ok(());
         }
+
         options.peer_cert_file = self.require("ssl.quorum.keyStore.location", keys, &flags.peer_cert_file)?;
         options.peer_key_file = options.peer_cert_file.clone();
         options.peer_ca_file =

@@ -61,7 +61,8 @@ async fn deregister(api: &Api, target: Target, is_reserved: bool) -> Answer {
 
 pub(super) async fn update(api: &Api, call: &Call) -> Answer {
     let body = input::parse(&call.body)?;
-    let (text, output) = (Input::body(&body).text("Status")?, Input::body(&body).text("Output")?);
+    let text = Input::body(&body).text("Status")?;
+    let output = Input::body(&body).text("Output")?;
     let status = definitions::status(&text)
         .ok_or_else(|| Reply::text(400, format!("Invalid check status: '{text}'")))?;
     report(api, call, status, Some(&output)).await
@@ -93,13 +94,15 @@ pub(super) async fn maintenance(api: &Api, call: &Call, service: &str) -> Answer
             "Service",
         ),
     };
+
     let change = if enable {
         let mut check = Check::new(&call.settings.node, &id, service, Status::Critical);
         let what = word.to_ascii_lowercase();
         let default = format!(
             "Maintenance mode is enabled for this {what}, but no reason was provided. This is a default message."
         );
-        (check.name, check.kind) = (format!("{word} Maintenance Mode").into(), "maintenance".into());
+        check.name = format!("{word} Maintenance Mode").into();
+        check.kind = "maintenance".into();
         check.notes = call.value("reason").unwrap_or(&default).into();
         Operation::Put(check.into(), Condition::Missing)
     } else {

@@ -20,7 +20,8 @@ pub(super) fn nodes(call: &Call, found: &Found) -> Answer {
 }
 
 pub(super) fn services(call: &Call, found: &Found) -> Answer {
-    let (filter, mut tags) = (Filter::of(call, CATALOG_SERVICE)?, BTreeMap::<&Name, BTreeSet<&Name>>::new());
+    let filter = Filter::of(call, CATALOG_SERVICE)?;
+    let mut tags = BTreeMap::<&Name, BTreeSet<&Name>>::new();
     for it in &found.instances {
         if call.selects_node(&it.node)
             && filter.keeps(&render::catalog_service(it, &call.settings.datacenter))
@@ -58,10 +59,12 @@ pub(super) fn node_services(call: &Call, found: &Found) -> Answer {
 pub(super) async fn register(api: &Api, call: &Call) -> Answer {
     let body = input::parse(&call.body)?;
     let input = Input::body(&body);
-    let (node, keeps_node) = (definitions::node(input, "NodeMeta")?, input.flag("SkipNodeUpdate")?);
+    let node = definitions::node(input, "NodeMeta")?;
+    let keeps_node = input.flag("SkipNodeUpdate")?;
     call.check_datacenter(&input.text("Datacenter")?)?;
     definitions::validate_node(&node).map_err(|why| Reply::text(500, why))?;
     ensure(keeps_node || !node.address.is_empty(), 500, "Must provide address if SkipNodeUpdate is not set")?;
+
     let name = node.name.clone();
     let mut operations =
         vec![Operation::Put(node.into(), if keeps_node { Condition::Missing } else { Condition::Always })];
@@ -70,6 +73,7 @@ pub(super) async fn register(api: &Api, call: &Call) -> Answer {
         definitions::validate_service(&service).map_err(|why| Reply::text(500, why))?;
         operations.push(Operation::put(service));
     }
+
     for check in input.field("Checks")?.items()?.chain(input.field("Check")?.given()) {
         let check = definitions::stored_check(check, &name)?;
         ensure(
@@ -79,6 +83,7 @@ pub(super) async fn register(api: &Api, call: &Call) -> Answer {
         )?;
         operations.push(Operation::put(check));
     }
+
     api.write(operations).await?.map_err(|refusal| match refusal {
         Refusal::Missing(_) => {
             Reply::text(500, format!("failed inserting check: Missing service registration on node {name:?}"))
@@ -91,9 +96,12 @@ pub(super) async fn register(api: &Api, call: &Call) -> Answer {
 pub(super) async fn deregister(api: &Api, call: &Call) -> Answer {
     let body = input::parse(&call.body)?;
     let input = Input::body(&body);
-    let (node, service, check) = (input.text("Node")?, input.text("ServiceID")?, input.text("CheckID")?);
+    let node = input.text("Node")?;
+    let service = input.text("ServiceID")?;
+    let check = input.text("CheckID")?;
     call.check_datacenter(&input.text("Datacenter")?)?;
     ensure(!node.is_empty(), 500, "Must provide node")?;
+
     let target = match (service.is_empty(), check.is_empty()) {
         (false, _) => Target::Service(node, service),
         (true, false) => Target::Check(node, check),

@@ -40,7 +40,8 @@ pub(super) fn state(call: &Call, found: &Found) -> Answer {
 }
 
 fn list(call: &Call, checks: Vec<(&Arc<Node>, &Arc<Check>)>) -> Answer {
-    let (filter, sorted) = (Filter::of(call, CHECK)?, call.by_distance(checks.into_iter(), |(node, _)| node));
+    let filter = Filter::of(call, CHECK)?;
+    let sorted = call.by_distance(checks.into_iter(), |(node, _)| node);
     call.json(List(sorted.iter().map(|(_, check)| render::check(check)).filter(|row| filter.keeps(row))))
 }
 

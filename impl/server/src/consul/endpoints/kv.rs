@@ -25,7 +25,8 @@ fn entries(call: &Call, found: &Found) -> Answer {
 
 fn keys(call: &Call, found: &Found) -> Answer {
     ensure(!found.entries.is_empty() || call.name.is_empty(), 404, "")?;
-    let (start, separator) = (call.name.len(), call.value("separator").or(call.value("seperator")));
+    let start = call.name.len();
+    let separator = call.value("separator").or(call.value("seperator"));
     let end = |key: &str| {
         separator.and_then(|it| Some(start + key[start..].find(it)? + it.len())).unwrap_or(key.len())
     };
@@ -38,6 +39,7 @@ pub(super) async fn put(api: &Api, call: &Call) -> Answer {
     let mut entry = Entry::new(&call.named("key name")?, &call.body);
     call.exclusive(&["cas", "acquire", "release"])?;
     entry.flags = call.number("flags")?.unwrap_or(0);
+
     let operation = match (call.get("acquire"), call.get("release")) {
         (Some(session), _) => Operation::Acquire(entry.into(), session.into()),
         (_, Some("")) => return Err(Reply::text(500, "missing session")),

@@ -82,6 +82,7 @@ pub(super) async fn dispatch(api: &Api, mut call: Call) -> Answer {
     let Some(path) = ENDPOINTS.iter().map(|(_, path, _)| *path).find(fits) else {
         return Err(Reply::text(404, format!("Unknown or unsupported endpoint {}", call.path)));
     };
+
     call.name = rest.get(path.len()..).unwrap_or_default().into();
     let methods = || ENDPOINTS.iter().filter(|(_, other, _)| *other == path);
     let Some((_, _, handler)) = methods().find(|(method, ..)| *method == call.method) else {
@@ -91,6 +92,7 @@ pub(super) async fn dispatch(api: &Api, mut call: Call) -> Answer {
             if call.method == Method::OPTIONS { Reply::done() } else { refusal }.with(header::ALLOW, allowed)
         );
     };
+
     if !path.starts_with("agent/") && path != "catalog/datacenters" {
         call.check_datacenter(call.get("dc").unwrap_or_default())?;
     }

@@ -18,7 +18,8 @@ const DEFAULT_DAMPING_MS: u64 = 60_000;
 
 pub(super) async fn service(api: &Api, call: &Call) -> Answer {
     let body = input::parse(&call.body)?;
-    let (input, node) = (Input::body(&body), call.node());
+    let input = Input::body(&body);
+    let node = call.node();
     let mut service = definitions::service(input, &node, "Name")?;
     input.only(SERVICE_FIELDS)?;
     ensure(!service.name.is_empty(), 400, "Missing service name")?;
@@ -35,9 +36,12 @@ pub(super) async fn service(api: &Api, call: &Call) -> Answer {
             service.tagged_addresses.insert(at, ((*tag).into(), service.address.clone(), service.port));
         }
     }
+
     let first = Some(input.field("Check")?).filter(|check| !check.is_empty());
     let inputs: Vec<Input> = first.into_iter().chain(input.field("Checks")?.items()?).collect();
-    let (mut operations, mut checks) = (vec![Operation::put(service.clone())], Vec::new());
+    let mut operations = vec![Operation::put(service.clone())];
+    let mut checks = Vec::new();
+
     for (number, input) in (1..).zip(&inputs) {
         refuse_unsupported(*input).and(input.only(CHECK_FIELDS))?;
         let suffix = if inputs.len() > 1 { format!(":{number}") } else { String::new() };
@@ -53,6 +57,7 @@ pub(super) async fn service(api: &Api, call: &Call) -> Answer {
         checks.push(id);
         operations.push(Operation::Define(check.into()));
     }
+
     if call.flag("replace-existing-checks") == Some(true) {
         operations.push(Operation::RetainChecks { node, service: service.id, checks });
     }
@@ -66,6 +71,7 @@ pub(super) async fn check(api: &Api, call: &Call) -> Answer {
     let name = input.text("Name")?;
     ensure(!name.is_empty(), 400, "Missing check name")?;
     refuse_unsupported(input)?;
+
     let mut check =
         runnable(call, input, &input.text_or("ID", &name)?, &input.text("ServiceID")?, "Bad check status")?;
     check.name = name;
@@ -99,8 +105,9 @@ fn runnable(
         400,
         "The check ID \"serfHealth\" is reserved for the server",
     )?;
-    let (mut it, mut check) =
-        (definitions::definition(input)?, Check::new(&call.settings.node, id, service, Status::Critical));
+
+    let mut it = definitions::definition(input)?;
+    let mut check = Check::new(&call.settings.node, id, service, Status::Critical);
     check.status = definitions::status(&input.text_or("Status", "critical")?)
         .ok_or_else(|| Reply::text(400, bad_status))?;
     validate(&it).map_err(|why| Reply::text(400, format!("Invalid check: {why}")))?;
@@ -109,10 +116,12 @@ fn runnable(
     {
         *ms = if *ms == 0 { 0 } else { least.max(*ms) };
     }
+
     for (ms, default) in [(&mut it.timeout_ms, DEFAULT_TIMEOUT_MS), (&mut it.damping_ms, DEFAULT_DAMPING_MS)]
     {
         *ms = if *ms == 0 { default } else { *ms };
     }
+
     (check.notes, check.kind, check.definition) = (input.text("Notes")?, definitions::kind(&it), it.into());
     Ok(check)
 }

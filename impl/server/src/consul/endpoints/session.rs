@@ -32,18 +32,22 @@ pub(super) fn of_node(call: &Call, found: &Found) -> Answer {
 
 pub(super) async fn create(api: &Api, call: &Call) -> Answer {
     let body = input::parse(if call.body.is_empty() { b"{}" } else { &call.body })?;
-    let (input, mut random) = (Input::body(&body), [0; 16]);
+    let input = Input::body(&body);
+    let mut random = [0; 16];
     getrandom::fill(&mut random)
         .map_err(|error| Reply::text(500, format!("Cannot draw a session id: {error}")))?;
+
     let mut session = Session::new(&settings::uuid(random), &input.text_or("Node", &call.settings.node)?);
     (session.name, session.ttl) = (input.text("Name")?, input.text("TTL")?);
     (session.checks, session.node_checks) = (input.texts("Checks")?, input.texts("NodeChecks")?);
     session.service_checks =
         input.field("ServiceChecks")?.items()?.map(|check| check.text("ID")).collect::<Result<_, _>>()?;
+
     let wants_none = input.field("Checks")?.given().is_some() && session.all_checks().next().is_none();
     if input.field("NodeChecks")?.given().is_none() && !wants_none {
         session.node_checks.push(SERVER_CHECK.into());
     }
+
     session.lock_delay_ns =
         match input.field("LockDelay")?.given().map_or(Ok(DEFAULT_LOCK_DELAY_NS), Input::as_ns)? {
             seconds @ ..1_000 => seconds * 1_000 * MS,
@@ -56,6 +60,7 @@ pub(super) async fn create(api: &Api, call: &Call) -> Answer {
     };
     session.ttl_ms =
         ttl_ms(&session.ttl, call.settings.min_session_ttl_ms).map_err(|why| Reply::text(500, why))?;
+
     let id = session.id.clone();
     api.write(vec![Operation::put(session)]).await??;
     call.json(object().with("ID", id))

@@ -39,7 +39,8 @@ pub(super) async fn members(api: &Api, call: &Call) -> Answer {
 }
 
 pub(super) fn own(api: &Api, call: &Call) -> Answer {
-    let (node, status) = (&api.member.node, api.engine.status());
+    let node = &api.member.node;
+    let status = api.engine.status();
     call.json(json!({
         "Config": {
             "Datacenter": call.settings.datacenter, "NodeName": node.name, "NodeID": node.id, "Server": true,

@@ -29,13 +29,16 @@ pub(super) async fn execute(api: &Api, call: &Call) -> Answer {
         413,
         format_args!("Transaction contains too many operations ({count} > {MAX_OPERATIONS})"),
     )?;
+
     let steps: Vec<Step> =
         Input::body(&body).items()?.filter_map(|it| Step::read(it).transpose()).collect::<Result<_, _>>()?;
     let transaction = Transaction::from(steps.iter().filter_map(Step::operation).collect::<Vec<_>>());
-    let (consistency, only_reads) = (call.consistency()?, transaction.is_read_only());
+    let consistency = call.consistency()?;
+    let only_reads = transaction.is_read_only();
     let mut errors: Vec<(u32, String)> =
         (0..).zip(&steps).filter_map(|(at, step)| Some((at, step.validate().err()?))).collect();
     let mut records = Vec::new();
+
     if errors.is_empty() {
         match api.execute(transaction.operations, consistency).await? {
             Ok(found) => records = found,
@@ -48,7 +51,9 @@ pub(super) async fn execute(api: &Api, call: &Call) -> Answer {
             }
         }
     }
-    let (is_small, call) = (records.len() <= MAX_OPERATIONS, call.clone());
+
+    let is_small = records.len() <= MAX_OPERATIONS;
+    let call = call.clone();
     let encode = move || {
         let results =
             records.iter().map(|(at, record)| steps[*at as usize].result(record, &call.settings.datacenter));
@@ -80,6 +85,7 @@ impl Step {
                     entry.into()
                 }
             };
+
             let index = if kind == "KV" { outer.number("Index")? } else { inner.number("ModifyIndex")? };
             return Ok(Some(Step {
                 kind,
@@ -94,7 +100,8 @@ impl Step {
 
     /// `None` for an unknown verb.
     fn operation(&self) -> Option<Operation> {
-        let (target, session) = (self.record.target(), self.session.clone());
+        let target = self.record.target();
+        let session = self.session.clone();
         Some(match (self.verb.as_str(), self.record.clone()) {
             ("set", record) => Operation::put(record),
             ("cas", record) => Operation::Put(record, Condition::Index(self.index)),
@@ -152,6 +159,7 @@ impl Step {
             }
             other => format!("{other:?}"),
         };
+
         match (verb.as_str(), refusal) {
             ("get", _) => format!("{it} doesn't exist"),
             ("cas", Refusal::Index(_)) => format!("failed to set {it}, index is stale"),

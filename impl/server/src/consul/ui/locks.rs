@@ -53,10 +53,12 @@ fn of_zookeeper(tree: &Tree) -> impl Iterator<Item = Lock<'_>> {
             }
         }
     }
+
     let is_public = |path: &str| {
         let mut grants = tree.node(path).into_iter().flat_map(|node| node.acl.iter());
         grants.any(|grant| grant.to == Holder::Anyone && grant.permissions.0 & Permissions::READ.0 != 0)
     };
+
     queues.into_iter().filter(move |(path, _)| is_public(path)).map(|(name, mut queue)| {
         queue.sort_unstable();
         let readers = queue.iter().take_while(|(_, is_shared, _)| *is_shared).count();

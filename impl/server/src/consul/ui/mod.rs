@@ -29,6 +29,7 @@ pub(super) fn routes() -> Router {
         ("/ui/page.css", ("text/css", include_str!("page.css"))),
         ("/ui/page.js", ("text/javascript; charset=utf-8", include_str!("page.js"))),
     ];
+
     files.into_iter().fold(Router::new(), |routes, (path, (kind, text))| {
         routes.route(
             path,
@@ -40,7 +41,9 @@ pub(super) fn routes() -> Router {
 pub(super) async fn state(extract::State(api): extract::State<Arc<Api>>, head: Parts) -> Answer {
     let call = Call::authorize(&head, &api.settings)?;
     let state = api.engine.state().await.ok_or_else(|| Reply::text(503, "The server is stopping"))?;
-    let (members, obstacle) = (members(&api, state.catalog()), api.engine.obstacle());
+    let members = members(&api, state.catalog());
+    let obstacle = api.engine.obstacle();
+
     api.in_background(move || {
         let search = Search(call.get("search").unwrap_or_default().to_lowercase());
         let keys = state.catalog().entries("").filter(|entry| search.finds([&entry.key]));
@@ -71,13 +74,15 @@ fn page<T>(mut items: impl Iterator<Item = T>, row: impl Fn(T) -> Value) -> Valu
 }
 
 fn members(api: &Api, catalog: &Catalog) -> Value {
-    let (status, peers) = (api.engine.status(), api.engine.peers());
+    let status = api.engine.status();
+    let peers = api.engine.peers();
     let servers = catalog.query(&Query::Service(SERVER_SERVICE.into())).instances;
     page(api.servers().into_iter(), |member| {
         let id = member.id.to_string();
         let node =
             servers.iter().find(|it| it.service.meta.contains(&("server_id".into(), id.as_str().into())));
         let role = if member.is_voter { "follower" } else { "observer" };
+
         json!({
             "id": id, "address": member.peer_addr, "node": node.map(|it| &it.node.name),
             "role": if status.leader == Some(member.id) { "leader" } else { role },
@@ -92,6 +97,7 @@ fn services(catalog: &Catalog, search: &Search) -> Value {
     let mut names: Vec<String> = all.iter().map(|it| it.service.name.to_ascii_lowercase()).collect();
     names.sort_unstable();
     names.dedup();
+
     let matching = names.into_iter().map(|name| {
         let mut instances = catalog.query(&Query::Health(name.into())).instances;
         instances.retain(|it| {
@@ -105,6 +111,7 @@ fn services(catalog: &Catalog, search: &Search) -> Value {
         instances.sort_by_key(|it| std::cmp::Reverse(it.status()));
         instances
     });
+
     page(matching.filter(|instances| !instances.is_empty()), |instances| {
         let count = |status| instances.iter().filter(|it| it.status() == status).count();
         json!({

@@ -24,11 +24,13 @@ pub(super) fn no_host_that_is_down(run: &Violation<Choose>) -> Option<String> {
         .1
         .iter()
         .find(|it| is_down(&before.newest, it) && is_down(&before.previous, it))?;
-    let (snapshot, when) = (look(before, event)?.0, run.when(|it| is_down(&it.newest, host)));
+    let snapshot = look(before, event)?.0;
+    let when = run.when(|it| is_down(&it.newest, host));
     let up = (0..)
         .zip(snapshot)
         .zip(&model.weights)
         .filter(|((_, status), weight)| **weight > 0 && status.is_up() && !status.is_draining);
+
     Some(format!(
         "h{} went down {when}, but is a candidate of this pick, whose snapshot lists {} as available",
         host.0,
@@ -40,18 +42,22 @@ pub(super) fn availability(run: &Violation<Choose>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let model = run.model;
     let (snapshot, hosts) = look(before, event)?;
-    let (up, all) = (available(model, snapshot).count(), members(model, snapshot).count());
+    let up = available(model, snapshot).count();
+    let all = members(model, snapshot).count();
+
     if hosts.is_empty() && !is_panic(model, snapshot) {
         return Some(format!(
             "the pick finds no host, although {up} of {} can serve it",
             plural(all, "host")
         ));
     }
+
     let mode = if is_panic(model, snapshot) { "on" } else { "off" };
     let outcome = match hosts.iter().find(|host| !snapshot[usize::from(host.0)].is_up()) {
         Some(host) => format!("h{}, which is down", host.0),
         None => names(hosts),
     };
+
     Some(format!(
         "the pick finds {outcome}, although panic mode is {mode} ({up} of {} up; the panic threshold is {}%)",
         plural(all, "host"),
@@ -60,8 +66,10 @@ pub(super) fn availability(run: &Violation<Choose>) -> Option<String> {
 }
 
 pub(super) fn few_are_ejected(run: &Violation<Choose>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
-    let (ejected, all) = (state.newest.iter().filter(|it| it.ejected > 0).count(), model.weights.len());
+    let model = run.model;
+    let state = run.last;
+    let ejected = state.newest.iter().filter(|it| it.ejected > 0).count();
+    let all = model.weights.len();
     let fault = match ejected * 100 > all * usize::from(model.ejected) {
         true => format!("is more than the limit of {}%", model.ejected),
         false => "leaves no host to serve requests".to_owned(),
@@ -82,6 +90,7 @@ pub(super) fn least_loaded(run: &Violation<Choose>) -> Option<String> {
     if let Err(twice) = property::uniqueness("host", candidates.iter().map(|it| format!("h{}", it.host.0))) {
         return Some(format!("{twice} among the candidates, so the pick compares a host with itself"));
     }
+
     let loads = candidates
         .iter()
         .map(|it| format!("h{} has {} in flight at weight {}", it.host.0, it.load.unwrap_or(0), it.weight));
@@ -126,6 +135,7 @@ pub(super) fn is_of_one_version(run: &Violation<Choose>) -> Option<String> {
     let model = run.model;
     let (Action::Look { request, .. }, (snapshot, _)) = (event, look(before, event)?) else { return None };
     let Request::Comparing(candidates) = &after.requests[usize::from(*request)] else { return None };
+
     let is_panic = is_panic(model, snapshot);
     candidates.iter().find_map(|Candidate { host, weight, .. }| {
         let status = snapshot[usize::from(host.0)];
@@ -137,6 +147,7 @@ pub(super) fn is_of_one_version(run: &Violation<Choose>) -> Option<String> {
         } else {
             (due != *weight).then(|| format!("has weight {due}"))?
         };
+
         Some(format!(
             "the pick sees h{} as available with weight {weight}, but in the version that it took, h{} \
          {fact}",
@@ -150,6 +161,7 @@ pub(super) fn ejected_hosts_return(run: &Violation<Choose>) -> Option<String> {
     let mut hosts = before.newest.iter().zip(&after.newest).enumerate();
     let (host, (old, new)) = hosts.find(|(_, (old, new))| old.ejected > 0 && new.ejected >= old.ejected)?;
     let when = run.when(|it| it.newest[host].ejected > 0);
+
     Some(format!(
         "h{host} was ejected {when} and had {} left, but after this tick it has {} left",
         plural(old.ejected, "tick"),

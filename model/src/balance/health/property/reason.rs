@@ -33,7 +33,8 @@ pub(super) fn no_stale_result(run: &Violation<Check>) -> Option<String> {
 
 pub(super) fn reaped_in_time(run: &Violation<Check>) -> Option<String> {
     let model = run.model;
-    let (timed, fell) = (run.when(|it| it.critical_since.is_some()), run.when(|it| is_critical(model, it)));
+    let timed = run.when(|it| it.critical_since.is_some());
+    let fell = run.when(|it| is_critical(model, it));
     Some(format!(
         "removal is requested by a timer that started {timed}, but the instance recovered in between, \
          and only became critical again {fell}"

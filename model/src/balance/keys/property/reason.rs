@@ -20,10 +20,8 @@ pub(super) fn holder_is_open(run: &Violation<Keys>) -> Option<String> {
 
 pub(super) fn only_free_keys_are_taken(run: &Violation<Keys>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    let (new, when) = (
-        named("session", after.holder().map(|it| it.session)),
-        run.when(|it| it.holder() == before.holder()),
-    );
+    let new = named("session", after.holder().map(|it| it.session));
+    let when = run.when(|it| it.holder() == before.holder());
     Some(format!(
         "the key passes to {new}, although session {} acquired it {when} and has not released it",
         before.holder()?.session

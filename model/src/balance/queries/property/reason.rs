@@ -52,7 +52,8 @@ pub(in crate::balance) fn replicas_converge(run: &Violation<Queries>) -> Option<
 }
 
 pub(in crate::balance) fn watchers_have_the_last_answer(run: &Violation<Queries>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     (0..).zip(&state.watchers).find_map(|(number, watcher)| {
         let latest = |it: &State| it.indices(it.log.len() as u8)[model.list(number)];
         (watcher.known != latest(state)).then_some(())?;

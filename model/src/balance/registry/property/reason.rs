@@ -62,7 +62,8 @@ pub(super) fn indices_never_go_back(run: &Violation<Registry>) -> Option<String>
 pub(super) fn an_index_is_that_of_the_last_change(run: &Violation<Registry>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     (0..LISTS.len()).find_map(|at| {
-        let (old, new) = (before.lists[at].0, after.lists[at].0);
+        let old = before.lists[at].0;
+        let new = after.lists[at].0;
         let has_changed = before.members(LISTS[at]) != after.members(LISTS[at]);
         let how = if has_changed { "changes" } else { "does not change" };
         ((new > old) != has_changed)

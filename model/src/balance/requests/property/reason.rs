@@ -5,7 +5,8 @@ use quorate_spec::words::{named, plural};
 use quorate_spec::{Step, Violation, property};
 
 pub(super) fn retries_are_bounded(run: &Violation<Requests>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     for (number, request) in state.requests.iter().enumerate() {
         if let Err(twice) = property::uniqueness("host", request.tries.iter().map(|it| it.host.0)) {
             return Some(format!(
@@ -13,11 +14,13 @@ pub(super) fn retries_are_bounded(run: &Violation<Requests>) -> Option<String> {
             ));
         }
     }
+
     let retries = state
         .requests
         .iter()
         .flat_map(|it| it.tries.windows(2))
         .filter(|pair| pair[0].fate != Fate::Unreached);
+
     Some(format!(
         "the balancer has made {}, but its budget is {} plus {}% of {}",
         plural(retries.count(), "retry"),
@@ -48,6 +51,7 @@ pub(super) fn not_given_up(run: &Violation<Requests>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let model = run.model;
     let Action::Reply { request } = *event else { return None };
+
     let tries = plural(before.requests[usize::from(request)].tries.len(), "attempt");
     Some(format!(
         "request {request} fails after {tries}, although it may be retried: there are {} hosts, and \
@@ -57,7 +61,8 @@ pub(super) fn not_given_up(run: &Violation<Requests>) -> Option<String> {
 }
 
 pub(super) fn all_go_on(run: &Violation<Requests>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     let mut idle =
         (0..).zip(&state.requests).filter(|(_, it)| it.client == Client::Waiting && it.running().is_none());
     let (number, request) =

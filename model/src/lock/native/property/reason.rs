@@ -26,7 +26,8 @@ pub(super) fn tokens_grow(run: &Violation<Native>) -> Option<String> {
 
 pub(super) fn first_come_first_served(run: &Violation<Native>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    let (winner, waiter) = (granted(before, after).last()?.0, after.queue.first()?.client);
+    let winner = granted(before, after).last()?.0;
+    let waiter = after.queue.first()?.client;
     Some(format!(
         "client {} is granted the lock ahead of client {}, which began to wait {}",
         winner.0,
@@ -59,6 +60,7 @@ pub(super) fn delay_honoured(run: &Violation<Native>) -> Option<String> {
         Action::Elapsed { .. } => "too little time has passed to end the lock-delay".to_owned(),
         _ => "no lock-delay is due to start or end".to_owned(),
     };
+
     Some(format!(
         "{cause}, but the blocked share of the lock goes from {} to {}",
         before.delayed, after.delayed
@@ -66,7 +68,8 @@ pub(super) fn delay_honoured(run: &Violation<Native>) -> Option<String> {
 }
 
 pub(super) fn nobody_waits_in_vain(run: &Violation<Native>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     let next = state.queue.first()?;
     Some(format!(
         "client {} is first in the queue and still waits for a share of {}, although {} of the lock's \

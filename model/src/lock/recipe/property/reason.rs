@@ -25,8 +25,9 @@ pub(super) fn fenced_writes(run: &Violation<Recipe>) -> Option<String> {
 pub(super) fn tokens_grow(run: &Violation<Recipe>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let model = run.model;
-    let ((client, node), when) =
-        (granted(before, event, after)?, run.when(|it| it.granted == before.granted));
+    let (client, node) = granted(before, event, after)?;
+    let when = run.when(|it| it.granted == before.granted);
+
     Some(format!(
         "client {} is granted the lock with token {}, but token {} was already granted {when}",
         client.0,
@@ -53,6 +54,7 @@ pub(super) fn no_orphan(run: &Violation<Recipe>) -> Option<String> {
         let own: Vec<_> = own
             .map(|(node, _)| format!("{} (created {})", node.0, run.when(|it| it.end() > node.0)))
             .collect();
+
         match (own.len(), member.phase) {
             (1.., Phase::Done) => Some(format!(
                 "client {} has released the lock, but the queue still has its {}",

@@ -15,13 +15,14 @@ pub(super) fn stability(run: &Violation<Agreed>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let lost = before.order.iter().enumerate().find(|(at, old)| after.order.get(*at) != Some(old));
     if let Some((at, old)) = lost {
-        let (when, new) =
-            (run.when(|it| it.order.get(at) == Some(old)), list(after.order.get(at).map(entry)));
+        let when = run.when(|it| it.order.get(at) == Some(old));
+        let new = list(after.order.get(at).map(entry));
         return Some(format!(
             "{} got index {at} of the log {when}, but that index now holds {new}",
             entry(old)
         ));
     }
+
     let changes = before
         .servers
         .iter()
@@ -36,6 +37,7 @@ pub(super) fn executed_prefix(run: &Violation<Agreed>) -> Option<String> {
     let (server, applied) =
         (0..).zip(&state.servers).find(|(_, it)| !state.order.starts_with(&it.entries))?;
     let (at, own) = applied.entries.iter().enumerate().find(|(at, own)| state.order.get(*at) != Some(own))?;
+
     Some(format!(
         "server {server} applied {} as entry {at}, but the log has {} there",
         entry(own),
@@ -53,6 +55,7 @@ pub(super) fn exactly_once(run: &Violation<Agreed>) -> Option<String> {
             ));
         }
     }
+
     state.calls.iter().find_map(|(id, call)| {
         let answer = call.answers.iter().find(|answer| state.place(*id) != Some(**answer))?;
         let place = named("entry", state.place(*id).map(|place| place.0));
@@ -90,7 +93,9 @@ pub(super) fn evicted_for_good(run: &Violation<Agreed>) -> Option<String> {
 pub(super) fn reads_see_answers(run: &Violation<Agreed>) -> Option<String> {
     let state = run.last;
     let (id, read) = state.reads.iter().find(|(_, it)| it.answer.is_some_and(|answer| answer < it.covers))?;
-    let (shown, began) = (run.when(|it| it.shown() >= read.covers), run.when(|it| it.reads.contains_key(id)));
+    let shown = run.when(|it| it.shown() >= read.covers);
+    let began = run.when(|it| it.reads.contains_key(id));
+
     Some(format!(
         "read {} began {began} and sees {} of the log, but a reply {shown} had already shown {}",
         id.0,

@@ -106,7 +106,8 @@ fn decide(model: &Log, before: &State, ballot: Ballot, slot: Slot, diagram: &mut
 
 fn confirm(before: &State, read: u8, acceptor: Acceptor, diagram: &mut Diagram) {
     let Some(begun) = before.reads.get(&read) else { return };
-    let (leader, own) = (owner(before, begun.ballot), acceptor_id(acceptor));
+    let leader = owner(before, begun.ballot);
+    let own = acceptor_id(acceptor);
     let what = format!("read {read}");
     at_acceptor(diagram, acceptor, &format!("confirms ballot {} for read {read}", begun.ballot.0));
     diagram.receives = Some(message("Probe", begun.ballot, &what, leader.clone(), own.clone()));

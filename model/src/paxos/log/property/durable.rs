@@ -18,6 +18,7 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
             .because(why_not_durable)
             .when(something_is_acknowledged);
     }
+
     if model.disks {
         claims
             .always("PX-S19", "no message reveals unsynced state", told_is_synced)
@@ -85,13 +86,15 @@ fn something_is_sent_and_more_is_unsynced(_: &Log, state: &State) -> bool {
 }
 
 fn why_not_durable(run: &Violation<Log>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     learned_or_decided(state).find_map(|(slot, value)| {
         let holders = |ballot: &Ballot| {
             Vec::from_iter(
                 (0..model.acceptors).filter(|at| holds(state, Acceptor(*at), slot, *ballot, value)),
             )
         };
+
         let most = state.owner.keys().map(holders).max_by_key(Vec::len).unwrap_or_default();
         (most.len() < model.phase2.into()).then_some(())?;
         let when = run.when(|it| learned_or_decided(it).any(|one| one == (slot, value)));

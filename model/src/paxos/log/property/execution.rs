@@ -12,6 +12,7 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
     if !model.executes() {
         return;
     }
+
     claims
         .always(
             "PX-S13",
@@ -35,6 +36,7 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
                 a_retry_is_answered,
             );
     }
+
     if model.snapshots {
         claims
             .always(
@@ -147,7 +149,8 @@ fn a_snapshot_holds_a_command(_: &Log, state: &State) -> bool {
 }
 
 fn why_no_prefix(run: &Violation<Log>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     let chosen = chosen_log(model, state);
     state.replicas.iter().find_map(|(replica, execution)| {
         if let Some(gap) = (0..execution.executed.0).find(|slot| !chosen.contains_key(&Slot(*slot))) {
@@ -159,15 +162,18 @@ fn why_no_prefix(run: &Violation<Log>) -> Option<String> {
                 model.phase2
             ));
         }
-        let (applied, due) =
-            (firsts(execution.object.applied.iter().copied()), commands(&chosen, execution.executed));
+
+        let applied = firsts(execution.object.applied.iter().copied());
+let due = commands(&chosen, execution.executed);
         (applied != due).then(|| {
             let is_contested = |slot: &Slot| super::chosen(model, state).filter(|it| it.0 == *slot).count() > 1;
             if let Some(slot) = (0..execution.executed.0).map(Slot).find(is_contested) {
                 let values = list(super::chosen(model, state).filter(|it| it.0 == slot).map(|it| it.1));
-                let (replica, slot) = (replica.0, slot.0);
+                let replica = replica.0;
+let slot = slot.0;
                 return format!("replica {replica} has executed slot {slot}, but now both {values} are chosen there");
             }
+
             format!(
                 "replica {} counts {} as executed, and its state contains {}, but the chosen log up to there has {}",
                 replica.0,
@@ -180,12 +186,14 @@ fn why_no_prefix(run: &Violation<Log>) -> Option<String> {
 }
 
 fn why_not_once(run: &Violation<Log>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     for (replica, execution) in &state.replicas {
         if let Err(twice) = property::uniqueness("command", &execution.object.applied) {
             return Some(format!("{twice} among the commands that took effect at replica {}", replica.0));
         }
     }
+
     let order = commands(&chosen_log(model, state), Slot(u64::MAX));
     state.calls.iter().find_map(|(operation, call)| {
         let Operation::Command(command) = operation else { return None };
@@ -199,7 +207,8 @@ fn why_not_once(run: &Violation<Log>) -> Option<String> {
 }
 
 fn why_not_exact(run: &Violation<Log>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     snapshots(state).find_map(|Snapshot { upto, object }| {
         let due = commands(&chosen_log(model, state), *upto);
         let name = format!("the snapshot of the state after {}", plural(upto.0, "slot"));
@@ -210,6 +219,7 @@ fn why_not_exact(run: &Violation<Log>) -> Option<String> {
                 named("command", due)
             ));
         }
+
         let replies = list(
             object.table.iter().map(|(command, reply)| format!("the reply {reply} to command {command}")),
         );

@@ -36,6 +36,7 @@ fn contradiction(calls: &[(Operation, &Call)]) -> Reason {
         let others = others.filter(is_command).count() as u64;
         let mut answers = call.answers.values();
         let Some(first) = answers.next() else { continue };
+
         let reason = match answers.find(|other| *other != first) {
             Some(other) => format!("{operation} returned {first} and then {other}"),
             None if *first < before => {
@@ -66,6 +67,7 @@ fn can_follow(calls: &[(Operation, &Call)], done: &Set<Operation>, count: u64) -
     if left.clone().all(|(_, call)| call.answers.is_empty()) {
         return true;
     }
+
     left.any(|(operation, call)| {
         let in_time = call.after.is_subset(done);
         let fits = call.answers.values().all(|answer| *answer == count);

@@ -42,6 +42,7 @@ fn without_quorum(model: &Log, state: &State, slot: Slot, value: Value) -> Strin
     } else {
         format!("the only votes on disk are those of {}", list(cast))
     };
+
     format!(
         "{value} counts as decided in slot {}, which takes {} acceptors' votes at one ballot, but \
          {cast}",
@@ -50,7 +51,8 @@ fn without_quorum(model: &Log, state: &State, slot: Slot, value: Value) -> Strin
 }
 
 pub(super) fn agreement(run: &Violation<Log>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     let differs =
         |one: &(Slot, Value)| decisions(model, state).any(|other| other.0 == one.0 && other != *one);
     let (slot, _) = decisions(model, state).find(differs)?;
@@ -59,14 +61,16 @@ pub(super) fn agreement(run: &Violation<Log>) -> Option<String> {
 }
 
 pub(super) fn validity(run: &Violation<Log>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     let (slot, value) = decisions(model, state)
         .find(|it| matches!(it.1, Value::Command(command) if !state.submitted.contains(&command)))?;
     Some(format!("{value} is decided in slot {}, but no client has submitted it", slot.0))
 }
 
 pub(super) fn integrity(run: &Violation<Log>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     let (slot, value) =
         learned_or_decided(state).find(|one| chosen(model, state).all(|other| other != *one))?;
     Some(without_quorum(model, state, slot, value))
@@ -86,6 +90,7 @@ pub(super) fn stability(run: &Violation<Log>) -> Option<String> {
             ));
         }
     }
+
     let changed = before.decided.iter().find(|(slot, old)| after.decided.get(slot) != Some(old));
     let lost = chosen(model, before).find(|one| chosen(model, after).all(|other| other != *one));
     let (slot, value) = lost.or(changed.map(|(slot, old)| (*slot, old.value)))?;
@@ -138,7 +143,8 @@ pub(super) fn promise_respected(run: &Violation<Log>) -> Option<String> {
 }
 
 pub(super) fn safe_at(run: &Violation<Log>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     let mut pairs = state.proposed.iter().flat_map(|it| state.owner.keys().map(move |lower| (it, *lower)));
     pairs.find_map(|((&(ballot, slot), &value), lower)| {
         let open: Vec<_> = dissenters(state, slot, lower, value).collect();

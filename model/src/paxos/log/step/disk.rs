@@ -27,9 +27,11 @@ pub(super) fn sync(state: &State, acceptor: Acceptor) -> Option<State> {
     if disk.promised == state.promised(acceptor) && disk.unsynced.is_empty() {
         return None;
     }
+
     let mut next = state.clone();
     let index = acceptor.0 as usize;
     next.promised[index] = disk.promised;
+
     let written = std::mem::take(&mut next.disks[index].unsynced);
     next.votes[index].extend(written);
     Some(next)
@@ -47,6 +49,7 @@ pub(super) fn restart(state: &State, replica: Replica) -> Option<State> {
         disk.unsynced.clear();
         disk.promised_at_restart = if voted { Ballot::NONE } else { promised };
     }
+
     if let Some(execution) = next.replicas.get_mut(&replica) {
         let durable = execution.snapshot.clone();
         execution.executed = durable.as_ref().map_or(Slot(0), |snapshot| snapshot.upto);
@@ -66,9 +69,11 @@ impl Log {
             told.promised = told.promised.max(disk.promised);
             told.votes.extend(disk.unsynced.keys());
         }
+
         if told == disk.told {
             return None;
         }
+
         let mut next = state.clone();
         next.disks[acceptor.0 as usize].told = told;
         Some(next)

@@ -24,6 +24,7 @@ impl Log {
         if !next_one {
             return None;
         }
+
         let mut next = state.clone();
         let execution = next.replicas.get_mut(&replica)?;
         execution.executed = Slot(slot.0 + 1);
@@ -55,6 +56,7 @@ pub(super) fn answer(state: &State, replica: Replica, slot: Slot) -> Option<Stat
     if slot >= execution.executed || call.answers.contains_key(&slot) {
         return None;
     }
+
     let reply = *execution.object.table.get(&command)?;
     let mut next = state.clone();
     next.calls.get_mut(&operation)?.answers.insert(slot, reply);

@@ -15,17 +15,20 @@ impl Log {
                 actions.push(Action::Prepare { ballot, owner: self.owner(ballot) });
                 continue;
             }
+
             actions.extend(state.acceptors().map(|acceptor| Action::Promise { acceptor, ballot }));
             for slot in (0..self.slots).map(Slot) {
                 self.possible_in_slot(state, ballot, slot, actions);
             }
         }
+
         for learner in (0..self.learners).map(Learner) {
             for slot in (0..self.slots).map(Slot) {
                 let learn = |value| Action::Learn { learner, slot, value };
                 actions.extend(self.values(state).map(learn));
             }
         }
+
         self.possible_on_disks(state, actions);
         for replica in state.replicas.keys() {
             self.possible_at(state, *replica, actions);
@@ -69,6 +72,7 @@ impl Log {
             actions.extend(state.replicas.keys().map(|replica| Action::Read { read, replica: *replica }));
             return;
         }
+
         for ballot in state.owner.keys() {
             // Try only the lowest allowed read index, because a higher one merely delays the answer.
             let read_index = |index| Action::ReadIndex { read, ballot: *ballot, index: Slot(index) };

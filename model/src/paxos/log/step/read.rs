@@ -15,6 +15,7 @@ impl Log {
         if state.reads.contains_key(&read) || state.promisers(ballot).count() < self.phase1 as usize {
             return None;
         }
+
         let own = state.decided.iter().filter(|(_, decision)| decision.ballot == ballot);
         let covers_own = own.into_iter().all(|(slot, _)| *slot < index);
         let covered = |acceptor: &Acceptor| reported_end(state, *acceptor, ballot) <= index;
@@ -22,6 +23,7 @@ impl Log {
         if !covers_own || !(covers_reports || self.planted == Some(Defect::P23Index)) {
             return None;
         }
+
         let mut next = state.clone();
         next.reads.insert(read, Read { ballot, index, confirmed: Default::default() });
         let call = Call { after: state.answered().collect(), ..Call::default() };
@@ -39,6 +41,7 @@ impl Log {
         if !confirmed || !executed || !state.calls.get(&operation)?.answers.is_empty() {
             return None;
         }
+
         let mut next = state.clone();
         let count = execution.object.applied.len() as u64;
         next.calls.get_mut(&operation)?.answers.insert(begun.index, count);

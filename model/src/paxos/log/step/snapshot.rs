@@ -12,11 +12,13 @@ impl Log {
         if execution.snapshot.as_ref().map_or(Slot(0), |newest| newest.upto) >= snapshot.upto {
             return None;
         }
+
         match self.planted {
             Some(Defect::P19Table) => snapshot.object.table.clear(),
             Some(Defect::P21Label) => snapshot.upto = Slot(snapshot.upto.0 - 1),
             _ => {}
         }
+
         let mut next = state.clone();
         next.snapshots.insert(snapshot.clone());
         next.replicas.get_mut(&replica)?.snapshot = Some(snapshot);
@@ -35,6 +37,7 @@ impl Log {
         if upto > covered || upto <= kept {
             return None;
         }
+
         let mut next = state.clone();
         next.replicas.get_mut(&replica)?.compacted.insert(upto, promised);
         Some(next)
@@ -48,6 +51,7 @@ impl Log {
         if !ahead {
             return None;
         }
+
         let mut next = state.clone();
         let execution = next.replicas.get_mut(&replica)?;
         execution.executed = upto;

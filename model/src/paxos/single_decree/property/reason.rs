@@ -6,24 +6,28 @@ use quorate_spec::words::{list, only, or_none};
 use quorate_spec::{Step, Violation, property};
 
 pub(super) fn agreement(run: &Violation<Paxos>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     Some(quorums(model, state, |value| format!(" {}", run.when(|it| model.chosen(it).contains(&value)))))
 }
 
 pub(super) fn validity(run: &Violation<Paxos>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     let value =
         model.learned(state).into_iter().find(|value| state.proposals().all(|it| it.1.value != *value))?;
     Some(format!("value {} is learned, but no proposer has proposed it", value.0))
 }
 
 pub(super) fn integrity(run: &Violation<Paxos>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     let value = *model.learned(state).difference(&model.chosen(state)).next()?;
     let votes = state
         .votes()
         .filter(|it| it.1.value == value)
         .map(|(by, vote)| format!("acceptor {} at ballot {}", by.0, vote.ballot.0));
+
     Some(format!(
         "value {} counts as learned, which takes {} votes at one ballot, but its only votes are by {}",
         value.0,
@@ -82,7 +86,8 @@ pub(super) fn promise_respected(run: &Violation<Paxos>) -> Option<String> {
 }
 
 pub(super) fn safe_at(run: &Violation<Paxos>) -> Option<String> {
-    let (model, state) = (run.model, run.last);
+    let model = run.model;
+    let state = run.last;
     let mut pairs = state.proposals().flat_map(|(_, it)| (0..it.ballot.0).map(move |lower| (it, lower)));
     let (proposal, lower) =
         pairs.find(|(it, lower)| dissenters(state, *lower, it.value).count() >= model.quorum.into())?;
@@ -99,6 +104,7 @@ pub(super) fn quorum_distinct(run: &Violation<Paxos>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let model = run.model;
     let Action::Propose { proposer, vote } = event else { return None };
+
     let promised: Set<u8> = before.promises(vote.ballot, *proposer).map(|(by, _)| by.0).collect();
     Some(format!(
         "proposer {} proposes at ballot {}, which takes promises from {} different acceptors, but it \

@@ -56,6 +56,7 @@ pub(super) fn votes_safe(run: &Violation<Voting>) -> Option<String> {
         let cast = votes(state)
             .filter(|it| it.1.0 == lower)
             .map(|it| format!("acceptor {} for value {}", it.0.0, it.2.0));
+
         Some(format!(
             "acceptor {} has voted for value {} at ballot {}, which is safe only if no other value can be chosen at a \
              lower ballot, but one can at ballot {lower} (votes there: {})",

@@ -91,6 +91,7 @@ impl<O> Client<O> {
         if gone == 0 {
             return;
         }
+
         self.acknowledged = acknowledged;
         self.first = None;
         if !self.rest.is_empty() {
