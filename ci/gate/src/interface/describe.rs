@@ -1,9 +1,9 @@
 //! Describes the public interface of the libraries as a set of facts, each of which users' code may rely on.
 
-use crate::index::{Index, Key, Target};
-use crate::names::Names;
-use crate::record::{AND, EXHAUSTIVE, Fact, Facts, IF, SELF};
-use crate::signature::{Printer, qualifiers, sorted};
+use super::index::{Index, Key, Target};
+use super::names::Names;
+use super::record::{AND, EXHAUSTIVE, Fact, Facts, IF, SELF};
+use super::signature::{Printer, qualifiers, sorted};
 use rustdoc_types::{
     Attribute, Enum, GenericArg, GenericArgs, Id, Impl, ItemEnum, Struct, StructKind, Trait, Type, Variant,
     VariantKind, Visibility,

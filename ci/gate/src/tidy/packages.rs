@@ -35,7 +35,8 @@ const ALLOWED: &[(&str, &str)] = &[
     ("checks/", "checks/ impl/core impl/filter impl/flat impl/machine impl/tower impl/wire model"),
     ("benches", "checks/ impl/ model"),
     ("docs", "checks/ impl/ model"),
-    ("ci", ""),
+    ("ci", "ci/gate"),
+    ("ci/gate", ""),
     ("ci/", "checks/ ci/ impl/ model"),
 ];
 
@@ -66,7 +67,7 @@ const NEVER: &[(&str, &str, &str)] = &[
     ),
     (
         "checks/tour",
-        "foca omnipaxos quorate-benches quorate-ci quorate-foreign raft timely",
+        "foca omnipaxos quorate-benches quorate-foreign quorate-gate raft timely",
         "the first build must stay small",
     ),
 ];

@@ -11,7 +11,7 @@ pub(crate) struct Fixture {
 
 /// The root of this repository.
 pub(crate) fn repository() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap()
 }
 
 /// Asserts that `result` is an error whose message contains `expected`.
@@ -19,6 +19,16 @@ pub(crate) fn repository() -> &'static Path {
 pub(crate) fn assert_fails<T>(result: anyhow::Result<T>, expected: &str) {
     let Err(error) = result else { panic!("expected an error with {expected:?}, got success") };
     assert!(format!("{error:#}").contains(expected), "expected an error with {expected:?}, got:\n{error:#}");
+}
+
+/// Runs a git command in `directory`. It must succeed.
+pub(crate) fn git(directory: &Path, arguments: &[&str]) {
+    let mut git = crate::tree::git(directory);
+    for setting in ["user.name=test", "user.email=test@example.invalid", "commit.gpgsign=false"] {
+        git.args(["-c", setting]);
+    }
+    let output = git.args(arguments).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
 }
 
 impl Fixture {

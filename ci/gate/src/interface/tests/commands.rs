@@ -1,6 +1,6 @@
 //! Tests how the commands `check` and `update` read and write the recorded interface.
 
-use crate::workspace::{RECORD, Workspace};
+use super::workspace::{RECORD, Workspace};
 use std::fs;
 
 #[track_caller]

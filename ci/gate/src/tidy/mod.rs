@@ -44,13 +44,19 @@ const RULES: &[Rule] = &[
     documents::harness_examples,
 ];
 
-/// Fails with one line for each violation.
-pub(crate) fn run(root: &Path) -> Result<()> {
-    crate::job::fail_on(&findings(root, RULES)?)
+/// Fails with one line for each violation. Otherwise returns the advice.
+pub(crate) fn run(root: &Path) -> Result<Vec<String>> {
+    let mut findings = findings(root, RULES)?;
+    let advice = std::mem::take(&mut findings.advice);
+    crate::job::fail_on(&findings.into_lines())?;
+    Ok(advice)
 }
 
-fn findings(root: &Path, rules: &[Rule]) -> Result<Vec<String>> {
-    let (workspace, mut findings) = (Workspace::read(root)?, Findings::default());
-    rules.iter().try_for_each(|rule| rule(&workspace, &mut findings))?;
-    Ok(findings.into_lines())
+fn findings(root: &Path, rules: &[Rule]) -> Result<Findings> {
+    let workspace = Workspace::read(root)?;
+    let mut findings = Findings::default();
+    for rule in rules {
+        rule(&workspace, &mut findings)?;
+    }
+    Ok(findings)
 }

@@ -5,8 +5,8 @@
 //! in the module that defines it. An item that appears in the interface without a public path, such as a sealed trait,
 //! is named `library::_::Name`.
 
-use crate::index::{Index, Key, Namespace, Target};
-use crate::record::{Fact, Facts, SELF};
+use super::index::{Index, Key, Namespace, Target};
+use super::record::{Fact, Facts, SELF};
 use rustdoc_types::ItemEnum;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,9 +1,9 @@
 //! Uses the git history, if there is one, to detect facts that were deleted from the recorded interface.
 
-use crate::record::{self, EXTENSION, Facts, HEADER};
+use super::record::{self, EXTENSION, Facts, HEADER};
+use crate::tree;
 use anyhow::{Context, Result, ensure};
 use std::path::Path;
-use std::process::Command;
 
 /// Fails if `recorded` lacks a fact that was recorded in the last release.
 pub(crate) fn ensure_nothing_dropped(directory: &Path, recorded: &Facts) -> Result<()> {
@@ -51,6 +51,6 @@ fn facts_at(directory: &Path, commit: &str) -> Result<Facts> {
 
 /// The output of git, or `None` if it is not installed or fails.
 fn git(directory: &Path, arguments: &[&str]) -> Option<String> {
-    let output = Command::new("git").current_dir(directory).args(arguments).output().ok()?;
+    let output = tree::git(directory).args(arguments).output().ok()?;
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
 }

@@ -9,7 +9,7 @@ use std::process::Command;
 #[track_caller]
 fn expect(fixture: &Fixture, rule: Rule, expected: &[&str]) {
     assert!(RULES.iter().any(|other| std::ptr::fn_addr_eq(*other, rule)), "the rule is missing from RULES");
-    let found = findings(&fixture.root, &[rule]).unwrap();
+    let found = findings(&fixture.root, &[rule]).unwrap().into_lines();
     let matches = found.len() == expected.len()
         && found.iter().zip(expected).all(|(line, start)| line.starts_with(start));
     assert!(matches, "expected {expected:#?}, got {found:#?}");
@@ -262,16 +262,20 @@ fn tests_that_never_run_or_sleep_are_found() {
 }
 
 #[test]
-fn long_files_and_pages_are_found() {
+fn long_files_and_pages_get_advice_and_fail_nothing() {
     let (short, long) = ("\n".repeat(400), "\n".repeat(401));
     let fixture = package(
         "x",
         "x",
         &[("src/a.rs", &short), ("src/b.ts", &long), ("tests/c.rs", &long), ("tests/d.rs", &long.repeat(2))],
     );
-    expect(&fixture, code::file_sizes, &["x/src/b.ts:1: has 401 lines", "x/tests/d.rs:1: has 802 lines"]);
+    expect(&fixture, code::file_sizes, &[]);
     fixture.write("docs/a.md", &"a".repeat(15_000)).write("docs/b.md", &"b".repeat(15_001));
-    expect(&fixture, documents::page_sizes, &["docs/b.md:1: has 15001 bytes"]);
+    expect(&fixture, documents::page_sizes, &[]);
+
+    let advice = findings(&fixture.root, &[code::file_sizes, documents::page_sizes]).unwrap().advice;
+    let files: Vec<_> = advice.iter().filter_map(|line| line.split(' ').nth(1)).collect();
+    assert_eq!(files, ["x/src/b.ts", "x/tests/d.rs", "docs/b.md"]);
 }
 
 #[test]
@@ -362,25 +366,22 @@ fn clippy_enforces_the_rules_that_tidy_does_not_check() {
         return;
     }
     let read = |path: &str| std::fs::read_to_string(repository().join(path)).unwrap();
-    let everywhere = ["too many lines", "`todo`", "`unsafe` block"];
+    let everywhere = ["`todo`", "`unsafe` block"];
     let in_models = ["disallowed type `std::collections::HashMap`", "disallowed type `std::time::Instant`"];
     let in_cores = [
         "disallowed method `std::thread::spawn`",
         "disallowed type `std::net::TcpStream`",
         "disallowed method `std::fs::read`",
     ];
-    let planted = format!(
-        "pub fn f(_: std::collections::HashMap<u8, u8>, _: std::net::TcpStream) {{\n{}\
-         let _ = (std::time::Instant::now(), std::thread::spawn(|| ()), std::fs::read(\"a\"));\nunsafe {{ todo!() }}\n}}",
-        "drop(1);\n".repeat(71)
-    );
+    let planted = "pub fn f(_: std::collections::HashMap<u8, u8>, _: std::net::TcpStream) {\n\
+         let _ = (std::time::Instant::now(), std::thread::spawn(|| ()), std::fs::read(\"a\"));\nunsafe { todo!() }\n}";
     let (mut fixture, directories) =
         (Fixture::new(), ["impl/server", "model", "impl/core", "impl/machine", "impl/wire"]);
     for directory in directories {
         fixture.package(directory, &directory.replace('/', "-"), "[lints]\nworkspace = true");
-        fixture.write(&format!("{directory}/src/lib.rs"), &planted);
+        fixture.write(&format!("{directory}/src/lib.rs"), planted);
     }
-    for config in ["", "model/", "impl/core/", "impl/machine/", "impl/wire/"]
+    for config in ["model/", "impl/core/", "impl/machine/", "impl/wire/"]
         .map(|directory| format!("{directory}clippy.toml"))
     {
         fixture.write(&config, &read(&config));

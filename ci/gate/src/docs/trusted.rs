@@ -291,8 +291,8 @@ const PARTS: &[Part] = &[
     Part {
         name: "Gate",
         assumption: "Each rule detects its violations.",
-        code: &["ci/src"],
-        tests: &[("ci/src/tidy/tests", "each violation, planted in a small workspace")],
+        code: &["ci/gate/src"],
+        tests: &[("ci/gate/src/tidy/tests", "each violation, planted in a small workspace")],
     },
 ];
 

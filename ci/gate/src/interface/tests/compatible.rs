@@ -1,6 +1,6 @@
 //! Compatible changes that the interface check must accept.
 
-use crate::workspace::{Case, Workspace};
+use super::workspace::{Case, Workspace};
 
 #[test]
 fn renames_with_aliases_equivalent_signatures_and_additions_are_accepted() {

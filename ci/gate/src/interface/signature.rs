@@ -3,9 +3,9 @@
 //! Types are printed by their [`Names`], with aliases expanded and defaults filled in. Generic parameters are numbered,
 //! all bounds move to one sorted `where` clause, and the names of arguments are left out.
 
-use crate::index::{Index, Key, Target};
-use crate::names::Names;
-use crate::record::AND;
+use super::index::{Index, Key, Target};
+use super::names::Names;
+use super::record::AND;
 use rustdoc_types::{
     Abi, AssocItemConstraint, AssocItemConstraintKind, DynTrait, FunctionHeader, FunctionSignature,
     GenericArg, GenericArgs, GenericBound, GenericParamDef, GenericParamDefKind, Generics, ItemEnum, Path,

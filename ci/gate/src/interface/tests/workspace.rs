@@ -1,8 +1,10 @@
 //! A temporary workspace of small libraries, on which tests run the interface checker.
 
+use crate::interface::{Action, perform};
+use cargo_metadata::MetadataCommand;
+use clap::ValueEnum;
 use std::fs;
 use std::path::PathBuf;
-use std::process::Command;
 use tempfile::TempDir;
 
 /// The name of a module, its source in the release, and its source afterwards.
@@ -64,25 +66,19 @@ impl Workspace {
         fs::write(file, contents).unwrap();
     }
 
-    /// The standard output of the program if it succeeds, and its standard error if it fails.
+    /// The checker's summary if it succeeds, and its error message if it fails.
     pub(crate) fn run(&self, action: &str) -> Result<String, String> {
-        let mut program = Command::new(env!("CARGO_BIN_EXE_quorate-interface"));
-        self.output(program.arg(action).env("CARGO_TARGET_DIR", self.path("target")))
+        let metadata = MetadataCommand::new()
+            .current_dir(self.0.path())
+            .env("CARGO_TARGET_DIR", self.path("target"))
+            .no_deps()
+            .exec()
+            .unwrap();
+        perform(Action::from_str(action, false)?, &metadata, None)
+            .map_err(|error| format!("error: {error:#}\n"))
     }
 
     pub(crate) fn git(&self, arguments: &[&str]) {
-        let settings = ["user.name=test", "user.email=test@example.invalid", "commit.gpgsign=false"];
-        let mut git = Command::new("git");
-        self.output(git.args(settings.iter().flat_map(|setting| ["-c", setting])).args(arguments)).unwrap();
-    }
-
-    fn output(&self, command: &mut Command) -> Result<String, String> {
-        // Git sets these variables when a hook runs the tests. They would point git at the real repository.
-        for variable in ["GIT_DIR", "GIT_INDEX_FILE", "GIT_WORK_TREE"] {
-            command.env_remove(variable);
-        }
-        let output = command.current_dir(self.0.path()).output().unwrap();
-        let text = |bytes| String::from_utf8(bytes).unwrap();
-        if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
+        crate::fixture::git(self.0.path(), arguments);
     }
 }

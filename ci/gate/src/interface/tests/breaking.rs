@@ -1,7 +1,7 @@
 //! Breaking changes that the interface check must reject. Each case changes one thing, in a module of its
 //! own.
 
-use crate::workspace::{Case, Workspace};
+use super::workspace::{Case, Workspace};
 use std::sync::LazyLock;
 
 const LOWER: &str = "pub struct S; pub trait T {} pub mod m { pub fn f() {} }";

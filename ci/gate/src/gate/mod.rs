@@ -27,7 +27,7 @@ pub(crate) const FAST: Plan = &[
     // The build embeds the explorer's page, so nothing may compile while `explorer-build` rewrites it.
     &[&[
         Step::shell("format", "cargo fmt --all -- --check -l"),
-        Step::new("tidy", |job| tidy::run(job.root)),
+        Step::new("tidy", |job| tidy::run(job.root).map(|advice| job.notes = advice)),
         Step::new("explorer-build", explorer::build),
     ]],
     &[

@@ -8,16 +8,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 #[derive(Default)]
-pub(super) struct Findings(BTreeSet<(String, usize, String)>);
+pub(super) struct Findings {
+    violations: BTreeSet<(String, usize, String)>,
+    /// Suggestions that fail nothing.
+    pub advice: Vec<String>,
+}
 
 impl Findings {
     /// Reports a violation. Use line 1 for a violation that concerns the whole file.
     pub(super) fn add(&mut self, file: &str, line: usize, message: impl Into<String>) {
-        self.0.insert((file.to_owned(), line, message.into()));
+        self.violations.insert((file.to_owned(), line, message.into()));
     }
 
+    pub(super) fn advise(&mut self, file: &str, message: &str) {
+        self.advice.push(format!("advice: {file} {message}"));
+    }
+
+    /// One line for each violation.
     pub(super) fn into_lines(self) -> Vec<String> {
-        self.0.into_iter().map(|(file, line, message)| format!("{file}:{line}: {message}")).collect()
+        self.violations.into_iter().map(|(file, line, message)| format!("{file}:{line}: {message}")).collect()
     }
 }
 

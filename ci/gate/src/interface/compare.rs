@@ -1,6 +1,6 @@
 //! Compares the recorded public interface with the current one. Each is a set of facts about public items.
 
-use crate::record::{AND, EXHAUSTIVE, Fact, Facts, IF, SELF};
+use super::record::{AND, EXHAUSTIVE, Fact, Facts, IF, SELF};
 use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 

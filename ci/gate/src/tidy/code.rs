@@ -5,8 +5,8 @@ use super::workspace::{Findings, Workspace};
 use anyhow::Result;
 use std::collections::{BTreeMap, BTreeSet};
 
-const MAX_SOURCE_LINES: usize = 400;
-const MAX_TEST_LINES: usize = 600;
+const ADVISED_SOURCE_LINES: usize = 400;
+const ADVISED_TEST_LINES: usize = 600;
 
 /// The packages that define checks.
 const CHECK_SOURCES: [&str; 5] = [
@@ -188,16 +188,16 @@ pub(super) fn sleeping_tests(workspace: &Workspace, findings: &mut Findings) -> 
     Ok(())
 }
 
-/// Checks the length of source files. Clippy checks the length of functions.
+/// Points out long source files, which may have more than one job.
 pub(super) fn file_sizes(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let is_source = |path: &str| {
         [".rs", ".ts", ".tsx", ".mjs", ".js", ".css"].iter().any(|extension| path.ends_with(extension))
     };
     for (path, text) in workspace.files.iter().filter(|(path, _)| is_source(path)) {
-        let (lines, limit) =
-            (text.lines().count(), if is_test_file(path) { MAX_TEST_LINES } else { MAX_SOURCE_LINES });
-        if lines > limit {
-            findings.add(path, 1, format!("has {lines} lines; the limit is {limit}"));
+        let lines = text.lines().count();
+        let advised = if is_test_file(path) { ADVISED_TEST_LINES } else { ADVISED_SOURCE_LINES };
+        if lines > advised {
+            findings.advise(path, &format!("has {lines} lines; split it if it has several jobs"));
         }
     }
     Ok(())

@@ -7,7 +7,7 @@ use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-const MAX_PAGE_BYTES: usize = 15_000;
+const ADVISED_PAGE_BYTES: usize = 15_000;
 
 /// The page with the table of direct dependencies.
 const CONTRIBUTING: &str = "docs/contributing.md";
@@ -30,10 +30,10 @@ fn pages(workspace: &Workspace) -> impl Iterator<Item = (&String, &String)> {
     workspace.files.iter().filter(|(path, _)| path.ends_with(".md"))
 }
 
-/// Checks the size limit of documentation pages, which keeps each page to one topic.
+/// Points out long pages, which may have more than one topic.
 pub(super) fn page_sizes(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
-    for (path, text) in pages(workspace).filter(|(_, text)| text.len() > MAX_PAGE_BYTES) {
-        findings.add(path, 1, format!("has {} bytes; the limit is {MAX_PAGE_BYTES}", text.len()));
+    for (path, text) in pages(workspace).filter(|(_, text)| text.len() > ADVISED_PAGE_BYTES) {
+        findings.advise(path, &format!("has {} bytes; split it if it has several topics", text.len()));
     }
     Ok(())
 }

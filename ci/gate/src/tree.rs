@@ -18,9 +18,20 @@ pub(crate) fn read(root: &Path) -> Result<Files> {
     Ok(paths.into_iter().filter_map(read).collect())
 }
 
+/// A git command for the repository that contains `directory`.
+pub(crate) fn git(directory: &Path) -> Command {
+    let mut git = Command::new("git");
+    git.current_dir(directory);
+    // Git sets these variables for its hooks. They would override the directory.
+    for variable in ["GIT_DIR", "GIT_INDEX_FILE", "GIT_WORK_TREE"] {
+        git.env_remove(variable);
+    }
+    git
+}
+
 fn listed_by_git(root: &Path) -> Result<Vec<String>> {
     let arguments = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"];
-    let output = Command::new("git").args(arguments).current_dir(root).output().context("cannot run git")?;
+    let output = git(root).args(arguments).output().context("cannot run git")?;
     ensure!(output.status.success(), "git ls-files: {}", String::from_utf8_lossy(&output.stderr));
     Ok(String::from_utf8(output.stdout)?.split_terminator('\0').map(String::from).collect())
 }

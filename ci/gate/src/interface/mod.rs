@@ -1,0 +1,116 @@
+//! Detects breaking changes, by comparing the public interface of a workspace's libraries with the recorded
+//! interface of earlier releases.
+//!
+//! ```text
+//! rustdoc ─► index ─► names ─► describe ─► facts today ─┐
+//!                       ▲                               ├─► compare
+//! released/*.txt ───────┴────────────► recorded facts ──┘
+//! ```
+//!
+//! An interface is a set of facts. The record only grows: `check` fails if a recorded fact no longer
+//! holds or a new one is not recorded, and `update` adds facts but never drops one. A type keeps the name under which it
+//! was first recorded, so renaming or moving it changes no fact as long as the old path still leads to it.
+//!
+//! The comparison does not see behaviour, the values of constants, the rules of a macro, the auto traits of a returned
+//! `impl Trait`, items behind a feature that is off by default, or the version of a dependency whose types appear in a
+//! signature. It errs on the strict side for a relaxed bound, a new defaulted parameter, a type that is replaced by a type
+//! alias, and a re-exported module that is replaced by a copy.
+
+mod compare;
+mod describe;
+mod history;
+mod index;
+mod names;
+mod record;
+mod rustdoc;
+mod signature;
+#[cfg(test)]
+mod tests;
+
+use anyhow::{Result, bail, ensure};
+use cargo_metadata::{Metadata, MetadataCommand};
+use clap::{Parser, ValueEnum};
+use compare::Comparison;
+use record::Facts;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+/// Compares the public interface of the libraries with the record of what has been released.
+#[derive(Parser)]
+#[command(name = "quorate-interface")]
+struct Arguments {
+    action: Action,
+    /// A directory within the workspace.
+    #[arg(long, default_value = ".")]
+    workspace: PathBuf,
+    /// The directory of the record [default: ci/interface/released in the workspace].
+    #[arg(long)]
+    record: Option<PathBuf>,
+}
+
+#[derive(Clone, Copy, PartialEq, ValueEnum)]
+enum Action {
+    /// Fails on a breaking change, and on an addition that is not recorded. Writes nothing to the record.
+    Check,
+    /// Records additions. Fails on a breaking change, and then writes nothing.
+    Update,
+}
+
+/// Runs the program `quorate-interface`.
+pub fn main() -> ExitCode {
+    match run(Arguments::parse()) {
+        Ok(summary) => {
+            crate::job::print(&summary);
+            ExitCode::SUCCESS
+        }
+        Err(error) => {
+            eprintln!("error: {error:#}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn run(Arguments { action, workspace, record }: Arguments) -> Result<String> {
+    let metadata = MetadataCommand::new().current_dir(workspace).no_deps().exec()?;
+    perform(action, &metadata, record)
+}
+
+/// Compares the workspace with the record, and returns a line that sums up the result.
+fn perform(action: Action, metadata: &Metadata, record: Option<PathBuf>) -> Result<String> {
+    let directory = record.unwrap_or_else(|| metadata.workspace_root.join("ci/interface/released").into());
+    let recorded = record::read(&directory)?;
+    history::ensure_nothing_dropped(&directory, &recorded)?;
+    let is_first = recorded.is_empty();
+    ensure!(
+        !is_first || action == Action::Update,
+        "{} holds no record; `update` creates one",
+        directory.display()
+    );
+
+    let index = index::Index::new(rustdoc::document(metadata, &record::exempt(&directory)?)?);
+    let current = describe::interface(&index, &names::Names::new(&index, &recorded));
+    let current = names::undo_private_renames(&recorded, current);
+    let comparison = Comparison::new(&recorded, &current);
+    comparison.ensure_compatible()?;
+    if !is_first {
+        comparison.ensure_new_types_can_grow()?;
+    }
+    conclude(action, &directory, &recorded, &comparison.added)
+}
+
+fn conclude(action: Action, directory: &Path, recorded: &Facts, added: &Facts) -> Result<String> {
+    match action {
+        Action::Check if added.is_empty() => {
+            Ok(format!("the interface matches its {} recorded facts", recorded.len()))
+        }
+        Action::Check => bail!(
+            "these additions are not recorded:\n{}\
+             Make them private, or run `cargo run -p quorate-interface -- update` and commit the result.",
+            record::print(added)
+        ),
+        Action::Update => {
+            record::write(directory, &(recorded | added))?;
+            Ok(format!("recorded {} new facts in {}", added.len(), directory.display()))
+        }
+    }
+}

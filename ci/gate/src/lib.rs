@@ -1,0 +1,80 @@
+//! The CI gate of this repository: the checks that a change must pass.
+//!
+//! | module | job |
+//! |---|---|
+//! | `gate` | the steps of `fast` and `deep`, and their scheduling |
+//! | `tidy` | the design rules that clippy cannot express |
+//! | `results` | the pinned verdicts and state counts of the full tier |
+//! | `mutants` | defects patched into a copy of the core, each of which a search must detect |
+//! | `generated` | a random sample of generated mutants, which the tests of the core must detect |
+//! | `coverage` | the lines and branches of the core that checks and tests execute |
+//! | [`interface`] | the comparison of the public interface with the released one |
+//! | `docs` | the generated parts of the manual |
+
+mod cli;
+mod coverage;
+mod docs;
+#[cfg(test)]
+mod fixture;
+mod gate;
+mod generated;
+pub mod interface;
+mod job;
+mod mutants;
+mod results;
+mod tidy;
+mod tree;
+
+use anyhow::Result;
+use clap::Parser;
+use cli::Command;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+/// Runs the program `quorate-ci`.
+pub fn main() -> ExitCode {
+    match run(&root(), Command::parse()) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("{error:#}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+/// The checkout that contains the current directory, or else the one in which this program was built.
+fn root() -> PathBuf {
+    let current = std::env::current_dir().unwrap_or_default();
+    let built_in = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let mut candidates = current.ancestors().chain(built_in.ancestors());
+    candidates.find(|directory| directory.join(".ci/run").exists()).unwrap_or(&current).to_owned()
+}
+
+fn run(root: &Path, command: Command) -> Result<()> {
+    match command {
+        Command::Fast { only } => gate::run(root, gate::FAST, &only),
+        Command::Deep { only } => gate::run(root, gate::DEEP, &only),
+        Command::BenchSmoke => gate::run(root, gate::DEEP, &["bench-smoke".to_owned()]),
+        Command::Tidy => {
+            for advice in tidy::run(root)? {
+                job::print(&advice);
+            }
+            job::print("tidy: no findings");
+            Ok(())
+        }
+        Command::Mutants(options) if options.list => mutants::list(root, &options.ids),
+        Command::Mutants(options) if options.refresh => mutants::refresh(root),
+        Command::Mutants(options) => mutants::run(root, &options.ids, options.trace, options.write),
+        Command::Claims { checks, write } => mutants::claims::run(root, &checks, write),
+        Command::Pin { results } => results::pin(root, &results),
+        Command::Performance { measure, http } => {
+            let page = if http { docs::performance::HTTP } else { docs::performance::MAIN };
+            docs::performance::write(root, &page, measure)
+        }
+        Command::Coverage { quick, resume } => coverage::write(root, quick, resume),
+        Command::GeneratedMutants(options) => {
+            generated::run(root, options.seed, options.viable, options.only.as_deref())
+        }
+        Command::Trusted => docs::trusted::write(root),
+    }
+}
