@@ -14,6 +14,7 @@ mod threads;
 use criterion::{BenchmarkId, Criterion};
 use quorate_benches::clock::{self, lap, race};
 use quorate_benches::picks::{self, HOSTS, PICKS, POLICIES, ask, balancer, name, picking, send};
+use quorate_benches::rounding::rounded;
 use quorate_core::balance::{
     Change, HostId, Outcome, Policy,
     health::{self, Health, INSTANCE, Incarnation, Probe, Status},
@@ -118,7 +119,7 @@ fn summary() {
     );
     println!(
         "| publishing one health change, two choices | {} |",
-        HOSTS.map(|hosts| format!("{:.0}", publish_cost(hosts))).join(" | ")
+        HOSTS.map(|hosts| format!("{:.0}", rounded(publish_cost(hosts)))).join(" | ")
     );
     let widest = race(PICKS, vec![picking(Policy::LeastRequests, Policy::EXACT as u64, name)])[0];
     println!(

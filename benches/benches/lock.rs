@@ -8,6 +8,7 @@ mod frontend;
 mod overview;
 
 use criterion::{BenchmarkId, Criterion};
+use quorate_benches::rounding::rounded;
 use quorate_benches::{applied::Applied, clock::timed, trio::Trio};
 use quorate_core::lock::{
     Caller, Command, Create, Demand, Entry, Grant, Lifetime, LockReply, LockRequest, Operation, Operations,
@@ -191,18 +192,19 @@ fn summary() {
         let chunks: Vec<_> = (0..Tree::chunks(&view)).map(|at| Tree::chunk(&view, at)).collect();
         let (restored, restore) = timed(|| Tree::restore(&chunks));
         assert_eq!(restored.as_ref(), Some(&view));
+        let [create, set, list] = [create, set, list].map(rounded);
         println!(
             "| {nodes} | {create:.0} ns | {set:.0} ns | {list:.0} ns | {snapshot:.0?} | {slowest:.0?} | {restore:.0?} | {} B |",
             (bytes - own as i64) / nodes as i64
         );
     }
     println!("\n| acquire and release | |\n|--|--:|");
-    println!("| uncontended, one state machine | {:.0} ns |", cycle_cost(1, 200_000));
-    println!("| 8 sessions contending, one state machine | {:.0} ns |", cycle_cost(8, 200_000));
+    println!("| uncontended, one state machine | {:.0} ns |", rounded(cycle_cost(1, 200_000)));
+    println!("| 8 sessions contending, one state machine | {:.0} ns |", rounded(cycle_cost(8, 200_000)));
     for clients in [1, 64, 256] {
-        let rate = through_servers(clients, 200_000);
+        let rate = rounded(through_servers(clients, 200_000));
         println!(
-            "| {clients} clients with a lock each, three servers in one thread | {rate:.0} per second |"
+            "| clients with a lock each: {clients}, three servers in one thread | {rate:.0} per second |"
         );
     }
     frontend::summary(10_000);

@@ -5,4 +5,5 @@ pub mod applied;
 pub mod clock;
 pub mod ours;
 pub mod picks;
+pub mod rounding;
 pub mod trio;

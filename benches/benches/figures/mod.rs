@@ -6,6 +6,7 @@ use crate::shared;
 use quorate_benches::applied::{Applied, Weighing};
 use quorate_benches::clock::{now, timed};
 use quorate_benches::ours::Ours;
+use quorate_benches::rounding::rounded;
 use quorate_benches::trio::{Trio, decide};
 use quorate_core::batch::Batch;
 use std::time::Duration;
@@ -43,8 +44,7 @@ impl Effort {
 pub(crate) fn measure(effort: &Effort) -> Vec<Figure> {
     let mut figures = Vec::new();
     let mut record = |what: String, value: f64, unit| {
-        let value = (value * 1000.0).round() / 1000.0;
-        figures.push(Figure { what, value, unit });
+        figures.push(Figure { what, value: rounded(value), unit });
     };
     for load in [100_000, 500_000] {
         let times = latency(effort, load);

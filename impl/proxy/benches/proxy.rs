@@ -152,8 +152,10 @@ fn main() {
     );
     println!("|---|--:|--:|--:|--:|--:|");
     for (which, (name, own)) in PROXIES.iter().zip(medians).enumerate() {
+        let [rate, p99_ms, cpu_us] = own;
+        let rounded = [(rate / 100.0).round() * 100.0, p99_ms, cpu_us];
         let cells =
-            [0, 1, 2].map(|at| format!("{:.*} ({:.2}×)", at.min(1), own[at], own[at] / medians[1][at]));
+            [0, 1, 2].map(|at| format!("{:.*} ({:.2}×)", at.min(1), rounded[at], own[at] / medians[1][at]));
         let (kill, hang) =
             (errors(folder, which, "KILL", seconds), errors(folder, which, "STOP", hang_seconds));
         println!("| {name} | {} | {kill} | {hang} |", cells.join(" | "));

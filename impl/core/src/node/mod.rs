@@ -1,6 +1,6 @@
 //! One server of a cluster, as one [`Machine`]: Paxos, the session front end, session expiry, the reaper and the catalog's agent, on one log.
 //!
-//! The program around a [`Node`] owns sockets, files and clocks, and makes no protocol decision.
+//! The program around a [`Node`] owns sockets, files and clocks, authenticates clients, and validates their requests.
 //!
 //! ```text
 //!  client ── Call ──► front end ──► proposer ── Forward ──► leader ──► Paxos

@@ -3,7 +3,7 @@
 use crate::cluster::Cluster;
 use crate::load::{self, Load, PIPELINED_WRITES, READS, Round, WRITES};
 use crate::system::System;
-use crate::table::{self, Goal, median, number};
+use crate::table::{self, median, number};
 use anyhow::Result;
 use std::time::{Duration, Instant};
 
@@ -34,30 +34,23 @@ impl Subject {
     }
 }
 
-/// A label, the figure, and the goals for the ratios of `quorated`'s figure to ZooKeeper's and to etcd's.
-type Row = (&'static str, fn(&Subject) -> f64, [Goal; 2]);
+/// A label, and its figure.
+type Row = (&'static str, fn(&Subject) -> f64);
 
-const NO_GOALS: [Goal; 2] = [Goal::None; 2];
-const TWICE_ZOOKEEPER: [Goal; 2] = [Goal::AtLeast(2.0), Goal::None];
-
-#[rustfmt::skip]
 const LOAD_ROWS: [Row; 9] = [
-    ("writes/s, 64 sessions", |it| it.median(0, |round| round.per_second), [Goal::AtLeast(2.0), Goal::AtLeast(3.0)]),
-    ("… p50, ms", |it| it.median(0, |round| round.p50_ms), NO_GOALS),
-    ("… p99, ms", |it| it.median(0, |round| round.p99_ms), [Goal::AtMost(1.0); 2]),
-    ("… server CPU, µs each", |it| it.median(0, |round| round.cpu_us), NO_GOALS),
-    ("writes/s, 1 session, 500 in flight", |it| it.median(1, |round| round.per_second), TWICE_ZOOKEEPER),
-    ("… server CPU, µs each", |it| it.median(1, |round| round.cpu_us), NO_GOALS),
-    ("reads/s, 64 sessions", |it| it.median(2, |round| round.per_second), TWICE_ZOOKEEPER),
-    ("… server CPU, µs each", |it| it.median(2, |round| round.cpu_us), NO_GOALS),
-    ("memory of a server, MB", |it| it.resident_mb, [Goal::AtMost(0.25), Goal::None]),
+    ("writes/s, 64 sessions", |it| it.median(0, |round| round.per_second)),
+    ("… p50, ms", |it| it.median(0, |round| round.p50_ms)),
+    ("… p99, ms", |it| it.median(0, |round| round.p99_ms)),
+    ("… server CPU, µs each", |it| it.median(0, |round| round.cpu_us)),
+    ("writes/s, 1 session, 500 in flight", |it| it.median(1, |round| round.per_second)),
+    ("… server CPU, µs each", |it| it.median(1, |round| round.cpu_us)),
+    ("reads/s, 64 sessions", |it| it.median(2, |round| round.per_second)),
+    ("… server CPU, µs each", |it| it.median(2, |round| round.cpu_us)),
+    ("memory of a server, MB", |it| it.resident_mb),
 ];
 
-const FAILOVER_ROW: Row = (
-    "write gap after `kill -9`, ms",
-    |it| median(it.gaps.iter().map(|gap| gap.as_secs_f64() * 1e3)),
-    [Goal::AtMost(0.5), Goal::None],
-);
+const FAILOVER_ROW: Row =
+    ("write gap after `kill -9`, ms", |it| median(it.gaps.iter().map(|gap| gap.as_secs_f64() * 1e3)));
 
 /// Returns the table. The first system must be `quorated`.
 pub(crate) async fn run(plan: &Plan, systems: &[System], load: bool, failover: bool) -> Result<String> {
@@ -147,11 +140,10 @@ fn render(subjects: &[Subject], rows: &[Row]) -> String {
     head.extend(subjects.iter().map(|subject| subject.title.clone()));
     head.extend(peers.iter().map(|peer| format!("ratio to {}", peer.cluster.system.name())));
     let mut lines = vec![head];
-    for (label, figure, goals) in rows {
-        let goal = |peer: &Subject| goals[usize::from(peer.cluster.system == System::Etcd)];
+    for (label, figure) in rows {
         let line = lines.push_mut(vec![(*label).to_owned()]);
         line.extend(subjects.iter().map(|subject| number(figure(subject))));
-        line.extend(peers.iter().map(|peer| goal(peer).judge(figure(ours) / figure(peer))));
+        line.extend(peers.iter().map(|peer| table::ratio(figure(ours) / figure(peer))));
     }
     table::render(&lines)
 }

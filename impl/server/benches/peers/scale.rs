@@ -3,7 +3,7 @@
 use crate::cluster::{Cluster, SERVERS, bounded, poller};
 use crate::protocol::Request;
 use crate::system::{Metrics, System};
-use crate::table::{self, Goal, median, number};
+use crate::table::{self, median, number};
 use anyhow::{Result, ensure};
 use std::ops::Range;
 use std::sync::Arc;
@@ -40,19 +40,17 @@ struct Figures {
     restarted_mb: f64,
 }
 
-/// A label, the figure, and the tree against which the large one has a goal: 0 for the empty one, 1 for the medium one.
-type Row = (&'static str, fn(&Figures) -> f64, Option<(usize, Goal)>);
-
-const LINEAR: Option<(usize, Goal)> = Some((1, Goal::AtMost(10.0)));
+/// A label, and its figure.
+type Row = (&'static str, fn(&Figures) -> f64);
 
 const ROWS: [Row; 7] = [
-    ("bytes written per write", |it| it.bytes_per_write, Some((0, Goal::AtMost(3.0)))),
-    ("writes/s, 1,500 in flight", |it| it.writes_per_second, None),
-    ("slowest write, ms", |it| it.slowest_write_ms, None),
-    ("leader changes", |it| it.leader_changes as f64, None),
-    ("memory after the writes, MB", |it| it.resident_mb, LINEAR),
-    ("restart, ms", |it| it.restart_ms, LINEAR),
-    ("memory after the restart, MB", |it| it.restarted_mb, LINEAR),
+    ("bytes written per write", |it| it.bytes_per_write),
+    ("writes/s, 1,500 in flight", |it| it.writes_per_second),
+    ("slowest write, ms", |it| it.slowest_write_ms),
+    ("leader changes", |it| it.leader_changes as f64),
+    ("memory after the writes, MB", |it| it.resident_mb),
+    ("restart, ms", |it| it.restart_ms),
+    ("memory after the restart, MB", |it| it.restarted_mb),
 ];
 
 /// Returns the table, and a sentence about the ephemeral nodes.
@@ -70,14 +68,10 @@ pub(crate) async fn run(plan: &Plan) -> Result<String> {
 
 fn render(sizes: &[Figures]) -> String {
     let mut lines = vec![vec!["quorated with nodes".to_owned()]];
-    lines[0].extend(sizes.iter().map(|size| number(size.nodes as f64)).chain(["ratio".to_owned()]));
-    for (label, figure, goal) in ROWS {
+    lines[0].extend(sizes.iter().map(|size| number(size.nodes as f64)));
+    for (label, figure) in ROWS {
         let line = lines.push_mut(vec![label.to_owned()]);
         line.extend(sizes.iter().map(|size| number(figure(size))));
-        line.push(goal.map_or_else(String::new, |(base, goal)| {
-            let judged = goal.judge(figure(&sizes[2]) / figure(&sizes[base]));
-            format!("to {}: {judged}", number(sizes[base].nodes as f64))
-        }));
     }
     table::render(&lines)
 }

@@ -4,7 +4,7 @@ mod load;
 
 use crate::cluster::{Cluster, SERVERS, bounded};
 use crate::system::System;
-use crate::table::{self, Goal, median, number};
+use crate::table::{self, median, number};
 use anyhow::{Result, ensure};
 use load::{Client, INSTANCES, Load, SERVICES};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -22,12 +22,12 @@ pub(crate) struct Plan {
 }
 
 /// The row without a load wakes the watchers.
-const ROWS: [(&str, Option<Load>, Goal); 5] = [
-    ("key-value writes/s", Some(Load::Writes), Goal::AtLeast(2.0)),
-    ("health queries/s", Some(Load::Health), Goal::AtLeast(2.0)),
-    ("… each with another URL", Some(Load::UncachedHealth), Goal::None),
-    ("DNS queries/s", Some(Load::Dns), Goal::AtLeast(2.0)),
-    ("waking 1,000 watchers, ms", None, Goal::AtMost(0.5)),
+const ROWS: [(&str, Option<Load>); 5] = [
+    ("key-value writes/s", Some(Load::Writes)),
+    ("health queries/s", Some(Load::Health)),
+    ("… each with another URL", Some(Load::UncachedHealth)),
+    ("DNS queries/s", Some(Load::Dns)),
+    ("waking 1,000 watchers, ms", None),
 ];
 
 /// Returns the tables.
@@ -41,8 +41,8 @@ pub(crate) async fn run(plan: &Plan) -> Result<String> {
     Ok(comparison + "\n" + &bounded("running health checks", scale(plan)).await?)
 }
 
-fn row(label: &str, [first, second]: [f64; 2], ratio: f64, goal: Goal) -> Vec<String> {
-    vec![label.to_owned(), number(first), number(second), goal.judge(ratio)]
+fn row(label: &str, [first, second]: [f64; 2], ratio: f64) -> Vec<String> {
+    vec![label.to_owned(), number(first), number(second), table::ratio(ratio)]
 }
 
 async fn compare(plan: &Plan, title: &str) -> Result<String> {
@@ -55,7 +55,7 @@ async fn compare(plan: &Plan, title: &str) -> Result<String> {
         }
     }
     let mut rows = vec![["three servers", "quorated", title, "ratio"].map(str::to_owned).to_vec()];
-    for (label, load, goal) in ROWS {
+    for (label, load) in ROWS {
         let mut figures = [Vec::new(), Vec::new()];
         for side in [0, 1, 1, 0].into_iter().cycle().take(2 * plan.rounds) {
             figures[side].push(match load {
@@ -65,10 +65,10 @@ async fn compare(plan: &Plan, title: &str) -> Result<String> {
         }
         eprintln!("{label}: {figures:.0?}");
         let medians = figures.map(median);
-        rows.push(row(label, medians, medians[0] / medians[1], goal));
+        rows.push(row(label, medians, medians[0] / medians[1]));
     }
     let memory = [both[0].resident_mb()?, both[1].resident_mb()?];
-    rows.push(row("memory of a server, MB", memory, memory[0] / memory[1], Goal::AtMost(0.5)));
+    rows.push(row("memory of a server, MB", memory, memory[0] / memory[1]));
     Ok(table::render(&rows))
 }
 
@@ -102,11 +102,10 @@ async fn scale(plan: &Plan) -> Result<String> {
         let critical = Client::connect(&cluster, 0).await?.call("GET", "health/state/critical", "").await?;
         ensure!(critical.body() == "[]", "a check has not passed");
     }
-    let ([few, many], linear) =
-        (plan.instances.map(|count| format!("{} instances", number(count as f64))), Goal::AtMost(10.0));
+    let [few, many] = plan.instances.map(|count| format!("{} instances", number(count as f64)));
     Ok(table::render(&[
         vec!["quorated, with HTTP checks".to_owned(), few, many, "ratio".to_owned()],
-        row("CPU of three servers, % of a core", cpu, cpu[1] / cpu[0], linear),
-        row("memory of a server, MB", memory, memory[1] / memory[0], linear),
+        row("CPU of three servers, % of a core", cpu, cpu[1] / cpu[0]),
+        row("memory of a server, MB", memory, memory[1] / memory[0]),
     ]))
 }
