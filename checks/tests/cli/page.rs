@@ -6,12 +6,7 @@ use std::{path::Path, process::Command};
 fn the_page_and_the_terminal_read_random_traces_of_other_tools_alike() {
     let explorer = Path::new(env!("CARGO_MANIFEST_DIR")).join("explorer");
     if Command::new("node").arg("--version").output().is_err() || !explorer.join("node_modules").exists() {
-        let missing = "no node, or no `npm ci --prefix checks/explorer`";
-        assert!(
-            std::env::var_os("QUORATE_REQUIRE_ALL").is_none(),
-            "{missing}, and QUORATE_REQUIRE_ALL is set"
-        );
-        println!("skipped: {missing}");
+        quorate_skip::skip("node or `npm ci --prefix checks/explorer`");
         return;
     }
     let mut node = Command::new("node");

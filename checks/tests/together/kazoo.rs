@@ -44,9 +44,7 @@ impl Python {
             import.is_ok_and(|status| status.success())
         };
         let Some(python) = ["python3", "/usr/bin/python3"].into_iter().find(has_kazoo) else {
-            let is_needed = std::env::var_os("QUORATE_REQUIRE_ALL").is_some();
-            assert!(!is_needed, "no Kazoo for Python, and QUORATE_REQUIRE_ALL is set");
-            println!("skipped: no Kazoo for Python (apt-get install python3-kazoo)");
+            quorate_skip::skip("python3-kazoo");
             return None;
         };
         let mut process = Command::new(python)

@@ -39,11 +39,7 @@ fn dom(browser: &Path, profile: &Path, url: &str) -> String {
 #[test]
 fn an_exported_page_shows_the_violated_property_the_step_and_the_responsible_actor() {
     let Some(browser) = browser() else {
-        assert!(
-            std::env::var_os("QUORATE_REQUIRE_ALL").is_none(),
-            "no browser, and QUORATE_REQUIRE_ALL is set"
-        );
-        println!("skipped: no chromium on this machine");
+        quorate_skip::skip("chromium");
         return;
     };
     let (registry, folder) = (registry(), tempfile::tempdir().unwrap());

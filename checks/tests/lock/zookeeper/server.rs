@@ -30,12 +30,7 @@ impl Server {
     pub(crate) fn start() -> Option<Server> {
         let has_java = Command::new("java").arg("-version").stderr(Stdio::null()).status().is_ok();
         if !has_java || !Path::new(JAR).exists() {
-            let missing = if has_java { JAR } else { "java" };
-            assert!(
-                std::env::var_os("QUORATE_REQUIRE_ALL").is_none(),
-                "no {missing}, and QUORATE_REQUIRE_ALL is set"
-            );
-            println!("skipped: no {missing} (apt-get install zookeeper)");
+            quorate_skip::skip(if has_java { "zookeeper" } else { "java" });
             return None;
         }
         let folder = tempfile::tempdir().expect("expected a temporary folder");

@@ -18,9 +18,12 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/core", "impl/flat impl/machine"),
     ("impl/proxy", "impl/tower"),
     ("impl/server", "impl/"),
+    ("impl/server-fixtures", "impl/wire"),
+    ("impl/server-tests", "impl/"),
     ("impl/", "impl/core impl/flat impl/machine"),
     ("model", "checks/spec impl/flat"),
     ("checks/allocator", ""),
+    ("checks/skip", ""),
     ("checks/spec", ""),
     ("checks/loom", "impl/flat impl/machine"),
     ("checks/harness", "checks/harness-tests checks/spec impl/flat impl/machine impl/wire"),
@@ -43,7 +46,10 @@ const ALLOWED: &[(&str, &str)] = &[
 /// Each row has a package, and a further workspace member that only its tests may depend on.
 const ALLOWED_IN_TESTS: &[(&str, &str)] = &[
     // The fault test gives the histories of real processes to the harness's linearizability checker.
-    ("impl/server", "checks/harness"),
+    ("impl/server-tests", "checks/harness"),
+    ("impl/server-tests", "checks/skip"),
+    ("checks/harness-tests", "checks/skip"),
+    ("ci/gate", "checks/skip"),
 ];
 
 /// Each row has a package, and the only third-party crates that it may depend on outside tests.

@@ -359,10 +359,7 @@ fn clippy_enforces_the_rules_that_tidy_does_not_check() {
         .output()
         .is_ok_and(|output| output.status.success())
     {
-        assert!(
-            std::env::var_os("QUORATE_REQUIRE_ALL").is_none(),
-            "clippy is missing, and QUORATE_REQUIRE_ALL is set"
-        );
+        quorate_skip::skip("clippy");
         return;
     }
     let read = |path: &str| std::fs::read_to_string(repository().join(path)).unwrap();

@@ -1,0 +1,20 @@
+//! Tests of `quorated` as real processes on loopback. They reserve ports and observe processes in ways that only Linux has.
+#![cfg(target_os = "linux")]
+
+mod admin;
+mod backup;
+mod chaos;
+mod config;
+mod consul;
+mod environment;
+mod import;
+mod members;
+mod nginx;
+mod peers;
+mod proxy;
+mod reference;
+mod replication;
+mod single;
+mod storage;
+mod tls;
+mod zookeeper;

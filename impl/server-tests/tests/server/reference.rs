@@ -1,0 +1,53 @@
+//! A real Consul server on loopback, with the name that ours has.
+
+use quorate_server_fixtures::cluster::{Port, Server, wait_until};
+use quorate_server_fixtures::rest::Rest;
+use serde_json::json;
+use std::process::Command;
+
+pub(crate) struct Consul {
+    _server: Server,
+    _gossip: Port,
+}
+
+/// The program `consul`, without update checks, and without variables that could point it at another cluster.
+pub(crate) fn program() -> Command {
+    let mut command = Command::new("consul");
+    command
+        .env_clear()
+        .envs(std::env::var_os("PATH").map(|path| ("PATH", path)))
+        .env("CHECKPOINT_DISABLE", "1");
+    command
+}
+
+/// The installed version, such as `1.7.3`.
+pub(crate) fn version() -> Option<String> {
+    let output = String::from_utf8(program().arg("version").output().ok()?.stdout).ok()?;
+    Some(output.lines().next()?.strip_prefix("Consul v")?.to_owned())
+}
+
+impl Consul {
+    /// Returns the server, once it has registered its node, and a client of it.
+    pub(crate) fn start() -> (Consul, Rest) {
+        let (mut server, gossip) = (Server::new(1), Port::reserve());
+        let config = json!({
+            "server": true, "bootstrap": true, "node_name": "server-1", "data_dir": "data", "log_level": "err",
+            "bind_addr": "127.0.0.1", "client_addr": "127.0.0.1", "disable_update_check": true, "disable_coordinates": true,
+            "check_update_interval": "0s", "performance": {"raft_multiplier": 1},
+            "ports": {
+                "http": server.http_addr().port(), "server": server.peer_addr().port(), "serf_lan": gossip.addr().port(),
+                "dns": -1, "serf_wan": -1,
+            },
+        });
+        server.write("consul.json", config.to_string());
+        server.add_args(&["agent", "-config-file", "consul.json"]);
+        server.spawn_with(program());
+        let mut client = Rest::new(server.http_addr());
+        wait_until("Consul to register its node", || {
+            client
+                .try_call("GET", "health/service/consul?passing", "")
+                .is_ok_and(|it| it.body.contains("lan_ipv4"))
+        });
+        (Consul { _server: server, _gossip: gossip }, client)
+    }
+}

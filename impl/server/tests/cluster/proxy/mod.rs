@@ -1,0 +1,5 @@
+//! `quorated proxy` between real clients and servers.
+
+mod faults;
+mod forwarding;
+mod operations;

@@ -1,0 +1,5 @@
+//! Tests of the balancer through its public interface.
+
+mod balance;
+mod defaults;
+mod servers;
