@@ -20,21 +20,36 @@ pub(crate) struct Address {
     pub(crate) port: u16,
 }
 
+/// Why a text is not an [`Address`].
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum AddressError {
+    #[error("expected a host of at most {MAX_HOST_BYTES} bytes, got {0}")]
+    HostTooLong(usize),
+    #[error("expected a host name or an IP address, got {0:?}")]
+    Host(String),
+    #[error("expected a port from 0 to 65535, got {0:?}")]
+    Port(String),
+    #[error("expected HOST:PORT, such as 127.0.0.1:2181 or [::1]:2181, got {0:?}")]
+    Syntax(String),
+}
+
 impl Address {
     /// The host may be an IPv6 address, with or without brackets.
-    pub(crate) fn new(host: &str, port: u16) -> Result<Address, String> {
+    pub(crate) fn new(host: &str, port: u16) -> Result<Address, AddressError> {
         let bare = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(host);
-        let is_name = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
-        let (without_zone, zone) = bare.split_once('%').unwrap_or((bare, ""));
         if bare.len() > MAX_HOST_BYTES {
-            Err(format!("expected a host of at most {MAX_HOST_BYTES} bytes, got {}", bare.len()))
-        } else if (without_zone.parse::<Ipv6Addr>().is_ok() && zone.chars().all(is_name))
-            || (!host.is_empty() && host.chars().all(is_name))
-        {
-            Ok(Address { host: bare.to_owned(), port })
-        } else {
-            Err(format!("expected a host name or an IP address, got {host:?}"))
+            return Err(AddressError::HostTooLong(bare.len()));
         }
+
+        let is_name_char = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
+        let (without_zone, zone) = bare.split_once('%').unwrap_or((bare, ""));
+        let is_ipv6 = without_zone.parse::<Ipv6Addr>().is_ok() && zone.chars().all(is_name_char);
+        let is_name_or_ipv4 = !host.is_empty() && host.chars().all(is_name_char);
+        if !is_ipv6 && !is_name_or_ipv4 {
+            return Err(AddressError::Host(host.to_owned()));
+        }
+
+        Ok(Address { host: bare.to_owned(), port })
     }
 
     pub(crate) fn loopback(port: u16) -> Address {
@@ -65,14 +80,14 @@ impl Address {
 
     /// Listens on the first address of the host that belongs to this machine.
     pub(crate) async fn listen(&self) -> io::Result<TcpListener> {
-        let mut result = Err(io::ErrorKind::AddrNotAvailable.into());
+        let mut last_error = io::ErrorKind::AddrNotAvailable.into();
         for address in self.resolve().await? {
-            result = listen_on(address);
-            if !result.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::AddrNotAvailable) {
-                break;
+            match listen_on(address) {
+                Err(error) if error.kind() == io::ErrorKind::AddrNotAvailable => last_error = error,
+                result => return result,
             }
         }
-        result
+        Err(last_error)
     }
 }
 
@@ -83,26 +98,27 @@ fn listen_on(address: SocketAddr) -> io::Result<TcpListener> {
     socket.listen(BACKLOG)
 }
 
-pub(crate) fn parse_port(text: &str) -> Result<u16, String> {
-    text.parse().map_err(|_| format!("expected a port from 0 to 65535, got {text:?}"))
+pub(crate) fn parse_port(text: &str) -> Result<u16, AddressError> {
+    text.parse().map_err(|_| AddressError::Port(text.to_owned()))
 }
 
 impl FromStr for Address {
-    type Err = String;
+    type Err = AddressError;
 
-    fn from_str(text: &str) -> Result<Address, String> {
+    fn from_str(text: &str) -> Result<Address, AddressError> {
+        // An IPv6 host needs brackets, or its last group would be read as the port.
         let is_delimited = |host: &str| !host.is_empty() && (!host.contains(':') || host.ends_with(']'));
         match text.rsplit_once(':') {
             Some((host, port)) if is_delimited(host) => Address::new(host, parse_port(port)?),
-            _ => Err(format!("expected HOST:PORT, such as 127.0.0.1:2181 or [::1]:2181, got {text:?}")),
+            _ => Err(AddressError::Syntax(text.to_owned())),
         }
     }
 }
 
 impl TryFrom<String> for Address {
-    type Error = String;
+    type Error = AddressError;
 
-    fn try_from(text: String) -> Result<Address, String> {
+    fn try_from(text: String) -> Result<Address, AddressError> {
         text.parse()
     }
 }

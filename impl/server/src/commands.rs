@@ -5,8 +5,8 @@ use crate::backup::Backup;
 use crate::config::CommandLine;
 use crate::import::Import;
 use crate::seeding::{self, Target};
+use anyhow::Result;
 use quorate_core::node::Seed;
-use std::error::Error;
 use std::io::{self, Write};
 use std::path::PathBuf;
 
@@ -43,12 +43,12 @@ pub(crate) enum Command {
 
 impl Command {
     /// Each command returns its standard output.
-    pub(crate) async fn run(self) -> Result<(), Box<dyn Error>> {
+    pub(crate) async fn run(self) -> Result<()> {
         let output = match self {
             Command::Snapshot(command) => command.run().await?,
-            Command::Import(import) => import.run()?,
-            Command::Member(arguments) => admin::members::run(arguments).await?,
-            Command::Status(remote) => admin::status::run(&remote).await?,
+            Command::Import(import) => import.run().map_err(|error| anyhow::anyhow!("{error}"))?,
+            Command::Member(arguments) => admin::members::run(arguments).await.map_err(anyhow::Error::msg)?,
+            Command::Status(remote) => admin::status::run(&remote).await.map_err(anyhow::Error::msg)?,
         };
 
         // The command has taken effect even if nobody reads this.
@@ -84,9 +84,11 @@ pub(crate) enum Snapshot {
 }
 
 impl Snapshot {
-    async fn run(self) -> Result<String, Box<dyn Error>> {
+    async fn run(self) -> Result<String> {
         match self {
-            Snapshot::Save { file, stale, remote } => Ok(admin::snapshot::save(&remote, &file, stale).await?),
+            Snapshot::Save { file, stale, remote } => {
+                Ok(admin::snapshot::save(&remote, &file, stale).await.map_err(anyhow::Error::msg)?)
+            }
             Snapshot::Restore { file, target } => {
                 let target = Target::new(*target)?;
                 let backup = Backup::read(&file)?;

@@ -6,6 +6,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// The file descriptors that they may not take, so that storage, peers and monitoring can still open theirs.
 const RESERVED: u64 = 256;
+/// A higher limit is treated as this one, which a semaphore can count on every platform.
+const MAX_LIMIT: u64 = 1 << 28;
 
 /// The right to open one socket, until it is dropped.
 pub(crate) type File = OwnedSemaphorePermit;
@@ -24,25 +26,33 @@ impl Files {
         let maximum = getrlimit(Resource::Nofile).maximum;
         // If this fails, the old limit is read below.
         let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
-        let limit = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).min(1 << 28);
+
+        let limit = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).min(MAX_LIMIT);
         let reserved = RESERVED.min(limit / 2);
-        let [shared, http] =
-            [limit - reserved, reserved / 2].map(|count| Arc::new(Semaphore::new(count as usize)));
-        Files { total: (limit - reserved) as u32, shared, http }
+        let shared = limit - reserved;
+        Files {
+            total: shared as u32,
+            shared: Arc::new(Semaphore::new(shared as usize)),
+            http: Arc::new(Semaphore::new(reserved as usize / 2)),
+        }
     }
 
+    /// The number of shared descriptors.
     pub(crate) fn total(&self) -> u32 {
         self.total
     }
 
+    /// Takes a shared descriptor, if one is free.
     pub(crate) fn take(&self) -> Option<File> {
         Arc::clone(&self.shared).try_acquire_owned().ok()
     }
 
+    /// Takes a descriptor that is reserved for HTTP, or else a shared one.
     pub(crate) fn take_for_http(&self) -> Option<File> {
         Arc::clone(&self.http).try_acquire_owned().ok().or_else(|| self.take())
     }
 
+    /// Waits until a shared descriptor is free, and takes it.
     pub(crate) async fn wait(&self) -> Option<File> {
         Arc::clone(&self.shared).acquire_owned().await.ok()
     }

@@ -20,6 +20,7 @@ mod engine;
 mod files;
 mod http;
 mod import;
+mod listeners;
 mod peers;
 mod probes;
 mod seeding;

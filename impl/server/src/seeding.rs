@@ -6,8 +6,8 @@
 
 use crate::config::{CommandLine, Config};
 use crate::storage::{CONFIGURED_ID_BYTES, Identity, Storage};
+use anyhow::{Result, anyhow, bail};
 use quorate_core::node::{Seed, SeedError};
-use std::error::Error;
 use std::time::SystemTime;
 
 /// More entries than a cluster executes in a second.
@@ -33,8 +33,9 @@ struct SeedId {
     check: u32,
 }
 
-fn parse_id(text: &str) -> Result<SeedId, String> {
-    let id = u128::from_str_radix(text, 16).map_err(|_| "expected the id that the first server printed")?;
+fn parse_id(text: &str) -> Result<SeedId> {
+    let id = u128::from_str_radix(text, 16)
+        .map_err(|_| anyhow!("expected the id that the first server printed"))?;
     Ok(SeedId { unix_time: (id >> 64) as u64, nonce: (id >> 32) as u32, check: id as u32 })
 }
 
@@ -46,39 +47,47 @@ pub(crate) struct Target {
 }
 
 impl Target {
-    pub(crate) fn new(flags: Flags) -> Result<Target, String> {
+    pub(crate) fn new(flags: Flags) -> Result<Target> {
         Ok(Target { config: Config::load(flags.server)?, id: flags.seed_id, jump: flags.zxid_jump })
     }
 
-    /// `build` makes the seed for a jump. `taken` is the Unix time of a backup, whose age increases the jump.
+    /// Writes the data directory, and returns the command's output.
+    ///
+    /// `build` makes the seed for a zxid jump. `taken_at` is the Unix time of a backup, whose age increases the jump.
     pub(crate) fn seed(
         self,
-        taken: Option<u64>,
+        taken_at: Option<u64>,
         build: impl FnOnce(u64) -> Result<Seed, SeedError>,
-    ) -> Result<String, Box<dyn Error>> {
+    ) -> Result<String> {
         let Config { data_dir, mut identity, .. } = self.config;
-        let (unix_time, nonce) = match self.id {
-            Some(id) => (id.unix_time, id.nonce),
-            None => {
-                (SystemTime::UNIX_EPOCH.elapsed()?.as_secs(), getrandom::u32().map_err(|it| it.to_string())?)
-            }
+        let unix_time = match self.id {
+            Some(id) => id.unix_time,
+            None => SystemTime::UNIX_EPOCH.elapsed()?.as_secs(),
+        };
+        let nonce = match self.id {
+            Some(id) => id.nonce,
+            None => getrandom::u32().map_err(|error| anyhow!("{error}"))?,
         };
 
-        let age = taken.map_or(0, |taken| unix_time.saturating_sub(taken));
-        let seed = build(self.jump.saturating_add(age.saturating_mul(JUMP_PER_SECOND)))?;
-        let mut hash = hash(&seed, &identity, unix_time, nonce);
+        let age_seconds = taken_at.map_or(0, |taken_at| unix_time.saturating_sub(taken_at));
+        let jump = self.jump.saturating_add(age_seconds.saturating_mul(JUMP_PER_SECOND));
+        let seed = build(jump)?;
+
+        let mut hash = hash_seed(&seed, &identity, unix_time, nonce);
         let mut check = [0; 4];
         hash.fill(&mut identity.cluster[CONFIGURED_ID_BYTES..]);
         hash.fill(&mut check);
 
         let check = u32::from_be_bytes(check);
         if self.id.is_some_and(|id| id.check != check) {
-            return Err("--seed-id does not match: every server needs the same data, members, cluster_id, --zxid-jump and \
+            bail!(
+                "--seed-id does not match: every server needs the same data, members, cluster_id, --zxid-jump and \
                         release as the first"
-                .into());
+            );
         }
 
         Storage::seed(&data_dir, &identity, &seed)?;
+
         let mut report = format!(
             "data directory: {}\ncluster id: {:032x}\nnodes: {}\nnew zxid: {:#x}\n",
             data_dir.display(),
@@ -96,16 +105,18 @@ impl Target {
     }
 }
 
-fn hash(seed: &Seed, identity: &Identity, unix_time: u64, nonce: u32) -> blake3::OutputReader {
+/// Hashes everything that the servers of the new cluster must agree on.
+fn hash_seed(seed: &Seed, identity: &Identity, unix_time: u64, nonce: u32) -> blake3::OutputReader {
     let mut hasher = blake3::Hasher::new_derive_key("quorated seed 1");
+    let header = (unix_time, nonce, identity.cluster, identity.members.clone(), identity.voters);
     let mut bytes = Vec::new();
-    quorate_wire::encode(
-        &(unix_time, nonce, identity.cluster, identity.members.clone(), identity.voters),
-        &mut bytes,
-    );
+    quorate_wire::encode(&header, &mut bytes);
+
+    // The header is hashed together with the first chunk.
     for chunk in seed.state().to_snapshot().chunks {
         quorate_wire::encode(&chunk, &mut bytes);
-        hasher.update(&std::mem::take(&mut bytes));
+        hasher.update(&bytes);
+        bytes.clear();
     }
     hasher.finalize_xof()
 }

@@ -44,7 +44,9 @@ pub(crate) struct Remote {
 /// Whether the scheme is HTTPS, and the address.
 fn parse_url(url: &str) -> Result<(bool, Address), String> {
     match url.trim_end_matches('/').split_once("://").unwrap_or(("http", url)) {
-        (scheme @ ("http" | "https"), address) => Ok((scheme == "https", address.parse()?)),
+        (scheme @ ("http" | "https"), address) => {
+            Ok((scheme == "https", address.parse::<Address>().map_err(|error| format!("{error:#}"))?))
+        }
         (scheme, _) => Err(format!("expected http or https, got {scheme:?}")),
     }
 }
@@ -75,7 +77,10 @@ impl Remote {
             .uri(format!("{PREFIX}{path}"))
             .header(header::HOST, address.to_string());
         if let Some(path) = &self.token_file {
-            request = request.header(header::AUTHORIZATION, [b"Bearer ", &*text::read_token(path)?].concat());
+            request = request.header(
+                header::AUTHORIZATION,
+                [b"Bearer ", &*text::read_token(path).map_err(|error| format!("{error:#}"))?].concat(),
+            );
         }
 
         let body = Full::<Bytes>::from(body.map(|body| body.to_string()).unwrap_or_default());

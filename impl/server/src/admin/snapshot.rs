@@ -28,7 +28,7 @@ async fn stream(State(engine): State<Handle>, uri: Uri) -> Answer {
     let unavailable = |message: String| (StatusCode::SERVICE_UNAVAILABLE, message);
     let is_stale = uri.query() == Some("stale");
     if !is_stale && tokio::time::timeout(QUORUM_TIMEOUT, catch_up(&engine)).await != Ok(Some(())) {
-        let reason = engine.obstacle().unwrap_or_else(|| "the cluster did not answer".to_owned());
+        let reason = engine.not_ready_reason().unwrap_or_else(|| "the cluster did not answer".to_owned());
         return Err(unavailable(format!(
             "no quorum confirms that this server is up to date: {reason}. If the quorum is lost for good, pass --stale"
         )));
@@ -99,7 +99,7 @@ pub(crate) async fn save(remote: &Remote, path: &Path, is_stale: bool) -> Result
     }
 
     file.as_file().sync_all().map_err(explain)?;
-    let backup = Backup::read(file.path())?;
+    let backup = Backup::read(file.path()).map_err(|error| format!("{error:#}"))?;
     file.persist_noclobber(path).map_err(|failure| explain(failure.error))?;
     std::fs::File::open(dir).and_then(|dir| dir.sync_all()).map_err(explain)?;
     Ok(backup.to_string())

@@ -33,7 +33,7 @@ async fn report(State(engine): State<Handle>) -> Answer {
         leader: status.leader,
         zxid: status.zxid,
         lacks_vote: status.is_voter && !status.is_admitted,
-        problem: engine.obstacle(),
+        problem: engine.not_ready_reason(),
     })
 }
 

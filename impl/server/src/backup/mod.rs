@@ -15,6 +15,7 @@
 #[cfg(test)]
 mod tests;
 
+use anyhow::{Context, Result};
 use quorate_core::balance::catalog::Query;
 use quorate_core::node::{Chunk, State};
 use quorate_core::paxos::{Slot, Snapshot};
@@ -36,7 +37,7 @@ pub(crate) struct Backup {
 
 #[derive(Debug, thiserror::Error)]
 enum Problem {
-    #[error("cannot read the file: {0}")]
+    #[error("cannot read the file")]
     Io(#[from] io::Error),
     #[error("the file is not a backup of quorated, or its beginning is damaged")]
     Foreign,
@@ -56,28 +57,25 @@ impl Backup {
         let Snapshot { upto, chunks } = self.state.to_snapshot();
         let header =
             [MAGIC, VERSION, self.unix_time, self.server, self.is_stale.into(), upto.0, chunks.len() as u64];
-        let chunks = chunks.into_iter().map(|chunk| {
-            let mut bytes = vec![0; 8];
-            quorate_wire::encode(&chunk, &mut bytes);
-            let length = bytes.len() as u64 - 8;
-            bytes[..8].copy_from_slice(&length.to_le_bytes());
-            bytes
-        });
+        let header_bytes = header.map(u64::to_le_bytes).concat();
+        let mut pieces = std::iter::once(header_bytes).chain(chunks.into_iter().map(encode_chunk));
 
-        let mut hasher = blake3::Hasher::new();
-        let pieces = std::iter::once(header.map(u64::to_le_bytes).concat()).chain(chunks);
-        pieces.map(Some).chain([None]).map(move |piece| {
-            let piece = piece.unwrap_or_else(|| hasher.finalize().as_bytes().to_vec());
-            hasher.update(&piece);
-            piece
+        // The last piece is the hash of all others. Taking the hasher ends the iteration.
+        let mut hasher = Some(blake3::Hasher::new());
+        std::iter::from_fn(move || match pieces.next() {
+            Some(piece) => {
+                hasher.as_mut()?.update(&piece);
+                Some(piece)
+            }
+            None => Some(hasher.take()?.finalize().as_bytes().to_vec()),
         })
     }
 
     /// Reads and verifies a whole file.
-    pub(crate) fn read(path: &Path) -> Result<Backup, String> {
-        let backup =
-            File::open(path).map_err(Problem::Io).and_then(|file| Backup::decode(BufReader::new(file)));
-        backup.map_err(|problem| format!("{}: {problem}", path.display()))
+    pub(crate) fn read(path: &Path) -> Result<Backup> {
+        let context = || path.display().to_string();
+        let file = File::open(path).map_err(Problem::Io).with_context(context)?;
+        Backup::decode(BufReader::new(file)).with_context(context)
     }
 
     fn decode(source: impl Read) -> Result<Backup, Problem> {
@@ -92,13 +90,17 @@ impl Backup {
         let server = input.number()?;
         let is_stale = input.number()? != 0;
         let upto = Slot(input.number()?);
+        let chunk_count = input.number()?;
+
         let mut encoded = Vec::new();
-        for _ in 0..input.number()? {
+        for _ in 0..chunk_count {
             let length = input.number()?;
             encoded.push(input.bytes(length)?);
         }
 
-        if input.hasher.finalize() != *input.bytes(32)? || input.source.read(&mut [0])? > 0 {
+        let computed_hash = input.hasher.finalize();
+        let stored_hash = input.bytes(32)?;
+        if computed_hash != *stored_hash || !input.is_at_end()? {
             return Err(Problem::Checksum);
         }
 
@@ -109,6 +111,17 @@ impl Backup {
     }
 }
 
+/// A chunk with its length in front.
+fn encode_chunk(chunk: Chunk) -> Vec<u8> {
+    let mut bytes = vec![0; 8];
+    quorate_wire::encode(&chunk, &mut bytes);
+
+    let length = bytes.len() as u64 - 8;
+    bytes[..8].copy_from_slice(&length.to_le_bytes());
+    bytes
+}
+
+/// A reader that hashes what it reads.
 struct Input<R> {
     source: R,
     hasher: blake3::Hasher,
@@ -121,6 +134,10 @@ impl<R: Read> Input<R> {
         self.source.by_ref().take(length).read_to_end(&mut bytes)?;
         self.hasher.update(&bytes);
         if bytes.len() as u64 == length { Ok(bytes) } else { Err(Problem::Truncated(self.hasher.count())) }
+    }
+
+    fn is_at_end(&mut self) -> io::Result<bool> {
+        Ok(self.source.read(&mut [0])? == 0)
     }
 
     fn number(&mut self) -> Result<u64, Problem> {
@@ -146,6 +163,9 @@ impl fmt::Display for Backup {
             ("Consul instances", catalog.query(&Query::Services).instances.len()),
             ("Consul sessions", catalog.query(&Query::Sessions).sessions.len()),
         ];
-        counts.iter().try_for_each(|(name, count)| writeln!(f, "{name}: {count}"))
+        for (name, count) in counts {
+            writeln!(f, "{name}: {count}")?;
+        }
+        Ok(())
     }
 }

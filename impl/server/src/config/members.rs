@@ -5,6 +5,7 @@ use super::security;
 use crate::address::Address;
 use crate::peers::{self, Member, Secret};
 use crate::text;
+use anyhow::{Context, Result, anyhow, bail};
 use quorate_core::node::Membership;
 use quorate_machine::NodeId;
 use std::path::Path;
@@ -14,44 +15,42 @@ const MAX_MEMBERS: usize = Membership::MAX_MEMBERS;
 const MIN_SECRET_BYTES: usize = 16;
 
 /// This server's id: the setting, or else the file `myid`. A server that is alone needs neither.
-pub(super) fn own_id(
-    setting: Option<u64>,
-    members: &[MemberOptions],
-    data_dir: &Path,
-) -> Result<u64, String> {
+pub(super) fn own_id(setting: Option<u64>, members: &[MemberOptions], data_dir: &Path) -> Result<u64> {
     let path = data_dir.join("myid");
     match (setting, members) {
         (Some(id), _) => Ok(id),
         (None, []) => Ok(1),
         (None, [only]) if !path.exists() => Ok(only.id),
-        (None, _) => {
-            let text = text::read(&path).map_err(|error| {
-                format!("this server's id is unknown: {error}. Write the id into that file, or pass --id")
-            })?;
-            let line = text.trim().lines().next().unwrap_or_default().trim();
-            line.parse()
-                .map_err(|_| format!("{}: expected a server id such as 1, got {line:?}", path.display()))
-        }
+        (None, _) => read_myid(&path),
     }
 }
 
+fn read_myid(path: &Path) -> Result<u64> {
+    let text = text::read(path).map_err(|error| {
+        anyhow!("this server's id is unknown: {error:#}. Write the id into that file, or pass --id")
+    })?;
+    let line = text.trim().lines().next().unwrap_or_default().trim();
+    line.parse().map_err(|_| anyhow!("{}: expected a server id such as 1, got {line:?}", path.display()))
+}
+
 /// The members in the order of their node ids: voters first, each kind by id.
-pub(super) fn ordered(options: &Options) -> Result<Vec<MemberOptions>, String> {
+pub(super) fn ordered(options: &Options) -> Result<Vec<MemberOptions>> {
     let mut members = options.members.clone();
     members.sort_by_key(|member| (member.observer, member.id));
     if members.len() > MAX_MEMBERS {
-        return Err(format!("a cluster has at most {MAX_MEMBERS} members, got {}", members.len()));
+        bail!("a cluster has at most {MAX_MEMBERS} members, got {}", members.len());
     }
     if members.first().is_some_and(|first| first.observer) {
-        return Err("every member is an observer, but a cluster needs at least one voter".to_owned());
+        bail!("every member is an observer, but a cluster needs at least one voter");
     }
 
-    for (at, MemberOptions { id, peer_addr, .. }) in members.iter().enumerate() {
-        if members[..at].iter().any(|other| other.id == *id) {
-            return Err(format!("server {id} is listed twice"));
+    for (index, MemberOptions { id, peer_addr, .. }) in members.iter().enumerate() {
+        let earlier = &members[..index];
+        if earlier.iter().any(|other| other.id == *id) {
+            bail!("server {id} is listed twice");
         }
-        if let Some(other) = members[..at].iter().find(|other| other.peer_addr == *peer_addr) {
-            return Err(format!("servers {} and {id} have the same peer address, {peer_addr}", other.id));
+        if let Some(other) = earlier.iter().find(|other| other.peer_addr == *peer_addr) {
+            bail!("servers {} and {id} have the same peer address, {peer_addr}", other.id);
         }
     }
     Ok(members)
@@ -62,15 +61,16 @@ pub(super) fn peer_settings(
     options: &Options,
     members: &[MemberOptions],
     id: u64,
-) -> Result<peers::Settings, String> {
+) -> Result<peers::Settings> {
     let mut settings = peers::Settings::alone(id);
     settings.tls = security::peer_tls(options)?;
     if members.is_empty() {
         return Ok(alone(settings, options, None));
     }
-    let Some(own) = members.iter().position(|member| member.id == id) else {
+
+    let Some(own_index) = members.iter().position(|member| member.id == id) else {
         let ids: Vec<u64> = members.iter().map(|member| member.id).collect();
-        return Err(format!("this server's id is {id}, but the members are {ids:?}"));
+        bail!("this server's id is {id}, but the members are {ids:?}");
     };
     if members.len() == 1 {
         return Ok(alone(settings, options, members.first()));
@@ -78,52 +78,62 @@ pub(super) fn peer_settings(
 
     for MemberOptions { id: other, peer_addr, .. } in members {
         if peer_addr.port == 0 || (peer_addr.is_wildcard() && *other != id) {
-            return Err(format!(
-                "server {other} cannot be reached at {peer_addr}: give its real host and port"
-            ));
+            bail!("server {other} cannot be reached at {peer_addr}: give its real host and port");
         }
     }
 
-    let member = |member: &MemberOptions| Member {
+    let to_peer = |member: &MemberOptions| Member {
         id: member.id,
         address: member.peer_addr.clone(),
         client_address: member.zk_addr.clone(),
     };
-
-    settings.node = NodeId(own as u16);
-    settings.members = members.iter().map(member).collect();
+    settings.node = NodeId(own_index as u16);
+    settings.members = members.iter().map(to_peer).collect();
     settings.voters = members.iter().filter(|member| !member.observer).count() as u16;
-    open_port(&mut settings, options, &members[own].peer_addr)?;
+    configure_port(&mut settings, options, &members[own_index].peer_addr)?;
     Ok(settings)
 }
 
 /// A single server opens a port for peers only if `peer_addr` is set, so that servers can be added. It can also run without.
-fn alone(settings: peers::Settings, options: &Options, own: Option<&MemberOptions>) -> peers::Settings {
+fn alone(settings: peers::Settings, options: &Options, member: Option<&MemberOptions>) -> peers::Settings {
     let Some(listen) = &options.peer_addr else { return settings };
-    let mut open = settings.clone();
-    open.members[0].client_address = own.and_then(|own| own.zk_addr.clone());
-    let result = open_port(&mut open, options, own.map_or(listen, |own| &own.peer_addr));
-    result.inspect_err(|error| warn!("running without a port for peers: {error}")).map_or(settings, |()| open)
+    let own_address = member.map_or(listen, |member| &member.peer_addr);
+
+    let mut with_port = settings.clone();
+    with_port.members[0].client_address = member.and_then(|member| member.zk_addr.clone());
+    if let Err(error) = configure_port(&mut with_port, options, own_address) {
+        warn!("running without a port for peers: {error:#}");
+        return settings;
+    }
+    with_port
 }
 
-fn open_port(settings: &mut peers::Settings, options: &Options, own: &Address) -> Result<(), String> {
-    let host = options.advertise_addr.as_ref().filter(|_| own.is_wildcard()).unwrap_or(&own.host);
-    settings.advertised = Address::new(host, own.port).map_err(|error| format!("advertise_addr: {error}"))?;
-    settings.listen = Some(options.peer_addr.as_ref().unwrap_or(own).clone());
+/// Sets the addresses and the secret of the port for peers. Fails if a peer address is unprotected.
+fn configure_port(settings: &mut peers::Settings, options: &Options, own_address: &Address) -> Result<()> {
+    let host = match &options.advertise_addr {
+        Some(host) if own_address.is_wildcard() => host,
+        _ => &own_address.host,
+    };
+    let listen = options.peer_addr.as_ref().unwrap_or(own_address);
+
+    settings.advertised = Address::new(host, own_address.port).context("advertise_addr")?;
+    settings.listen = Some(listen.clone());
     settings.secret = options.peer_secret_file.as_deref().map(read_secret).transpose()?;
     settings.is_insecure = options.insecure_peers;
-    let mut addresses = settings.members.iter().map(|member| &member.address).chain(&settings.listen);
-    addresses.try_for_each(|address| settings.protect(address))
+
+    for member in &settings.members {
+        settings.check_protected(&member.address)?;
+    }
+    settings.check_protected(listen)?;
+    Ok(())
 }
 
-fn read_secret(path: &Path) -> Result<Secret, String> {
+fn read_secret(path: &Path) -> Result<Secret> {
     let secret = &text::read_trimmed(path)?;
     if secret.len() < MIN_SECRET_BYTES {
         let path = path.display();
         let length = secret.len();
-        return Err(format!(
-            "{path}: expected a peer secret of at least {MIN_SECRET_BYTES} bytes, got {length}"
-        ));
+        bail!("{path}: expected a peer secret of at least {MIN_SECRET_BYTES} bytes, got {length}");
     }
     Ok(Secret::new(secret))
 }
@@ -136,7 +146,7 @@ pub(super) fn cluster_id(name: Option<&str>, members: &[MemberOptions]) -> [u8; 
             hasher.update(&[0]).update(name.as_bytes());
         }
         None => {
-            for member in members.iter() {
+            for member in members {
                 hasher
                     .update(&[1])
                     .update(&member.id.to_le_bytes())

@@ -11,6 +11,7 @@ pub(crate) use options::CommandLine;
 
 use crate::address::Address;
 use crate::{consul, peers, storage, text, zookeeper};
+use anyhow::{Result, anyhow, bail};
 use options::{MemberOptions, Options};
 use quorate_core::node;
 use security::Security;
@@ -47,7 +48,7 @@ pub(crate) struct Config {
 
 impl Config {
     /// Reads the files that the command line names. An error is a message for the user.
-    pub(crate) fn load(command_line: CommandLine) -> Result<Config, String> {
+    pub(crate) fn load(command_line: CommandLine) -> Result<Config> {
         let CommandLine { config, zoo_cfg, options: flags, .. } = command_line;
         let is_http_optional = config.is_none() && zoo_cfg.is_none() && flags.http_addr.is_none();
         let file = match (config, zoo_cfg) {
@@ -62,20 +63,25 @@ impl Config {
         Config::resolve(&flags.or(file), is_http_optional)
     }
 
-    fn resolve(options: &Options, is_http_optional: bool) -> Result<Config, String> {
+    /// Fills in the defaults, and validates the result.
+    fn resolve(options: &Options, is_http_optional: bool) -> Result<Config> {
         let data_dir = options.data_dir.clone().unwrap_or_else(|| "./quorated-data".into());
         if data_dir.as_os_str().is_empty() {
-            return Err("the data directory is an empty path".to_owned());
+            bail!("the data directory is an empty path");
         }
 
         refuse_zookeeper_data(&data_dir)?;
         let members = members::ordered(options)?;
         let id = members::own_id(options.id, &members, &data_dir)?;
         let peers = members::peer_settings(options, &members, id)?;
-        let own = members.iter().find(|member| member.id == id);
         let node = node_config(options, &peers)?;
         let zookeeper = zookeeper_settings(options, &peers, shown_by_conf(&data_dir, &node, &members))?;
-        let http_addr = options.http_addr.clone().or_else(|| own?.http_addr.clone());
+
+        // An address that is not set is taken from this server's entry among the members.
+        let this_server = members.iter().find(|member| member.id == id);
+        let zk_addr = options.zk_addr.clone().or_else(|| this_server?.zk_addr.clone());
+        let http_addr = options.http_addr.clone().or_else(|| this_server?.http_addr.clone());
+        let dns_addr = options.dns_addr.clone().or_else(|| this_server?.dns_addr.clone());
 
         Ok(Config {
             data_dir,
@@ -88,10 +94,10 @@ impl Config {
             },
             cluster_name: options.cluster_id.clone(),
             joins: options.join,
-            zk_addr: options.zk_addr.clone().or_else(|| own?.zk_addr.clone()),
+            zk_addr,
             consul: agent::settings(options, &peers, http_addr.as_ref())?,
             http_addr,
-            dns_addr: options.dns_addr.clone().or_else(|| own?.dns_addr.clone()),
+            dns_addr,
             is_http_optional,
             security: Security::new(options, &peers.tls)?,
             node,
@@ -101,32 +107,33 @@ impl Config {
     }
 }
 
-fn read_toml(path: &Path) -> Result<Options, String> {
+fn read_toml(path: &Path) -> Result<Options> {
     let text = text::read(path)?;
     toml::from_str(&text).map_err(|error| {
-        let hint =
-            if path.extension().is_some_and(|it| it == "cfg") { " (a zoo.cfg needs --zoo-cfg)" } else { "" };
+        let is_zoo_cfg = path.extension().is_some_and(|extension| extension == "cfg");
+        let hint = if is_zoo_cfg { " (a zoo.cfg needs --zoo-cfg)" } else { "" };
+
         let start = error.span().map_or(0, |span| span.start);
         let line = 1 + text.bytes().take(start).filter(|byte| *byte == b'\n').count();
         let source = text.lines().nth(line - 1).unwrap_or_default().trim();
-        format!("{}:{line}: in `{source}`: {}{hint}", path.display(), error.message())
+        anyhow!("{}:{line}: in `{source}`: {}{hint}", path.display(), error.message())
     })
 }
 
 /// Fails if the directory holds ZooKeeper's data. Starting with an empty tree there would look like a loss of all data.
-fn refuse_zookeeper_data(dir: &Path) -> Result<(), String> {
+fn refuse_zookeeper_data(dir: &Path) -> Result<()> {
     let data = dir.join("version-2");
     if data.read_dir().is_ok_and(|mut entries| entries.next().is_some()) {
-        return Err(format!(
+        bail!(
             "{} holds ZooKeeper's data. Name another directory with --data-dir (and copy `myid` there); \
              `quorated import` converts the data into it",
             data.display()
-        ));
+        );
     }
     Ok(())
 }
 
-fn node_config(options: &Options, peers: &peers::Settings) -> Result<node::Config, String> {
+fn node_config(options: &Options, peers: &peers::Settings) -> Result<node::Config> {
     let mut config = node::Config::new(peers.voters);
     config.log.observers = peers.members.len() as u16 - peers.voters;
     config.log.retain = options.retained_entries.unwrap_or(config.log.retain);
@@ -139,22 +146,23 @@ fn node_config(options: &Options, peers: &peers::Settings) -> Result<node::Confi
     let max = options.max_session_timeout_ms.unwrap_or(config.max_session_ms);
     let least = MIN_TICK_MS * TICKS_PER_SESSION;
     if min < least || max < min || i32::try_from(max).is_err() {
-        return Err(format!(
+        bail!(
             "session timeouts must satisfy {least} ms <= minimum <= maximum <= {} ms, got {min} ms and {max} ms",
             i32::MAX
-        ));
+        );
     }
 
     config.min_session_ms = min;
     config.max_session_ms = max;
+
     // Short sessions shorten the tick. The waits that are counted in ticks keep their durations.
     let tick_ms = config.tick_ms.min(min / TICKS_PER_SESSION);
     for ticks in [&mut config.ready_ticks, &mut config.connect_ticks, &mut config.retry_ticks] {
         *ticks = *ticks * config.tick_ms / tick_ms;
     }
-
     config.tick_ms = tick_ms;
-    config.validate().map_err(|error| error.to_string())?;
+
+    config.validate()?;
     Ok(config)
 }
 
@@ -162,10 +170,10 @@ fn zookeeper_settings(
     options: &Options,
     peers: &peers::Settings,
     shown: Vec<(String, String)>,
-) -> Result<zookeeper::Settings, String> {
+) -> Result<zookeeper::Settings> {
     if let Some(bytes) = options.max_frame_bytes.filter(|bytes| !FRAME_BYTES.contains(bytes)) {
-        let (least, most) = FRAME_BYTES.into_inner();
-        return Err(format!("max_frame_bytes (jute.maxbuffer) must be from {least} to {most}, got {bytes}"));
+        let (min, max) = FRAME_BYTES.into_inner();
+        bail!("max_frame_bytes (jute.maxbuffer) must be from {min} to {max}, got {bytes}");
     }
 
     let positive = [
@@ -177,10 +185,10 @@ fn zookeeper_settings(
         ("frame_timeout_ms", options.frame_timeout_ms.map(u64::from)),
     ];
     if let Some((name, _)) = positive.iter().find(|(_, value)| *value == Some(0)) {
-        return Err(format!("{name} must be at least 1"));
+        bail!("{name} must be at least 1");
     }
     if options.super_digest.as_ref().is_some_and(|digest| !digest.contains(':')) {
-        return Err("super_digest must have the form NAME:DIGEST".to_owned());
+        bail!("super_digest must have the form NAME:DIGEST");
     }
 
     let default = zookeeper::Settings::default();
@@ -215,18 +223,14 @@ fn shown_by_conf(data_dir: &Path, node: &node::Config, members: &[MemberOptions]
         ("maxSessionTimeout", node.max_session_ms.to_string()),
     ];
 
-    let server = |member: &MemberOptions| {
+    let mut shown = Vec::from(settings.map(|(key, value)| (key.to_owned(), value)));
+    for member in members {
         let address = &member.peer_addr;
         let role = if member.observer { "observer" } else { "participant" };
         // Elections use the same port as replication.
-        (format!("server.{}", member.id), format!("{address}:{}:{role}", address.port))
-    };
-
-    settings
-        .into_iter()
-        .map(|(key, value)| (key.to_owned(), value))
-        .chain(members.iter().map(server))
-        .collect()
+        shown.push((format!("server.{}", member.id), format!("{address}:{}:{role}", address.port)));
+    }
+    shown
 }
 
 #[cfg(test)]

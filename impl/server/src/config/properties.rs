@@ -9,8 +9,15 @@ pub(super) struct Property {
     pub(super) value: String,
 }
 
-/// The properties in the order of the file. An error names its line.
-pub(super) fn parse(text: &str) -> Result<Vec<Property>, (usize, String)> {
+/// The only syntax error of the format.
+#[derive(Debug, thiserror::Error)]
+#[error("expected four hex digits after \\u")]
+pub(super) struct InvalidEscape {
+    pub(super) line: usize,
+}
+
+/// The properties in the order of the file.
+pub(super) fn parse(text: &str) -> Result<Vec<Property>, InvalidEscape> {
     let text = text.replace("\r\n", "\n");
     let mut lines = (1..).zip(text.split(['\n', '\r']).map(str::trim_start));
     let mut properties = Vec::new();
@@ -20,17 +27,23 @@ pub(super) fn parse(text: &str) -> Result<Vec<Property>, (usize, String)> {
         }
 
         let mut logical = first.to_owned();
-        while logical.bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1 {
+        while is_continued(&logical) {
             logical.pop();
             logical += lines.next().map_or("", |(_, next)| next);
         }
 
         let (key, value) = split(&logical);
-        let read =
-            |text| unescape(text).ok_or_else(|| (line, "expected four hex digits after \\u".to_owned()));
-        properties.push(Property { line, key: read(key)?, value: read(value)? });
+        let key = unescape(key).ok_or(InvalidEscape { line })?;
+        let value = unescape(value).ok_or(InvalidEscape { line })?;
+        properties.push(Property { line, key, value });
     }
     Ok(properties)
+}
+
+/// Whether the line ends in a backslash that is not itself escaped.
+fn is_continued(line: &str) -> bool {
+    let backslashes = line.bytes().rev().take_while(|byte| *byte == b'\\').count();
+    backslashes % 2 == 1
 }
 
 /// The key ends at the first `=`, `:` or space that is not escaped.
@@ -41,6 +54,7 @@ fn split(line: &str) -> (&str, &str) {
         is_escaped = !is_escaped && c == '\\';
         is_end
     });
+
     let (key, rest) = line.split_at(end.unwrap_or(line.len()));
     let rest = rest.trim_start();
     (key, rest.strip_prefix(['=', ':']).unwrap_or(rest))
@@ -51,19 +65,24 @@ fn unescape(text: &str) -> Option<String> {
     let mut units = Vec::new();
     let mut chars = text.chars();
     while let Some(c) = chars.next() {
-        let c = match if c == '\\' { chars.next() } else { None } {
+        let escape = if c == '\\' { chars.next() } else { None };
+        let unescaped = match escape {
             Some('u') => {
-                let digit = |unit, _| Some(unit << 4 | chars.next()?.to_digit(16)? as u16);
-                units.push((0..4).try_fold(0, digit)?);
+                let mut unit = 0;
+                for _ in 0..4 {
+                    unit = unit * 16 + chars.next()?.to_digit(16)? as u16;
+                }
+                units.push(unit);
                 continue;
             }
             Some('t') => '\t',
             Some('n') => '\n',
             Some('r') => '\r',
             Some('f') => '\x0c',
-            other => other.unwrap_or(c),
+            Some(other) => other,
+            None => c,
         };
-        units.extend_from_slice(c.encode_utf16(&mut [0; 2]));
+        units.extend_from_slice(unescaped.encode_utf16(&mut [0; 2]));
     }
     Some(String::from_utf16_lossy(&units).trim().to_owned())
 }
@@ -92,6 +111,6 @@ mod tests {
 
     #[test]
     fn a_broken_unicode_escape_names_its_line() {
-        assert_eq!(parse("a=1\ndataDir=C:\\users").unwrap_err().0, 2);
+        assert_eq!(parse("a=1\ndataDir=C:\\users").unwrap_err().line, 2);
     }
 }

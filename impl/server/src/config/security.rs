@@ -4,6 +4,8 @@ use super::options::Options;
 use crate::address::Address;
 use crate::tls::{Acceptor, Credentials, Paths, PeerMode, Peers, Purpose};
 use crate::{admin, text};
+use anyhow::{Context, Result, anyhow, bail};
+use rustls::pki_types::ServerName;
 use std::path::PathBuf;
 
 #[derive(Debug)]
@@ -20,9 +22,10 @@ pub(crate) struct Security {
 }
 
 impl Security {
-    pub(super) fn new(options: &Options, peers: &Peers) -> Result<Security, String> {
+    pub(super) fn new(options: &Options, peers: &Peers) -> Result<Security> {
         let has_zk = options.zk_tls_addr.is_some() || options.zk_port_unification;
         let has_https = options.https_addr.is_some();
+
         // A certificate that no port uses would leave its owner believing that the traffic is encrypted.
         let files = [
             ("tls_cert_file", &options.tls_cert_file, has_zk || has_https, "zk_tls_addr or https_addr"),
@@ -30,55 +33,64 @@ impl Security {
             ("zk_client_ca_file", &options.zk_client_ca_file, has_zk, "zk_tls_addr"),
             ("https_client_ca_file", &options.https_client_ca_file, has_https, "https_addr"),
         ];
-        if let Some((name, .., ports)) = files.iter().find(|(_, path, is_used, _)| path.is_some() && !is_used)
-        {
-            return Err(format!("{name} is set, but no port uses it: set {ports}"));
+        for (name, path, is_used, ports) in files {
+            if path.is_some() && !is_used {
+                bail!("{name} is set, but no port uses it: set {ports}");
+            }
         }
 
         let load = |purpose, ca: &Option<PathBuf>| {
-            let pair = options.tls_cert_file.clone().zip(options.tls_key_file.clone());
-            let (cert, key) = pair.ok_or("TLS for clients needs tls_cert_file and tls_key_file")?;
-            Credentials::load(purpose, Paths { cert, key, ca: ca.clone() })
+            let (Some(cert), Some(key)) = (&options.tls_cert_file, &options.tls_key_file) else {
+                bail!("TLS for clients needs tls_cert_file and tls_key_file");
+            };
+            Credentials::load(purpose, Paths { cert: cert.clone(), key: key.clone(), ca: ca.clone() })
+                .map_err(anyhow::Error::msg)
         };
+        let zk = if has_zk { Some(load(Purpose::ZooKeeper, &options.zk_client_ca_file)?) } else { None };
+        let https = if has_https { Some(load(Purpose::Https, &options.https_client_ca_file)?) } else { None };
 
-        let zk = has_zk.then(|| load(Purpose::ZooKeeper, &options.zk_client_ca_file)).transpose()?;
-        let https = has_https.then(|| load(Purpose::Https, &options.https_client_ca_file)).transpose()?;
         Ok(Security {
             zk_tls_addr: options.zk_tls_addr.clone(),
             https_addr: options.https_addr.clone(),
             credentials: peers.credentials().into_iter().chain(&zk).chain(&https).cloned().collect(),
-            zk: zk.clone().filter(|_| options.zk_port_unification).map(Acceptor::Either).unwrap_or_default(),
-            zk_tls: zk.map(Acceptor::Tls).unwrap_or_default(),
-            https: https.map(Acceptor::Tls).unwrap_or_default(),
+            zk: match &zk {
+                Some(credentials) if options.zk_port_unification => Acceptor::Either(credentials.clone()),
+                _ => Acceptor::Plain,
+            },
+            zk_tls: zk.map_or(Acceptor::Plain, Acceptor::Tls),
+            https: https.map_or(Acceptor::Plain, Acceptor::Tls),
             admin: admin_access(options)?,
         })
     }
 }
 
-fn admin_access(options: &Options) -> Result<admin::Access, String> {
-    match options.admin_token_file.as_deref().map(text::read_token) {
-        Some(Ok(token)) => Ok(admin::Access::Token(blake3::hash(&token))),
-        Some(Err(error)) => Err(format!("admin_token_file: {error}")),
+fn admin_access(options: &Options) -> Result<admin::Access> {
+    match &options.admin_token_file {
+        Some(path) => {
+            let token = text::read_token(path).context("admin_token_file")?;
+            Ok(admin::Access::Token(blake3::hash(&token)))
+        }
         // A backup holds everything that this token protects.
         None if options.http_token_file.is_some() => Ok(admin::Access::Closed("--http-token-file is set")),
         None => Ok(admin::Access::Loopback),
     }
 }
 
-pub(super) fn peer_tls(options: &Options) -> Result<Peers, String> {
+pub(super) fn peer_tls(options: &Options) -> Result<Peers> {
     let Options { peer_cert_file, peer_key_file, peer_ca_file, peer_tls, peer_tls_name, .. } =
         options.clone();
     match (peer_cert_file, peer_key_file, peer_ca_file) {
         (None, None, None) if peer_tls.is_none() && peer_tls_name.is_none() => Ok(Peers::default()),
-        (Some(cert), Some(key), ca @ Some(_)) => {
-            let name = peer_tls_name.map(|name| {
-                name.clone()
-                    .try_into()
-                    .map_err(|_| format!("peer_tls_name: expected a DNS name, got {name:?}"))
-            });
-            let credentials = Credentials::load(Purpose::Peers, Paths { cert, key, ca })?;
-            Ok(Peers::new(credentials, peer_tls.unwrap_or(PeerMode::Require), name.transpose()?))
+        (Some(cert), Some(key), Some(ca)) => {
+            let credentials = Credentials::load(Purpose::Peers, Paths { cert, key, ca: Some(ca) })
+                .map_err(anyhow::Error::msg)?;
+            let name = peer_tls_name.as_deref().map(parse_peer_tls_name).transpose()?;
+            Ok(Peers::new(credentials, peer_tls.unwrap_or(PeerMode::Require), name))
         }
-        _ => Err("TLS between servers needs peer_cert_file, peer_key_file and peer_ca_file".to_owned()),
+        _ => bail!("TLS between servers needs peer_cert_file, peer_key_file and peer_ca_file"),
     }
+}
+
+fn parse_peer_tls_name(name: &str) -> Result<ServerName<'static>> {
+    name.to_owned().try_into().map_err(|_| anyhow!("peer_tls_name: expected a DNS name, got {name:?}"))
 }

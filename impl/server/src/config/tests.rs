@@ -6,7 +6,7 @@ use quorate_machine::NodeId;
 use tempfile::TempDir;
 
 /// Loads a configuration from these files. `DIR` stands for their directory.
-fn load(files: &[(&str, &str)], args: &str) -> Result<Config, String> {
+fn load(files: &[(&str, &str)], args: &str) -> Result<Config> {
     let dir = TempDir::new().unwrap();
     let expand = |text: &str| text.replace("DIR", dir.path().to_str().unwrap());
     files.iter().for_each(|(name, text)| std::fs::write(dir.path().join(name), expand(text)).unwrap());
@@ -92,7 +92,7 @@ fn a_peer_beyond_loopback_needs_a_secret_or_the_waiver() {
         let with = |flags| {
             load(&files, &format!("--zoo-cfg DIR/zoo.cfg {flags}")).map(|it| it.peers.secret.is_some())
         };
-        assert!(with("").unwrap_err().contains(&format!("{host}:1 is not on loopback")));
+        assert!(with("").unwrap_err().to_string().contains(&format!("{host}:1 is not on loopback")));
         assert_eq!((with("--insecure-peers"), with("--peer-secret-file DIR/secret")), (Ok(false), Ok(true)));
     }
 }

@@ -8,6 +8,7 @@ use super::properties::{self, Property};
 use crate::address::{Address, parse_port};
 use crate::text;
 use crate::zookeeper::server_line::{ServerLine, is_observer};
+use anyhow::{Context, Result, anyhow, bail};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -30,30 +31,24 @@ const SECURITY_KEYS: &str = "secureClientPort ssl. authProvider. requireClientAu
                              metricsProvider.ssl. metricsProvider.httpsPort";
 
 /// The settings of the file. `flags` may name the data directory, the id and the client address in its place.
-pub(super) fn read(path: &Path, flags: &Options) -> Result<Options, String> {
+pub(super) fn read(path: &Path, flags: &Options) -> Result<Options> {
     let mut file = File::read(path)?;
     let mut options = Options { members: file.take_members()?, ..Options::default() };
     file.take_tls(&mut options, flags)?;
     file.refuse_unsupported()?;
+
     if let Some(dynamic) = file.take::<PathBuf>("dynamicConfigFile")? {
         if !options.members.is_empty() {
-            return Err(format!(
-                "{}: with dynamicConfigFile, the `server.` lines belong in that file",
-                path.display()
-            ));
+            bail!("{}: with dynamicConfigFile, the `server.` lines belong in that file", path.display());
         }
-
-        let mut dynamic = File::read(&dynamic)?;
-        dynamic.refuse_unsupported()?;
-        options.members = dynamic.take_members()?;
-        dynamic.take::<String>("version")?;
-        dynamic.report_the_rest();
+        options.members = read_dynamic_members(&dynamic)?;
     }
 
     let data_dir = flags.data_dir.clone().or(file.take("dataDir")?);
-    let data_dir = data_dir.ok_or_else(|| format!("{}: dataDir is not set", path.display()))?;
-    if let Some(log_dir) =
-        file.take::<PathBuf>("dataLogDir")?.filter(|dir| *dir != data_dir && flags.data_dir.is_none())
+    let data_dir = data_dir.with_context(|| format!("{}: dataDir is not set", path.display()))?;
+    if let Some(log_dir) = file.take::<PathBuf>("dataLogDir")?
+        && log_dir != data_dir
+        && flags.data_dir.is_none()
     {
         super::refuse_zookeeper_data(&log_dir)?;
         warn!("dataLogDir is not used: the log and the snapshots are both in {}", data_dir.display());
@@ -62,12 +57,26 @@ pub(super) fn read(path: &Path, flags: &Options) -> Result<Options, String> {
     let id = members::own_id(flags.id, &options.members, &data_dir)?;
     options.id = Some(id);
     options.data_dir = Some(data_dir);
+
     file.take_addresses(&mut options, flags)?;
     file.take_limits(&mut options)?;
-    options.reconfig = file.take_with("reconfigEnabled", switch)? == Some(true);
-    options.no_read_only = file.take_with("readonlymode.enabled", switch)? == Some(false);
-    file.report_the_rest();
+    options.reconfig = file.take_with("reconfigEnabled", parse_bool)? == Some(true);
+    options.no_read_only = file.take_with("readonlymode.enabled", parse_bool)? == Some(false);
+
+    file.log_unused_keys();
     Ok(options)
+}
+
+/// Reads the file that `dynamicConfigFile` names.
+fn read_dynamic_members(path: &Path) -> Result<Vec<MemberOptions>> {
+    let mut file = File::read(path)?;
+    file.refuse_unsupported()?;
+
+    let members = file.take_members()?;
+    // The version is not needed, but must not be reported as an unknown key.
+    file.take::<String>("version")?;
+    file.log_unused_keys();
+    Ok(members)
 }
 
 /// The properties of a file that have not been translated into settings yet.
@@ -77,116 +86,127 @@ struct File {
 }
 
 impl File {
-    fn read(path: &Path) -> Result<File, String> {
+    fn read(path: &Path) -> Result<File> {
+        let text = text::read(path)?;
+        let properties = properties::parse(&text)
+            .map_err(|error| anyhow!("{}:{}: {error}", path.display(), error.line))?;
+
         let mut file = File { path: path.to_owned(), properties: BTreeMap::new() };
-        let parsed = properties::parse(&text::read(path)?);
-        for property in parsed.map_err(|(line, error)| format!("{}:{line}: {error}", path.display()))? {
-            let place = file.place(&property);
-            let value = property.value.clone();
-            if let Some(old) =
-                file.properties.insert(property.key.clone(), property).filter(|old| old.value != value)
+        for property in properties {
+            if let Some(earlier) = file.properties.get(&property.key)
+                && earlier.value != property.value
             {
-                warn!("{place}: overrides the value in line {}", old.line);
+                warn!("{}: overrides the value in line {}", file.location(&property), earlier.line);
             }
+            file.properties.insert(property.key.clone(), property);
         }
         Ok(file)
     }
 
     /// Fails if a remaining property asks for something that must not be ignored.
-    fn refuse_unsupported(&self) -> Result<(), String> {
+    fn refuse_unsupported(&self) -> Result<()> {
         let refusals = self.properties.values().filter_map(|property| Some((property, refusal(property)?)));
         match refusals.min_by_key(|(property, _)| property.line) {
-            Some((property, reason)) => Err(format!("{}: {reason}", self.place(property))),
+            Some((property, reason)) => bail!("{}: {reason}", self.location(property)),
             None => Ok(()),
         }
     }
 
-    fn place(&self, property: &Property) -> String {
+    fn location(&self, property: &Property) -> String {
         format!("{}:{}: {}", self.path.display(), property.line, property.key.escape_debug())
     }
 
     /// Removes a key, and parses its value. An empty value counts as none.
-    fn take_with<T>(
-        &mut self,
-        key: &str,
-        parse: impl Fn(&str) -> Result<T, String>,
-    ) -> Result<Option<T>, String> {
-        let Some(property) = self.properties.remove(key).filter(|it| !it.value.is_empty()) else {
+    fn take_with<T>(&mut self, key: &str, parse: impl Fn(&str) -> Result<T>) -> Result<Option<T>> {
+        let Some(property) = self.properties.remove(key).filter(|property| !property.value.is_empty()) else {
             return Ok(None);
         };
 
-        let place = self.place(&property);
+        let location = self.location(&property);
         if property.value.contains(" #") {
             warn!(
-                "{place}: as in ZooKeeper, `#` is part of the value here; a comment needs a line of its own"
+                "{location}: as in ZooKeeper, `#` is part of the value here; a comment needs a line of its own"
             );
         }
-        parse(&property.value).map(Some).map_err(|error| format!("{place}: {error}"))
+        let value = parse(&property.value).context(location)?;
+        Ok(Some(value))
     }
 
     /// Removes a key whose value is a text, a path or a count.
-    fn take<T: FromStr>(&mut self, key: &str) -> Result<Option<T>, String> {
-        self.take_with(key, count)
+    fn take<T: FromStr>(&mut self, key: &str) -> Result<Option<T>> {
+        self.take_with(key, parse_value)
     }
 
-    fn take_members(&mut self) -> Result<Vec<MemberOptions>, String> {
+    fn take_members(&mut self) -> Result<Vec<MemberOptions>> {
         let keys: Vec<String> =
             self.properties.keys().filter(|key| key.starts_with("server.")).cloned().collect();
-        let member = |key: &String| {
-            let place = self.place(&self.properties[key]);
-            let member = self.take_with(key, |value| parse_member(count(&key["server.".len()..])?, value))?;
-            member.ok_or_else(|| format!("{place}: the value is missing"))
-        };
-        keys.iter().map(member).collect()
+
+        let mut members = Vec::new();
+        for key in &keys {
+            let location = self.location(&self.properties[key]);
+            let id = &key["server.".len()..];
+            let member = self.take_with(key, |value| parse_member(parse_value(id)?, value))?;
+            members.push(member.with_context(|| format!("{location}: the value is missing"))?);
+        }
+        Ok(members)
     }
 
-    fn take_addresses(&mut self, options: &mut Options, flags: &Options) -> Result<(), String> {
-        let own = options.members.iter().find(|member| Some(member.id) == options.id);
+    fn take_addresses(&mut self, options: &mut Options, flags: &Options) -> Result<()> {
+        let this_server = options.members.iter().find(|member| Some(member.id) == options.id);
+
+        // The address for clients is in `clientPort`, in the suffix of the `server.` line, or in both.
         let client = self.take_address("clientPortAddress", "clientPort")?;
-        options.zk_addr = match (client, own.and_then(|own| own.zk_addr.clone())) {
+        let suffix = this_server.and_then(|member| member.zk_addr.clone());
+        options.zk_addr = match (client, suffix) {
             (Some(client), Some(suffix)) if client.port != suffix.port && flags.zk_addr.is_none() => {
                 let path = self.path.display();
                 let port = client.port;
                 let other = suffix.port;
-                return Err(format!(
-                    "{path}: clientPort is {port}, but this server's `server.` line says {other}"
-                ));
+                bail!("{path}: clientPort is {port}, but this server's `server.` line says {other}");
             }
             (Some(client), Some(suffix)) if client.is_wildcard() => Some(suffix),
             (client, suffix) => client.or(suffix),
         };
+
         options.http_addr = self.take_address("metricsProvider.httpHost", "metricsProvider.httpPort")?;
-        if self.take_with("quorumListenOnAllIPs", switch)? == Some(true) {
-            options.peer_addr = own.map(|own| Address::wildcard(own.peer_addr.port));
+        if self.take_with("quorumListenOnAllIPs", parse_bool)? == Some(true) {
+            options.peer_addr = this_server.map(|this_server| Address::wildcard(this_server.peer_addr.port));
         }
 
-        let peer_type = self.take_with("peerType", is_observer)?;
-        if peer_type.zip(own).is_some_and(|(is_observer, own)| is_observer != own.observer) {
+        if let Some(is_observer) = self.take_with("peerType", is_observer)?
+            && this_server.is_some_and(|member| member.observer != is_observer)
+        {
             warn!("peerType contradicts this server's `server.` line; as in ZooKeeper, that line counts");
         }
         Ok(())
     }
 
-    fn take_address(&mut self, host_key: &str, port_key: &str) -> Result<Option<Address>, String> {
-        let Some(port) = self.take_with(port_key, parse_port)? else { return Ok(None) };
-        let address = self.take_with(host_key, |host| Address::new(host, port))?;
+    fn take_address(&mut self, host_key: &str, port_key: &str) -> Result<Option<Address>> {
+        let Some(port) = self.take_with(port_key, |text| Ok(parse_port(text)?))? else { return Ok(None) };
+        let address = self.take_with(host_key, |host| Ok(Address::new(host, port)?))?;
         Ok(Some(address.unwrap_or_else(|| Address::wildcard(port))))
     }
 
-    fn take_limits(&mut self, options: &mut Options) -> Result<(), String> {
+    /// Removes a timeout. As in ZooKeeper, -1 stands for the default.
+    fn take_timeout(&mut self, key: &str, default_ms: u32) -> Result<u32> {
+        let timeout_ms =
+            self.take_with(key, |text| if text == "-1" { Ok(default_ms) } else { parse_value(text) })?;
+        Ok(timeout_ms.unwrap_or(default_ms))
+    }
+
+    fn take_limits(&mut self, options: &mut Options) -> Result<()> {
         let tick: u32 = self.take("tickTime")?.unwrap_or(TICK_TIME);
-        let mut timeout = |key, ticks| {
-            let set = self.take_with(key, |text| (text != "-1").then(|| count(text)).transpose())?;
-            Ok::<u32, String>(set.flatten().unwrap_or(tick.saturating_mul(ticks)))
-        };
-        options.min_session_timeout_ms = Some(timeout("minSessionTimeout", 2)?);
-        options.max_session_timeout_ms = Some(timeout("maxSessionTimeout", 20)?);
+        options.min_session_timeout_ms =
+            Some(self.take_timeout("minSessionTimeout", tick.saturating_mul(2))?);
+        options.max_session_timeout_ms =
+            Some(self.take_timeout("maxSessionTimeout", tick.saturating_mul(20))?);
+
         options.max_connections = self.take("maxCnxns")?;
         options.max_connections_per_ip = self.take("maxClientCnxns")?;
         options.max_total_outstanding = self.take("globalOutstandingLimit")?;
         options.max_frame_bytes = self.take_with("jute.maxbuffer", |text| match text.strip_prefix("0x") {
-            Some(hex) => u32::from_str_radix(hex, 16).or_else(|_| count(text)),
-            None => count(text),
+            Some(hex) => u32::from_str_radix(hex, 16).or_else(|_| parse_value(text)),
+            None => parse_value(text),
         })?;
         options.super_digest = self.take("DigestAuthenticationProvider.superDigest")?;
 
@@ -197,27 +217,29 @@ impl File {
         Ok(())
     }
 
-    fn report_the_rest(&self) {
-        let is_needless = |it: &&Property| begins_with_any(&it.key, NEEDLESS) || is_security_switch(&it.key);
-        let (needless, unknown): (Vec<_>, Vec<_>) = self.properties.values().partition(is_needless);
-        for property in unknown {
-            warn!("{}: unknown or unsupported key, ignored", self.place(property));
+    fn log_unused_keys(&self) {
+        let mut needless = Vec::new();
+        for (key, property) in &self.properties {
+            if begins_with_any(key, NEEDLESS) || is_security_switch(key) {
+                needless.push(key.as_str());
+            } else {
+                warn!("{}: unknown or unsupported key, ignored", self.location(property));
+            }
         }
 
         if !needless.is_empty() {
-            let keys: Vec<&str> = needless.iter().map(|property| property.key.as_str()).collect();
-            info!("{}: quorated has no use for {}", self.path.display(), keys.join(", "));
+            info!("{}: quorated has no use for {}", self.path.display(), needless.join(", "));
         }
     }
 }
 
-fn begins_with_any(key: &str, beginnings: &str) -> bool {
+fn begins_with_any(key: &str, prefixes: &str) -> bool {
     let key = key.to_ascii_lowercase();
-    beginnings.split(' ').any(|beginning| key.starts_with(&beginning.to_ascii_lowercase()))
+    prefixes.split(' ').any(|prefix| key.starts_with(&prefix.to_ascii_lowercase()))
 }
 
 fn is_security_switch(key: &str) -> bool {
-    SECURITY_SWITCHES.split(' ').any(|switch| switch.eq_ignore_ascii_case(key))
+    SECURITY_SWITCHES.split(' ').any(|name| name.eq_ignore_ascii_case(key))
 }
 
 /// The reason why a server with this property must not start, if there is one.
@@ -225,19 +247,22 @@ fn refusal(Property { key, value, .. }: &Property) -> Option<&'static str> {
     // Many files have a key in the form of its system property, or in another case. The intent is the same.
     let key = key.strip_prefix("zookeeper.").unwrap_or(key);
     let is_off = ["", "false", "no"].iter().any(|off| off.eq_ignore_ascii_case(value));
-    let is_built_in =
-        [".DigestAuthenticationProvider", ".IPAuthenticationProvider"].iter().any(|it| value.ends_with(it));
+    let is_built_in = [".DigestAuthenticationProvider", ".IPAuthenticationProvider"]
+        .iter()
+        .any(|class| value.ends_with(class));
+    let enables_security = is_security_switch(key) && !is_off;
+    let configures_security = begins_with_any(key, SECURITY_KEYS) && !value.is_empty() && !is_built_in;
+    let changes_digest = match key {
+        "DigestAuthenticationProvider.enabled" => value.eq_ignore_ascii_case("false"),
+        "DigestAuthenticationProvider.digestAlg" => !value.replace('-', "").eq_ignore_ascii_case("SHA1"),
+        _ => false,
+    };
 
-    if (is_security_switch(key) && !is_off)
-        || (begins_with_any(key, SECURITY_KEYS) && !value.is_empty() && !is_built_in)
-    {
+    if enables_security || configures_security {
         Some(
             "this asks for SASL, mandatory authentication or a TLS option that quorated lacks. Remove the key to run without it",
         )
-    } else if (key == "DigestAuthenticationProvider.enabled" && value.eq_ignore_ascii_case("false"))
-        || (key == "DigestAuthenticationProvider.digestAlg"
-            && !value.replace('-', "").eq_ignore_ascii_case("SHA1"))
-    {
+    } else if changes_digest {
         Some("quorated always offers the digest scheme, with SHA-1")
     } else if begins_with_any(key, "group. weight. oraclePath") {
         Some("quorated has only majority quorums, without groups, weights or an oracle")
@@ -246,16 +271,17 @@ fn refusal(Property { key, value, .. }: &Property) -> Option<&'static str> {
     }
 }
 
-fn count<T: FromStr>(text: &str) -> Result<T, String> {
+/// Parses a text, a path or a number. Only a number can fail.
+fn parse_value<T: FromStr>(text: &str) -> Result<T> {
     text.parse()
-        .map_err(|_| format!("expected a whole number that is neither negative nor too large, got {text:?}"))
+        .map_err(|_| anyhow!("expected a whole number that is neither negative nor too large, got {text:?}"))
 }
 
-fn switch(text: &str) -> Result<bool, String> {
-    text.to_ascii_lowercase().parse().map_err(|_| format!("expected true or false, got {text:?}"))
+fn parse_bool(text: &str) -> Result<bool> {
+    text.to_ascii_lowercase().parse().map_err(|_| anyhow!("expected true or false, got {text:?}"))
 }
 
-fn parse_member(id: u64, value: &str) -> Result<MemberOptions, String> {
+fn parse_member(id: u64, value: &str) -> Result<MemberOptions> {
     let ServerLine { peer_addr, zk_addr, observer } = ServerLine::parse(id, value)?;
     Ok(MemberOptions { id, peer_addr, zk_addr, http_addr: None, dns_addr: None, observer })
 }

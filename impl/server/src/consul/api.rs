@@ -67,7 +67,7 @@ impl Api {
 
     /// The error for a request without a result.
     fn failure(&self, reply: Option<CatalogReply>, remark: &str) -> Reply {
-        let text = match (reply, self.engine.obstacle()) {
+        let text = match (reply, self.engine.not_ready_reason()) {
             (Some(CatalogReply::Unsupported(node)), _) => {
                 let id = self.engine.links().id_of(node).unwrap_or_default();
                 format!(

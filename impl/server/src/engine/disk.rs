@@ -54,6 +54,7 @@ impl Disk {
         }
     }
 
+    /// Takes a finished commit off the backlog.
     pub(super) fn settle(&mut self, commit: &Commit) {
         self.backlog -= commit.weight;
     }
@@ -63,6 +64,7 @@ impl Disk {
     }
 }
 
+/// The body of the storage thread.
 fn commit_all(
     mut storage: Storage,
     batches: &mpsc::Receiver<Vec<Write>>,
@@ -70,6 +72,7 @@ fn commit_all(
 ) {
     while let Ok(mut writes) = batches.recv() {
         writes.extend(batches.try_iter().flatten());
+
         let start = Instant::now();
         let result = storage.append(&writes).map(|()| Commit {
             writes: writes.len(),
@@ -91,12 +94,12 @@ fn commit_all(
 
 /// The approximate bytes of a record. Snapshot chunks need no weight: the node waits for the disk after every few.
 fn weight(write: &Write) -> u64 {
-    paxos::Config::SLOT
-        + match write {
-            Write::Log(paxos::Write::Accept { values, .. }) => values.iter().map(Weigh::weight).sum(),
-            Write::Log(paxos::Write::Learned { entries, .. }) => {
-                entries.iter().map(|entry| entry.value.weight()).sum()
-            }
-            _ => 0,
+    let payload = match write {
+        Write::Log(paxos::Write::Accept { values, .. }) => values.iter().map(Weigh::weight).sum(),
+        Write::Log(paxos::Write::Learned { entries, .. }) => {
+            entries.iter().map(|entry| entry.value.weight()).sum()
         }
+        _ => 0,
+    };
+    paxos::Config::SLOT + payload
 }

@@ -26,11 +26,14 @@ pub(super) enum Command {
 }
 
 /// Cancels a request when it is dropped.
-struct Pending<'h>(&'h Handle, Connection);
+struct CancelOnDrop<'h> {
+    handle: &'h Handle,
+    connection: Connection,
+}
 
-impl Drop for Pending<'_> {
+impl Drop for CancelOnDrop<'_> {
     fn drop(&mut self) {
-        self.0.command(Command::Cancel(self.1));
+        self.handle.command(Command::Cancel(self.connection));
     }
 }
 
@@ -63,6 +66,7 @@ impl Handle {
         (connection, receiver)
     }
 
+    /// A connection id that has not been used yet. The high bits of the counter go into the client id.
     pub(super) fn new_connection(&self) -> Connection {
         let count = self.shared.connections.fetch_add(1, Ordering::Relaxed);
         Connection { client: NodeId(FIRST_CLIENT | (count >> 32) as u16), number: count as u32 }
@@ -70,7 +74,8 @@ impl Handle {
 
     /// Sends a request to the catalog, and waits for its reply; `None` after the deadline, or if the engine stops.
     pub(crate) async fn call(&self, request: CatalogRequest, deadline: Instant) -> Option<CatalogReply> {
-        let reply = self.exchange(|on| Message::CatalogCall(on, Box::new(request)), deadline).await?;
+        let reply =
+            self.exchange(|connection| Message::CatalogCall(connection, Box::new(request)), deadline).await?;
         if let Message::CatalogReply(_, reply) = reply { Some(reply) } else { None }
     }
 
@@ -80,27 +85,32 @@ impl Handle {
         request: MembershipRequest,
         deadline: Instant,
     ) -> Option<MembershipReply> {
-        let reply = self.exchange(|on| Message::MembershipCall(on, Box::new(request)), deadline).await?;
+        let reply = self
+            .exchange(|connection| Message::MembershipCall(connection, Box::new(request)), deadline)
+            .await?;
         if let Message::MembershipReply(_, reply) = reply { Some(*reply) } else { None }
     }
 
+    /// Sends a request on a new connection, and waits for its reply. A timeout or a dropped future cancels the request.
     async fn exchange(
         &self,
         request: impl FnOnce(Connection) -> Message,
         deadline: Instant,
     ) -> Option<Message> {
-        let pending = Pending(self, self.new_connection());
+        let connection = self.new_connection();
+        let cancel = CancelOnDrop { handle: self, connection };
         let (sender, receiver) = oneshot::channel();
-        self.command(Command::Call(pending.1, request(pending.1), Some(sender)));
-        let reply = tokio::time::timeout_at(deadline, receiver).await.ok()?.ok()?;
-        std::mem::forget(pending);
+        self.command(Command::Call(connection, request(connection), Some(sender)));
+
+        let Ok(Ok(reply)) = tokio::time::timeout_at(deadline, receiver).await else { return None };
+        std::mem::forget(cancel);
         Some(reply)
     }
 
     /// Sends a request to the catalog that has no reply.
     pub(crate) fn notify(&self, request: CatalogRequest) {
-        let on = self.new_connection();
-        self.command(Command::Call(on, Message::CatalogCall(on, Box::new(request)), None));
+        let connection = self.new_connection();
+        self.command(Command::Call(connection, Message::CatalogCall(connection, Box::new(request)), None));
     }
 
     /// A copy of this server's replicated state, which shares its pages.
@@ -142,7 +152,7 @@ impl Handle {
     }
 
     /// The reason why clients should not use this server now; `None` if there is none.
-    pub(crate) fn obstacle(&self) -> Option<String> {
-        self.status().obstacle(|| self.peers())
+    pub(crate) fn not_ready_reason(&self) -> Option<String> {
+        self.status().not_ready_reason(|| self.peers())
     }
 }

@@ -9,6 +9,7 @@ mod handle;
 mod notices;
 mod outputs;
 mod report;
+mod shutdown;
 mod status;
 mod timers;
 
@@ -30,21 +31,20 @@ use report::Report;
 use std::time::{Duration, SystemTime};
 use timers::{ELECTION, Timers};
 use tokio::sync::mpsc::{Receiver, UnboundedReceiver, UnboundedSender};
-use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio::time::{Instant, sleep_until};
 use tracing::{info, warn};
 
 /// The most commands in one batch, so that timers and sockets get their turn.
 const BATCH_COMMANDS: usize = 4096;
-/// When the server stops, the longest wait for the hand-over, and then for the disk.
-const STOP_TIMEOUT: Duration = Duration::from_secs(5);
+/// How often a server that is stopping checks whether it is done.
 const STOP_POLL: Duration = Duration::from_millis(5);
 
 /// A failure after which the server must not go on.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum EngineError {
-    #[error("storage has failed, so the server stops: {0}")]
+    #[error("storage has failed, so the server stops")]
     Storage(#[from] StorageError),
-    #[error("cannot start the storage thread: {0}")]
+    #[error("cannot start the storage thread")]
     Spawn(#[from] std::io::Error),
     #[error("the storage thread has crashed, so the server stops")]
     StorageCrashed,
@@ -65,9 +65,24 @@ enum Input {
     Command(Command),
 }
 
+/// What an [`Engine`] is built from.
+pub(crate) struct Parts {
+    pub(crate) config: node::Config,
+    pub(crate) storage: Storage,
+    /// The state that `storage` has recovered.
+    pub(crate) durable: Durable,
+    pub(crate) links: Links,
+    /// The events of the peer transport.
+    pub(crate) events: Receiver<Event>,
+    /// This server's entry in the catalog.
+    pub(crate) member: Member,
+    /// Takes the health probes that are due.
+    pub(crate) probes: UnboundedSender<Probe>,
+}
+
 pub(crate) struct Engine {
     driver: Driver<Node>,
-    out: Outputs,
+    outputs: Outputs,
     handle: Handle,
     commands: UnboundedReceiver<Command>,
     commits: Commits,
@@ -85,21 +100,17 @@ pub(crate) struct Engine {
 
 impl Engine {
     /// Recovers the node, and replays its log.
-    pub(crate) fn start(
-        config: &node::Config,
-        (storage, durable): (Storage, Durable),
-        links: Links,
-        events: Receiver<Event>,
-        (member, probes): (Member, UnboundedSender<Probe>),
-    ) -> Result<Engine, EngineError> {
+    pub(crate) fn start(parts: Parts) -> Result<Engine, EngineError> {
+        let Parts { config, storage, durable, links, events, member, probes } = parts;
         let initial = MembershipRequest::Start(links.settings().initial(storage.identity()).into());
         let (disk, commits) = Disk::spawn(storage)?;
         let (handle, commands) = Handle::new(links.clone());
+
         let now = Instant::now();
         let mut status = Status { id: links.settings().own_id(), ..Status::default() };
         status.observe_members(&links);
 
-        let mut out = Outputs {
+        let mut outputs = Outputs {
             now,
             timers: Timers::new(Duration::from_millis(config.tick_ms.into()), now),
             has_armed_election: false,
@@ -112,15 +123,15 @@ impl Engine {
             status,
         };
 
-        let driver = Driver::start(config, links.node(), &durable, &mut out);
+        let driver = Driver::start(&config, links.node(), &durable, &mut outputs);
         drop(durable);
         // The replay of a long log is no stall.
-        out.now = Instant::now();
-        out.timers.restart(out.now);
+        outputs.now = Instant::now();
+        outputs.timers.restart(outputs.now);
 
         let mut engine = Engine {
             driver,
-            out,
+            outputs,
             handle,
             commands,
             commits,
@@ -133,11 +144,20 @@ impl Engine {
         };
 
         // The agent must exist before the first peer connects.
-        let on = engine.handle.new_connection();
+        let connection = engine.handle.new_connection();
         let agent = CatalogRequest::Start(member.into());
-        engine.obey(Command::Call(on, Message::CatalogCall(on, agent.into()), None));
-        engine.obey(Command::Call(on, Message::MembershipCall(on, initial.into()), None));
-        engine.miss_leader();
+        engine.handle_command(Command::Call(
+            connection,
+            Message::CatalogCall(connection, agent.into()),
+            None,
+        ));
+        engine.handle_command(Command::Call(
+            connection,
+            Message::MembershipCall(connection, initial.into()),
+            None,
+        ));
+
+        engine.suspect_leader();
         engine.finish_batch()?;
         Ok(engine)
     }
@@ -148,10 +168,10 @@ impl Engine {
 
     /// Runs until [`Handle::stop`] has taken effect.
     pub(crate) async fn run(mut self) -> Result<(), EngineError> {
-        let mut sleep = std::pin::pin!(sleep_until(self.out.now));
+        let mut sleep = std::pin::pin!(sleep_until(self.outputs.now));
         loop {
-            let poll = self.stop_by.map(|_| self.out.now + STOP_POLL);
-            let deadline = poll.or(self.out.timers.next_deadline()).unwrap_or(self.out.now + STOP_POLL);
+            // Resetting a timer is costly and waking early is harmless, so a pending sleep is only ever shortened.
+            let deadline = self.next_wakeup();
             if deadline < sleep.deadline() || sleep.is_elapsed() {
                 sleep.as_mut().reset(deadline);
             }
@@ -159,7 +179,7 @@ impl Engine {
             let first = tokio::select! {
                 biased;
                 commit = self.commits.recv() => Some(Input::Commit(commit.ok_or(EngineError::StorageCrashed)?)),
-                Some(event) = self.events.recv(), if self.out.disk.has_room() => Some(Input::Peer(event)),
+                Some(event) = self.events.recv(), if self.outputs.disk.has_room() => Some(Input::Peer(event)),
                 Some(command) = self.commands.recv() => Some(Input::Command(command)),
                 () = &mut sleep => None,
             };
@@ -179,140 +199,156 @@ impl Engine {
         }
     }
 
-    /// Waits until the storage thread has sealed the log. A log that is not sealed loses nothing, so a stalled disk is given up.
-    async fn close_storage(self) -> Result<(), EngineError> {
-        let Engine { out, mut commits, .. } = self;
-        drop(out.disk);
-        let deadline = Instant::now() + STOP_TIMEOUT;
-        while let Ok(Some(commit)) = timeout_at(deadline, commits.recv()).await {
-            commit?;
+    fn next_wakeup(&self) -> Instant {
+        match self.outputs.timers.next_deadline() {
+            Some(deadline) if self.stop_by.is_none() => deadline,
+            _ => self.outputs.now + STOP_POLL,
         }
-        Ok(())
     }
 
+    /// Handles the input that woke the engine, then all queued inputs, then the timers that are due.
     fn run_batch(&mut self, first: Option<Input>) -> Result<(), EngineError> {
-        self.out.now = Instant::now();
-        if let Some(stall) = self.out.timers.absorb_stall(self.out.now).filter(|stall| stall.as_secs() > 0) {
+        self.outputs.now = Instant::now();
+        if let Some(stall) = self.outputs.timers.absorb_stall(self.outputs.now)
+            && stall >= Duration::from_secs(1)
+        {
             warn!(ms = stall.as_millis(), "the server was paused, or too busy to keep time");
         }
 
         let clock = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
         self.request(Request::Clock(clock.as_millis() as u64));
         self.check_superseded()?;
-        first.map_or(Ok(()), |input| self.take(input))?;
+
+        if let Some(input) = first {
+            self.handle_input(input)?;
+        }
         while let Ok(commit) = self.commits.try_recv() {
-            self.take(Input::Commit(commit))?;
+            self.handle_input(Input::Commit(commit))?;
         }
 
-        while self.out.disk.has_room()
+        while self.outputs.disk.has_room()
             && let Ok(event) = self.events.try_recv()
         {
-            self.take(Input::Peer(event))?;
+            self.handle_input(Input::Peer(event))?;
         }
 
         for _ in 0..BATCH_COMMANDS {
             let Ok(command) = self.commands.try_recv() else { break };
-            self.take(Input::Command(command))?;
+            self.handle_input(Input::Command(command))?;
         }
 
-        while let Some(timer) = self.out.timers.pop_due(self.out.now) {
+        while let Some(timer) = self.outputs.timers.pop_due(self.outputs.now) {
             self.fire(timer);
         }
         self.finish_batch()
     }
 
-    fn take(&mut self, input: Input) -> Result<(), EngineError> {
-        if let Input::Peer(Event::Connected { peer, .. } | Event::Lost(peer)) = input {
-            let is_outdated =
-                self.out.links.status().iter().any(|it| it.node == peer && it.version == Some(1));
-            self.request(Request::Outdated(peer, is_outdated));
-        }
-
+    fn handle_input(&mut self, input: Input) -> Result<(), EngineError> {
         match input {
-            Input::Commit(commit) => self.note_commit(&commit?),
-            Input::Peer(Event::Messages(from, messages)) => self.receive(from, messages),
-            Input::Peer(Event::Connected { peer, has_catalog }) => {
-                self.request(Request::CatalogSupport(peer, has_catalog));
-                self.retry_election();
-            }
-            Input::Peer(Event::Lost(peer)) if self.hears_leader && self.leader() == Some(peer) => {
-                if let Some(leader) = self.out.links.id_of(peer) {
-                    info!(leader, "lost the connection to the leader");
-                }
-                self.miss_leader();
-            }
-            Input::Peer(_) => {}
-            Input::Command(command) => self.obey(command),
+            Input::Commit(commit) => self.handle_commit(&commit?),
+            Input::Peer(event) => self.handle_peer_event(event),
+            Input::Command(command) => self.handle_command(command),
         }
         Ok(())
     }
 
-    fn obey(&mut self, command: Command) {
-        match command {
-            Command::Open(on, messages) => self.out.open(on, messages),
-            Command::Client(message, since) => {
-                if let Some(client) = self.out.admit(&message, since) {
-                    self.driver.message(client, message, &mut self.out);
+    fn handle_peer_event(&mut self, event: Event) {
+        match event {
+            Event::Messages(from, messages) => self.receive(from, messages),
+            Event::Connected { peer, has_catalog } => {
+                self.report_peer_version(peer);
+                self.request(Request::CatalogSupport(peer, has_catalog));
+                self.retry_election();
+            }
+            Event::Lost(peer) => {
+                self.report_peer_version(peer);
+                if self.hears_leader && self.leader() == Some(peer) {
+                    if let Some(leader) = self.outputs.links.id_of(peer) {
+                        info!(leader, "lost the connection to the leader");
+                    }
+                    self.suspect_leader();
                 }
             }
-            Command::Call(on, request, caller) => {
-                self.out.calls.extend(caller.map(|caller| (on, caller)));
-                self.driver.message(on.client, request, &mut self.out);
+        }
+    }
+
+    /// Tells the node whether the peer speaks only version 1 of the peer protocol.
+    fn report_peer_version(&mut self, peer: NodeId) {
+        let peers = self.outputs.links.status();
+        let is_outdated = peers.iter().any(|status| status.node == peer && status.version == Some(1));
+        self.request(Request::Outdated(peer, is_outdated));
+    }
+
+    fn handle_command(&mut self, command: Command) {
+        match command {
+            Command::Open(connection, messages) => self.outputs.open(connection, messages),
+            Command::Client(message, since) => {
+                if let Some(client) = self.outputs.admit(&message, since) {
+                    self.driver.message(client, message, &mut self.outputs);
+                }
             }
-            Command::Cancel(on) => {
-                self.out.calls.remove(&on);
-                self.driver.message(on.client, Message::Closed(on), &mut self.out);
+            Command::Call(connection, request, caller) => {
+                if let Some(caller) = caller {
+                    self.outputs.calls.insert(connection, caller);
+                }
+                self.driver.message(connection.client, request, &mut self.outputs);
             }
-            Command::State(caller) => drop(caller.send(self.driver.machine().state().clone())),
+            Command::Cancel(connection) => {
+                self.outputs.calls.remove(&connection);
+                self.driver.message(connection.client, Message::Closed(connection), &mut self.outputs);
+            }
+            Command::State(caller) => {
+                let _ = caller.send(self.driver.machine().state().clone());
+            }
             Command::Stop => self.stop(),
         }
     }
 
     fn request(&mut self, request: Request) {
-        self.driver.request(RequestId(0), request, &mut self.out);
+        self.driver.request(RequestId(0), request, &mut self.outputs);
     }
 
     fn leader(&self) -> Option<NodeId> {
         self.driver.machine().leader()
     }
 
-    fn note_commit(&mut self, commit: &Commit) {
-        let status = &mut self.out.status;
+    fn handle_commit(&mut self, commit: &Commit) {
+        let status = &mut self.outputs.status;
         status.commits.record(commit.duration);
         status.fsyncs = commit.stats.syncs;
         status.written_bytes = commit.stats.bytes_written;
-        self.out.disk.settle(commit);
-        self.driver.persisted(commit.writes, &mut self.out);
+        self.outputs.disk.settle(commit);
+        self.driver.persisted(commit.writes, &mut self.outputs);
     }
 
     /// Delivers a peer's messages. If the node restarts its election timer, they came from a leader or a candidate.
     fn receive(&mut self, from: NodeId, messages: Vec<Message>) {
-        self.out.has_armed_election = false;
-        self.report.note_messages(from, &messages, self.out.now);
+        self.outputs.has_armed_election = false;
+        self.report.note_messages(from, &messages, self.outputs.now);
         for message in messages {
-            self.driver.message(from, message, &mut self.out);
+            self.driver.message(from, message, &mut self.outputs);
         }
 
-        if self.out.has_armed_election {
+        if self.outputs.has_armed_election {
             self.hears_leader = true;
-            self.out.timers.reset_backoff();
+            self.outputs.timers.reset_backoff();
         }
     }
 
     fn fire(&mut self, timer: Timer) {
-        self.driver.timer(timer, &mut self.out);
+        self.driver.timer(timer, &mut self.outputs);
         match timer {
-            ELECTION => self.miss_leader(),
+            ELECTION => self.suspect_leader(),
             Timer::Tick => {
-                self.out.status.observe_members(&self.out.links);
-                self.report.tick(&mut self.out.status, &self.out.links, self.out.now);
+                self.outputs.status.observe_members(&self.outputs.links);
+                self.report.tick(&mut self.outputs.status, &self.outputs.links, self.outputs.now);
             }
             _ => {}
         }
     }
 
     /// Shortens a follower's wait for a leader. A candidate and a leader wait for disks, and keep the long timeout.
-    fn miss_leader(&mut self) {
+    fn suspect_leader(&mut self) {
         let replica = self.driver.machine().replica();
         if replica.standing() != ReplicaRole::Follower {
             return;
@@ -320,61 +356,37 @@ impl Engine {
 
         self.hears_leader = false;
         if replica.config().replicas == 1 {
-            self.out.timers.fire_election_by(self.out.now);
+            self.outputs.timers.fire_election_by(self.outputs.now);
         } else {
-            self.out.timers.hasten_election(self.out.now);
+            self.outputs.timers.hasten_election(self.outputs.now);
         }
     }
 
     /// Campaigns again soon, after a peer has connected or this voter was admitted. Does nothing while a leader is heard.
     fn retry_election(&mut self) {
         if !self.hears_leader {
-            self.out.timers.reset_backoff();
-            self.miss_leader();
+            self.outputs.timers.reset_backoff();
+            self.suspect_leader();
         }
     }
 
-    /// Begins the hand-over. The node does not know which peers are connected, so if a voter is down, this names a connected successor.
-    fn stop(&mut self) {
-        self.stop_by = Some(self.out.now + STOP_TIMEOUT);
-        self.has_led = self.driver.machine().replica().standing() == ReplicaRole::Leader;
-        let voters = self.out.links.status().into_iter().filter(|peer| peer.is_voter);
-        let (up, down): (Vec<_>, Vec<_>) = voters.partition(|peer| peer.problem.is_none());
-
-        match up.first() {
-            _ if down.is_empty() => {}
-            Some(successor) if up.len() >= down.len() => {
-                self.request(Request::Transfer(successor.node));
-            }
-            // Without a quorum nobody can take over.
-            _ => self.has_stopped = true,
-        }
-        self.request(Request::Stop);
-    }
-
-    fn is_finished(&self) -> bool {
-        let Some(stop_by) = self.stop_by else { return false };
-        if Instant::now() >= stop_by {
-            warn!("gave up waiting for the hand-over, the disk or a peer");
-            return true;
-        }
-        let is_sent = || self.out.links.status().iter().all(|peer| peer.queued_bytes == 0);
-        self.has_stopped && self.driver.writes_to_next_release().is_none() && is_sent()
-    }
-
+    /// Handles the notices of the batch, hands its writes to the disk, and publishes the status.
     fn finish_batch(&mut self) -> Result<(), EngineError> {
-        let mut notices = std::mem::take(&mut self.out.notices);
+        let mut notices = std::mem::take(&mut self.outputs.notices);
         for notice in notices.drain(..) {
-            self.note(&notice)?;
+            self.handle_notice(&notice)?;
         }
+        // The empty buffer keeps its capacity for the next batch.
+        self.outputs.notices = notices;
 
-        self.out.notices = notices;
-        self.out.disk.flush();
-        self.out.status.observe(self.driver.machine(), &self.out.links);
-        self.out.status.connections = self.out.clients.len() as u64;
-        self.out.status.catalog_requests = self.out.calls.len() as u64;
-        self.report.note_leader(&mut self.out.status);
-        self.handle.publish(&self.out.status);
+        self.outputs.disk.flush();
+
+        self.outputs.status.observe(self.driver.machine(), &self.outputs.links);
+        self.outputs.status.connections = self.outputs.clients.len() as u64;
+        self.outputs.status.catalog_requests = self.outputs.calls.len() as u64;
+
+        self.report.note_leader(&mut self.outputs.status);
+        self.handle.publish(&self.outputs.status);
         Ok(())
     }
 }

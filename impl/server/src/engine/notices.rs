@@ -2,7 +2,8 @@
 
 use super::status::Role;
 use super::{Engine, EngineError};
-use quorate_core::{node::Notice, paxos};
+use quorate_core::node::{Membership, Notice};
+use quorate_core::paxos;
 use tracing::info;
 
 impl Engine {
@@ -10,11 +11,11 @@ impl Engine {
     /// longer send to its address, so its node would never find out.
     pub(super) fn check_superseded(&self) -> Result<(), EngineError> {
         let node = self.driver.machine();
-        let newest = self.out.links.membership();
-        let own = node.progress();
-        let named = newest.by_node(node.id()).and_then(|member| member.disk);
+        let newest = self.outputs.links.membership();
+        let progress = node.progress();
+        let registered_disk = newest.by_node(node.id()).and_then(|member| member.disk);
 
-        if own.votes && named.is_some_and(|disk| disk != own.disk) {
+        if progress.votes && registered_disk.is_some_and(|disk| disk != progress.disk) {
             Err(EngineError::Superseded)
         } else {
             Ok(())
@@ -22,34 +23,18 @@ impl Engine {
     }
 
     /// Handles a notice of the node. `status` has not been updated for the current batch yet.
-    pub(super) fn note(&mut self, notice: &Notice) -> Result<(), EngineError> {
-        let status = &mut self.out.status;
+    pub(super) fn handle_notice(&mut self, notice: &Notice) -> Result<(), EngineError> {
+        let status = &mut self.outputs.status;
         match notice {
             Notice::UnreadableSnapshot => return Err(EngineError::UnreadableSnapshot),
             Notice::Superseded => return Err(EngineError::Superseded),
-            Notice::Reconfigured(membership) => {
-                let servers = membership.members().iter().map(|member| &member.server);
-                let ids = |votes| {
-                    servers.clone().filter(|it| it.is_voter == votes).map(|it| it.id).collect::<Vec<_>>()
-                };
-                info!(configuration = membership.number(), voters = ?ids(true), observers = ?ids(false), "the membership has changed");
-                status.refused_by = None;
-                status.observe_members(&self.out.links);
-                self.hears_leader = false;
-                self.retry_election();
-            }
+            Notice::Reconfigured(membership) => self.handle_reconfigured(membership),
             // A leader that is ready has executed the whole log, so it replays nothing.
             Notice::Expired(session) if status.role == Role::Leader && status.leader == Some(status.id) => {
                 status.expired_sessions += 1;
                 info!(session = %format_args!("{:#x}", session.0), "session expired");
             }
-            Notice::Log(paxos::Notice::Stopped) => {
-                self.has_stopped = true;
-                let successor = self.driver.machine().leader().filter(|_| self.has_led);
-                if let Some(successor) = successor.and_then(|node| self.out.links.id_of(node)) {
-                    info!(successor, "handed leadership over");
-                }
-            }
+            Notice::Log(paxos::Notice::Stopped) => self.handle_stopped(),
             Notice::Log(paxos::Notice::Installed { upto }) => {
                 info!(slot = upto.0, "installed a snapshot from another server");
             }
@@ -58,10 +43,38 @@ impl Engine {
                 self.retry_election();
             }
             Notice::Log(paxos::Notice::Refused { by, .. }) => {
-                status.refused_by = self.out.links.id_of(*by);
+                status.refused_by = self.outputs.links.id_of(*by);
             }
             _ => {}
         }
         Ok(())
+    }
+
+    fn handle_reconfigured(&mut self, membership: &Membership) {
+        let mut voters = Vec::new();
+        let mut observers = Vec::new();
+        for member in membership.members() {
+            if member.server.is_voter {
+                voters.push(member.server.id);
+            } else {
+                observers.push(member.server.id);
+            }
+        }
+        info!(configuration = membership.number(), ?voters, ?observers, "the membership has changed");
+
+        self.outputs.status.refused_by = None;
+        self.outputs.status.observe_members(&self.outputs.links);
+        self.hears_leader = false;
+        self.retry_election();
+    }
+
+    fn handle_stopped(&mut self) {
+        self.has_stopped = true;
+        if self.has_led
+            && let Some(leader) = self.leader()
+            && let Some(successor) = self.outputs.links.id_of(leader)
+        {
+            info!(successor, "handed leadership over");
+        }
     }
 }

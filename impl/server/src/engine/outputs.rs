@@ -42,14 +42,14 @@ struct Unanswered {
 }
 
 impl Outputs {
-    pub(super) fn open(&mut self, on: Connection, messages: UnboundedSender<Message>) {
-        self.clients.insert(on, Client { messages, unanswered: VecDeque::new() });
+    pub(super) fn open(&mut self, connection: Connection, messages: UnboundedSender<Message>) {
+        self.clients.insert(connection, Client { messages, unanswered: VecDeque::new() });
     }
 
     /// Takes note of a client's message. Returns the client, unless the connection is closed already.
     pub(super) fn admit(&mut self, message: &Message, since: Instant) -> Option<NodeId> {
-        let on = message.connection()?;
-        let client = self.clients.get_mut(&on)?;
+        let connection = message.connection()?;
+        let client = self.clients.get_mut(&connection)?;
         match message {
             Message::Call { xid, request, .. } if !matches!(request, ClientRequest::Ping) => {
                 let is_write = matches!(
@@ -59,20 +59,20 @@ impl Outputs {
                 client.unanswered.push_back(Unanswered { xid: *xid, is_write, since });
                 self.status.outstanding += 1;
             }
-            Message::Closed(_) => self.forget(on),
+            Message::Closed(_) => self.forget(connection),
             _ => {}
         }
-        Some(on.client)
+        Some(connection.client)
     }
 
-    fn forget(&mut self, on: Connection) {
-        if let Some(client) = self.clients.remove(&on) {
+    fn forget(&mut self, connection: Connection) {
+        if let Some(client) = self.clients.remove(&connection) {
             self.status.outstanding -= client.unanswered.len() as u64;
         }
     }
 
-    fn send_to_client(&mut self, on: Connection, message: Message) {
-        let Some(client) = self.clients.get_mut(&on) else { return };
+    fn send_to_client(&mut self, connection: Connection, message: Message) {
+        let Some(client) = self.clients.get_mut(&connection) else { return };
         if let Message::Reply { xid, .. } = &message
             && let Some(request) = client.unanswered.pop_front_if(|request| request.xid == *xid)
         {
@@ -85,7 +85,7 @@ impl Outputs {
         // If the receiver is gone, its `Closed` is on the way.
         let _ = client.messages.send(message);
         if is_last {
-            self.forget(on);
+            self.forget(connection);
         }
     }
 }
@@ -93,12 +93,12 @@ impl Outputs {
 impl Shell<Node> for Outputs {
     fn send(&mut self, to: NodeId, message: Message) {
         match (message.connection(), message) {
-            (Some(on), reply @ (Message::CatalogReply(..) | Message::MembershipReply(..))) => {
-                if let Some(caller) = self.calls.remove(&on) {
+            (Some(connection), reply @ (Message::CatalogReply(..) | Message::MembershipReply(..))) => {
+                if let Some(caller) = self.calls.remove(&connection) {
                     let _ = caller.send(reply);
                 }
             }
-            (Some(on), message) => self.send_to_client(on, message),
+            (Some(connection), message) => self.send_to_client(connection, message),
             (None, message) => self.links.send(to, message),
         }
     }
@@ -112,7 +112,9 @@ impl Shell<Node> for Outputs {
     fn publish(&mut self, notice: Notice) {
         match notice {
             Notice::Log(paxos::Notice::Chosen { .. }) => {}
-            Notice::Probe(probe) => drop(self.probes.send(probe)),
+            Notice::Probe(probe) => {
+                let _ = self.probes.send(probe);
+            }
             notice => {
                 // The next messages may be for new members.
                 if let Notice::Reconfigured(membership) = &notice {
@@ -124,7 +126,9 @@ impl Shell<Node> for Outputs {
     }
 
     fn set_timer(&mut self, timer: Timer) {
-        self.has_armed_election |= timer == ELECTION;
+        if timer == ELECTION {
+            self.has_armed_election = true;
+        }
         self.timers.set(timer, self.now);
     }
 

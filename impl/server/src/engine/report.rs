@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use tracing::{info, warn};
 
 /// A condition that ends within this time is not logged.
-const PATIENCE: Duration = Duration::from_millis(300);
+const LOG_DELAY: Duration = Duration::from_millis(300);
 const REPEAT: Duration = Duration::from_secs(60);
 /// A voter asks for admission at every tick until it is admitted. It counts as admitted after this long without such a request.
 const ADMISSION_SILENCE: Duration = Duration::from_secs(1);
@@ -21,7 +21,7 @@ pub(super) struct Report {
     leader: Option<u64>,
     /// The most recent leader, also while the server is not ready.
     last_leader: Option<u64>,
-    obstacle: Condition,
+    not_ready_reason: Condition,
     refusal: Condition,
     /// The time of each peer's latest request for admission.
     introduced: BTreeMap<NodeId, Instant>,
@@ -30,18 +30,23 @@ pub(super) struct Report {
 impl Report {
     /// Logs a change of leader, and counts it.
     pub(super) fn note_leader(&mut self, status: &mut Status) {
-        if (status.role, status.leader) == (self.role, self.leader) {
+        if status.role == self.role && status.leader == self.leader {
             return;
         }
 
         // Between two leaders, the role and the log disagree for a moment.
-        let is_settled = status.role != Role::Candidate
-            && (status.role == Role::Leader) == (status.leader == Some(status.id));
+        let leads_by_role = status.role == Role::Leader;
+        let leads_by_log = status.leader == Some(status.id);
+        let is_settled = status.role != Role::Candidate && leads_by_role == leads_by_log;
+
         match status.leader {
             Some(_) if !is_settled => return,
             Some(leader) => {
                 info!(role = %status.role.name(), leader, zxid = status.zxid, "ready");
-                status.leader_changes += u64::from(self.last_leader.replace(leader) != Some(leader));
+                if self.last_leader != Some(leader) {
+                    self.last_leader = Some(leader);
+                    status.leader_changes += 1;
+                }
             }
             // A ready server has no leader for a moment when the membership changes.
             None if status.is_ready => return,
@@ -67,46 +72,58 @@ impl Report {
 
     /// Counts the peers that do not vote, and logs the conditions that last.
     pub(super) fn tick(&mut self, status: &mut Status, links: &Links, now: Instant) {
-        self.introduced.retain(|_, at| now - *at < ADMISSION_SILENCE);
+        self.introduced.retain(|_, requested_at| now - *requested_at < ADMISSION_SILENCE);
         status.unadmitted_peers = self.introduced.len() as u64;
-        let obstacle = status.obstacle(|| links.status()).filter(|_| !status.is_stopping);
-        if let Some(obstacle) = self.obstacle.update(obstacle, now) {
-            warn!("not ready: {obstacle}");
+
+        let reason = if status.is_stopping { None } else { status.not_ready_reason(|| links.status()) };
+        if let Some(reason) = self.not_ready_reason.update(reason, now) {
+            warn!("not ready: {reason}");
         }
-
-        let id = status.id;
-        let cause = match status.refused_by.filter(|_| !status.is_admitted) {
-            Some(by) => Some(format!(
-                "server {by} refuses this data directory, because server {id} had another one before"
-            )),
-            None => (status.awaits_replacement && status.is_ready)
-                .then(|| format!("server {id} had another data directory before")),
-        };
-
-        let refusal = cause.map(|cause| {
-            format!(
-                "{cause}. The votes stored there are lost, so this server no longer votes, and the cluster tolerates one failure \
-                 fewer. To let it vote with this directory, run `quorated member replace {id}`"
-            )
-        });
-        if let Some(refusal) = self.refusal.update(refusal, now) {
+        if let Some(refusal) = self.refusal.update(explain_refusal(status), now) {
             warn!("{refusal}");
         }
     }
 }
 
-/// A text, and the time at which it is next logged.
+/// The warning for a voter that has lost its data directory, if this server is one.
+fn explain_refusal(status: &Status) -> Option<String> {
+    let id = status.id;
+    let cause = if let Some(peer) = status.refused_by
+        && !status.is_admitted
+    {
+        format!("server {peer} refuses this data directory, because server {id} had another one before")
+    } else if status.awaits_replacement && status.is_ready {
+        format!("server {id} had another data directory before")
+    } else {
+        return None;
+    };
+
+    Some(format!(
+        "{cause}. The votes stored there are lost, so this server no longer votes, and the cluster tolerates one failure \
+         fewer. To let it vote with this directory, run `quorated member replace {id}`"
+    ))
+}
+
+/// A condition that is logged repeatedly while it lasts.
 #[derive(Default)]
-struct Condition(Option<(String, Instant)>);
+struct Condition {
+    /// The description; `None` while the condition does not hold.
+    text: Option<String>,
+    next_log: Option<Instant>,
+}
 
 impl Condition {
     /// Returns the text if it is to be logged now.
     fn update(&mut self, text: Option<String>, now: Instant) -> Option<&str> {
-        if text.as_ref() != self.0.as_ref().map(|(old, _)| old) {
-            self.0 = text.map(|text| (text, now + PATIENCE));
+        if text != self.text {
+            self.text = text;
+            self.next_log = Some(now + LOG_DELAY);
         }
-        let (text, due) = self.0.as_mut().filter(|(_, due)| *due <= now)?;
-        *due = now + REPEAT;
-        Some(text)
+        if now < self.next_log? {
+            return None;
+        }
+
+        self.next_log = Some(now + REPEAT);
+        self.text.as_deref()
     }
 }

@@ -133,6 +133,7 @@ impl Status {
     pub(super) fn observe(&mut self, node: &Node, links: &Links) {
         let replica = node.replica();
         let state = node.state();
+
         self.role = match replica.standing() {
             _ if replica.is_observer() && !self.is_voter => Role::Observer,
             ReplicaRole::Leader => Role::Leader,
@@ -144,14 +145,22 @@ impl Status {
         self.is_released = node.is_released();
         self.is_read_only = node.is_read_only();
         self.awaits_replacement = self.is_voter && replica.is_observer();
-        self.unready_since = (!self.is_ready).then(|| self.unready_since.unwrap_or_else(Instant::now));
-        self.leader = state.leader().filter(|_| self.is_ready).and_then(|leader| links.id_of(leader));
+
+        if self.is_ready {
+            self.unready_since = None;
+            self.leader = state.leader().and_then(|leader| links.id_of(leader));
+        } else {
+            self.unready_since.get_or_insert_with(Instant::now);
+            self.leader = None;
+        }
+
         self.zxid = node.zxid().0;
         self.nodes = state.tree().node_count() as u64;
         self.ephemerals = state.tree().ephemeral_count() as u64;
         self.data_bytes = state.weight();
         self.sessions = state.tree().session_count() as u64;
         self.watches = node.watches() as u64;
+
         self.snapshot_slot = replica.compacted().0;
         self.is_admitted = replica.is_admitted() && !replica.is_observer();
         self.is_stopping = replica.is_stopped();
@@ -165,7 +174,7 @@ impl Status {
     }
 
     /// The reason why clients should not use this server now; `None` if there is none.
-    pub(super) fn obstacle(&self, peers: impl FnOnce() -> Vec<PeerStatus>) -> Option<String> {
+    pub(super) fn not_ready_reason(&self, peers: impl FnOnce() -> Vec<PeerStatus>) -> Option<String> {
         if self.is_stopping {
             return Some("the server is stopping".to_owned());
         }
@@ -187,12 +196,14 @@ impl Status {
         let others = peers.iter().filter(|peer| peer.is_voter);
         let describe = |peer: &PeerStatus| Some(format!("server {} ({})", peer.id, peer.problem.as_ref()?));
         let unreachable: Vec<String> = others.clone().filter_map(describe).collect();
+
         let is_voter = self.role != Role::Observer;
+        let is_unadmitted = is_voter && !self.is_admitted;
         let voters = others.count() + usize::from(is_voter);
-        let available = voters - unreachable.len() - usize::from(is_voter && !self.is_admitted);
+        let available = voters - unreachable.len() - usize::from(is_unadmitted);
         let quorum = voters / 2 + 1;
-        let reason = if is_voter && !self.is_admitted && self.refused_by.is_none() && !self.awaits_replacement
-        {
+
+        let reason = if is_unadmitted && self.refused_by.is_none() && !self.awaits_replacement {
             "waiting for the other voters to admit this new data directory: the first start needs every voter"
                 .to_owned()
         } else if available < quorum {
@@ -226,8 +237,8 @@ impl Histogram {
 
     pub(super) fn record(&mut self, duration: Duration) {
         let us = duration.as_micros() as u64;
-        if let Some(at) = Histogram::BOUNDS_US.iter().position(|bound| us <= *bound) {
-            self.buckets[at] += 1;
+        if let Some(index) = Histogram::BOUNDS_US.iter().position(|bound| us <= *bound) {
+            self.buckets[index] += 1;
         }
         self.count += 1;
         self.sum_us += us;

@@ -99,7 +99,8 @@ impl Timers {
             return None;
         }
 
-        (self.is_recovering, self.last_tick) = (true, now + self.tick);
+        self.is_recovering = true;
+        self.last_tick = now + self.tick;
         for (timer, deadline) in &mut self.armed {
             match *timer {
                 Timer::Tick => *deadline = self.last_tick,
@@ -112,9 +113,11 @@ impl Timers {
 
     /// Disarms and returns a timer that is due.
     pub(super) fn pop_due(&mut self, now: Instant) -> Option<Timer> {
-        let at = self.armed.iter().position(|(_, deadline)| *deadline <= now)?;
-        let (timer, _) = self.armed.remove(at);
-        self.is_recovering &= timer != Timer::Tick;
+        let index = self.armed.iter().position(|(_, deadline)| *deadline <= now)?;
+        let (timer, _) = self.armed.remove(index);
+        if timer == Timer::Tick {
+            self.is_recovering = false;
+        }
         Some(timer)
     }
 }

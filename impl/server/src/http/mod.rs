@@ -30,7 +30,7 @@ async fn metrics(State(engine): State<Handle>, clients: Table, tls: Vec<Credenti
 }
 
 async fn readiness(State(engine): State<Handle>) -> (StatusCode, String) {
-    match engine.obstacle() {
+    match engine.not_ready_reason() {
         None => (StatusCode::OK, "ready\n".to_owned()),
         Some(obstacle) => (StatusCode::SERVICE_UNAVAILABLE, obstacle + "\n"),
     }

@@ -5,6 +5,7 @@ use super::hello::{Hello, Lane, Place, Terms};
 use super::settings::{Member, Settings};
 use super::throttle::Throttle;
 use crate::storage::Identity;
+use anyhow::{Result, bail};
 use quorate_core::node::Membership;
 use std::{sync::Arc, time::Duration};
 use tokio::task::JoinSet;
@@ -13,46 +14,53 @@ use tracing::{info, warn};
 const RETRY: Duration = Duration::from_millis(250);
 
 /// Waits until the cluster lists this server, and returns the identity of its new data directory.
-pub(crate) async fn join(settings: &Settings) -> Result<Identity, String> {
+pub(crate) async fn join(settings: &Settings) -> Result<Identity> {
     if settings.members.len() == 1 {
-        return Err(
-            "--join needs a configuration file that lists this server and at least one running member"
-                .to_owned(),
-        );
+        bail!("--join needs a configuration file that lists this server and at least one running member");
     }
 
     let mut throttle = Throttle::default();
     loop {
         match ask_all(settings).await {
             Ok(identity) => return Ok(identity),
-            Err(reason) if throttle.admits(&reason) => warn!("waiting to join: {reason}"),
-            Err(_) => {}
+            Err(error) => {
+                let reason = format!("{error:#}");
+                if throttle.admits(&reason) {
+                    warn!("waiting to join: {reason}");
+                }
+            }
         }
         tokio::time::sleep(RETRY).await;
     }
 }
 
-async fn ask_all(settings: &Settings) -> Result<Identity, String> {
+/// What a member knows about its cluster.
+struct Answer {
+    terms: Terms,
+    membership: Arc<Membership>,
+}
+
+/// Asks every other member once, and looks for this server in the newest membership.
+async fn ask_all(settings: &Settings) -> Result<Identity> {
     let id = settings.own_id();
     let others = settings.members.iter().filter(|member| member.id != id);
-    let answers =
-        others.map(|member| ask(member.clone(), settings.clone())).collect::<JoinSet<_>>().join_all().await;
-    let Some((terms, membership)) =
-        answers.iter().flatten().max_by_key(|(_, membership)| membership.number())
-    else {
-        let mut problems: Vec<String> = answers.into_iter().filter_map(Result::err).collect();
+    let queries: JoinSet<_> = others.map(|member| ask(member.clone(), settings.clone())).collect();
+    let answers = queries.join_all().await;
+
+    let newest = answers.iter().flatten().max_by_key(|answer| answer.membership.number());
+    let Some(Answer { terms, membership }) = newest else {
+        let errors = answers.into_iter().filter_map(Result::err);
+        let mut problems: Vec<String> = errors.map(|error| format!("{error:#}")).collect();
         problems.sort();
-        return Err(format!("no member answers: {}", problems.join(", ")));
+        bail!("no member answers: {}", problems.join(", "));
     };
 
-    let client =
-        settings.member(id).and_then(|own| own.client_address.as_ref()).map(|it| format!(" --zk-addr {it}"));
-    let flags = format!("{id} --peer-addr {}{}", settings.advertised, client.unwrap_or_default());
-    let own = membership
-        .by_id(id)
-        .ok_or_else(|| format!("server {id} is not a member yet; run `quorated member add {flags}`"))?;
-    let known = &own.server.peer_addr;
+    let flags = member_flags(settings);
+    let Some(this_server) = membership.by_id(id) else {
+        bail!("server {id} is not a member yet; run `quorated member add {flags}`");
+    };
 
+    let known = &this_server.server.peer_addr;
     if *known != settings.advertised.to_string() && !settings.advertised.is_wildcard() {
         warn!(
             "the cluster knows this server at {known}. If it has moved, run `quorated member replace {flags}`"
@@ -60,19 +68,32 @@ async fn ask_all(settings: &Settings) -> Result<Identity, String> {
     }
 
     info!(configuration = membership.number(), "joining the cluster");
-    Ok(terms.identity_of(own))
+    Ok(terms.identity_of(this_server))
 }
 
-async fn ask(
-    Member { id, address, .. }: Member,
-    settings: Settings,
-) -> Result<(Terms, Arc<Membership>), String> {
+/// The arguments that describe this server to `quorated member add` and `replace`.
+fn member_flags(settings: &Settings) -> String {
+    let id = settings.own_id();
+    let mut flags = format!("{id} --peer-addr {}", settings.advertised);
+    if let Some(member) = settings.member(id)
+        && let Some(address) = &member.client_address
+    {
+        flags += &format!(" --zk-addr {address}");
+    }
+    flags
+}
+
+async fn ask(member: Member, settings: Settings) -> Result<Answer> {
+    let Member { id, address, .. } = member;
     let from = settings.own_id();
     let place = Some(Place::Joining);
     let ours = Hello { from, to: id, lane: Lane::Control, terms: Terms::default(), place };
+
     match dial::open(&address, &settings, &ours).await.map(|outbound| outbound.theirs) {
-        Ok(Hello { terms, place: Some(Place::Member { membership, .. }), .. }) => Ok((terms, membership)),
-        Ok(_) => Err(format!("server {id} ({address}: it is no member)")),
-        Err(error) => Err(format!("server {id} ({address}: {error})")),
+        Ok(Hello { terms, place: Some(Place::Member { membership, .. }), .. }) => {
+            Ok(Answer { terms, membership })
+        }
+        Ok(_) => bail!("server {id} ({address}: it is no member)"),
+        Err(error) => bail!("server {id} ({address}: {error})"),
     }
 }

@@ -32,6 +32,21 @@ pub(crate) struct Member {
     pub(crate) client_address: Option<Address>,
 }
 
+/// Why a server cannot have a peer address.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum PeerAddressError {
+    #[error("this single server has no port for peers; restart it with --peer-addr HOST:PORT")]
+    NoPeerPort,
+    #[error("no server can be reached at {0}: give its real host and port")]
+    Unreachable(Address),
+    #[error(
+        "the peer address {0} is not on loopback, so the servers must prove a shared secret. Give each the same \
+         --peer-secret-file (make one with `head -c 32 /dev/urandom | base64`), require TLS with --peer-cert-file, or pass \
+         --insecure-peers on a trusted network"
+    )]
+    Unprotected(Address),
+}
+
 impl Settings {
     /// The settings of a server without peers.
     pub(crate) fn alone(id: u64) -> Settings {
@@ -58,41 +73,42 @@ impl Settings {
 
     /// Configuration 0 of this data directory, with the addresses that this server knows.
     pub(crate) fn initial(&self, identity: &Identity) -> Membership {
-        Membership::initial((0..).zip(&identity.members).map(|(at, id)| {
-            let member = self.member(*id);
-            let address =
-                if *id == self.own_id() { Some(&self.advertised) } else { member.map(|it| &it.address) };
-            let mut server =
-                Server::new(*id, at < identity.voters, address.map(Address::to_string).unwrap_or_default());
-            server.client_addr = member.and_then(|it| it.client_address.as_ref()).map(Address::to_string);
-            server
-        }))
+        let voters = usize::from(identity.voters);
+        let servers = identity.members.iter().enumerate().map(|(index, id)| self.server(*id, index < voters));
+        Membership::initial(servers)
+    }
+
+    /// The entry of a server in the membership. An unknown peer address is left empty.
+    fn server(&self, id: u64, is_voter: bool) -> Server {
+        let member = self.member(id);
+        let peer_address =
+            if id == self.own_id() { Some(&self.advertised) } else { member.map(|member| &member.address) };
+        let client_address = member.and_then(|member| member.client_address.as_ref());
+
+        let mut server = Server::new(id, is_voter, peer_address.map(Address::to_string).unwrap_or_default());
+        server.client_addr = client_address.map(Address::to_string);
+        server
     }
 
     /// Checks the peer address of a server that is added or moved, and returns it as the membership stores it.
-    pub(crate) fn admit(&self, address: &Address) -> Result<String, String> {
+    pub(crate) fn admit(&self, address: &Address) -> Result<String, PeerAddressError> {
         if self.listen.is_none() {
-            return Err(
-                "this single server has no port for peers; restart it with --peer-addr HOST:PORT".to_owned()
-            );
+            return Err(PeerAddressError::NoPeerPort);
+        }
+        if address.port == 0 || address.is_wildcard() {
+            return Err(PeerAddressError::Unreachable(address.clone()));
         }
 
-        if address.port == 0 || address.is_wildcard() {
-            return Err(format!("no server can be reached at {address}: give its real host and port"));
-        }
-        self.protect(address).map(|()| address.to_string())
+        self.check_protected(address)?;
+        Ok(address.to_string())
     }
 
     /// Fails if anybody on the network could pose as a server at this address.
-    pub(crate) fn protect(&self, address: &Address) -> Result<(), String> {
+    pub(crate) fn check_protected(&self, address: &Address) -> Result<(), PeerAddressError> {
         if address.is_loopback() || self.secret.is_some() || self.tls.is_required() || self.is_insecure {
             return Ok(());
         }
-        Err(format!(
-            "the peer address {address} is not on loopback, so the servers must prove a shared secret. Give each the same \
-             --peer-secret-file (make one with `head -c 32 /dev/urandom | base64`), require TLS with --peer-cert-file, or pass \
-             --insecure-peers on a trusted network"
-        ))
+        Err(PeerAddressError::Unprotected(address.clone()))
     }
 }
 

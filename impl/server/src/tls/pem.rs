@@ -24,7 +24,7 @@ pub(crate) struct Pem {
 
 impl Pem {
     pub(crate) fn read(path: &Path) -> Result<Pem, String> {
-        Ok(Pem { path: path.to_owned(), text: text::read(path)? })
+        Ok(Pem { path: path.to_owned(), text: text::read(path).map_err(|error| format!("{error:#}"))? })
     }
 
     pub(super) fn error(&self, message: impl std::fmt::Display) -> String {

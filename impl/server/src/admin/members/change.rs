@@ -74,9 +74,16 @@ enum Outcome {
 
 impl Change {
     fn edits(&self, peers: &peers::Settings) -> Result<Vec<Edit>, String> {
-        let peer = |text: &String| peers.admit(&text.parse()?);
+        let peer = |text: &String| {
+            peers
+                .admit(&text.parse::<Address>().map_err(|error| format!("{error:#}"))?)
+                .map_err(|error| format!("{error:#}"))
+        };
         let client = |text: &Option<String>| {
-            text.as_ref().map(|it| it.parse().map(|it: Address| it.to_string())).transpose()
+            text.as_ref()
+                .map(|it| it.parse().map(|it: Address| it.to_string()))
+                .transpose()
+                .map_err(|error| format!("{error:#}"))
         };
 
         Ok(match self {
@@ -171,7 +178,7 @@ fn refuse(refusal: &Refusal, engine: &Handle) -> Answer {
             StatusCode::CONFLICT,
             format!("{refusal}. `quorated member replace {id} --peer-addr HOST:PORT` changes its address"),
         )),
-        Refusal::NoQuorum => Err((StatusCode::SERVICE_UNAVAILABLE, explained(engine.obstacle()))),
+        Refusal::NoQuorum => Err((StatusCode::SERVICE_UNAVAILABLE, explained(engine.not_ready_reason()))),
         _ => Err((StatusCode::CONFLICT, explained(None))),
     }
 }

@@ -74,7 +74,12 @@ pub(super) async fn serve(State(engine): State<Handle>) -> Answer {
         }
     };
     let members = membership.members().iter().map(row).collect();
-    json(&Listing { configuration, leader: engine.status().leader, problem: engine.obstacle(), members })
+    json(&Listing {
+        configuration,
+        leader: engine.status().leader,
+        problem: engine.not_ready_reason(),
+        members,
+    })
 }
 
 pub(super) async fn run(remote: &Remote) -> Result<String, String> {

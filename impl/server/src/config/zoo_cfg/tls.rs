@@ -1,8 +1,9 @@
 //! Translates ZooKeeper's TLS settings. A key that is not taken here keeps the server from starting.
 
-use super::{File, switch};
+use super::{File, parse_bool};
 use crate::config::options::Options;
 use crate::tls::PeerMode;
+use anyhow::{Result, bail, ensure};
 use std::path::PathBuf;
 use tracing::warn;
 
@@ -10,21 +11,31 @@ use tracing::warn;
 const NEEDLESS: &str = "keyStore.type keyStore.password keyStore.passwordPath trustStore.type trustStore.password \
                         trustStore.passwordPath hostnameVerification handshakeDetectionTimeoutMillis";
 
+/// The paths of Java's key store and trust store.
+struct Stores {
+    keys: Option<PathBuf>,
+    trusted: Option<PathBuf>,
+}
+
 impl File {
     /// `flags` may name PEM files in place of Java's stores.
-    pub(super) fn take_tls(&mut self, options: &mut Options, flags: &Options) -> Result<(), String> {
+    pub(super) fn take_tls(&mut self, options: &mut Options, flags: &Options) -> Result<()> {
         self.properties.retain(|key, _| key != "sslQuorumReloadCertFiles" && key != "client.certReload");
         self.take_client_tls(options, flags)?;
         self.take_peer_tls(options, flags)
     }
 
-    fn take_client_tls(&mut self, options: &mut Options, flags: &Options) -> Result<(), String> {
+    fn take_client_tls(&mut self, options: &mut Options, flags: &Options) -> Result<()> {
         options.zk_tls_addr = self.take_address("secureClientPortAddress", "secureClientPort")?;
-        options.zk_port_unification = self.take_switch("client.portUnification")?;
+        options.zk_port_unification = self.take_switch("client.portUnification");
         let needs_certificate = self.take_with("ssl.clientAuth", needs_certificate)?.unwrap_or(true);
-        let [keys, trusted] = self.take_stores("ssl.")?;
-        if [options, flags].iter().all(|it| it.zk_tls_addr.is_none() && !it.zk_port_unification) {
-            keys.inspect(|_| warn!("ssl.keyStore.location is not used without secureClientPort"));
+        let Stores { keys, trusted } = self.take_stores("ssl.")?;
+
+        let has_tls_port = |options: &Options| options.zk_tls_addr.is_some() || options.zk_port_unification;
+        if !has_tls_port(options) && !has_tls_port(flags) {
+            if keys.is_some() {
+                warn!("ssl.keyStore.location is not used without secureClientPort");
+            }
             return Ok(());
         }
 
@@ -37,8 +48,8 @@ impl File {
         Ok(())
     }
 
-    fn take_peer_tls(&mut self, options: &mut Options, flags: &Options) -> Result<(), String> {
-        options.peer_tls = match (self.take_switch("sslQuorum")?, self.take_switch("portUnification")?) {
+    fn take_peer_tls(&mut self, options: &mut Options, flags: &Options) -> Result<()> {
+        options.peer_tls = match (self.take_switch("sslQuorum"), self.take_switch("portUnification")) {
             (false, false) => flags.peer_tls,
             (false, true) => Some(PeerMode::Accept),
             (true, true) => Some(PeerMode::Dial),
@@ -48,7 +59,7 @@ impl File {
             warn!("ssl.quorum.clientAuth is ignored: TLS between servers is always mutual");
         }
 
-        if self.take_with("ssl.quorum.hostnameVerification", switch)? == Some(false)
+        if self.take_with("ssl.quorum.hostnameVerification", parse_bool)? == Some(false)
             && flags.peer_tls_name.is_none()
         {
             warn!(
@@ -56,9 +67,11 @@ impl File {
             );
         }
 
-        let [keys, trusted] = self.take_stores("ssl.quorum.")?;
+        let Stores { keys, trusted } = self.take_stores("ssl.quorum.")?;
         if options.peer_tls.is_none() {
-            keys.inspect(|_| warn!("ssl.quorum.keyStore.location is not used without sslQuorum"));
+            if keys.is_some() {
+                warn!("ssl.quorum.keyStore.location is not used without sslQuorum");
+            }
             return Ok(());
         }
 
@@ -70,41 +83,49 @@ impl File {
     }
 
     /// Takes a switch that is true. Any other value remains, and is refused unless it means false.
-    fn take_switch(&mut self, key: &str) -> Result<bool, String> {
-        let is_on = self.properties.get(key).is_some_and(|property| switch(&property.value) == Ok(true));
-        Ok(is_on && self.take::<String>(key)?.is_some())
+    fn take_switch(&mut self, key: &str) -> bool {
+        let is_on =
+            self.properties.get(key).is_some_and(|property| matches!(parse_bool(&property.value), Ok(true)));
+        if is_on {
+            self.properties.remove(key);
+        }
+        is_on
     }
 
     /// The key store and the trust store. Also takes the options that ask for what the server does anyway.
-    fn take_stores(&mut self, prefix: &str) -> Result<[Option<PathBuf>; 2], String> {
+    fn take_stores(&mut self, prefix: &str) -> Result<Stores> {
         self.properties.retain(|key, property| match key.strip_prefix(prefix) {
-            Some("crl" | "ocsp") => switch(&property.value) != Ok(false),
-            Some("protocol" | "enabledProtocols") => {
-                property.value != "TLS" && !property.value.contains("TLSv1.2")
-            }
-            Some(key) => !NEEDLESS.split(' ').any(|needless| needless == key),
+            Some(option) => !is_needless(option, &property.value),
             None => true,
         });
-        Ok([
-            self.take(&format!("{prefix}keyStore.location"))?,
-            self.take(&format!("{prefix}trustStore.location"))?,
-        ])
+
+        Ok(Stores {
+            keys: self.take(&format!("{prefix}keyStore.location"))?,
+            trusted: self.take(&format!("{prefix}trustStore.location"))?,
+        })
     }
 
-    fn require(
-        &self,
-        key: &str,
-        value: Option<PathBuf>,
-        flag: &Option<PathBuf>,
-    ) -> Result<Option<PathBuf>, String> {
-        flag.clone().or(value).map(Some).ok_or_else(|| format!("{}: TLS needs {key}", self.path.display()))
+    /// The path in the flag, or else that in the file. Fails if there is neither.
+    fn require(&self, key: &str, value: Option<PathBuf>, flag: &Option<PathBuf>) -> Result<Option<PathBuf>> {
+        let path = flag.clone().or(value);
+        ensure!(path.is_some(), "{}: TLS needs {key}", self.path.display());
+        Ok(path)
     }
 }
 
-fn needs_certificate(value: &str) -> Result<bool, String> {
+/// Whether a TLS option asks for what the server does anyway.
+fn is_needless(option: &str, value: &str) -> bool {
+    match option {
+        "crl" | "ocsp" => matches!(parse_bool(value), Ok(false)),
+        "protocol" | "enabledProtocols" => value == "TLS" || value.contains("TLSv1.2"),
+        _ => NEEDLESS.split(' ').any(|needless| needless == option),
+    }
+}
+
+fn needs_certificate(value: &str) -> Result<bool> {
     match value.to_ascii_lowercase().as_str() {
         "need" => Ok(true),
         "want" | "none" => Ok(false),
-        _ => Err(format!("expected need, want or none, got {value:?}")),
+        _ => bail!("expected need, want or none, got {value:?}"),
     }
 }

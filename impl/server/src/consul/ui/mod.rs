@@ -42,7 +42,7 @@ pub(super) async fn state(extract::State(api): extract::State<Arc<Api>>, head: P
     let call = Call::authorize(&head, &api.settings)?;
     let state = api.engine.state().await.ok_or_else(|| Reply::text(503, "The server is stopping"))?;
     let members = members(&api, state.catalog());
-    let obstacle = api.engine.obstacle();
+    let obstacle = api.engine.not_ready_reason();
 
     api.in_background(move || {
         let search = Search(call.get("search").unwrap_or_default().to_lowercase());
