@@ -1,0 +1,93 @@
+//! The TLS set-up of every client and server: rustls with ring, and certificates from PEM files.
+
+mod pem;
+mod unverified;
+
+pub use pem::{Pem, PemError};
+pub use unverified::skip_verification;
+
+use rustls::client::Resumption;
+use rustls::crypto::CryptoProvider;
+use rustls::pki_types::ServerName;
+use rustls::server::{WebPkiClientVerifier, danger::ClientCertVerifier};
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::{ClientConfig, RootCertStore, ServerConfig};
+use std::{io, sync::Arc};
+use tokio::net::TcpStream;
+use tokio_rustls::{TlsConnector, client::TlsStream};
+
+/// A certificate chain with its private key.
+pub type Identity = Arc<SingleCertAndKey>;
+
+#[allow(deprecated, reason = "ring has no post-quantum key exchange, but builds with only a C compiler")]
+fn provider() -> Arc<CryptoProvider> {
+    rustls::crypto::ring::default_provider().into()
+}
+
+/// Pairs a certificate chain with its key. Both may be in one file.
+pub fn identity(cert: &Pem, key: &Pem) -> Result<Identity, PemError> {
+    match CertifiedKey::from_der(cert.certificates()?, key.private_key()?, &provider()) {
+        Ok(pair) => Ok(Arc::new(pair.into())),
+        Err(rustls::Error::InconsistentKeys(_)) => {
+            let cert_path = cert.path.display();
+            Err(key.error(format_args!("this is not the key of the first certificate in {cert_path}")))
+        }
+        Err(rustls::Error::InvalidCertificate(error)) => Err(cert.error(error)),
+        Err(error) => Err(key.error(error)),
+    }
+}
+
+/// The system's authorities, or those in `SSL_CERT_FILE` and `SSL_CERT_DIR`.
+pub fn system_authorities() -> RootCertStore {
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    roots
+}
+
+/// A client that trusts these authorities. It resumes no session, so each connection checks the server's certificate.
+pub fn client_config(authorities: RootCertStore, identity: Option<Identity>) -> ClientConfig {
+    let builder = ClientConfig::builder_with_provider(provider())
+        .with_safe_default_protocol_versions()
+        .expect("ring supports the default versions")
+        .with_root_certificates(authorities);
+
+    let mut config = match identity {
+        Some(identity) => builder.with_client_cert_resolver(identity),
+        None => builder.with_no_client_auth(),
+    };
+    config.resumption = Resumption::disabled();
+    config
+}
+
+/// Requires a client certificate from an authority in `ca`. Without `ca`, every client is admitted.
+pub fn client_verifier(ca: Option<&Pem>) -> Result<Arc<dyn ClientCertVerifier>, PemError> {
+    let Some(ca) = ca else { return Ok(WebPkiClientVerifier::no_client_auth()) };
+
+    WebPkiClientVerifier::builder_with_provider(ca.authorities()?.into(), provider())
+        .build()
+        .map_err(|error| ca.error(error))
+}
+
+/// A server that presents `identity`, and admits the clients that `verifier` accepts.
+pub fn server_config(identity: Identity, verifier: Arc<dyn ClientCertVerifier>) -> ServerConfig {
+    ServerConfig::builder_with_provider(provider())
+        .with_safe_default_protocol_versions()
+        .expect("ring supports the default versions")
+        .with_client_cert_verifier(verifier)
+        .with_cert_resolver(identity)
+}
+
+/// Performs a client's handshake. The server must have a certificate for `host`, which is a name or an IP address
+/// without brackets.
+pub async fn connect(
+    config: Arc<ClientConfig>,
+    host: &str,
+    stream: TcpStream,
+) -> io::Result<TlsStream<TcpStream>> {
+    let without_zone = host.split_once('%').map_or(host, |(ip, _zone)| ip);
+    let name = ServerName::try_from(without_zone.to_owned())
+        .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?;
+
+    // The box keeps the large state of the handshake out of the caller's future.
+    Box::pin(TlsConnector::from(config).connect(name, stream)).await
+}
