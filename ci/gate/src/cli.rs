@@ -1,24 +1,32 @@
 //! The command line of the gate.
 
-use crate::{gate, generated};
 use clap::{Args, Parser};
 use std::path::PathBuf;
+
+/// The results of the step `check` of the fast gate.
+pub(crate) const CHECK_JSON: &str = "target/quorate/check.json";
 
 /// The gate: runs everything that must pass, and prints one line for each step.
 #[derive(Parser)]
 #[command(name = "quorate-ci")]
 pub(crate) enum Command {
-    /// Run what must pass before a merge: format, rules, lints, docs, tests, the full tier, the interface check, and a few mutants.
+    /// Run what must pass before a merge: format, rules, lints, docs, tests, the full tier, and the interface check.
     Fast {
         /// Run only these steps.
-        #[arg(value_parser = gate::step_names(gate::FAST))]
         only: Vec<String>,
     },
     /// Run what takes hours: the deep tier, the tests at the full tier, all mutants, coverage, benches, packaging, installation, and the documented commands.
+    ///
+    /// It resumes: what has passed at this commit, with no uncommitted changes, does not run again.
     Deep {
-        /// Run only these steps.
-        #[arg(value_parser = gate::step_names(gate::DEEP))]
+        /// Run only these steps, or parts of steps such as `check/paxos`.
         only: Vec<String>,
+        /// Also run what has already passed at this commit.
+        #[arg(long)]
+        again: bool,
+        /// Print the record and run nothing. Fails unless the steps have passed at this commit.
+        #[arg(long, conflicts_with = "again")]
+        status: bool,
     },
     /// Check the design rules that clippy cannot express: dependencies, imports, tests and documents.
     Tidy,
@@ -33,14 +41,18 @@ pub(crate) enum Command {
         #[arg(long)]
         write: bool,
     },
-    /// Run the core's tests on a random sample of the mutants that cargo-mutants generates.
-    GeneratedMutants(GeneratedMutants),
+    /// Replaced by `mutants`, and by cargo-mutants itself.
+    #[command(hide = true)]
+    GeneratedMutants {
+        #[arg(allow_hyphen_values = true)]
+        arguments: Vec<String>,
+    },
     /// Run every bench once, without measuring.
     BenchSmoke,
     /// Rewrite ci/expected-results.tsv from the results of the full tier, and print what changed.
     Pin {
         /// The output of `quorate check --json`. The step `check` writes the default file.
-        #[arg(default_value = gate::CHECK_JSON)]
+        #[arg(default_value = CHECK_JSON)]
         results: PathBuf,
     },
     /// Write the figures of the last measurement into docs/performance.md.
@@ -53,7 +65,8 @@ pub(crate) enum Command {
         #[arg(long)]
         http: bool,
     },
-    /// Write the table of trusted code into docs/trusted-code.md.
+    /// Does nothing: docs/trusted-code.md has no generated part.
+    #[command(hide = true)]
     Trusted,
     /// Measure which lines and branches of the core the checks and tests execute, and write the summary into docs/assurance.md.
     Coverage {
@@ -64,19 +77,6 @@ pub(crate) enum Command {
         #[arg(long)]
         resume: bool,
     },
-}
-
-#[derive(Args)]
-pub(crate) struct GeneratedMutants {
-    /// The seed of the sample and of the property tests; a fresh one by default.
-    #[arg(long)]
-    pub seed: Option<u64>,
-    /// Stop after this many mutants that compile.
-    #[arg(long, default_value_t = generated::VIABLE)]
-    pub viable: usize,
-    /// Sample only the mutants whose printed name matches this regular expression.
-    #[arg(long)]
-    pub only: Option<String>,
 }
 
 #[derive(Args)]

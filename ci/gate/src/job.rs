@@ -1,15 +1,20 @@
 //! Runs the shell commands of one step, keeps their log, and reports a failure with the command that reproduces it.
 
+mod limit;
 mod output;
 mod server;
 
 pub(crate) use server::Protocol;
 
 use anyhow::{Context, Result, bail};
+use limit::Limit;
+use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
+use std::time::Duration;
 
 /// Prints a line. A closed pipe is ignored, because the exit code still gives the result.
 pub(crate) fn print(line: &str) {
@@ -39,6 +44,7 @@ pub(crate) struct Job<'a> {
     /// A directory in which commands are looked up before `PATH`.
     pub programs: Option<PathBuf>,
     log: String,
+    limit: Option<Arc<Limit>>,
 }
 
 /// A running command. Dropping it kills the process.
@@ -60,7 +66,35 @@ impl<'a> Job<'a> {
     pub(crate) fn new(root: &'a Path, name: &str) -> Job<'a> {
         let log = format!("target/quorate/gate/{name}.log");
         drop(fs::remove_file(root.join(&log)));
-        Job { root, tests: (0, 0), notes: Vec::new(), skipped: None, programs: None, log }
+        Job { root, tests: (0, 0), notes: Vec::new(), skipped: None, programs: None, log, limit: None }
+    }
+
+    /// A job with a log of its own, under this job's time limit.
+    pub(crate) fn child(&self, name: &str) -> Job<'a> {
+        Job { limit: self.limit.clone(), ..Job::new(self.root, name) }
+    }
+
+    /// Runs `work`. If it takes longer than `duration`, its processes are killed and it fails.
+    pub(crate) fn within<T>(
+        &mut self,
+        duration: Duration,
+        work: impl FnOnce(&mut Self) -> Result<T>,
+    ) -> Result<T> {
+        let limit = Arc::new(Limit::start(duration)?);
+        self.limit = Some(Arc::clone(&limit));
+        let result = work(self);
+        self.limit = None;
+        limit.check().with_context(|| format!("stopped (output in {})", self.log))?;
+        result
+    }
+
+    /// A command under this job's time limit.
+    pub(crate) fn command(&self, program: impl AsRef<OsStr>) -> Result<Command> {
+        let mut command = Command::new(program);
+        if let Some(limit) = &self.limit {
+            limit.apply(&mut command)?;
+        }
+        Ok(command)
     }
 
     /// Runs a line of bash in the root directory, and returns its output. It must succeed.
@@ -87,7 +121,7 @@ impl<'a> Job<'a> {
         let mut log = File::options().create(true).append(true).open(path)?;
         writeln!(log, "$ {line}")?;
         let offset = usize::try_from(log.metadata()?.len())?;
-        let mut command = Command::new("bash");
+        let mut command = self.command("bash")?;
         command.args(["-e", "-o", "pipefail", "-c", line]).current_dir(self.root);
         // None of these variables makes cargo rebuild anything, so all steps share one build.
         command.envs([
@@ -120,6 +154,8 @@ impl<'a> Job<'a> {
 mod tests {
     use super::Job;
     use crate::fixture::{Fixture, assert_fails};
+    use std::process::{Command, Stdio};
+    use std::time::Duration;
 
     #[test]
     fn a_failure_names_the_status_the_output_and_the_command() {
@@ -133,5 +169,34 @@ mod tests {
         assert_fails(job.run("false | cat"), "got exit status: 1");
         assert_fails(job.run("false; true"), "got exit status: 1");
         assert_fails(job.run_expecting("true", 1), "expected exit status 1");
+    }
+
+    #[test]
+    fn the_time_limit_ends_the_processes_of_its_own_job_only() {
+        let fixture = Fixture::new();
+        let mut bystander = Command::new("cat").stdin(Stdio::piped()).spawn().unwrap();
+        let mut job = Job::new(&fixture.root, "step");
+        let result = job.within(Duration::from_secs(2), |job| {
+            // `output` returns only when the subshell has closed its standard output too.
+            let output = job
+                .child("child")
+                .command("bash")?
+                .args(["-c", "(sleep 60; echo survived) & wait"])
+                .output()?;
+            assert_eq!(output.stdout, b"");
+            assert_fails(job.run("true"), "timed out");
+            Ok(())
+        });
+        assert_fails(result, "timed out after 2 s");
+        assert!(bystander.wait().unwrap().success());
+    }
+
+    #[test]
+    fn a_background_process_ends_with_its_step() {
+        let fixture = Fixture::new();
+        let mut job = Job::new(&fixture.root, "step");
+        let started =
+            job.within(Duration::from_secs(600), |job| Ok(job.command("sleep")?.arg("60").spawn()?));
+        assert!(!started.unwrap().wait().unwrap().success());
     }
 }

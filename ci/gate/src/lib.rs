@@ -6,7 +6,6 @@
 //! | `tidy` | the design rules that clippy cannot express |
 //! | `results` | the pinned verdicts and state counts of the full tier |
 //! | `mutants` | defects patched into a copy of the core, each of which a search must detect |
-//! | `generated` | a random sample of generated mutants, which the tests of the core must detect |
 //! | `coverage` | the lines and branches of the core that checks and tests execute |
 //! | [`interface`] | the comparison of the public interface with the released one |
 //! | `docs` | the generated parts of the manual |
@@ -17,23 +16,24 @@ mod docs;
 #[cfg(test)]
 mod fixture;
 mod gate;
-mod generated;
 pub mod interface;
 mod job;
+mod listing;
 mod mutants;
 mod results;
 mod tidy;
 mod tree;
 
-use anyhow::Result;
-use clap::Parser;
+use anyhow::{Result, bail};
 use cli::Command;
+use job::Job;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 /// Runs the program `quorate-ci`.
 pub fn main() -> ExitCode {
-    match run(&root(), Command::parse()) {
+    let command = gate::parse(std::env::args_os().collect()).unwrap_or_else(|error| error.exit());
+    match run(&root(), command) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("{error:#}");
@@ -52,9 +52,10 @@ fn root() -> PathBuf {
 
 fn run(root: &Path, command: Command) -> Result<()> {
     match command {
-        Command::Fast { only } => gate::run(root, gate::FAST, &only),
-        Command::Deep { only } => gate::run(root, gate::DEEP, &only),
-        Command::BenchSmoke => gate::run(root, gate::DEEP, &["bench-smoke".to_owned()]),
+        Command::Fast { only } => gate::fast(root, &only),
+        Command::Deep { only, status: true, .. } => gate::deep_status(root, &only),
+        Command::Deep { only, again, .. } => gate::deep(root, &only, again),
+        Command::BenchSmoke => gate::fast(root, &["bench-smoke".to_owned()]),
         Command::Tidy => {
             for advice in tidy::run(root)? {
                 job::print(&advice);
@@ -64,17 +65,24 @@ fn run(root: &Path, command: Command) -> Result<()> {
         }
         Command::Mutants(options) if options.list => mutants::list(root, &options.ids),
         Command::Mutants(options) if options.refresh => mutants::refresh(root),
-        Command::Mutants(options) => mutants::run(root, &options.ids, options.trace, options.write),
-        Command::Claims { checks, write } => mutants::claims::run(root, &checks, write),
+        Command::Mutants(options) => {
+            mutants::run(&Job::new(root, "mutants"), &options.ids, options.trace, options.write)
+        }
+        Command::Claims { checks, write } => mutants::claims::run(&Job::new(root, "claims"), &checks, write),
         Command::Pin { results } => results::pin(root, &results),
         Command::Performance { measure, http } => {
             let page = if http { docs::performance::HTTP } else { docs::performance::MAIN };
             docs::performance::write(root, &page, measure)
         }
         Command::Coverage { quick, resume } => coverage::write(root, quick, resume),
-        Command::GeneratedMutants(options) => {
-            generated::run(root, options.seed, options.viable, options.only.as_deref())
+        Command::GeneratedMutants { .. } => bail!(
+            "`generated-mutants` is replaced by `quorate-ci mutants`, which runs the patches in checks/mutants.\n\
+             For generated mutants, use cargo-mutants itself: \
+             cargo mutants --package quorate-core --test-package quorate-core,quorate-core-tests,quorate-filter"
+        ),
+        Command::Trusted => {
+            job::print("nothing to generate: edit docs/trusted-code.md directly");
+            Ok(())
         }
-        Command::Trusted => docs::trusted::write(root),
     }
 }

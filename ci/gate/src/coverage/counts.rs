@@ -8,7 +8,6 @@ use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
 
 /// A file, relative to [`CORE`], and a line number.
 pub(super) type Line = (String, usize);
@@ -33,8 +32,8 @@ pub(super) struct Table<T> {
 pub(super) type Counts = Table<u64>;
 pub(super) type Coverage = Table<Evidence>;
 
-pub(super) fn read(root: &Path, tools: &Tools, plan: &Plan) -> Result<Coverage> {
-    let mut job = Job::new(root, "coverage-export");
+pub(super) fn read(job: &Job<'_>, tools: &Tools, plan: &Plan) -> Result<Coverage> {
+    let mut job = job.child("coverage-export");
     let baseline = export(&mut job, tools, &[&plan.baseline])?;
     let mut coverage = Coverage::new(&baseline);
     for evidence in Evidence::ALL {

@@ -21,8 +21,6 @@ mod tests;
 mod tools;
 mod variants;
 
-pub(crate) use report::core_of;
-
 use crate::job::{Job, fail_on, print};
 use crate::{docs, tree};
 use anyhow::{Result, ensure};
@@ -75,34 +73,76 @@ struct SourceLine<'a> {
 
 /// The command `coverage`: measures, and writes the summary into the manual.
 pub(crate) fn write(root: &Path, is_quick: bool, resume: bool) -> Result<()> {
-    let summary = measure(root, &Tools::find()?, is_quick, resume)?;
+    let summary = measure(&Job::new(root, "coverage"), &Tools::find()?, is_quick, resume)?;
     print(&format!("{summary}\nThe gaps are listed in {REPORT}."));
     docs::replace(root, PAGE, [("coverage", summary.as_str())])
 }
 
-/// The step `coverage`: measures, and fails if the manual claims more.
-pub(crate) fn step(job: &mut Job<'_>) -> Result<()> {
-    let tools = match Tools::find() {
+/// The coverage tools. Without them the step is skipped, unless `QUORATE_REQUIRE_ALL` is set.
+fn require_tools(job: &mut Job<'_>) -> Result<Option<Tools>> {
+    match Tools::find() {
         Err(_) if std::env::var_os("QUORATE_REQUIRE_ALL").is_none() => {
             job.skipped = Some("LLVM's coverage tools are not installed (rustup component add llvm-tools)");
-            return Ok(());
+            Ok(None)
         }
-        tools => tools?,
-    };
-    let summary = measure(job.root, &tools, false, false)?;
+        tools => tools.map(Some),
+    }
+}
+
+fn sources(root: &Path) -> Result<tree::Files> {
+    let mut sources = tree::read(root)?;
+    sources.retain(|path, _| path.starts_with(CORE));
+    Ok(sources)
+}
+
+/// The step `coverage-build`.
+pub(crate) fn build(job: &mut Job<'_>) -> Result<()> {
+    if require_tools(job)?.is_some() {
+        Programs::build(job, &sources(job.root)?)?;
+    }
+    Ok(())
+}
+
+/// The runs for the programs that [`build`] built.
+fn planned_runs(job: &Job<'_>, tools: &Tools) -> Result<runs::Plan> {
+    let programs = Programs::load(job.root, &sources(job.root)?)?;
+    runs::Plan::new(job, tools, &programs, false)
+}
+
+/// The parts of the step `coverage`: the tests, each protocol, and the report.
+pub(crate) fn parts(job: &mut Job<'_>) -> Result<Vec<String>> {
+    let mut parts = Vec::new();
+    if let Some(tools) = require_tools(job)? {
+        parts.extend(planned_runs(job, &tools)?.runs.iter().map(|run| run.part().to_owned()));
+        parts.dedup();
+    }
+    parts.push("report".to_owned());
+    Ok(parts)
+}
+
+/// Performs the runs of one part. The report performs any that are left, and fails if the manual claims more than it finds.
+pub(crate) fn run_part(job: &mut Job<'_>, part: &str) -> Result<()> {
+    let Some(tools) = require_tools(job)? else { return Ok(()) };
+    if part != "report" {
+        let mut plan = planned_runs(job, &tools)?;
+        plan.runs.retain(|run| run.part() == part);
+        return plan.run(job, &tools);
+    }
+
+    let summary = measure(job, &tools, false, true)?;
     job.notes.extend(summary.lines().map(String::from).chain([format!("gaps: {REPORT}")]));
     fail_on(&report::losses(&fs::read_to_string(job.root.join(PAGE))?, &summary))
 }
 
 /// Writes the full report, and returns the summary.
-fn measure(root: &Path, tools: &Tools, is_quick: bool, resume: bool) -> Result<String> {
-    let mut sources = tree::read(root)?;
-    sources.retain(|path, _| path.starts_with(CORE));
+fn measure(job: &Job<'_>, tools: &Tools, is_quick: bool, resume: bool) -> Result<String> {
+    let root = job.root;
+    let sources = sources(root)?;
     let reasons = reasons::parse(&fs::read_to_string(root.join(reasons::FILE))?)?;
-    let programs = if resume { Programs::load(root, &sources)? } else { Programs::build(root, &sources)? };
-    let plan = runs::Plan::new(root, tools, &programs, is_quick)?;
-    plan.run(root, tools)?;
-    let coverage = counts::read(root, tools, &plan)?;
+    let programs = if resume { Programs::load(root, &sources)? } else { Programs::build(job, &sources)? };
+    let plan = runs::Plan::new(job, tools, &programs, is_quick)?;
+    plan.run(job, tools)?;
+    let coverage = counts::read(job, tools, &plan)?;
     ensure!(
         coverage.lines.values().any(|evidence| *evidence == Evidence::Exhaustive),
         "the profiles show no line of {CORE} that an exhaustive check executes"

@@ -44,9 +44,10 @@ pub(super) struct Program {
 
 impl Programs {
     /// Builds the programs, and deletes the profiles of the last measurement.
-    pub(super) fn build(root: &Path, sources: &Files) -> Result<Programs> {
+    pub(super) fn build(job: &Job<'_>, sources: &Files) -> Result<Programs> {
+        let root = job.root;
         print(&format!("building in {DIRECTORY}"));
-        let mut job = Job::new(root, "coverage-build");
+        let mut job = job.child("coverage/build");
         job.run(&format!("rm -rf {RUNS} {DIRECTORY}/programs.json && mkdir -p {RUNS}"))?;
         fs::write(root.join(DIRECTORY).join("rustc-wrapper"), WRAPPER)?;
         job.run(&format!("chmod +x {DIRECTORY}/rustc-wrapper"))?;

@@ -55,7 +55,7 @@ pub(super) fn modules(coverage: &Coverage) -> String {
 }
 
 /// The core that a file belongs to, or `shared`. The path is relative to [`CORE`].
-pub(crate) fn core_of(file: &str) -> &str {
+fn core_of(file: &str) -> &str {
     file.split('/').next().filter(|directory| CORES.contains(directory)).unwrap_or("shared")
 }
 

@@ -4,6 +4,7 @@ use super::programs::{Program, Programs};
 use super::tools::Tools;
 use super::{Evidence, RUNS};
 use crate::job::{Job, fail_on, print, quote};
+use crate::listing::{self, Check};
 use anyhow::{Result, ensure};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -46,14 +47,14 @@ pub(super) struct Scope {
 }
 
 impl Plan {
-    pub(super) fn new(root: &Path, tools: &Tools, programs: &Programs, is_quick: bool) -> Result<Plan> {
+    pub(super) fn new(job: &Job<'_>, tools: &Tools, programs: &Programs, is_quick: bool) -> Result<Plan> {
         let quorate = |name: String, evidence, arguments| {
             let (program, directory) = (programs.quorate.path.clone(), ".".to_owned());
             Run { name, evidence, program, directory, arguments }
         };
         let baseline = quorate("list".to_owned(), Evidence::Nothing, "list".to_owned());
-        baseline.run(root, tools)?;
-        let (scopes, notes) = scopes(&fs::read_to_string(root.join(baseline.output()))?, is_quick);
+        baseline.run(job, tools)?;
+        let (scopes, notes) = scopes(&fs::read_to_string(job.root.join(baseline.output()))?, is_quick)?;
         ensure!(!scopes.is_empty(), "found no check in {}", baseline.output());
         let mut runs: Vec<Run> = programs.tests.iter().map(Run::of_test).collect();
         for Scope { protocol, name, evidence, needs_quick } in scopes {
@@ -69,12 +70,12 @@ impl Plan {
     }
 
     /// Performs the runs that have no profile yet, one on each core. A failed test or check is an error.
-    pub(super) fn run(&self, root: &Path, tools: &Tools) -> Result<()> {
+    pub(super) fn run(&self, job: &Job<'_>, tools: &Tools) -> Result<()> {
         let (queue, problems) = (Mutex::new(self.runs.iter()), Mutex::new(Vec::new()));
         let next = || queue.lock().ok()?.next();
         let work = || {
             for run in std::iter::from_fn(next) {
-                if let (Err(error), Ok(mut problems)) = (run.run(root, tools), problems.lock()) {
+                if let (Err(error), Ok(mut problems)) = (run.run(job, tools), problems.lock()) {
                     problems.push(format!("{}: {error:#}", run.name));
                 }
             }
@@ -103,6 +104,11 @@ impl Run {
         }
     }
 
+    /// The part of the step `coverage` that has this run: its protocol, or `test`.
+    pub(super) fn part(&self) -> &str {
+        self.name.split('-').next().unwrap_or_default()
+    }
+
     /// The name as a file name that needs no quotes.
     fn stem(&self) -> String {
         let escape = |c: char| match c.is_ascii_alphanumeric() || "-_".contains(c) {
@@ -121,12 +127,12 @@ impl Run {
         format!("{RUNS}/{}.txt", self.stem())
     }
 
-    fn run(&self, root: &Path, tools: &Tools) -> Result<()> {
-        if root.join(self.output()).exists() {
+    fn run(&self, job: &Job<'_>, tools: &Tools) -> Result<()> {
+        if job.root.join(self.output()).exists() {
             return Ok(());
         }
         let (start, raw) = (Instant::now(), format!("{RUNS}/{}.profraw", self.stem()));
-        let mut job = Job::new(root, &format!("coverage/{}", self.stem()));
+        let mut job = job.child(&format!("coverage/{}", self.stem()));
         let output = job.run(&format!(
             "root=$PWD && cd {} && LLVM_PROFILE_FILE=\"$root\"/{raw} \"$root\"/{} {}",
             quote(&self.directory)?,
@@ -134,7 +140,7 @@ impl Run {
             self.arguments
         ))?;
         job.run(&format!("{} merge -sparse {raw} -o {} && rm {raw}", tools.profdata, self.profile()))?;
-        fs::write(root.join(self.output()), output)?;
+        fs::write(job.root.join(self.output()), output)?;
         print(&format!("{:>15.1} s  {}", start.elapsed().as_secs_f64(), self.name));
         Ok(())
     }
@@ -142,14 +148,9 @@ impl Run {
 
 /// The scopes to run, from the output of `quorate list`, and notes on them. A scope counts as the weakest of its
 /// checks, and not at all if one has a planted defect.
-pub(super) fn scopes(list: &str, is_quick: bool) -> (Vec<Scope>, Vec<String>) {
+pub(super) fn scopes(list: &str, is_quick: bool) -> Result<(Vec<Scope>, Vec<String>)> {
     let mut checks: BTreeMap<(&str, String), Vec<(Evidence, bool)>> = BTreeMap::new();
-    let mut protocol = "";
-    for line in list.lines() {
-        if !line.starts_with(' ') {
-            protocol = line.split(' ').next().unwrap_or_default();
-        }
-        let Some((kind, scope, tier)) = check(line) else { continue };
+    for Check { protocol, kind, scope, tier } in listing::checks(list)? {
         let evidence = match kind {
             "planted" => Evidence::Nothing,
             kind if EXHAUSTIVE.contains(&kind) => Evidence::Exhaustive,
@@ -178,12 +179,5 @@ pub(super) fn scopes(list: &str, is_quick: bool) -> (Vec<Scope>, Vec<String>) {
             scopes.push(Scope { protocol: protocol.to_owned(), name, evidence, needs_quick });
         }
     }
-    (scopes, notes)
-}
-
-/// The kind, scope and tier in a line such as `  core · refinement · duel (quick): two leaders`.
-fn check(line: &str) -> Option<(&str, &str, &str)> {
-    let mut parts = line.strip_prefix("  ").filter(|rest| !rest.starts_with(' '))?.splitn(3, " · ").skip(1);
-    let (kind, (scope, tier)) = (parts.next()?, parts.next()?.split_once("):")?.0.rsplit_once(" (")?);
-    Some((kind, scope, tier))
+    Ok((scopes, notes))
 }

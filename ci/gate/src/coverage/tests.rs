@@ -117,7 +117,7 @@ foreign  other crates
   raft · exhaustive · small (quick): small
 ";
     let selected = |is_quick| {
-        let scopes = scopes(list, is_quick).0.into_iter();
+        let scopes = scopes(list, is_quick).unwrap().0.into_iter();
         Vec::from_iter(
             scopes.map(|own| format!("{} {} {:?} {}", own.protocol, own.name, own.evidence, own.needs_quick)),
         )
@@ -131,7 +131,7 @@ foreign  other crates
         "The scope `holes` of paxos counts as sampled: a sampled check has the same name.",
         "The scope `p09` of paxos is left out: a planted check has the same name.",
     ];
-    assert_eq!(scopes(list, false).1, notes);
+    assert_eq!(scopes(list, false).unwrap().1, notes);
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! Writes the generated parts of the manual. A part called `name` lies between `<!-- name:begin -->` and `<!-- name:end -->`.
 
 pub(crate) mod performance;
-pub(crate) mod trusted;
 
 use anyhow::{Context, Result};
 use std::fs;

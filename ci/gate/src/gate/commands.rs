@@ -16,11 +16,11 @@
 use super::install::PROGRAMS;
 use crate::cli::Command;
 use crate::job::{Job, Protocol, fail_on};
-use crate::tree;
+use crate::tree::{self, Files};
 use anyhow::{Context, Result, ensure};
-use clap::Parser;
 use pulldown_cmark::{CodeBlockKind, Event, Tag, TagEnd};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 
 #[derive(PartialEq, Debug)]
 enum Treatment {
@@ -33,32 +33,58 @@ enum Treatment {
     Covered(&'static str),
 }
 
-pub(super) fn run(job: &mut Job<'_>) -> Result<()> {
-    job.run("cargo build --locked --bin quorate --bin quorated")?;
-    job.programs = Some(tree::metadata(job.root)?.target_directory.join("debug").into());
-    run_pages(job)
+/// The parser of the gate's own command line.
+type Parse = fn(Vec<OsString>) -> Result<Command, clap::Error>;
+
+/// The pages that have commands to run.
+pub(super) fn pages(job: &mut Job<'_>) -> Result<Vec<String>> {
+    Ok(commands_by_page(&tree::read(job.root)?)?.into_keys().collect())
 }
 
-fn run_pages(job: &mut Job<'_>) -> Result<()> {
-    let files = tree::read(job.root)?;
+/// Each distinct command, under the first page that has it.
+fn commands_by_page(files: &Files) -> Result<BTreeMap<String, Vec<String>>> {
     let is_page = |path: &str| path == "README.md" || (path.starts_with("docs/") && path.ends_with(".md"));
-    let (mut seen, mut problems) = (BTreeSet::new(), Vec::new());
+    let mut seen = BTreeSet::new();
+    let mut pages: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (page, text) in files.iter().filter(|(path, _)| is_page(path)) {
         for line in command_lines(text).with_context(|| page.clone())? {
-            let result = treatment(&line).and_then(|treatment| match treatment {
-                _ if !seen.insert(format!("{treatment:?}{}", split_comment(&line).0)) => Ok(()),
-                Treatment::Run { line, code } => job.run_expecting(&line, code).map(drop),
-                Treatment::Serve(line, protocol) => job.serve(&format!("exec env {line}"), protocol),
-                Treatment::Covered(reason) => {
-                    job.notes.push(format!("{}: {reason}", split_comment(&line).0));
-                    Ok(())
-                }
-            });
-            problems.extend(result.err().map(|error| format!("{page}: `{line}`: {error:#}")));
+            let (command, comment) = split_comment(&line);
+            let comment_matters = comment.contains("exits with") || comment.contains("Ctrl-C");
+            let key = if comment_matters { &line } else { command };
+            if seen.insert(key.to_owned()) {
+                pages.entry(page.clone()).or_default().push(line);
+            }
         }
     }
-    ensure!(!seen.is_empty() || !problems.is_empty(), "README.md and docs/ contain no command");
-    job.notes.push(format!("{} distinct commands", seen.len()));
+    ensure!(!pages.is_empty(), "README.md and docs/ contain no command");
+    Ok(pages)
+}
+
+/// Runs the commands of one page.
+pub(super) fn run(job: &mut Job<'_>, page: &str, parse: Parse) -> Result<()> {
+    job.run("cargo build --locked --bin quorate --bin quorated")?;
+    job.programs = Some(tree::metadata(job.root)?.target_directory.join("debug").into());
+    run_page(job, page, parse)
+}
+
+fn run_page(job: &mut Job<'_>, page: &str, parse: Parse) -> Result<()> {
+    let files = tree::read(job.root)?;
+    let lines = commands_by_page(&files)?.remove(page).with_context(|| format!("{page} has no command"))?;
+    let mut problems = Vec::new();
+    for line in lines {
+        let result = treatment(&line, parse).and_then(|treatment| match treatment {
+            Treatment::Run { line, code } => job.run_expecting(&line, code).map(drop),
+            Treatment::Serve(line, protocol) => job.serve(&format!("exec env {line}"), protocol),
+            Treatment::Covered(reason) => {
+                job.notes.push(format!("{}: {reason}", split_comment(&line).0));
+                Ok(())
+            }
+        });
+        if let Err(error) = result {
+            problems.push(format!("{page}: `{line}`: {error:#}"));
+        }
+    }
+
     let after = tree::read(job.root)?;
     let changed: BTreeSet<_> =
         files.keys().chain(after.keys()).filter(|path| files.get(*path) != after.get(*path)).collect();
@@ -96,7 +122,7 @@ fn split_comment(line: &str) -> (&str, &str) {
     (command.trim_end(), comment)
 }
 
-fn treatment(line: &str) -> Result<Treatment> {
+fn treatment(line: &str, parse: Parse) -> Result<Treatment> {
     let (line, comment) = split_comment(line);
     let words = shlex::split(line).context("unbalanced quotes")?;
     let words: Vec<&str> = words.iter().map(String::as_str).skip_while(|word| word.contains('=')).collect();
@@ -112,7 +138,7 @@ fn treatment(line: &str) -> Result<Treatment> {
         );
     } else if let Some(protocol) = server {
         return Ok(Treatment::Serve(line.to_owned(), protocol));
-    } else if let Some(reason) = covering_step(program, arguments, line)? {
+    } else if let Some(reason) = covering_step(program, arguments, line, parse)? {
         return Ok(Treatment::Covered(reason));
     } else if words.starts_with(&["cargo", "bench"]) {
         let line = line.replacen("cargo bench", "cargo bench -Zunstable-options --unit-graph", 1);
@@ -153,11 +179,18 @@ fn invocation<'a>(words: &'a [&'a str]) -> (&'a str, &'a [&'a str]) {
 }
 
 /// If the gate covers this command in another way, returns the reason for not running it here.
-fn covering_step(program: &str, arguments: &[&str], line: &str) -> Result<Option<&'static str>> {
-    let parse = |prefix: &[&str]| Command::try_parse_from(prefix.iter().chain(arguments));
+fn covering_step(
+    program: &str,
+    arguments: &[&str],
+    line: &str,
+    parse: Parse,
+) -> Result<Option<&'static str>> {
+    let parse =
+        |prefix: &[&str], rest: &[&str]| parse(prefix.iter().chain(rest).map(OsString::from).collect());
     Ok(match (program, arguments) {
         ("quorate", ["check", "--deep"]) => Some("the step `check` runs it"),
         ("cargo", ["test"]) if line.starts_with("QUORATE_TIER=full ") => Some("the step `test` runs it"),
+        ("cargo", ["test", "--workspace"]) => Some("the step `test` runs it"),
         ("cargo", ["package", "--workspace"]) => Some("the step `package` runs it"),
         ("cargo", ["install", rest @ ..]) => {
             let rest: Vec<&str> = rest.iter().copied().filter(|word| *word != "--locked").collect();
@@ -172,8 +205,13 @@ fn covering_step(program: &str, arguments: &[&str], line: &str) -> Result<Option
             );
             Some("the step `install` installs this package")
         }
-        (".ci/run", _) => parse(&["quorate-ci", "fast"]).map(|_| Some("arguments checked only"))?,
-        ("quorate-ci", _) if !arguments.contains(&"--help") => match parse(&["quorate-ci"])? {
+        (".ci/run", ["--deep", rest @ ..]) => {
+            parse(&["quorate-ci", "deep"], rest).map(|_| Some("arguments checked only"))?
+        }
+        (".ci/run", _) => {
+            parse(&["quorate-ci", "fast"], arguments).map(|_| Some("arguments checked only"))?
+        }
+        ("quorate-ci", _) if !arguments.contains(&"--help") => match parse(&["quorate-ci"], arguments)? {
             Command::Tidy => None,
             Command::Mutants(options) if options.list || !(options.ids.is_empty() || options.write) => None,
             _ => Some("arguments checked only"),
@@ -184,8 +222,9 @@ fn covering_step(program: &str, arguments: &[&str], line: &str) -> Result<Option
 
 #[cfg(all(test, unix))]
 mod tests {
-    use super::{Treatment, run_pages, treatment};
+    use super::{Treatment, run_page, treatment};
     use crate::fixture::{Fixture, assert_fails};
+    use crate::gate::parse;
     use crate::job::{Job, Protocol};
 
     fn run_block(block: &str) -> anyhow::Result<()> {
@@ -195,7 +234,7 @@ mod tests {
             .write("benches/benches/lock.rs", "compile_error!(\"not built\");");
         crate::tree::metadata(&fixture.root)?;
         fixture.write("docs/page.md", &format!("```text\nfalse\n```\n\n```{block}\n```\n"));
-        run_pages(&mut Job::new(&fixture.root, "commands"))
+        run_page(&mut Job::new(&fixture.root, "commands"), "docs/page.md", parse)
     }
 
     #[test]
@@ -233,7 +272,7 @@ mod tests {
 
     #[test]
     fn a_documented_command_runs_normally_unless_it_starts_a_server_or_the_gate_covers_it() {
-        let is = |line| treatment(line).unwrap();
+        let is = |line| treatment(line, parse).unwrap();
         for line in ["cargo run -- explore", "quorate explore paxos --port 0"] {
             assert_eq!(is(line), Treatment::Serve(line.to_owned(), Protocol::Http));
         }
@@ -244,6 +283,7 @@ mod tests {
         for line in [
             "quorate check --deep",
             ".ci/run lint",
+            ".ci/run --deep --again check/paxos",
             "cargo install --path impl/server",
             "cargo run --bin quorate-ci -- mutants a --write",
         ] {

@@ -29,13 +29,27 @@ pub(super) fn package(job: &mut Job<'_>) -> Result<()> {
     job.run(&format!("cargo package --workspace {options} --target-dir {target}")).map(drop)
 }
 
-/// Installs each program from the last commit by a git URL, and from the packages of the working tree.
-pub(super) fn install(job: &mut Job<'_>) -> Result<()> {
+/// The sources from which the programs are installed.
+pub(super) fn sources(_: &mut Job<'_>) -> Result<Vec<String>> {
+    Ok(vec!["git".to_owned(), "packages".to_owned()])
+}
+
+pub(super) fn install(job: &mut Job<'_>, source: &str) -> Result<()> {
+    if source == "git" { install_from_git(job) } else { install_from_packages(job) }
+}
+
+/// Installs each program from the last commit, by a git URL.
+fn install_from_git(job: &mut Job<'_>) -> Result<()> {
     let scratch = tempfile::tempdir()?;
     let url = quote(format!("file://{}", job.root.display().to_string().replace(' ', "%20")))?;
     let commit = job.run("git rev-parse HEAD")?;
     let from_git = |package: &str| Ok(format!("--git {url} --rev {} {package}", commit.trim()));
-    install_and_try(job, from_git, &scratch.path().join("git"))?;
+    install_and_try(job, from_git, &scratch.path().join("git"))
+}
+
+/// Installs each program from the packages of the working tree.
+fn install_from_packages(job: &mut Job<'_>) -> Result<()> {
+    let scratch = tempfile::tempdir()?;
     let unpacked = unpack(job, scratch.path())?;
     let config = quote(scratch.path().join("config.toml"))?;
     let from_packages = |package: &str| {
@@ -91,7 +105,7 @@ fn install_and_try(job: &mut Job<'_>, source: impl Fn(&str) -> Result<String>, p
 
 #[cfg(all(test, unix))]
 mod tests {
-    use super::{install, package};
+    use super::{install, package, sources};
     use crate::fixture::{Fixture, assert_fails};
     use crate::job::Job;
 
@@ -155,12 +169,18 @@ mod tests {
     #[test]
     fn the_programs_are_installed_and_run_both_from_git_and_from_packages() {
         let fixture = committed_workspace();
-        install(&mut job(&fixture)).unwrap();
+        let mut both = job(&fixture);
+        for source in sources(&mut both).unwrap() {
+            install(&mut both, &source).unwrap();
+        }
         assert_eq!(fixture.read("target/quorate/gate/step.log").matches("Open http://127.0.0.1:").count(), 2);
         fixture.write("library/src/lib.rs", "pub const STATUS: u16 = 404;");
-        assert_fails(install(&mut job(&fixture)), "expected status 200 with a body, got \"HTTP/1.1 404");
+        assert_fails(
+            install(&mut job(&fixture), "packages"),
+            "expected status 200 with a body, got \"HTTP/1.1 404",
+        );
         fixture.write("server/src/bin/quorated.rs", &SERVER.replace("imok", "busy"));
-        assert_fails(install(&mut job(&fixture)), "expected \"imok\", got \"busy\"");
+        assert_fails(install(&mut job(&fixture), "packages"), "expected \"imok\", got \"busy\"");
     }
 
     #[test]

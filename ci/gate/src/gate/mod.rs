@@ -7,23 +7,33 @@ mod commands;
 mod explorer;
 mod install;
 mod plan;
+mod record;
+mod runner;
 mod server;
+#[cfg(all(test, unix))]
+mod tests;
+mod tiers;
 
-pub(crate) use plan::{run, step_names};
-
-use crate::job::{Job, quote};
-use crate::{coverage, generated, mutants, results, tidy, tree};
+use crate::cli::{CHECK_JSON, Command};
+use crate::job::Job;
+use crate::{coverage, interface, mutants, results, tidy};
 use anyhow::Result;
+use clap::{CommandFactory, FromArgMatches};
 use plan::{Plan, Step};
+use record::Record;
+use runner::Runner;
+use std::ffi::OsString;
+use std::path::Path;
+use std::time::Duration;
 
-/// The results of the step `check` of the fast gate.
-pub(crate) const CHECK_JSON: &str = "target/quorate/check.json";
+/// The time limit of each step or part of the deep gate.
+const STEP_LIMIT: Duration = Duration::from_secs(40 * 60);
 
 /// The steps that must pass before a merge.
 ///
 /// `cargo test` and the browser mostly keep one core busy, so another lane runs beside each. Only one cargo command can
 /// compile at a time, so the steps that compile share a lane.
-pub(crate) const FAST: Plan = &[
+const FAST: Plan = &[
     // The build embeds the explorer's page, so nothing may compile while `explorer-build` rewrites it.
     &[&[
         Step::shell("format", "cargo fmt --all -- --check -l"),
@@ -31,7 +41,7 @@ pub(crate) const FAST: Plan = &[
         Step::new("explorer-build", explorer::build),
     ]],
     &[
-        &[Step::shell("build", "cargo test --locked --no-run")],
+        &[BUILD],
         &[
             Step::new("explorer-types", |job| explorer::npm(job, "check")),
             Step::new("explorer-test", |job| explorer::npm(job, "test")),
@@ -40,18 +50,17 @@ pub(crate) const FAST: Plan = &[
     ],
     &[
         &[
-            Step::shell("test", "cargo test --locked --no-fail-fast").needs("build"),
+            Step::shell("test", "cargo test --workspace --locked --no-fail-fast").needs("build"),
             Step::new("check", full_tier).needs("build"),
         ],
         &[
             Step::shell(
                 "lint",
-                "cargo clippy --locked --all-targets --all-features --keep-going --message-format short -- -D warnings",
+                "cargo clippy --workspace --locked --all-targets --all-features --keep-going --message-format short -- -D warnings",
             ),
-            Step::shell("docs", "RUSTDOCFLAGS='-D warnings' cargo doc --locked --no-deps --keep-going"),
-            Step::shell("interface", "cargo run --quiet --locked --bin quorate-interface -- check"),
+            Step::new("docs", interface::step).aliases(&["interface"]),
             Step::new("claims", mutants::claims::step),
-            Step::new("mutants", mutants::run_changed).alias("kills"),
+            Step::new("mutants", mutants::step).aliases(&["kills"]),
             BENCH_SMOKE.only_if_named(),
             PACKAGE.only_if_named(),
         ],
@@ -59,38 +68,70 @@ pub(crate) const FAST: Plan = &[
 ];
 
 /// The steps that take too long to run for every change. The searches need most of the memory, so there is one lane.
-pub(crate) const DEEP: Plan = &[&[&[
-    Step::shell(
-        "check",
-        "cargo run --release --locked --bin quorate -- check --deep --json target/quorate/deep.json",
-    ),
-    Step::shell("test", "QUORATE_TIER=full cargo test --locked --no-fail-fast"),
+const DEEP: Plan = &[&[&[
+    Step::shell("check-build", "cargo build --release --locked --bin quorate"),
+    Step::in_parts("check", tiers::check_parts, tiers::check).needs("check-build"),
+    BUILD,
+    Step::in_parts("test", tiers::test_parts, tiers::test).needs("build"),
+    Step::shell("first-release", "cargo test --workspace --locked --test first_release"),
     Step::new("patroni", server::patroni),
     Step::new("prometheus", server::prometheus),
-    Step::new("fuzz", server::fuzz),
-    Step::new("claims", |job| mutants::claims::run(job.root, &[], false)),
-    Step::new("mutants", |job| mutants::run(job.root, &[], false, false)).alias("kills"),
-    Step::new("coverage", coverage::step),
-    Step::new("generated-mutants", generated::step),
-    BENCH_SMOKE,
+    Step::in_parts("fuzz", server::fuzzers, server::fuzz),
+    Step::in_parts("claims", mutants::claims::models, mutants::claims::run_model),
+    Step::in_parts("mutants", mutants::programs, mutants::run_program)
+        .aliases(&["kills", "generated-mutants"]),
+    Step::new("coverage-build", coverage::build),
+    Step::in_parts("coverage", coverage::parts, coverage::run_part).needs("coverage-build"),
+    BENCH_SMOKE.needs("build"),
     PACKAGE,
-    Step::new("install", install::install),
-    Step::new("commands", commands::run),
+    Step::in_parts("install", install::sources, install::install),
+    Step::in_parts("commands", commands::pages, |job, page| commands::run(job, page, parse)).needs("build"),
 ]]];
+
+const BUILD: Step = Step::shell("build", "cargo test --workspace --locked --no-run");
 
 /// Runs each bench once. It uses the test profile, because the bench profile would compile every package
 /// again.
 const BENCH_SMOKE: Step = Step::shell(
     "bench-smoke",
-    "cargo test --locked --bench '*' && cargo test --locked -p quorate-benches --doc",
+    "cargo test --workspace --locked --bench '*' && cargo test --locked -p quorate-benches --doc",
 );
 
 const PACKAGE: Step = Step::new("package", install::package);
 
-/// Runs the full tier of checks, and compares the results with the expected ones in the repository. It uses
-/// the program that `cargo test` built, which has overflow checks.
+/// Parses the command line, and validates the names of its steps.
+pub(crate) fn parse(arguments: Vec<OsString>) -> Result<Command, clap::Error> {
+    let mut parser = Command::command();
+    for (gate, plan) in [("fast", FAST), ("deep", DEEP)] {
+        let resolve = move |name: &str| plan::resolve(plan, name);
+        let help = format!("Steps: {}", plan::step_names(plan));
+        parser = parser.mut_subcommand(gate, |gate| {
+            gate.after_help(help).mut_arg("only", |only| only.value_parser(resolve))
+        });
+    }
+    Command::from_arg_matches(&parser.try_get_matches_from(arguments)?)
+}
+
+/// Runs the named steps of the fast gate, or all.
+pub(crate) fn fast(root: &Path, names: &[String]) -> Result<()> {
+    Runner::new(root, names).run(FAST)
+}
+
+/// Runs the named steps of the deep gate, or all. Those that have passed at this commit run only if `again` is set.
+pub(crate) fn deep(root: &Path, names: &[String], again: bool) -> Result<()> {
+    let record = Some(Record::open(root)?);
+    Runner { root, names, limit: Some(STEP_LIMIT), record, again }.run(DEEP)
+}
+
+/// Prints the record of the named steps of the deep gate, or of all.
+pub(crate) fn deep_status(root: &Path, names: &[String]) -> Result<()> {
+    let all: Vec<String> = plan::steps(DEEP).map(|step| step.name.to_owned()).collect();
+    record::show(root, if names.is_empty() { &all } else { names })
+}
+
+/// Runs the full tier of checks, and compares the results with the expected ones in the repository. The program links the
+/// libraries that the tests built, which have overflow checks.
 fn full_tier(job: &mut Job<'_>) -> Result<()> {
-    let program = quote(tree::metadata(job.root)?.target_directory.join("debug/quorate"))?;
-    job.run(&format!("rm -f {CHECK_JSON} && {program} check --json {CHECK_JSON}"))?;
+    job.run(&format!("rm -f {CHECK_JSON} && cargo run --locked --bin quorate -- check --json {CHECK_JSON}"))?;
     results::compare(job.root, CHECK_JSON.as_ref())
 }

@@ -2,9 +2,9 @@
 
 use crate::job::Job;
 use anyhow::{Context, Result, ensure};
+use cargo_metadata::MetadataCommand;
 use std::process::Command;
 
-const FUZZERS: [&str; 3] = ["client", "peer", "log"];
 const FUZZ_SECONDS: u32 = 600;
 
 /// The directory for the fuzzers' corpora, and for the inputs on which they fail.
@@ -26,7 +26,7 @@ pub(super) fn patroni(job: &mut Job<'_>) -> Result<()> {
         "ls /usr/bin/patroni /usr/lib/postgresql/*/bin/initdb && /usr/bin/python3 -c 'import kazoo, consul'";
     let missing = "Patroni's packages are not installed (apt-get install patroni postgresql python3-kazoo python3-consul)";
     if require(job, probe, missing)? {
-        job.run("cargo test --locked --test patroni")?;
+        job.run("cargo test --workspace --locked --test patroni")?;
     }
     Ok(())
 }
@@ -38,27 +38,32 @@ pub(super) fn prometheus(job: &mut Job<'_>) -> Result<()> {
         "prometheus --version",
         "Prometheus is not installed (use conda-forge's: Debian's lacks discovery through Consul)",
     )? {
-        job.run("cargo test --locked --test prometheus")?;
+        job.run("cargo test --workspace --locked --test prometheus")?;
     }
     Ok(())
 }
 
-/// Runs each fuzzer, and notes its executions and the edges that it covered. A corpus that an earlier run left is used again.
-pub(super) fn fuzz(job: &mut Job<'_>) -> Result<()> {
+/// The names of the fuzzers.
+pub(super) fn fuzzers(job: &mut Job<'_>) -> Result<Vec<String>> {
+    let metadata = MetadataCommand::new().current_dir(job.root.join("impl/server/fuzz")).no_deps().exec()?;
+    let targets = metadata.packages.into_iter().flat_map(|package| package.targets);
+    Ok(targets.filter(|target| target.is_bin()).map(|target| target.name).collect())
+}
+
+/// Runs a fuzzer, and notes its executions and the edges that it covered. A corpus that an earlier run left is used again.
+pub(super) fn fuzz(job: &mut Job<'_>, name: &str) -> Result<()> {
     if !require(job, "c++ --version", "libFuzzer needs a C++ compiler (apt-get install g++)")? {
         return Ok(());
     }
     // The fuzzers are a workspace of their own. This gives it the versions of the dependencies that the server ships with.
     job.run("cp Cargo.lock impl/server/fuzz/")?;
-    for name in FUZZERS {
-        let corpus = format!("../../../{FUZZ_OUTPUT}/{name}");
-        let output = job.run(&format!(
-            "cd impl/server/fuzz && mkdir -p {corpus} && cargo run --release --bin {name} -- {corpus} \
-             -artifact_prefix={corpus}- -max_total_time={FUZZ_SECONDS} -max_len=4096 -timeout=60"
-        ))?;
-        let summary =
-            output.lines().rfind(|line| line.contains("DONE")).context("libFuzzer printed no summary")?;
-        job.notes.push(format!("{name}: {}", summary.split_whitespace().collect::<Vec<_>>().join(" ")));
-    }
+    let corpus = format!("../../../{FUZZ_OUTPUT}/{name}");
+    let output = job.run(&format!(
+        "cd impl/server/fuzz && mkdir -p {corpus} && cargo run --release --bin {name} -- {corpus} \
+         -artifact_prefix={corpus}- -max_total_time={FUZZ_SECONDS} -max_len=4096 -timeout=60"
+    ))?;
+    let summary =
+        output.lines().rfind(|line| line.contains("DONE")).context("libFuzzer printed no summary")?;
+    job.notes.push(format!("{name}: {}", summary.split_whitespace().collect::<Vec<_>>().join(" ")));
     Ok(())
 }

@@ -27,11 +27,14 @@ mod signature;
 #[cfg(test)]
 mod tests;
 
+use crate::job::{Job, print};
+use crate::tree;
 use anyhow::{Result, bail, ensure};
 use cargo_metadata::{Metadata, MetadataCommand};
 use clap::{Parser, ValueEnum};
 use compare::Comparison;
 use record::Facts;
+use rustdoc::Warnings;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -60,7 +63,7 @@ enum Action {
 pub fn main() -> ExitCode {
     match run(Arguments::parse()) {
         Ok(summary) => {
-            crate::job::print(&summary);
+            print(&summary);
             ExitCode::SUCCESS
         }
         Err(error) => {
@@ -72,11 +75,23 @@ pub fn main() -> ExitCode {
 
 fn run(Arguments { action, workspace, record }: Arguments) -> Result<String> {
     let metadata = MetadataCommand::new().current_dir(workspace).no_deps().exec()?;
-    perform(action, &metadata, record)
+    perform(action, &metadata, record, Warnings::Allow)
+}
+
+/// The gate's step `docs`. One run of rustdoc both lints the documentation and describes the interface.
+pub(crate) fn step(job: &mut Job<'_>) -> Result<()> {
+    let summary = perform(Action::Check, &tree::metadata(job.root)?, None, Warnings::Deny)?;
+    job.notes.push(summary);
+    Ok(())
 }
 
 /// Compares the workspace with the record, and returns a line that sums up the result.
-fn perform(action: Action, metadata: &Metadata, record: Option<PathBuf>) -> Result<String> {
+fn perform(
+    action: Action,
+    metadata: &Metadata,
+    record: Option<PathBuf>,
+    warnings: Warnings,
+) -> Result<String> {
     let directory = record.unwrap_or_else(|| metadata.workspace_root.join("ci/interface/released").into());
     let recorded = record::read(&directory)?;
     history::ensure_nothing_dropped(&directory, &recorded)?;
@@ -87,7 +102,7 @@ fn perform(action: Action, metadata: &Metadata, record: Option<PathBuf>) -> Resu
         directory.display()
     );
 
-    let index = index::Index::new(rustdoc::document(metadata, &record::exempt(&directory)?)?);
+    let index = index::Index::new(rustdoc::document(metadata, &record::exempt(&directory)?, warnings)?);
     let current = describe::interface(&index, &names::Names::new(&index, &recorded));
     let current = names::undo_private_renames(&recorded, current);
     let comparison = Comparison::new(&recorded, &current);
@@ -105,7 +120,7 @@ fn conclude(action: Action, directory: &Path, recorded: &Facts, added: &Facts) -
         }
         Action::Check => bail!(
             "these additions are not recorded:\n{}\
-             Make them private, or run `cargo run -p quorate-interface -- update` and commit the result.",
+             Make them private, or run `cargo run --bin quorate-interface -- update` and commit the result.",
             record::print(added)
         ),
         Action::Update => {

@@ -9,45 +9,70 @@ use std::path::Path;
 use std::process::Command;
 use std::{env, fs};
 
-const FLAGS: &str = "-Zunstable-options --output-format json --document-hidden-items --cap-lints allow";
+const FLAGS: &str = "-Zunstable-options --output-format json --document-hidden-items";
 
-/// Only build scripts and procedural macros are compiled to machine code, so nothing needs to be optimised.
-const PROFILE: [&str; 2] = ["profile.interface.inherits='release'", "profile.interface.opt-level=0"];
+/// What becomes of rustdoc's warnings.
+#[derive(Clone, Copy)]
+pub(super) enum Warnings {
+    Allow,
+    Deny,
+}
 
-/// Documents every library of the workspace whose package is not `exempt`.
-pub(crate) fn document(metadata: &Metadata, exempt: &BTreeSet<String>) -> Result<Vec<Crate>> {
+/// Documents the workspace, and returns every library whose package is not `exempt`.
+///
+/// It uses the usual profile and target directory, so cargo reuses the dependencies that clippy has checked.
+pub(super) fn document(
+    metadata: &Metadata,
+    exempt: &BTreeSet<String>,
+    warnings: Warnings,
+) -> Result<Vec<Crate>> {
+    let target = metadata.target_directory.as_std_path();
     let is_library = |target: &&Target| target.is_lib() || target.is_rlib() || target.is_proc_macro();
-    let libraries: Vec<(&str, &str)> = (metadata.workspace_packages().into_iter())
-        .filter(|package| !exempt.contains(package.name.as_str()))
-        .filter_map(|package| Some((package.name.as_str(), &*package.targets.iter().find(is_library)?.name)))
-        .collect();
-    ensure!(!libraries.is_empty(), "{} has no library to compare", metadata.workspace_root);
+    let mut files = Vec::new();
+    for package in metadata.workspace_packages() {
+        if let Some(library) = package.targets.iter().find(is_library)
+            && !exempt.contains(package.name.as_str())
+        {
+            ensure!(library.doc, "{} has `doc = false`, so its interface cannot be compared", package.name);
+            files.push(target.join(format!("doc/{}.json", library.name)));
+        }
+    }
+    ensure!(!files.is_empty(), "{} has no library to compare", metadata.workspace_root);
 
-    // Use a separate target directory. Setting `RUSTC_BOOTSTRAP` reruns build scripts, which would rebuild
-    // the whole workspace in the usual one.
-    let target = metadata.target_directory.join("quorate/interface");
-    let output = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+    let lints = match warnings {
+        Warnings::Allow => "--cap-lints allow",
+        Warnings::Deny => "-D warnings",
+    };
+    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo
         .current_dir(&metadata.workspace_root)
-        .args([
-            "doc",
-            "--quiet",
-            "--no-deps",
-            "--lib",
-            "--profile",
-            "interface",
-            "--target-dir",
-            target.as_str(),
-        ])
-        .args(PROFILE.iter().flat_map(|setting| ["--config", setting]))
-        .args(libraries.iter().flat_map(|(package, _)| ["--package", package]))
-        .env("CARGO_BUILD_BUILD_DIR", &target)
-        .env("RUSTC_BOOTSTRAP", "1")
-        .env("RUSTDOCFLAGS", FLAGS)
-        .env_remove("CARGO_ENCODED_RUSTDOCFLAGS")
-        .output()
-        .context("cannot run cargo")?;
+        .args(["doc", "--quiet", "--workspace", "--no-deps", "--keep-going", "--target-dir"])
+        .arg(target)
+        .env("RUSTDOCFLAGS", format!("{FLAGS} {lints}"))
+        .env_remove("CARGO_ENCODED_RUSTDOCFLAGS");
+    allow_unstable_options(&mut cargo, &target.join("quorate/interface"))?;
+    let output = cargo.output().context("cannot run cargo")?;
     ensure!(output.status.success(), "cargo doc failed:\n{}", String::from_utf8_lossy(&output.stderr));
-    libraries.iter().map(|(_, name)| read(target.join(format!("doc/{name}.json")).as_ref())).collect()
+    files.iter().map(|file| read(file)).collect()
+}
+
+/// Sets `RUSTC_BOOTSTRAP` for rustdoc alone. If cargo saw it, it would rerun build scripts and rebuild the workspace.
+#[cfg(unix)]
+fn allow_unstable_options(cargo: &mut Command, scratch: &Path) -> Result<()> {
+    use std::os::unix::fs::PermissionsExt;
+    let wrapper = scratch.join("rustdoc");
+    fs::create_dir_all(scratch)?;
+    fs::write(&wrapper, "#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc \"$@\"\n")?;
+    fs::set_permissions(&wrapper, fs::Permissions::from_mode(0o755))?;
+    cargo.env("RUSTDOC", wrapper);
+    Ok(())
+}
+
+/// Without a shell for a wrapper, cargo sees `RUSTC_BOOTSTRAP`, and so needs a build directory of its own.
+#[cfg(not(unix))]
+fn allow_unstable_options(cargo: &mut Command, scratch: &Path) -> Result<()> {
+    cargo.env("RUSTC_BOOTSTRAP", "1").env("CARGO_BUILD_BUILD_DIR", scratch);
+    Ok(())
 }
 
 fn read(file: &Path) -> Result<Crate> {

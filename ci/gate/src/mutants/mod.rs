@@ -8,7 +8,6 @@ pub(crate) mod claims;
 mod patch;
 mod record;
 mod schema;
-mod select;
 #[cfg(all(test, unix))]
 mod tests;
 mod workspace;
@@ -18,15 +17,16 @@ use anyhow::{Context, Result, ensure};
 use patch::Mutant;
 use record::{Record, Records, Searched};
 use schema::Schema;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Instant;
-use workspace::{Report, Workspace, search};
+use workspace::{Report, Workspace};
 
 /// Runs the named mutants, or all. With `write` it records the results, and otherwise compares them with the records.
-pub(crate) fn run(root: &Path, ids: &[String], trace: bool, write: bool) -> Result<()> {
+pub(crate) fn run(job: &Job<'_>, ids: &[String], trace: bool, write: bool) -> Result<()> {
+    let root = job.root;
     let (mutants, mut records) = (with_searches(root)?, record::read(root)?);
-    let (found, mut problems) = search_all(root, named(&mutants, ids)?, trace)?;
+    let (found, mut problems) = search_all(job, named(&mutants, ids)?, trace)?;
     if write {
         records.extend(found);
         record::write(root, &mutants, &records)?;
@@ -36,23 +36,23 @@ pub(crate) fn run(root: &Path, ids: &[String], trace: bool, write: bool) -> Resu
     fail_on(&problems)
 }
 
-/// The fast gate's mutation step. Runs some of the mutants that changed since their last recorded search, and
-/// lists the changed ones that it skips.
-pub(crate) fn run_changed(job: &mut Job<'_>) -> Result<()> {
-    let (mutants, records) = (with_searches(job.root)?, record::read(job.root)?);
-    let (now, later) = select::changed(&mutants, &records);
-    job.notes.push(format!(
-        "{} of {} changed since their recorded search",
-        now.len() + later.len(),
-        mutants.len()
-    ));
-    if !later.is_empty() {
-        let ids: Vec<&str> = later.iter().map(|mutant| mutant.id.as_str()).collect();
-        job.notes.push(format!("left to `quorate-ci deep`: {}", ids.join(" ")));
-    }
-    let (found, mut problems) = search_all(job.root, now, false)?;
-    problems.extend(compare(&mutants, &records, &found));
-    fail_on(&problems)
+/// Checks that each patch applies and matches its record. It runs no mutant.
+pub(crate) fn step(job: &mut Job<'_>) -> Result<()> {
+    fail_on(&record::differences(&with_searches(job.root)?, &record::read(job.root)?))
+}
+
+/// The search programs that the patches name.
+pub(crate) fn programs(job: &mut Job<'_>) -> Result<Vec<String>> {
+    let programs: BTreeSet<String> =
+        with_searches(job.root)?.into_iter().map(|mutant| mutant.program).collect();
+    Ok(Vec::from_iter(programs))
+}
+
+/// Runs the mutants of one search program.
+pub(crate) fn run_program(job: &mut Job<'_>, program: &str) -> Result<()> {
+    let mutants = with_searches(job.root)?.into_iter().filter(|mutant| mutant.program == program);
+    let ids: Vec<String> = mutants.map(|mutant| mutant.id).collect();
+    run(job, &ids, false, false)
 }
 
 /// Copies each patch's metadata into its record in checks/mutants.json, and drops the records of deleted
@@ -109,8 +109,9 @@ fn compare(mutants: &[Mutant], records: &Records, found: &Records) -> Vec<String
 
 /// Searches each mutant. Returns a record for each detected mutant, and an error message for each of the
 /// others.
-fn search_all(root: &Path, mut mutants: Vec<&Mutant>, trace: bool) -> Result<(Records, Vec<String>)> {
-    let (workspace, schema) = (Workspace::open(root)?, Schema::new(root, &patch::read_all(root)?)?);
+fn search_all(job: &Job<'_>, mut mutants: Vec<&Mutant>, trace: bool) -> Result<(Records, Vec<String>)> {
+    let workspace = Workspace::open(job)?;
+    let schema = Schema::new(job.root, &patch::read_all(job.root)?)?;
     let (mut found, mut problems) = (Records::new(), Vec::new());
     // Run the merged mutants of a program first, to minimise recompilation.
     mutants.sort_by_key(|&mutant| (&mutant.program, !schema.ids.contains(&mutant.id)));
@@ -131,13 +132,17 @@ fn search_all(root: &Path, mut mutants: Vec<&Mutant>, trace: bool) -> Result<(Re
 
 /// Runs the baselines for a group of mutants that share a search program: searches each of their scopes with
 /// the unmodified core.
-fn baselines(workspace: &Workspace, schema: &Schema, group: &[&Mutant]) -> Result<BTreeMap<String, Report>> {
+fn baselines(
+    workspace: &Workspace<'_>,
+    schema: &Schema,
+    group: &[&Mutant],
+) -> Result<BTreeMap<String, Report>> {
     let (start, name) = (Instant::now(), &group[0].program);
     let program = workspace.build(name, &schema.files)?;
     let mut reports = BTreeMap::new();
     for Mutant { scope, .. } in group {
         if !reports.contains_key(scope) {
-            reports.insert(scope.clone(), search(&program, "", scope, false)?);
+            reports.insert(scope.clone(), workspace.search(&program, "", scope, false)?);
         }
     }
     print(&format!(
@@ -149,7 +154,7 @@ fn baselines(workspace: &Workspace, schema: &Schema, group: &[&Mutant]) -> Resul
 
 /// Checks that the search detects a mutant with the property and the step count that its patch header states.
 fn detect(
-    workspace: &Workspace,
+    workspace: &Workspace<'_>,
     schema: &Schema,
     mutant: &Mutant,
     baseline: &Report,
@@ -161,7 +166,7 @@ fn detect(
     ensure!(!baseline.vacuous.contains(property), "{property} is never triggered in {program} {scope}");
     let start = Instant::now();
     let files = if schema.ids.contains(id) { &schema.files } else { &mutant.files };
-    let report = search(&workspace.build(program, files)?, id, scope, trace)?;
+    let report = workspace.search(&workspace.build(program, files)?, id, scope, trace)?;
     let is_detected =
         report.violated.iter().any(|found| found.property == *property && found.steps == *steps);
     ensure!(is_detected, "expected {program} {scope} to violate {property} in {steps} steps, got {report:?}");
@@ -169,9 +174,5 @@ fn detect(
         "detected{:>7.1} s  mutant {id}: violates {property} in {steps} steps",
         start.elapsed().as_secs_f64()
     ));
-    Ok(Searched {
-        bounds: baseline.bounds.clone(),
-        states: baseline.states,
-        fingerprint: mutant.fingerprint.clone(),
-    })
+    Ok(Searched { bounds: baseline.bounds.clone(), states: baseline.states })
 }

@@ -34,8 +34,6 @@ pub(super) struct Mutant {
     pub line: String,
     /// The patched files.
     pub files: Files,
-    /// A checksum of the expected result and of the files before and after patching. Comment lines do not count.
-    pub fingerprint: String,
 }
 
 impl Mutant {
@@ -74,7 +72,6 @@ fn parse(root: &Path, id: &str, text: &str) -> Result<Mutant> {
     };
     let mut mutant = Mutant { id: id.to_owned(), what: field("what")?, ..Mutant::default() };
     mutant.breaks = field("breaks").unwrap_or_default().split_whitespace().map(String::from).collect();
-    let mut checksum = crc32fast::Hasher::new();
     if mutant.breaks.is_empty() || field("scope").is_ok() {
         let search = field("scope")?;
         let (program, scope) = search.split_once(' ').context("expected `scope: PROGRAM SCOPE`")?;
@@ -82,7 +79,6 @@ fn parse(root: &Path, id: &str, text: &str) -> Result<Mutant> {
         (mutant.property, mutant.rule) = (field("property")?, field("rule").ok());
         mutant.steps = field("steps")?.parse().context("expected `steps: NUMBER`")?;
         mutant.breaks.extend([&mutant.property].into_iter().chain(&mutant.rule).cloned());
-        checksum.update(format!("{search} {} {}", mutant.property, mutant.steps).as_bytes());
     }
     for section in sections {
         let diff = format!("--- a/{}\n", section.strip_suffix('\n').unwrap_or(section));
@@ -92,15 +88,13 @@ fn parse(root: &Path, id: &str, text: &str) -> Result<Mutant> {
         let before = fs::read_to_string(root.join(file)).with_context(|| format!("cannot read {file}"))?;
         let Ok(after) = diffy::apply(&before, &patch) else { bail!("the patch no longer applies to {file}") };
         ensure!(before != after, "the patch does not change {file}");
-        let lines = before.lines().chain(after.lines()).map(str::trim);
-        lines.filter(|line| !line.starts_with("//")).for_each(|line| checksum.update(line.as_bytes()));
         if mutant.files.keys().all(|other| file < other.as_str()) {
             mutant.line = first_changed_line(&patch).trim().to_owned();
         }
         mutant.files.insert(file.to_owned(), after);
     }
     ensure!(!mutant.files.is_empty(), "the patch has no diff");
-    Ok(Mutant { fingerprint: format!("{:08x}", checksum.finalize()), ..mutant })
+    Ok(mutant)
 }
 
 /// Finds the source line for [`Mutant::line`]. Skips comments, and lines that have only punctuation.

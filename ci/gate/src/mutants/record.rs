@@ -35,9 +35,6 @@ pub(super) struct Searched {
     pub bounds: String,
     /// The number of states that the scope has with the unmodified core.
     pub states: u64,
-    /// The [`Mutant::fingerprint`] at the time of the search.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub fingerprint: String,
 }
 
 impl Record {

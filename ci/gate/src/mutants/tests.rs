@@ -45,10 +45,14 @@ fn every_patch_of_this_repository_applies_and_matches_its_record() {
 #[test]
 fn a_mutant_run_fails_if_its_result_differs_from_the_patch_header_or_the_record() {
     let fixture = fixture();
-    let run = |write| run(&fixture.root, &[], false, write);
+    let run = |write| run(&Job::new(&fixture.root, "run"), &[], false, write);
     assert_fails(run(false), "wrong-limit: has no record");
+    let mut job = Job::new(&fixture.root, "step");
+    assert_fails(super::step(&mut job), "wrong-limit: has no record");
     run(true).unwrap();
-    run(false).unwrap();
+    super::step(&mut job).unwrap();
+    assert_eq!(super::programs(&mut job).unwrap(), ["limit"]);
+    super::run_program(&mut job, "limit").unwrap();
     let real = Job::new(&fixture.root, "real").run("cargo run --quiet --bin mutant-limit").unwrap();
     assert!(real.contains(r#""violated":[]"#), "the patch leaked into the build of the real core: {real}");
 
@@ -76,21 +80,10 @@ fn invalid_patches_are_rejected() {
 }
 
 #[test]
-fn the_fingerprint_changes_with_code_but_not_with_comments() {
-    let fixture = fixture();
-    let fingerprint = |rest: &str| {
-        fixture.write("impl/core/src/lib.rs", &format!("{CORE}{rest}"));
-        patch::read_all(&fixture.root).unwrap().remove(0).fingerprint
-    };
-    assert_eq!(fingerprint(""), fingerprint("\n// A comment.\n"));
-    assert_ne!(fingerprint(""), fingerprint("fn other() {}\n"));
-}
-
-#[test]
 fn refresh_updates_a_records_patch_metadata_and_keeps_its_search_results() {
     let fixture = fixture();
     let stale = r#"[{"id":"wrong-limit","what":"","scope":"","property":"","steps":0,"file":"","line":"","patch":"",
-        "bounds":"as searched","states":5,"fingerprint":"old"}]"#;
+        "bounds":"as searched","states":5}]"#;
     fixture.write(record::FILE, stale);
     let mutants = patch::read_all(&fixture.root).unwrap();
     assert!(
@@ -99,8 +92,7 @@ fn refresh_updates_a_records_patch_metadata_and_keeps_its_search_results() {
     );
     refresh(&fixture.root).unwrap();
     let text = fixture.read(record::FILE);
-    for field in [r#""scope": "limit small""#, r#""line": "1""#, r#""states": 5"#, r#""fingerprint": "old""#]
-    {
+    for field in [r#""scope": "limit small""#, r#""line": "1""#, r#""states": 5"#] {
         assert!(text.contains(field), "expected {field} in {text}");
     }
 }
@@ -116,7 +108,7 @@ fn a_mutant_that_changes_a_signature_is_built_alone() {
     let schema = Schema::new(&fixture.root, &patch::read_all(&fixture.root).unwrap()).unwrap();
     assert_eq!(Vec::from_iter(&schema.ids), ["wrong-limit"]);
     assert_eq!(schema.files["impl/core/src/lib.rs"].lines().count(), CORE.lines().count());
-    run(&fixture.root, &[], false, true).unwrap();
+    run(&Job::new(&fixture.root, "run"), &[], false, true).unwrap();
 }
 
 /// A fake program of checks, in which the property `S<n>` is violated if the core's `limit()` returns n.
@@ -130,7 +122,7 @@ fn every_complete_claim_needs_a_mutant_that_breaks_it_or_a_reason() {
     let fixture = fixture();
     let pin = |row: &str| fixture.write("ci/expected-results.tsv", &format!("lock/exhaustive/m/a\t{row}\n"));
     let step = || claims::step(&mut Job::new(&fixture.root, "claims"));
-    let run = |write| claims::run(&fixture.root, &[], write);
+    let run = |write| claims::run(&Job::new(&fixture.root, "run"), &[], write);
     let third = |value: &str| {
         let diff = PATCH.split_once("steps: 2\n").unwrap().1.replace("+    2", value);
         fixture
@@ -155,10 +147,15 @@ fn every_complete_claim_needs_a_mutant_that_breaks_it_or_a_reason() {
     pin("8\tcomplete=S2,S3");
     assert_fails(step(), "m/a: its record is out of date");
     run(true).and_then(|()| run(false)).unwrap();
-    assert_fails(claims::run(&fixture.root, &["lock/ex".to_owned()], false), "no check of production code");
+    assert_fails(
+        claims::run(&Job::new(&fixture.root, "run"), &["lock/ex".to_owned()], false),
+        "no check of production code",
+    );
 
     third("+    2 - 1");
-    assert_fails(run(false), "m/a=S3: third no longer breaks it");
+    let mut job = Job::new(&fixture.root, "step");
+    assert_eq!(claims::models(&mut job).unwrap(), ["lock/exhaustive/m"]);
+    assert_fails(claims::run_model(&mut job, "lock/exhaustive/m"), "m/a=S3: third no longer breaks it");
     pin("8\tcomplete=S1");
     assert_fails(run(true), "m/a=S1: is violated without a mutant");
 }

@@ -5,13 +5,13 @@
 //! patched packages get other profile settings, which keeps their artifacts apart from those of the real core.
 
 use super::schema::VARIABLE;
+use crate::job::Job;
 use crate::tree::{self, Files};
 use anyhow::{Context, Result, ensure};
 use cargo_metadata::Metadata;
 use serde::Deserialize;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 const DIRECTORY: &str = "target/quorate/mutants";
 
@@ -42,19 +42,20 @@ pub(super) struct Violation {
     pub steps: u64,
 }
 
-pub(super) struct Workspace {
-    root: PathBuf,
+pub(super) struct Workspace<'a> {
+    pub job: &'a Job<'a>,
     metadata: Metadata,
     _lock: File,
 }
 
-impl Workspace {
+impl<'a> Workspace<'a> {
     /// Opens the mirror of the workspace, after waiting until no other process uses it.
-    pub(super) fn open(root: &Path) -> Result<Workspace> {
+    pub(super) fn open(job: &'a Job<'a>) -> Result<Workspace<'a>> {
+        let root = job.root;
         fs::create_dir_all(root.join(DIRECTORY))?;
         let lock = File::create(root.join(DIRECTORY).with_extension("lock"))?;
         lock.lock()?;
-        Ok(Workspace { root: root.to_owned(), metadata: tree::metadata(root)?, _lock: lock })
+        Ok(Workspace { job, metadata: tree::metadata(root)?, _lock: lock })
     }
 
     /// Compiles a search program against the core with these files replaced, and returns its path.
@@ -68,10 +69,13 @@ impl Workspace {
             .with_context(|| format!("there is no program {name}"))?;
         let (flag, directory) =
             if target.is_example() { ("--example", "debug/examples") } else { ("--bin", "debug") };
-        let mut cargo = Command::new("cargo");
+        let mut cargo = self.job.command("cargo")?;
         // `--workspace` gives dependencies the features that they have in `cargo test`.
         cargo.args(["build", "--quiet", "--locked", "--workspace", "--message-format", "short", flag, &name]);
-        cargo.arg("--target-dir").arg(&self.metadata.target_directory).current_dir(self.root.join(DIRECTORY));
+        cargo
+            .arg("--target-dir")
+            .arg(&self.metadata.target_directory)
+            .current_dir(self.job.root.join(DIRECTORY));
         cargo.args(
             target.required_features.iter().map(|feature| format!("--features={}/{feature}", package.name)),
         );
@@ -93,9 +97,23 @@ impl Workspace {
         Ok(self.metadata.target_directory.join(directory).join(name).into())
     }
 
+    /// Searches a scope with this mutant selected, or none if `id` is empty. With `trace`, prints the counterexample.
+    pub(super) fn search(&self, program: &Path, id: &str, scope: &str, trace: bool) -> Result<Report> {
+        let mut command = self.job.command(program)?;
+        // Disable backtraces, because a mutant may panic thousands of times in one search.
+        command.arg(scope).args(trace.then_some("--trace")).env("RUST_BACKTRACE", "0").env(VARIABLE, id);
+        let output = command.output().with_context(|| format!("cannot run {}", program.display()))?;
+        let errors = String::from_utf8_lossy(&output.stderr);
+        if trace {
+            crate::job::print(errors.trim_end());
+        }
+        serde_json::from_slice(&output.stdout)
+            .with_context(|| format!("the search printed no result ({}): {errors}", output.status))
+    }
+
     /// Brings one directory of the mirror up to date. `prefix` is its path with a final `/`, or empty for the root.
     fn mirror(&self, prefix: &str, patched: &Files) -> Result<()> {
-        let (from, to) = (self.root.join(prefix), self.root.join(DIRECTORY).join(prefix));
+        let (from, to) = (self.job.root.join(prefix), self.job.root.join(DIRECTORY).join(prefix));
         fs::create_dir_all(&to)?;
         for entry in fs::read_dir(&to)? {
             let entry = entry?;
@@ -141,18 +159,4 @@ use std::os::unix::fs::symlink;
 #[cfg(not(unix))]
 fn symlink(_: &Path, _: &Path) -> Result<()> {
     anyhow::bail!("the mutants run only on Unix")
-}
-
-/// Searches a scope with this mutant selected, or none if `id` is empty. With `trace`, prints the counterexample.
-pub(super) fn search(program: &Path, id: &str, scope: &str, trace: bool) -> Result<Report> {
-    let mut command = Command::new(program);
-    // Disable backtraces, because a mutant may panic thousands of times in one search.
-    command.arg(scope).args(trace.then_some("--trace")).env("RUST_BACKTRACE", "0").env(VARIABLE, id);
-    let output = command.output().with_context(|| format!("cannot run {}", program.display()))?;
-    let errors = String::from_utf8_lossy(&output.stderr);
-    if trace {
-        crate::job::print(errors.trim_end());
-    }
-    serde_json::from_slice(&output.stdout)
-        .with_context(|| format!("the search printed no result ({}): {errors}", output.status))
 }

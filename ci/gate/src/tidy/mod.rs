@@ -23,6 +23,7 @@ const RULES: &[Rule] = &[
     packages::nesting,
     packages::unused_dependencies,
     units::shared_build,
+    units::quick_tests,
     units::optimised_dependencies,
     imports::model_meets_core,
     imports::protocols,

@@ -83,16 +83,26 @@ fn a_feature_that_only_tests_enable_is_found() {
     let dependencies =
         format!("[dependencies]\njson.path = 'ROOT/vendor/json'\n[dev-dependencies]\n{with_feature}");
     fixture.package("checks", "checks", &dependencies).manifest(exclude);
-    fixture
-        .write("checks/src/bin/tour.rs", "")
-        .write("checks/src/bin/quorate.rs", "")
-        .write("checks/src/bin/quorated.rs", "")
-        .write("checks/tests/cli.rs", "");
-    let prefixes = ["build --bin quorate", "build --bin quorated", "build --bin tour"]
-        .map(|command| format!("ci/features/Cargo.toml:1: `cargo {command}` builds json"));
-    expect(&fixture, units::shared_build, &prefixes.each_ref().map(String::as_str));
+    fixture.write("checks/src/bin/tour.rs", "").write("checks/tests/cli.rs", "");
+    let in_build = "ci/features/Cargo.toml:1: `cargo build` builds json";
+    expect(&fixture, units::shared_build, &[in_build]);
     fixture.package("ci/features", "features", &format!("[dependencies]\n{with_feature}")).manifest(exclude);
     expect(&fixture, units::shared_build, &[]);
+
+    // Here only a package outside the default members enables the feature.
+    fixture.package("quick", "quick", "[dependencies]\njson.path = 'ROOT/vendor/json'");
+    fixture.manifest(&format!("{exclude}default-members = ['quick']"));
+    expect(&fixture, units::shared_build, &[in_build, "ci/features/Cargo.toml:1: `cargo test` builds json"]);
+}
+
+#[test]
+fn a_test_that_makes_plain_cargo_test_build_the_gate_is_found() {
+    let mut fixture = package("gate", "quorate-gate", &[]);
+    let manifest = "[lib]\ntest = false\ndoctest = false\n[dependencies]\nquorate-gate.path = '../gate'";
+    fixture.package("ci", "ci", manifest).manifest("default-members = ['ci']");
+    expect(&fixture, units::quick_tests, &[]);
+    fixture.write("ci/tests/cli.rs", "");
+    expect(&fixture, units::quick_tests, &["gate/Cargo.toml:1: plain `cargo test` builds"]);
 }
 
 #[test]

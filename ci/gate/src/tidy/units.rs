@@ -10,6 +10,10 @@ use std::process::Command;
 /// The libraries whose code runs in every search.
 const SEARCH_LIBRARIES: [&str; 3] = ["quorate", "quorate_core", "quorate_model"];
 
+/// The packages that take long to build, and that the quick tests do not need.
+const WORKSPACE_ONLY: [&str; 5] =
+    ["quorate-checks", "quorate-checks-registry", "quorate-distributed", "quorate-foreign", "quorate-gate"];
+
 #[derive(Deserialize)]
 struct Graph {
     units: Vec<Unit>,
@@ -48,20 +52,24 @@ fn units(workspace: &Workspace, command: &str) -> Result<Vec<Unit>> {
     Ok(units)
 }
 
-/// Checks that `cargo test` reuses everything that `cargo run` builds for the tour, `quorate` and `quorated`.
-/// `ci/features` explains how.
+/// Checks that `cargo test --workspace` reuses the libraries that plain `cargo test` and `cargo run` build, so that all three
+/// share one build. `ci/features` explains how.
 pub(super) fn shared_build(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
-    let tested = units(workspace, "test")?;
-    for command in ["build --bin tour", "build --bin quorate", "build --bin quorated"] {
-        for unit in units(workspace, command)?.iter().filter(|unit| unit.mode == "build") {
-            let is_same = |other: &Unit| {
-                (&other.pkg_id, &other.target, &other.mode) == (&unit.pkg_id, &unit.target, &unit.mode)
-                    && (&other.features, &other.profile) == (&unit.features, &unit.profile)
+    let tested = units(workspace, "test --workspace")?;
+    for command in ["build", "test"] {
+        let units = units(workspace, command)?;
+        for unit in units.iter().filter(|unit| unit.mode == "build") {
+            let is_same_target = |other: &&Unit| {
+                other.pkg_id == unit.pkg_id && other.target == unit.target && other.mode == unit.mode
             };
-            if !tested.iter().any(is_same) {
-                let (name, features) = (&unit.target.name, &unit.features);
+            let others: Vec<&Unit> = tested.iter().filter(is_same_target).collect();
+            let is_shared =
+                others.iter().any(|other| other.features == unit.features && other.profile == unit.profile);
+            if !others.is_empty() && !is_shared {
+                let features: Vec<_> = others.iter().map(|other| &other.features).collect();
                 let message = format!(
-                    "`cargo {command}` builds {name} with the features {features:?}, but `cargo test` does not"
+                    "`cargo {command}` builds {} with the features {:?}, and `cargo test --workspace` again, with {features:?}",
+                    unit.target.name, unit.features
                 );
                 findings.add("ci/features/Cargo.toml", 1, message);
             }
@@ -70,10 +78,23 @@ pub(super) fn shared_build(workspace: &Workspace, findings: &mut Findings) -> Re
     Ok(())
 }
 
+/// Checks that plain `cargo test` builds none of [`WORKSPACE_ONLY`].
+pub(super) fn quick_tests(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    let units = units(workspace, "test")?;
+    for package in workspace.metadata.workspace_packages() {
+        let is_built = units.iter().any(|unit| unit.pkg_id == package.id.repr);
+        if is_built && WORKSPACE_ONLY.contains(&package.name.as_str()) {
+            let message = "plain `cargo test` builds this package; only `cargo test --workspace` may";
+            findings.add(&workspace.manifest(package), 1, message);
+        }
+    }
+    Ok(())
+}
+
 /// Checks that every library that a search links is optimised. Otherwise the search would reuse that
 /// library's unoptimised generic instantiations, and run several times as long.
 pub(super) fn optimised_dependencies(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
-    let units = units(workspace, "build")?;
+    let units = units(workspace, "build --workspace")?;
     let is_linked = |index: &usize| units[*index].mode == "build" && units[*index].target.is_lib();
     let is_root = |index: &usize| SEARCH_LIBRARIES.contains(&units[*index].target.name.as_str());
     let mut pending: Vec<usize> = (0..units.len()).filter(is_linked).filter(is_root).collect();

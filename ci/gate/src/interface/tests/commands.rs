@@ -1,6 +1,7 @@
 //! Tests how the commands `check` and `update` read and write the recorded interface.
 
 use super::workspace::{RECORD, Workspace};
+use crate::job::Job;
 use std::fs;
 
 #[track_caller]
@@ -89,13 +90,27 @@ fn a_garbled_or_missing_record_and_a_library_that_does_not_compile_are_errors() 
 }
 
 #[test]
-fn nothing_is_built_in_the_usual_target_directory() {
+#[cfg(unix)]
+fn build_scripts_do_not_see_the_switch_for_unstable_options() {
     let workspace = Workspace::released(&[("upper", "")]);
-    let names = |directory| {
-        Vec::from_iter(
-            fs::read_dir(workspace.path(directory)).unwrap().map(|entry| entry.unwrap().file_name()),
-        )
+    let inherited = std::env::var("RUSTC_BOOTSTRAP").ok();
+    let script = format!(r#"fn main() {{ assert_eq!(option_env!("RUSTC_BOOTSTRAP"), {inherited:?}) }}"#);
+    workspace.write("libraries/upper/build.rs", &script);
+    workspace.run("check").unwrap();
+}
+
+#[test]
+fn the_step_docs_fails_on_a_warning_of_rustdoc_and_on_a_breaking_change() {
+    let workspace = Workspace::released(&[("upper", "pub fn f() {}")]);
+    let root = workspace.path("");
+    let step = || {
+        crate::interface::step(&mut Job::new(&root, "docs"))
+            .map(|()| String::new())
+            .map_err(|error| error.to_string())
     };
-    assert_eq!(names("target"), ["quorate"]);
-    assert_eq!(names("target/quorate"), ["interface"]);
+    step().unwrap();
+    workspace.library("upper", "/// See [`gone`].\npub fn f() {}");
+    assert_fails(step(), "unresolved link to `gone`");
+    workspace.library("upper", "");
+    assert_fails(step(), "removed: upper, f");
 }

@@ -1,6 +1,6 @@
 //! A temporary workspace of small libraries, on which tests run the interface checker.
 
-use crate::interface::{Action, perform};
+use crate::interface::{Action, Warnings, perform};
 use cargo_metadata::MetadataCommand;
 use clap::ValueEnum;
 use std::fs;
@@ -74,7 +74,7 @@ impl Workspace {
             .no_deps()
             .exec()
             .unwrap();
-        perform(Action::from_str(action, false)?, &metadata, None)
+        perform(Action::from_str(action, false)?, &metadata, None, Warnings::Allow)
             .map_err(|error| format!("error: {error:#}\n"))
     }
 

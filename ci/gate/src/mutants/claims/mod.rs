@@ -11,7 +11,6 @@ use anyhow::{Context, Result, ensure};
 use ledger::{Claim, Ledger, Pairs, RECORD};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 /// The numbers of random steps and of searched states with which a mutant is tried in one check.
 type Effort = (u64, u64);
@@ -27,13 +26,27 @@ pub(crate) fn step(job: &mut Job<'_>) -> Result<()> {
     Ok(())
 }
 
+/// The prefix `protocol/kind/model` of each check that has claims.
+pub(crate) fn models(job: &mut Job<'_>) -> Result<Vec<String>> {
+    let ledger = Ledger::read(job.root, &patch::read_all(job.root)?)?;
+    let model = |claim: &Claim| Vec::from_iter(claim.check.split('/').take(3)).join("/");
+    let models: BTreeSet<String> = ledger.required.keys().map(model).collect();
+    Ok(Vec::from_iter(models))
+}
+
+/// Runs the recorded mutants of one of the [`models`].
+pub(crate) fn run_model(job: &mut Job<'_>, model: &str) -> Result<()> {
+    run(job, &[model.to_owned()], false)
+}
+
 fn summary(Ledger { required, exempt, .. }: &Ledger) -> String {
     format!("{} claims have a recorded mutant, and {exempt} are exempt", required.len())
 }
 
 /// Runs the recorded mutants of the checks below `prefixes`, or of all checks. With `write` it looks for the missing mutants
 /// instead, and updates the record.
-pub(crate) fn run(root: &Path, prefixes: &[String], write: bool) -> Result<()> {
+pub(crate) fn run(job: &Job<'_>, prefixes: &[String], write: bool) -> Result<()> {
+    let root = job.root;
     let mutants = patch::read_all(root)?;
     let mut ledger = Ledger::read(root, &mutants)?;
     for prefix in prefixes {
@@ -42,7 +55,7 @@ pub(crate) fn run(root: &Path, prefixes: &[String], write: bool) -> Result<()> {
             "no check of production code is below {prefix}"
         );
     }
-    let (workspace, schema) = (Workspace::open(root)?, Schema::new(root, &mutants)?);
+    let (workspace, schema) = (Workspace::open(job)?, Schema::new(root, &mutants)?);
     for Mutant { id, .. } in mutants.iter().filter(|mutant| !mutant.has_search()) {
         ensure!(
             schema.ids.contains(id),
@@ -85,7 +98,7 @@ pub(crate) fn run(root: &Path, prefixes: &[String], write: bool) -> Result<()> {
 /// after each round, so that an interruption loses little.
 fn find(
     root: &Path,
-    runner: &mut Runner,
+    runner: &mut Runner<'_>,
     ledger: &mut Ledger,
     mutants: &[Mutant],
     is_named: &dyn Fn(&Claim) -> bool,
@@ -121,15 +134,15 @@ fn may_run(claim: &Claim, mutant: &Mutant) -> bool {
         .any(|file| !others.clone().any(|other| file.starts_with(&format!("impl/core/src/{other}/"))))
 }
 
-struct Runner {
-    workspace: Workspace,
+struct Runner<'a> {
+    workspace: Workspace<'a>,
     schema: Schema,
     /// The programs that are built, by protocol.
     programs: BTreeMap<String, PathBuf>,
     tried: BTreeSet<(Claim, String, Effort)>,
 }
 
-impl Runner {
+impl Runner<'_> {
     /// The `claims` that the mutant violates. Skips those that it has tried with this effort.
     fn falsify(
         &mut self,
@@ -161,7 +174,7 @@ impl Runner {
             self.programs.insert(protocol.to_owned(), program);
         }
         // A mutant may loop or allocate without end, so its processor seconds and its kilobytes are limited.
-        let mut command = Command::new("sh");
+        let mut command = self.workspace.job.command("sh")?;
         command
             .args(["-c", r#"ulimit -t 300; ulimit -v 4000000; exec "$0" falsify "$@""#])
             .arg(&self.programs[protocol]);

@@ -1,0 +1,74 @@
+//! The parts of the deep gate's steps `check` and `test`.
+
+use crate::job::{Job, quote};
+use crate::{listing, tree};
+use anyhow::{Result, ensure};
+use std::collections::BTreeSet;
+
+const QUORATE: &str = "cargo run --quiet --release --locked --bin quorate --";
+
+/// The directory for the results of the parts of `check`.
+const RESULTS: &str = "target/quorate/deep";
+
+/// The part of `test` that runs the doc tests of all packages.
+const DOC_TESTS: &str = "doc";
+
+/// `PROTOCOL/full` for the full tier of each protocol, and `PROTOCOL/deep/SCOPE` for each scope of the deep tier.
+pub(super) fn check_parts(job: &mut Job<'_>) -> Result<Vec<String>> {
+    job.run(&format!("mkdir -p {RESULTS} && {QUORATE} list > {RESULTS}/list.txt"))?;
+    parts_of_list(&std::fs::read_to_string(job.root.join(RESULTS).join("list.txt"))?)
+}
+
+pub(super) fn parts_of_list(list: &str) -> Result<Vec<String>> {
+    let mut parts = BTreeSet::new();
+    for check in listing::checks(list)? {
+        parts.insert(match check.tier {
+            "deep" => format!("{}/deep/{}", check.protocol, check.scope),
+            _ => format!("{}/full", check.protocol),
+        });
+    }
+    Ok(Vec::from_iter(parts))
+}
+
+pub(super) fn check(job: &mut Job<'_>, part: &str) -> Result<()> {
+    let selection = match part.split_once("/deep/") {
+        Some((protocol, scope)) => format!("{protocol} --deep --scope {}", quote(scope)?),
+        None => part.trim_end_matches("/full").to_owned(),
+    };
+    let json = quote(format!("{RESULTS}/{}.json", part.replace('/', "-")))?;
+    job.run(&format!("{QUORATE} check {selection} --json {json}")).map(drop)
+}
+
+/// Each package that has a test program, and the doc tests.
+pub(super) fn test_parts(job: &mut Job<'_>) -> Result<Vec<String>> {
+    let mut parts = Vec::new();
+    for package in tree::metadata(job.root)?.workspace_packages() {
+        if package.targets.iter().any(|target| target.test) {
+            parts.push(package.name.to_string());
+        }
+    }
+    parts.push(DOC_TESTS.to_owned());
+    Ok(parts)
+}
+
+/// Runs one part of the tests at the full tier.
+///
+/// `-p` would rebuild dependencies with other features, and `--lib` and `--doc` override `test = false` and `doctest = false`.
+/// So cargo gets the whole workspace, and a runner that passes over the test programs of the other parts.
+pub(super) fn test(job: &mut Job<'_>, part: &str) -> Result<()> {
+    let (targets, is_other_part) = match part {
+        DOC_TESTS => ("", "$0 == */debug/deps/*".to_owned()),
+        package => ("--tests", format!("$CARGO_PKG_NAME != {package}")),
+    };
+    let runner = ["bash", "-c", &format!(r#"[[ {is_other_part} ]] || exec "$0" "$@""#)];
+    let config = quote(format!(r#"target."cfg(all())".runner = {runner:?}"#))?;
+    let output = job.run(&format!(
+        "QUORATE_TIER=full cargo test --workspace --locked --no-fail-fast {targets} --config {config}"
+    ))?;
+
+    ensure!(output.contains("test result: "), "no test program ran");
+    if output.contains("SKIPPED ") {
+        job.skipped = Some("a test lacks a tool; the log names it after SKIPPED");
+    }
+    Ok(())
+}
