@@ -107,7 +107,7 @@ test("a step's key `abstract` is read as `refines`, which takes precedence", () 
   assert.deepEqual(t.steps.map((step) => step.refines), [undefined, "Phase1a(1)", "stutter"]);
 });
 
-test("the optional key `harness.wording` causes no notice", () => {
+test("the key `harness.wording` of older traces causes no notice", () => {
   const file = JSON.parse(text("paxos-agreement"));
   const t = fromJson({ ...file, harness: { ...file.harness, wording: 2 } });
   assert.deepEqual(t.notices, []);

@@ -1,5 +1,4 @@
-//! Tests that `replay` accepts different step labels in traces from other releases, but no difference in the
-//! run itself. The trace key `harness.wording` holds the version of the labels.
+//! Tests that `replay` accepts other wording but no difference in the run itself, and that `trace verify` accepts neither.
 
 use super::toys::{run_in, toy};
 use serde_json::{Value, json};
@@ -19,22 +18,6 @@ fn run_edited(command: &[&str], edit: impl FnOnce(&mut Value)) -> (u8, String) {
 
 type Edit = fn(&mut Value);
 
-fn remove_wording(trace: &mut Value) {
-    trace["harness"]
-        .as_object_mut()
-        .unwrap()
-        .remove("wording")
-        .expect("expected a trace to have a wording version");
-}
-
-fn lower_wording(trace: &mut Value) {
-    let current = trace["harness"]["wording"].as_u64().expect("expected a trace to have a wording version");
-    trace["harness"]["wording"] = json!(current - 1);
-}
-
-/// Edits that make a trace look as if another release wrote it: no wording version, or an older one.
-const OTHER_VERSIONS: [Edit; 2] = [remove_wording, lower_wording];
-
 /// Edits that change only human-readable text, each with the JSON path at which `replay` reports the
 /// difference.
 const REWORDINGS: [(Edit, &str); 3] = [
@@ -47,53 +30,38 @@ const REWORDINGS: [(Edit, &str); 3] = [
 ];
 
 #[test]
-fn replay_only_warns_of_changed_step_labels_if_the_trace_has_another_wording_version() {
-    for set_version in OTHER_VERSIONS {
-        for (reword, location) in REWORDINGS {
-            let (code, text) = run_edited(&["replay"], |trace| {
-                set_version(trace);
-                reword(trace);
-            });
-            assert_eq!(code, 0, "{text}");
-            assert!(text.contains(&format!("describes the run differently: {location}")), "{text}");
-            assert!(text.contains("Replays: every state and violation agrees"), "{text}");
-        }
-    }
-}
-
-#[test]
-fn changed_step_labels_are_rejected_if_the_trace_has_the_current_wording_version() {
+fn replay_warns_of_other_wording_and_verify_rejects_it() {
     for (reword, location) in REWORDINGS {
         let (code, text) = run_edited(&["replay"], reword);
-        assert_eq!(code, 1, "{text}");
-        assert!(text.contains(&format!("DOES NOT REPLAY: {location}")), "{text}");
+        assert_eq!(code, 0, "{text}");
+        assert!(text.contains(&format!("describes the run differently: {location}")), "{text}");
+        assert!(text.contains("Replays: every state and violation agrees"), "{text}");
+
+        let (code, text) = run_edited(&["trace", "verify"], reword);
+        assert!(code == 1 && text.contains(location), "{text}");
     }
 }
 
 #[test]
-fn a_changed_state_or_property_value_is_refused_whatever_the_wording_version() {
-    let changes: [(Edit, &str); 2] = [
+fn other_wording_does_not_hide_a_changed_state_property_value_or_verdict() {
+    let changes: [(Edit, &str); 3] = [
         (|trace| trace["states"][1]["holds"][0] = json!(true), "step 1: the state differs"),
         (|trace| trace["harness"]["properties"][0]["values"] = json!("TTTTTTTT"), "step 7: T-S1 fails here"),
+        (|trace| trace["harness"]["check"]["verdict"] = json!("open"), "step 7: verdict is violated"),
     ];
-    for set_version in OTHER_VERSIONS {
-        for (change, problem) in changes {
-            let (code, text) = run_edited(&["replay"], |trace| {
-                set_version(trace);
-                // A different label at the first step must not hide a later difference in a state or a
-                // property value.
-                trace["harness"]["steps"][1]["label"] = json!("another label");
-                change(trace);
-            });
-            assert_eq!(code, 1, "{text}");
-            assert!(text.contains(&format!("DOES NOT REPLAY: {problem}")), "{text}");
-        }
+    for (change, problem) in changes {
+        let (code, text) = run_edited(&["replay"], |trace| {
+            trace["harness"]["steps"][1]["label"] = json!("another label");
+            change(trace);
+        });
+        assert_eq!(code, 1, "{text}");
+        assert!(text.contains(&format!("DOES NOT REPLAY: {problem}")), "{text}");
     }
 }
 
 #[test]
-fn a_trace_without_a_wording_version_verifies_if_its_labels_are_current() {
-    let (code, text) = run_edited(&["trace", "verify"], remove_wording);
+fn the_wording_version_of_an_older_trace_is_ignored() {
+    let (code, text) = run_edited(&["trace", "verify"], |trace| trace["harness"]["wording"] = json!(7));
     assert!(code == 0 && text.starts_with("verified "), "{text}");
 }
 
@@ -118,11 +86,9 @@ fn another_release_may_differ_in_triggers_and_in_properties_that_hold() {
         (|trace| trace["harness"]["properties"][0]["values"] = json!("TTTTTTFF"), 1),
     ];
     for (change, expected) in changes {
-        let older = |trace: &mut Value| [lower_wording, change].iter().for_each(|edit| edit(trace));
-        let (code, text) = run_edited(&["replay"], older);
+        let (code, text) = run_edited(&["replay"], change);
         assert_eq!(code, expected, "{text}");
-        assert_eq!(run_edited(&["trace", "verify"], older).0, 1);
-        assert_eq!(run_edited(&["replay"], change).0, 1);
+        assert_eq!(run_edited(&["trace", "verify"], change).0, 1);
     }
 }
 

@@ -49,10 +49,8 @@ pub(super) fn replay(
             out.line(paint.good(&format!("Replays: {all}.")));
             0
         }
-        Err(divergence) if divergence.is_in_wording(&trace) => {
-            out.line(paint.warn(&format!(
-                "This trace was written by a release that describes the run differently: {divergence}"
-            )));
+        Err(divergence) if divergence.is_in_wording() => {
+            out.line(paint.warn(&format!("This trace describes the run differently: {divergence}")));
             out.line(paint.good("Replays: every state and violation agrees with the model."));
             0
         }

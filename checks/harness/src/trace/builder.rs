@@ -15,7 +15,6 @@ use super::tokens::{init_token, token_at};
 use super::write::fingerprint;
 use crate::engine::Steps;
 use crate::guard::quietly;
-use crate::sorting::inserted;
 use crate::steps;
 use crate::verdict::Run;
 use quorate_spec::{Actor, Claim, Diagram, Liveness, Shape, Spec};
@@ -285,7 +284,7 @@ impl Written {
             spans: self.intervals.spans,
             expected: self.expected,
             evidence: Vec::new(),
-            extra: inserted([(super::format::WORDING.0.to_owned(), super::format::WORDING.1.into())]),
+            extra: Map::new(),
         };
         harness.check.signature = signature(&harness);
         Trace {

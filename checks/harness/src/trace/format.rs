@@ -16,10 +16,6 @@ use std::collections::BTreeMap;
 /// The schema that this version writes: its name and major version.
 pub const SCHEMA: &str = "protocol-trace/1";
 
-/// The key in [`Harness::extra`] that holds the version of labels and sentences, and the current version.
-/// Increase the version whenever these texts or a trigger change: `replay` then tolerates that in older files.
-pub(super) const WORDING: (&str, u64) = ("wording", 7);
-
 /// The variable that holds the kind of the action taken, as Quint names it.
 pub const ACTION_TAKEN: &str = "mbt::actionTaken";
 
@@ -84,7 +80,7 @@ pub struct Harness {
     /// The state values that cause the violation, in the order in which they were written.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub evidence: Vec<Evidence>,
-    /// Fields that are not verified: unknown fields (preserved as read), the `wording` version, a lasso's
+    /// Fields that are not verified: unknown fields (preserved as read), a lasso's
     /// `fairness`, a deadlock's `waits`, and the fields that the explorer adds on request (`risk`, `risk_method`, `rust_test` and `notices`).
     #[serde(flatten)]
     pub extra: Map<String, Value>,

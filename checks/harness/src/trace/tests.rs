@@ -119,7 +119,7 @@ fn every_edit_of_a_trace_is_detected() {
         (
             "the verdict",
             |f| f["harness"]["check"]["verdict"] = json!("open"),
-            "harness.check: verdict is violated, the trace says open",
+            "step 7: verdict is violated, the trace says open",
         ),
         ("the step of the verdict", |f| f["harness"]["check"]["at"] = json!(3), "at is 7, the trace says 3"),
         (

@@ -2,7 +2,7 @@
 
 use super::diff::changes;
 use super::form::{Form, model_hash, text_or_panic, variables_of_text};
-use super::format::{CheckInfo, Harness, PropertyRow, Step, Trace, WORDING};
+use super::format::{CheckInfo, Harness, PropertyRow, Step, Trace};
 use super::record::Recorder;
 use super::tokens::{init_index, ordinal};
 use crate::guard::quietly;
@@ -28,19 +28,13 @@ pub struct Divergence {
 }
 
 impl Divergence {
-    /// Whether the divergence is only in labels, sentences and triggers, and the file's [`WORDING`] version is different
-    /// or missing.
+    /// Whether the divergence is only in labels, sentences and triggers.
     ///
     /// [`verify`] compares steps, states and findings first, and reports those at `step N`. A divergence
     /// under `harness.` or `#meta.` therefore means that all of them agree.
-    pub(crate) fn is_in_wording(&self, trace: &Trace) -> bool {
-        !trace.harness.as_ref().is_some_and(has_current_wording)
-            && (self.at.starts_with("harness.") || self.at == "#meta.description")
+    pub(crate) fn is_in_wording(&self) -> bool {
+        self.at.starts_with("harness.") || self.at == "#meta.description"
     }
-}
-
-fn has_current_wording(harness: &Harness) -> bool {
-    harness.extra.get(WORDING.0).and_then(Value::as_u64) == Some(WORDING.1)
 }
 
 /// A verified trace.
@@ -191,6 +185,7 @@ where
     compare_truth(recorded, harness_of(&fresh)?)?;
     same("loop", &trace.loop_start, &fresh.loop_start, last)?;
     same("#meta.status", &trace.status, &fresh.status, last)?;
+    compare_verdict(&recorded.check, &harness_of(&fresh)?.check, last)?;
     compare_enabled(recorded, harness_of(&fresh)?, last)?;
     compare_harness(recorded, harness_of(&fresh)?, last).map_err(|mut divergence| {
         let cause =
@@ -244,6 +239,12 @@ fn compare_states(step: usize, recorded: &Value, actual: &Value) -> Result<(), D
         count => format!(" (and {} more)", count - 1),
     };
     Err(diverges_at(step, format!("the state differs: {first}{more}")))
+}
+
+/// Compares the verdict and its step, which are findings and not wording.
+fn compare_verdict(recorded: &CheckInfo, actual: &CheckInfo, last: usize) -> Result<(), Divergence> {
+    let finding = |check: &CheckInfo| serde_json::json!({ "verdict": check.verdict, "at": check.at });
+    same(&format!("step {last}"), &finding(recorded), &finding(actual), last)
 }
 
 /// Detects that the model has gained or lost an action, which need not change its hash.
@@ -327,7 +328,7 @@ fn compare_truth(recorded: &Harness, actual: &Harness) -> Result<(), Divergence>
     for row in &recorded.properties {
         let fails = row.values.contains('F');
         let is_witnessed = row.name == recorded.check.property && !fails;
-        let may_differ = !has_current_wording(recorded) && !is_witnessed;
+        let may_differ = !is_witnessed;
         let Some(truth) = row_of(actual, &row.name) else {
             if may_differ && !fails {
                 continue;
