@@ -4,5 +4,7 @@ use quorate_allocator as _;
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    quorate::cli::main_or(quorate_tour::registry(), &["check", "--quick"])
+    let mut registry = quorate_tour::registry();
+    registry.set_version(quorate_version::version!());
+    quorate::cli::main_or(registry, &["check", "--quick"])
 }

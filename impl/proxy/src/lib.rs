@@ -21,6 +21,6 @@ mod tls;
 mod upload;
 mod upstream;
 
-pub use process::main;
+pub use process::{main, main_with_version};
 
 const UNPOISONED: &str = "no thread panics while it holds the lock";

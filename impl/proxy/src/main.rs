@@ -4,7 +4,11 @@ use std::process::ExitCode;
 
 #[cfg(unix)]
 fn main() -> ExitCode {
-    quorate_proxy::main("quorate-proxy", std::env::args_os().skip(1))
+    quorate_proxy::main_with_version(
+        "quorate-proxy",
+        quorate_version::version!(),
+        std::env::args_os().skip(1),
+    )
 }
 
 #[cfg(not(unix))]

@@ -7,7 +7,7 @@ use crate::{
     listener::{Port, accept, bind},
     routes::{Proxy, Table},
 };
-use clap::Parser;
+use clap::{CommandFactory, FromArgMatches};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::{
     ffi::OsString,
@@ -33,7 +33,18 @@ const MAX_ADMIN_CONNECTIONS: usize = 256;
 ///
 /// The exit code is 0 after SIGTERM or SIGINT, 2 for an invalid configuration, and 1 for any other failure.
 pub fn main(program: &str, arguments: impl Iterator<Item = OsString>) -> ExitCode {
-    let command_line = CommandLine::parse_from([program.into()].into_iter().chain(arguments));
+    main_with_version(program, env!("CARGO_PKG_VERSION"), arguments)
+}
+
+/// Like [`main`], with the text that `--version` prints after the program's name.
+pub fn main_with_version(
+    program: &str,
+    version: &'static str,
+    arguments: impl Iterator<Item = OsString>,
+) -> ExitCode {
+    let arguments = [program.into()].into_iter().chain(arguments);
+    let matches = CommandLine::command().version(version).get_matches_from(arguments);
+    let command_line = CommandLine::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     tracing_subscriber::fmt()
         .with_target(false)
         .with_ansi(false)

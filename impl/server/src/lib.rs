@@ -33,7 +33,7 @@ mod zookeeper;
 
 #[doc(hidden)]
 pub use peers::decode_peer_frames;
-pub use server::main;
+pub use server::{main, main_with_version};
 #[doc(hidden)]
 pub use storage::replay_untrusted;
 #[doc(hidden)]

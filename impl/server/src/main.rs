@@ -4,11 +4,12 @@ use std::process::ExitCode;
 
 #[cfg(unix)]
 fn main() -> ExitCode {
+    let version = quorate_version::version!();
     let mut arguments = std::env::args_os().skip(1);
     if arguments.next().is_some_and(|first| first == "proxy") {
-        return quorate_proxy::main("quorated proxy", arguments);
+        return quorate_proxy::main_with_version("quorated proxy", version, arguments);
     }
-    quorate_server::main()
+    quorate_server::main_with_version(version)
 }
 
 #[cfg(not(unix))]

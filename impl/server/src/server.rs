@@ -7,7 +7,7 @@ use crate::listeners::Listeners;
 use crate::startup::{self, Opened};
 use crate::{admin, consul, dns, files::Files, http, peers, probes, tls, zookeeper};
 use anyhow::{Result, bail};
-use clap::Parser;
+use clap::{CommandFactory, FromArgMatches};
 use quorate_core::balance::catalog::Member;
 use std::io::{self, Write};
 use std::process::ExitCode;
@@ -26,7 +26,14 @@ const PEER_EVENTS: usize = 32;
 ///
 /// The exit code is 0 after SIGTERM or SIGINT, 2 for an invalid configuration, and 1 for any other failure.
 pub fn main() -> ExitCode {
-    let Arguments { command, server: command_line } = Arguments::parse();
+    main_with_version(env!("CARGO_PKG_VERSION"))
+}
+
+/// Like [`main`], with the text that `--version` prints after the program's name.
+pub fn main_with_version(version: &'static str) -> ExitCode {
+    let matches = Arguments::command().version(version).get_matches();
+    let Arguments { command, server: command_line } =
+        Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     tracing_subscriber::fmt()
         .with_max_level(command_line.log_level.parse().unwrap_or(Level::INFO))
         .with_target(false)

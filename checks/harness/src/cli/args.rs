@@ -26,7 +26,6 @@ Exit codes:
 }
 
 #[derive(Parser, Debug)]
-#[command(version)]
 pub(super) struct Cli {
     #[command(subcommand)]
     pub(super) command: Command,

@@ -118,7 +118,7 @@ fn painted(registry: &Registry, arguments: Vec<OsString>, stdout: &mut dyn Write
     let program = registry.program();
     let name = std::path::Path::new(program).file_stem().and_then(|stem| stem.to_str()).unwrap_or(program);
     let command = Cli::command().name(name).bin_name(program).about(registry.about());
-    let command = command.after_help(args::after_help(program));
+    let command = command.version(registry.version).after_help(args::after_help(program));
     let parsed = command.try_get_matches_from(arguments).and_then(|matches| Cli::from_arg_matches(&matches));
     let cli = match parsed {
         Ok(cli) => cli,

@@ -106,6 +106,7 @@ pub struct Protocol {
 pub struct Registry {
     program: &'static str,
     about: &'static str,
+    pub(crate) version: &'static str,
     protocols: Vec<Protocol>,
     checks: Vec<Check>,
     recorded: Vec<Recorded>,
@@ -121,6 +122,7 @@ impl Registry {
         Registry {
             program,
             about,
+            version: env!("CARGO_PKG_VERSION"),
             protocols: Vec::new(),
             checks: Vec::new(),
             recorded: Vec::new(),
@@ -129,6 +131,12 @@ impl Registry {
             omitted: Vec::new(),
             launcher: None,
         }
+    }
+
+    /// Sets the text that `--version` prints after the program's name. The default is the version of the harness.
+    pub fn set_version(&mut self, version: &'static str) -> &mut Self {
+        self.version = version;
+        self
     }
 
     /// Adds a protocol, or replaces its description.
