@@ -8,7 +8,7 @@ import type { Trace } from "../core/itf.ts";
 import { culprits } from "../core/culprits.ts";
 import { count, message, verdictStep } from "../core/words.ts";
 import { BarLabels, box, Events, Hatch, Lanes, LoopArrow, Messages, point, type Window } from "./drawing.tsx";
-import { StepText } from "./labels.tsx";
+import { StepText } from "./steptext.tsx";
 import { Rows } from "./rows.tsx";
 import { offers, ordered } from "./elsewhere.tsx";
 import { px } from "./memo.ts";

@@ -6,7 +6,7 @@ import type { Trace } from "../core/itf.ts";
 import { layout } from "../core/layout.ts";
 import { widthForLabels } from "../core/labels.ts";
 import { BarLabels, Events, Hatch, Lanes, LoopArrow, Messages } from "./drawing.tsx";
-import { StepText } from "./labels.tsx";
+import { StepText } from "./steptext.tsx";
 import { band, rooms, type Scene } from "./scene.ts";
 
 /** The number of common steps that stay expanded before the first difference between the runs. */
