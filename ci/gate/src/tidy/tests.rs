@@ -83,16 +83,19 @@ fn a_feature_that_only_tests_enable_is_found() {
     let dependencies =
         format!("[dependencies]\njson.path = 'ROOT/vendor/json'\n[dev-dependencies]\n{with_feature}");
     fixture.package("checks", "checks", &dependencies).manifest(exclude);
-    fixture.write("checks/src/bin/tour.rs", "").write("checks/tests/cli.rs", "");
-    let in_build = "ci/features/Cargo.toml:1: `cargo build` builds json";
-    expect(&fixture, units::shared_build, &[in_build]);
+    for program in ["tour", "quorate", "quorated", "quorate-ci"] {
+        fixture.write(&format!("checks/src/bin/{program}.rs"), "");
+    }
+    fixture.write("checks/tests/cli.rs", "");
+    let in_run = "ci/features/Cargo.toml:1: `cargo run` builds json";
+    expect(&fixture, units::shared_build, &[in_run]);
     fixture.package("ci/features", "features", &format!("[dependencies]\n{with_feature}")).manifest(exclude);
     expect(&fixture, units::shared_build, &[]);
 
     // Here only a package outside the default members enables the feature.
-    fixture.package("quick", "quick", "[dependencies]\njson.path = 'ROOT/vendor/json'");
-    fixture.manifest(&format!("{exclude}default-members = ['quick']"));
-    expect(&fixture, units::shared_build, &[in_build, "ci/features/Cargo.toml:1: `cargo test` builds json"]);
+    fixture.package("checks", "checks", "[dependencies]\njson.path = 'ROOT/vendor/json'");
+    fixture.manifest(&format!("{exclude}default-members = ['checks']"));
+    expect(&fixture, units::shared_build, &[in_run, "ci/features/Cargo.toml:1: `cargo test` builds json"]);
 }
 
 #[test]

@@ -56,8 +56,9 @@ fn units(workspace: &Workspace, command: &str) -> Result<Vec<Unit>> {
 /// share one build. `ci/features` explains how.
 pub(super) fn shared_build(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let tested = units(workspace, "test --workspace")?;
-    for command in ["build", "test"] {
-        let units = units(workspace, command)?;
+    let programs = "build --bin tour --bin quorate --bin quorated --bin quorate-ci";
+    for (command, arguments) in [("run", programs), ("test", "test")] {
+        let units = units(workspace, arguments)?;
         for unit in units.iter().filter(|unit| unit.mode == "build") {
             let is_same_target = |other: &&Unit| {
                 other.pkg_id == unit.pkg_id && other.target == unit.target && other.mode == unit.mode
