@@ -46,7 +46,7 @@ impl Command {
     pub(crate) async fn run(self) -> Result<()> {
         let output = match self {
             Command::Snapshot(command) => command.run().await?,
-            Command::Import(import) => import.run().map_err(|error| anyhow::anyhow!("{error}"))?,
+            Command::Import(import) => import.run()?,
             Command::Member(arguments) => admin::members::run(arguments).await.map_err(anyhow::Error::msg)?,
             Command::Status(remote) => admin::status::run(&remote).await.map_err(anyhow::Error::msg)?,
         };

@@ -1,49 +1,78 @@
 //! ZooKeeper's encoding: big-endian integers, and buffers and lists after their lengths, with -1 for null.
 
-use quorate_core::lock::Permissions;
+use anyhow::{Context, Result, ensure};
+use quorate_core::lock::{Data, Permissions};
 use quorate_core::node::AclEntry;
 use std::rc::Rc;
 
-/// The unread bytes.
 #[derive(Clone, Copy)]
-pub(super) struct Input<'b>(pub(super) &'b [u8]);
+pub(super) struct Input<'b> {
+    pub(super) unread: &'b [u8],
+}
 
 impl<'b> Input<'b> {
-    pub(super) fn bytes(&mut self, length: usize) -> Result<&'b [u8], String> {
-        Ok(self.0.split_off(..length).ok_or("the data ends unexpectedly")?)
+    pub(super) fn new(bytes: &'b [u8]) -> Input<'b> {
+        Input { unread: bytes }
     }
 
-    pub(super) fn int(&mut self) -> Result<i32, String> {
-        Ok(i32::from_be_bytes(self.bytes(4)?.try_into().expect("4 bytes were read")))
+    pub(super) fn bytes(&mut self, length: usize) -> Result<&'b [u8]> {
+        self.unread.split_off(..length).context("the data ends unexpectedly")
     }
 
-    pub(super) fn long(&mut self) -> Result<u64, String> {
-        Ok(u64::from_be_bytes(self.bytes(8)?.try_into().expect("8 bytes were read")))
+    pub(super) fn boolean(&mut self) -> Result<bool> {
+        Ok(self.bytes(1)? != [0])
     }
 
-    pub(super) fn buffer(&mut self) -> Result<Option<&'b [u8]>, String> {
-        usize::try_from(self.int()?).ok().map(|length| self.bytes(length)).transpose()
+    pub(super) fn int(&mut self) -> Result<i32> {
+        Ok(i32::from_be_bytes(self.bytes(4)?.try_into()?))
     }
 
-    pub(super) fn text(&mut self) -> Result<&'b str, String> {
-        str::from_utf8(self.buffer()?.unwrap_or_default()).map_err(|_| "a string is not UTF-8".to_owned())
+    pub(super) fn long(&mut self) -> Result<u64> {
+        Ok(u64::from_be_bytes(self.bytes(8)?.try_into()?))
+    }
+
+    /// `None` if the buffer is null.
+    pub(super) fn buffer(&mut self) -> Result<Option<&'b [u8]>> {
+        let Ok(length) = usize::try_from(self.int()?) else { return Ok(None) };
+        Ok(Some(self.bytes(length)?))
+    }
+
+    /// The data of a node, or `None` if it is null.
+    pub(super) fn data(&mut self) -> Result<Option<Data>> {
+        Ok(self.buffer()?.map(|bytes| bytes.to_vec().into()))
+    }
+
+    pub(super) fn text(&mut self) -> Result<&'b str> {
+        let bytes = self.buffer()?.unwrap_or_default();
+        str::from_utf8(bytes).context("a string is not UTF-8")
     }
 
     pub(super) fn list<T, C: FromIterator<T>>(
         &mut self,
-        mut item: impl FnMut(&mut Self) -> Result<T, String>,
-    ) -> Result<C, String> {
-        (0..self.int()?).map(|_| item(self)).collect()
+        mut read_item: impl FnMut(&mut Self) -> Result<T>,
+    ) -> Result<C> {
+        let length = self.int()?;
+        (0..length).map(|_| read_item(self)).collect()
     }
 
-    pub(super) fn acl(&mut self) -> Result<Rc<[AclEntry]>, String> {
-        self.list(|it| Ok(AclEntry::new(Permissions(it.int()? as u8), it.text()?, it.text()?)))
+    pub(super) fn acl(&mut self) -> Result<Rc<[AclEntry]>> {
+        self.list(|entry| {
+            let permissions = Permissions(entry.int()? as u8);
+            let scheme = entry.text()?;
+            let id = entry.text()?;
+            Ok(AclEntry::new(permissions, scheme, id))
+        })
     }
 
-    pub(super) fn file_header(&mut self, magic: &str) -> Result<(), String> {
-        if (self.bytes(4)?, self.int()?) != (magic.as_bytes(), 2) {
-            return Err(format!("expected a file that begins with {magic} and version 2"));
-        }
-        self.long().map(drop)
+    pub(super) fn file_header(&mut self, expected_magic: &str) -> Result<()> {
+        let magic = self.bytes(4)?;
+        let version = self.int()?;
+        ensure!(
+            magic == expected_magic.as_bytes() && version == 2,
+            "expected a file that begins with {expected_magic} and version 2"
+        );
+
+        let _database_id = self.long()?;
+        Ok(())
     }
 }

@@ -1,58 +1,83 @@
 //! A log file: a header, records, and preallocated zeros. A record is an Adler-32 checksum, a buffer with a transaction, and `B`.
 
+use super::directory::DataFile;
 use super::jute::Input;
 use super::tree::{Header, Tree};
+use anyhow::{Context, Result, bail, ensure};
 use std::path::Path;
 
 const END_OF_RECORD: &[u8] = b"B";
 
-/// Applies the transactions after the tree's zxid. Only a last record that a crash has cut short is tolerated.
-pub(super) fn replay(path: &Path, tree: &mut Tree) -> Result<(), String> {
-    let bytes = std::fs::read(path).map_err(|error| error.to_string())?;
-    let Some(last) = bytes.iter().rposition(|byte| *byte != 0) else { return Ok(()) };
-    let mut input = Input(&bytes);
-    input.file_header("ZKLG")?;
-    input.0 = bytes.get(bytes.len() - input.0.len()..=last).unwrap_or_default();
-    while !input.0.is_empty() {
-        let offset = last + 1 - input.0.len();
-        match record(&mut input) {
-            Ok(Some(record)) => {
-                apply(record, tree).map_err(|error| format!("at offset {offset}: {error}"))?
+/// The lower half of a zxid, which counts the transactions of an epoch from 1.
+pub(super) fn counter(zxid: u64) -> u32 {
+    zxid as u32
+}
+
+/// Applies all transactions after the tree's zxid.
+pub(super) fn replay(logs: &[DataFile], tree: &mut Tree) -> Result<()> {
+    let next_zxid = tree.zxid.saturating_add(1);
+    let first_needed = logs.iter().rposition(|log| log.zxid <= next_zxid).unwrap_or(0);
+
+    for log in &logs[first_needed..] {
+        replay_file(&log.path, tree).with_context(|| log.path.display().to_string())?;
+    }
+    Ok(())
+}
+
+/// The only damage that this tolerates is a last record that a crash has cut short.
+fn replay_file(path: &Path, tree: &mut Tree) -> Result<()> {
+    let bytes = std::fs::read(path)?;
+    let Some(last_nonzero) = bytes.iter().rposition(|byte| *byte != 0) else { return Ok(()) };
+    let written = &bytes[..=last_nonzero];
+
+    // The header may end in zeros, so it is read from the whole file.
+    let mut file = Input::new(&bytes);
+    file.file_header("ZKLG")?;
+    let header_length = bytes.len() - file.unread.len();
+
+    let mut records = Input::new(written.get(header_length..).unwrap_or_default());
+    while !records.unread.is_empty() {
+        let offset = written.len() - records.unread.len();
+        match read_record(&mut records) {
+            Ok(Some(transaction)) => {
+                apply(transaction, tree).with_context(|| format!("at offset {offset}"))?
             }
             // A damaged length can reach beyond the end too, but the file then still ends with a whole record.
-            Err(_) if !bytes[..=last].ends_with(END_OF_RECORD) => {
+            Err(_) if !written.ends_with(END_OF_RECORD) => {
                 tracing::warn!("{}: ignoring the incomplete last record, at offset {offset}", path.display());
                 break;
             }
-            _ => return Err(format!("the record at offset {offset} is damaged")),
+            _ => bail!("the record at offset {offset} is damaged"),
         }
     }
     Ok(())
 }
 
-/// `None` if the record is damaged, and an error if it is incomplete.
-fn record<'b>(input: &mut Input<'b>) -> Result<Option<Input<'b>>, String> {
+/// Returns the record's transaction, `None` if the record is damaged, and an error if it is incomplete.
+fn read_record<'b>(input: &mut Input<'b>) -> Result<Option<Input<'b>>> {
     let checksum = input.long()?;
-    let bytes = input.buffer()?;
+    let transaction = input.buffer()?;
     let end = input.bytes(1)?;
-    Ok(bytes
-        .filter(|bytes| end == END_OF_RECORD && checksum == u64::from(adler2::adler32_slice(bytes)))
-        .map(Input))
+
+    let Some(transaction) = transaction else { return Ok(None) };
+    let is_intact = end == END_OF_RECORD && checksum == u64::from(adler2::adler32_slice(transaction));
+    Ok(is_intact.then_some(Input::new(transaction)))
 }
 
-fn apply(mut record: Input<'_>, tree: &mut Tree) -> Result<(), String> {
-    let session = record.long()?;
-    let _xid = record.int()?;
-    let zxid = record.long()?;
-    let time = record.long()?;
+/// Applies a transaction, unless the tree already has it.
+fn apply(mut transaction: Input<'_>, tree: &mut Tree) -> Result<()> {
+    let session = transaction.long()?;
+    let _xid = transaction.int()?;
+    let zxid = transaction.long()?;
+    let time = transaction.long()?;
     if zxid <= tree.zxid {
         return Ok(());
     }
-    // The lower half of a zxid counts from 1 in each epoch.
-    if zxid != tree.zxid + 1 && zxid as u32 != 1 {
-        return Err(format!("transactions are missing between {:#x} and {zxid:#x}", tree.zxid));
-    }
 
+    let is_next = zxid == tree.zxid + 1 || counter(zxid) == 1;
+    ensure!(is_next, "transactions are missing between {:#x} and {zxid:#x}", tree.zxid);
+
+    let code = transaction.int()?;
     tree.zxid = zxid;
-    tree.apply(Header { session, time }, record.int()?, record)
+    tree.apply(Header { session, time }, code, transaction)
 }

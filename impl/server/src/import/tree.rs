@@ -1,18 +1,21 @@
 //! ZooKeeper's nodes, and the effect of each transaction.
 //!
 //! A snapshot is *fuzzy*: it may already reflect some transactions after its zxid. A transaction holds results instead of
-//! increments, so replaying all of them converges. A node that is missing meanwhile is deleted or created again later.
+//! increments, so replaying all of them converges. A node that is missing meanwhile is deleted or created again later. The exception
+//! is the close of a session that does not list the session's nodes; `recover.rs` makes up for it.
 
 use super::jute::Input;
-use quorate_core::lock::{self, Acl, Data, Grant, Holder, Kind, Path, Permissions, SessionId, Zxid};
+use anyhow::{Result, bail};
+use quorate_core::lock::{Data, Kind, SessionId};
 use quorate_core::node::AclEntry;
 use quorate_wire::zookeeper::opcode;
-use std::collections::{BTreeMap, BTreeSet, btree_map::Entry};
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 const ERROR: i32 = -1;
 const CREATE_SESSION: i32 = -10;
 
+#[derive(Clone)]
 pub(super) struct Node {
     pub(super) data: Option<Data>,
     /// `None` if the list is newer than the snapshot's table of lists. The log then has it.
@@ -39,11 +42,14 @@ pub(super) struct Header {
 pub(super) struct Tree {
     /// The transaction that was applied last, or is being applied.
     pub(super) zxid: u64,
+    /// Whether a transaction has closed a session without listing its nodes.
+    pub(super) has_unlisted_close: bool,
     nodes: BTreeMap<String, Node>,
     ephemerals: BTreeMap<SessionId, BTreeSet<String>>,
 }
 
 impl Tree {
+    /// A tree without nodes, whose next transaction follows `zxid`.
     pub(super) fn at(zxid: u64) -> Tree {
         Tree { zxid, ..Tree::default() }
     }
@@ -52,6 +58,11 @@ impl Tree {
         self.ephemerals.values().map(BTreeSet::len).sum()
     }
 
+    pub(super) fn into_nodes(self) -> BTreeMap<String, Node> {
+        self.nodes
+    }
+
+    /// Adds or replaces a node, and leaves its parent unchanged.
     pub(super) fn insert(&mut self, path: &str, node: Node) {
         self.remove(path);
         if let Kind::Ephemeral(session) = node.kind {
@@ -60,161 +71,158 @@ impl Tree {
         self.nodes.insert(path.to_owned(), node);
     }
 
+    pub(super) fn copy_root_from(&mut self, other: &Tree) {
+        if let Some(root) = other.nodes.get("/") {
+            self.insert("/", root.clone());
+        }
+    }
+
+    /// Gives each node the greater of its `pzxid`s in the two trees.
+    pub(super) fn raise_pzxids_to(&mut self, other: &Tree) {
+        for (path, node) in &mut self.nodes {
+            if let Some(other_node) = other.nodes.get(path) {
+                node.pzxid = node.pzxid.max(other_node.pzxid);
+            }
+        }
+    }
+
     fn remove(&mut self, path: &str) {
-        if let Some(Node { kind: Kind::Ephemeral(session), .. }) = self.nodes.remove(path) {
-            self.ephemerals.get_mut(&session).map(|paths| paths.remove(path));
+        let Some(node) = self.nodes.remove(path) else { return };
+        if let Kind::Ephemeral(session) = node.kind
+            && let Some(paths) = self.ephemerals.get_mut(&session)
+        {
+            paths.remove(path);
         }
     }
 
     fn parent(&mut self, path: &str) -> Option<&mut Node> {
-        self.nodes.get_mut(&path[..path.rfind('/')?.max(1)])
+        let (parent, _name) = path.rsplit_once('/')?;
+        self.nodes.get_mut(if parent.is_empty() { "/" } else { parent })
     }
 
-    pub(super) fn apply(&mut self, header: Header, code: i32, mut body: Input<'_>) -> Result<(), String> {
+    /// Applies a transaction with the opcode `code`.
+    pub(super) fn apply(&mut self, header: Header, code: i32, mut body: Input<'_>) -> Result<()> {
         if code != opcode::MULTI {
-            return self.apply_one(header, code, body);
+            return self.apply_operation(header, code, body);
         }
-        let parts: Vec<_> = body.list(|it| Ok((it.int()?, Input(it.buffer()?.unwrap_or_default()))))?;
-        if parts.iter().any(|(code, _)| *code == ERROR) {
+
+        let operations: Vec<_> = body.list(|operation| {
+            let code = operation.int()?;
+            let body = operation.buffer()?.unwrap_or_default();
+            Ok((code, Input::new(body)))
+        })?;
+
+        // A multi that failed is logged too, and has no effect.
+        if operations.iter().any(|(code, _)| *code == ERROR) {
             return Ok(());
         }
-        parts.into_iter().try_for_each(|(code, body)| self.apply_one(header, code, body))
+        for (code, body) in operations {
+            self.apply_operation(header, code, body)?;
+        }
+        Ok(())
     }
 
-    fn apply_one(&mut self, header: Header, code: i32, mut body: Input<'_>) -> Result<(), String> {
+    fn apply_operation(&mut self, header: Header, code: i32, mut body: Input<'_>) -> Result<()> {
         match code {
             opcode::CREATE | opcode::CREATE2 | opcode::CREATE_CONTAINER | opcode::CREATE_TTL => {
                 self.create(header, code, body)?;
             }
             opcode::DELETE | opcode::DELETE_CONTAINER => self.delete(body.text()?),
-            opcode::SET_DATA | opcode::RECONFIG => {
-                if let Some(node) = self.nodes.get_mut(body.text()?) {
-                    node.data = body.buffer()?.map(|data| data.to_vec().into());
-                    (node.version, node.mzxid, node.mtime) = (body.int()?, self.zxid, header.time);
-                }
-            }
-            opcode::SET_ACL => {
-                if let Some(node) = self.nodes.get_mut(body.text()?) {
-                    (node.acl, node.aversion) = (Some(body.acl()?), body.int()?);
-                }
-            }
-            opcode::CLOSE_SESSION => {
-                // The list is absent before ZooKeeper 3.6, and with `closeSessionTxn.enabled=false`.
-                let listed: Vec<&str> = body.list(Input::text).unwrap_or_default();
-                let owned = self.ephemerals.remove(&SessionId(header.session)).unwrap_or_default();
-                for path in listed.into_iter().chain(owned.iter().map(String::as_str)) {
-                    self.delete(path);
-                }
-            }
+            opcode::SET_DATA | opcode::RECONFIG => self.set_data(header, body)?,
+            opcode::SET_ACL => self.set_acl(body)?,
+            opcode::CLOSE_SESSION => self.close_session(SessionId(header.session), body),
             opcode::CHECK | CREATE_SESSION | ERROR => {}
-            _ => return Err(format!("a transaction has the unknown type {code}")),
+            _ => bail!("a transaction has the unknown type {code}"),
         }
         Ok(())
     }
 
-    fn create(
-        &mut self,
-        Header { session, time }: Header,
-        code: i32,
-        mut body: Input<'_>,
-    ) -> Result<(), String> {
+    fn create(&mut self, header: Header, code: i32, mut body: Input<'_>) -> Result<()> {
         let path = body.text()?;
-        let data = body.buffer()?;
-        let acl = Some(body.acl()?);
-        let zxid = self.zxid;
-        let (creations, kind) = match code {
-            opcode::CREATE_CONTAINER => (body.int()?, Kind::Container),
-            opcode::CREATE_TTL => (body.int()?, Kind::Ttl(body.long()?)),
-            _ => {
-                let is_ephemeral = body.bytes(1)? != [0];
-                (
-                    body.int()?,
-                    if is_ephemeral { Kind::Ephemeral(SessionId(session)) } else { Kind::Persistent },
-                )
-            }
+        let data = body.data()?;
+        let acl = body.acl()?;
+        let has_ephemeral_flag = matches!(code, opcode::CREATE | opcode::CREATE2);
+        let is_ephemeral = has_ephemeral_flag && body.boolean()?;
+        let parent_creations = body.int()?;
+        let kind = match code {
+            opcode::CREATE_CONTAINER => Kind::Container,
+            opcode::CREATE_TTL => Kind::Ttl(body.long()?),
+            _ if is_ephemeral => Kind::Ephemeral(SessionId(header.session)),
+            _ => Kind::Persistent,
         };
 
-        if let Some(parent) = self.parent(path).filter(|parent| parent.creations < creations) {
-            (parent.creations, parent.pzxid) = (creations, parent.pzxid.max(zxid));
+        // A parent from a fuzzy snapshot may already count this child, and later ones.
+        let zxid = self.zxid;
+        if let Some(parent) = self.parent(path)
+            && parent.creations < parent_creations
+        {
+            parent.creations = parent_creations;
+            parent.pzxid = parent.pzxid.max(zxid);
         }
-        let data = data.map(|it| it.to_vec().into());
-        let [czxid, mzxid, pzxid] = [zxid; 3];
-        let [ctime, mtime] = [time; 2];
 
-        self.insert(
-            path,
-            Node {
-                data,
-                acl,
-                kind,
-                czxid,
-                mzxid,
-                pzxid,
-                ctime,
-                mtime,
-                version: 0,
-                aversion: 0,
-                creations: 0,
-            },
-        );
+        let node = Node {
+            data,
+            acl: Some(acl),
+            kind,
+            czxid: zxid,
+            mzxid: zxid,
+            pzxid: zxid,
+            ctime: header.time,
+            mtime: header.time,
+            version: 0,
+            aversion: 0,
+            creations: 0,
+        };
+        self.insert(path, node);
         Ok(())
     }
 
     fn delete(&mut self, path: &str) {
-        let zxid = self.zxid;
         self.remove(path);
+
+        let zxid = self.zxid;
         if let Some(parent) = self.parent(path) {
             parent.pzxid = parent.pzxid.max(zxid);
         }
     }
 
-    /// The nodes in the core's form, each with whether its data is null.
-    pub(super) fn into_nodes(self, may_drop: bool) -> Result<Vec<(Path, lock::Node, bool)>, String> {
-        let mut acls = BTreeMap::<_, Acl>::new();
-        let convert = |(path, node): (String, Node)| {
-            let entries = node.acl.ok_or_else(|| format!("the access list of {path:?} is missing"))?;
-            let acl = match acls.entry(Rc::clone(&entries)) {
-                // The node is about to be deleted.
-                _ if matches!(node.kind, Kind::Ephemeral(_)) => Grant::open(),
-                Entry::Occupied(known) => known.get().clone(),
-                Entry::Vacant(new) => new.insert(grants(&path, &entries, may_drop)?).clone(),
-            };
+    fn set_data(&mut self, header: Header, mut body: Input<'_>) -> Result<()> {
+        if let Some(node) = self.nodes.get_mut(body.text()?) {
+            node.data = body.data()?;
+            node.version = body.int()?;
+            node.mzxid = self.zxid;
+            node.mtime = header.time;
+        }
+        Ok(())
+    }
 
-            let is_null = node.data.is_none();
-            let node = lock::Node {
-                data: node.data.unwrap_or_else(|| Vec::new().into()),
-                acl,
-                kind: node.kind,
-                created: Zxid(node.czxid),
-                changed: Zxid(node.mzxid),
-                children_changed: Zxid(node.pzxid),
-                created_ms: node.ctime,
-                changed_ms: node.mtime,
-                births: node.creations.cast_unsigned().into(),
-                children: 0,
-                version: node.version,
-                acl_version: node.aversion,
-            };
-            Ok((path.clone().try_into().map_err(|_| format!("{path:?} is not a valid path"))?, node, is_null))
-        };
-        self.nodes.into_iter().map(convert).collect()
+    fn set_acl(&mut self, mut body: Input<'_>) -> Result<()> {
+        if let Some(node) = self.nodes.get_mut(body.text()?) {
+            node.acl = Some(body.acl()?);
+            node.aversion = body.int()?;
+        }
+        Ok(())
+    }
+
+    fn close_session(&mut self, session: SessionId, body: Input<'_>) {
+        if let Some(paths) = listed_paths(body) {
+            for path in paths {
+                self.delete(path);
+            }
+        } else {
+            self.has_unlisted_close = true;
+        }
+
+        for path in self.ephemerals.remove(&session).unwrap_or_default() {
+            self.delete(&path);
+        }
     }
 }
 
-/// Dropping an entry never grants more: a list that loses all its entries grants nothing.
-fn grants(path: &str, entries: &[AclEntry], may_drop: bool) -> Result<Acl, String> {
-    for AclEntry { scheme, id, .. } in entries.iter().filter(|entry| entry.to_grant().is_none()) {
-        let problem =
-            format!("the access list of {path:?} has the unsupported entry {:?}", format!("{scheme}:{id}"));
-        if !may_drop {
-            return Err(format!("{problem}. Change it in ZooKeeper, or pass --drop-unsupported-acls"));
-        }
-        tracing::warn!("{problem}; dropping it from every node with this list");
-    }
+/// The nodes that the close of a session deletes. The list is absent before ZooKeeper 3.6, and with `closeSessionTxn.enabled=false`.
+fn listed_paths(mut body: Input<'_>) -> Option<Vec<&str>> {
+    let paths: Vec<&str> = body.list(Input::text).ok()?;
 
-    let mut grants: Vec<Grant> = entries.iter().filter_map(AclEntry::to_grant).collect();
-    if grants.is_empty() {
-        grants.push(Grant { to: Holder::Anyone, permissions: Permissions(0) });
-    }
-    Ok(grants.into())
+    // Without a list, the transaction's digest comes next, which can decode as a list of empty strings.
+    paths.iter().all(|path| path.starts_with('/')).then_some(paths)
 }
