@@ -32,12 +32,13 @@ impl AclEntry {
         AclEntry { permissions, scheme: scheme.into(), id: id.into() }
     }
 
+    /// The entry as the tree stores it; `None` if it is invalid.
     fn stored(&self) -> Option<Grant> {
         let to = match (self.scheme.as_str(), self.id.as_str()) {
             ("world", "anyone") => Holder::Anyone,
             ("auth", _) => Holder::Caller,
             ("digest", id) if is_digest(id) => Holder::Digest(id.to_owned()),
-            ("ip", id) if range(id).is_some() => Holder::Digest(id.to_owned()),
+            ("ip", id) if parse_ip_range(id).is_some() => Holder::Digest(id.to_owned()),
             _ => return None,
         };
         Some(Grant { to, permissions: self.permissions })
@@ -60,7 +61,8 @@ impl AclEntry {
 
 /// The list as the tree stores it. A list with an invalid entry becomes empty, which the tree refuses as invalid.
 pub(super) fn stored_acl(entries: &[AclEntry]) -> Acl {
-    entries.iter().map(AclEntry::stored).collect::<Option<Vec<Grant>>>().unwrap_or_default().into()
+    let grants: Option<Vec<Grant>> = entries.iter().map(AclEntry::stored).collect();
+    grants.unwrap_or_default().into()
 }
 
 /// Whether the id has the form `user:digest`. Like ZooKeeper, this ignores colons at the end.
@@ -69,11 +71,15 @@ fn is_digest(id: &str) -> bool {
 }
 
 /// The address and the mask of `a.b.c.d` or `a.b.c.d/bits`.
-fn range(id: &str) -> Option<(u32, u32)> {
+fn parse_ip_range(id: &str) -> Option<(u32, u32)> {
     let (address, bits) = id.split_once('/').unwrap_or((id, "32"));
+
     let bits = bits.parse::<u32>().ok().filter(|bits| *bits <= 32)?;
+    let mask = u32::MAX.checked_shl(32 - bits).unwrap_or(0);
+
     let octets: Vec<u8> = address.split('.').map(|octet| octet.parse().ok()).collect::<Option<_>>()?;
-    Some((u32::from_be_bytes(octets.try_into().ok()?), u32::MAX.checked_shl(32 - bits).unwrap_or(0)))
+    let address = u32::from_be_bytes(octets.try_into().ok()?);
+    Some((address, mask))
 }
 
 /// An identity of a client, which access lists can name.
@@ -96,11 +102,13 @@ impl Identity {
         }
     }
 
-    fn holds(&self, id: &str) -> bool {
+    /// Whether an access list entry with this id applies to the identity.
+    fn matches(&self, id: &str) -> bool {
         match self {
-            Identity::Digest(own) | Identity::Super(own) => own == id,
-            Identity::Ip(own) => {
-                range(id).is_some_and(|(address, mask)| (u32::from_be_bytes(*own) ^ address) & mask == 0)
+            Identity::Digest(digest) | Identity::Super(digest) => digest == id,
+            Identity::Ip(octets) => {
+                let Some((network, mask)) = parse_ip_range(id) else { return false };
+                u32::from_be_bytes(*octets) & mask == network & mask
             }
         }
     }
@@ -121,6 +129,7 @@ impl Caller {
         Caller { session: SessionId(0), connection: 0, identities: [Identity::Super(String::new())].into() }
     }
 
+    /// Adds a digest identity, unless it is malformed or the connection has too many.
     pub(super) fn authenticate(&mut self, identity: Identity) -> Result<(), lock::Error> {
         if self.identities.contains(&identity) {
             return Ok(());
@@ -144,9 +153,10 @@ impl Authority for Caller {
     fn permit(&self, acl: &Acl, needed: Permissions) -> Result<(), lock::Error> {
         let is_caller = |holder: &Holder| match holder {
             Holder::Anyone => true,
-            Holder::Digest(id) => self.identities.iter().any(|identity| identity.holds(id)),
+            Holder::Digest(id) => self.identities.iter().any(|identity| identity.matches(id)),
             Holder::Caller => false,
         };
+
         let is_granted = acl.iter().any(|grant| grant.permissions.contain(needed) && is_caller(&grant.to));
         let is_super = || self.identities.iter().any(|identity| matches!(identity, Identity::Super(_)));
         if is_granted || is_super() { Ok(()) } else { Err(lock::Error::NoAuth) }

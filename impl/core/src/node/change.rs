@@ -125,19 +125,31 @@ impl Edit {
                 if server.peer_addr != new.peer_addr || (server.is_voter && !new.is_voter) {
                     return Err(Refusal::Exists(new.id));
                 }
+
                 server.is_voter = new.is_voter;
-                server.client_addr = new.client_addr.clone().or(server.client_addr.take());
+                if new.client_addr.is_some() {
+                    server.client_addr.clone_from(&new.client_addr);
+                }
             }
-            Edit::Put(server) => drop(servers.insert(server.id, server.clone())),
-            Edit::Promote(id) => servers.get_mut(id).ok_or(Refusal::Unknown(*id))?.is_voter = true,
-            Edit::Remove(id) => drop(servers.remove(id).ok_or(Refusal::Unknown(*id))?),
+            Edit::Put(server) => {
+                servers.insert(server.id, server.clone());
+            }
+            Edit::Promote(id) => {
+                let server = servers.get_mut(id).ok_or(Refusal::Unknown(*id))?;
+                server.is_voter = true;
+            }
+            Edit::Remove(id) => {
+                servers.remove(id).ok_or(Refusal::Unknown(*id))?;
+            }
             Edit::Retain(ids) => servers.retain(|id, _| ids.contains(id)),
             Edit::Replace { id, peer_addr, client_addr } => {
                 let server = servers.get_mut(id).ok_or(Refusal::Unknown(*id))?;
-                for address in peer_addr.iter() {
+                if let Some(address) = peer_addr {
                     server.peer_addr.clone_from(address);
                 }
-                server.client_addr = client_addr.clone().or(server.client_addr.take());
+                if client_addr.is_some() {
+                    server.client_addr.clone_from(client_addr);
+                }
             }
             Edit::Expect(_) => {}
         }
@@ -152,27 +164,35 @@ impl Membership {
             return Err(Refusal::Conflict);
         }
 
-        let mut servers = self.members.iter().map(|it| (it.server.id, it.server.clone())).collect();
-        for edit in edits.iter() {
+        let mut servers =
+            self.members.iter().map(|member| (member.server.id, member.server.clone())).collect();
+        for edit in edits {
             edit.apply(&mut servers)?;
         }
 
         let mut next = Membership { number: self.number + 1, members: Vec::new(), ..*self };
         for server in servers.into_values() {
-            if let Some(other) = next.members.iter().find(|it| it.server.peer_addr == server.peer_addr) {
+            let clash = next.members.iter().find(|member| member.server.peer_addr == server.peer_addr);
+            if let Some(other) = clash {
                 return Err(Refusal::SameAddress(other.server.id, server.id));
             }
 
             let old = self.by_id(server.id);
-            let (node, disk) = old.map_or((NodeId(next.next_node), None), |old| (old.node, old.disk));
-            if next.members.len() == Membership::MAX_MEMBERS || node.0 == Membership::MAX_NODES {
+            let member = match old {
+                Some(old) => Member { server, node: old.node, disk: old.disk },
+                None => Member { server, node: NodeId(next.next_node), disk: None },
+            };
+            if next.members.len() == Membership::MAX_MEMBERS || member.node.0 == Membership::MAX_NODES {
                 return Err(Refusal::TooMany);
             }
 
-            next.next_node += u16::from(old.is_none());
-            next.members.push(Member { server, node, disk });
+            if old.is_none() {
+                next.next_node += 1;
+            }
+            next.members.push(member);
         }
 
+        // The voters come first.
         next.members.sort_by_key(|member| !member.server.is_voter);
         if next.voters().next().is_some() { Ok(next) } else { Err(Refusal::NoVoter) }
     }

@@ -170,7 +170,7 @@ pub enum Body {
 /// The approximate bytes of the texts, lists and data.
 impl Weigh for Body {
     fn weight(&self) -> u64 {
-        fn list<T>(items: &[T], weight: impl Fn(&T) -> u64) -> u64 {
+        fn list_weight<T>(items: &[T], weight: impl Fn(&T) -> u64) -> u64 {
             size_of_val(items) as u64 + items.iter().map(weight).sum::<u64>()
         }
 
@@ -181,12 +181,14 @@ impl Weigh for Body {
 
         match self {
             Body::Written(written) => outcome(written),
-            Body::Multi(outcomes) => list(outcomes, outcome),
+            Body::Multi(outcomes) => list_weight(outcomes, outcome),
             Body::Data(data, _) => data.as_ref().map_or(0, Weigh::weight),
-            Body::Children(texts, _) | Body::Paths(texts) => list(texts, Weigh::weight),
-            Body::Acl(entries, _) => list(entries, |entry| entry.scheme.weight() + entry.id.weight()),
-            Body::MultiRead(bodies) => list(bodies, Body::weight),
-            Body::Identities(identities) => list(identities, |it| it.digest().map_or(0, Weigh::weight)),
+            Body::Children(texts, _) | Body::Paths(texts) => list_weight(texts, Weigh::weight),
+            Body::Acl(entries, _) => list_weight(entries, |entry| entry.scheme.weight() + entry.id.weight()),
+            Body::MultiRead(bodies) => list_weight(bodies, Body::weight),
+            Body::Identities(identities) => {
+                list_weight(identities, |identity| identity.digest().map_or(0, Weigh::weight))
+            }
             Body::Done | Body::Refused(_) | Body::MultiFailed(..) | Body::Stat(_) | Body::Count(_) => 0,
         }
     }

@@ -137,6 +137,7 @@ impl Config {
     /// The first invalid setting.
     pub fn validate(&self) -> Result<(), ConfigError> {
         self.log.validate()?;
+
         let counts = [
             ("log.reads", self.log.reads),
             ("limits.sweep", self.limits.sweep),

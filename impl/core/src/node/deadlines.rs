@@ -26,23 +26,24 @@ impl<K: Ord + Clone> Deadlines<K> {
         self.by_key.len()
     }
 
-    pub(super) fn set(&mut self, key: K, at: u64) {
+    pub(super) fn set(&mut self, key: K, deadline: u64) {
         self.remove(&key);
-        self.by_key.insert(key.clone(), at);
-        self.by_time.insert((at, key));
+        self.by_key.insert(key.clone(), deadline);
+        self.by_time.insert((deadline, key));
     }
 
     pub(super) fn remove<Q: Ord + ?Sized>(&mut self, key: &Q)
     where
         K: Borrow<Q>,
     {
-        if let Some((key, at)) = self.by_key.remove_entry(key) {
-            self.by_time.remove(&(at, key));
+        if let Some((key, deadline)) = self.by_key.remove_entry(key) {
+            self.by_time.remove(&(deadline, key));
         }
     }
 
     /// The key with the earliest deadline, if that is not after `now`.
     pub(super) fn first_due(&self, now: u64) -> Option<K> {
-        self.by_time.first().filter(|(at, _)| *at <= now).map(|(_, key)| key.clone())
+        let (deadline, key) = self.by_time.first()?;
+        (*deadline <= now).then(|| key.clone())
     }
 }

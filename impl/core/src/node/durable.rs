@@ -85,6 +85,8 @@ impl Checkpoint {
         } = log;
 
         let upto = log.snapshot_upto();
+        let runs = slots.runs(upto.0..slots.end());
+
         Checkpoint {
             upto,
             starts,
@@ -94,7 +96,7 @@ impl Checkpoint {
             incarnation: *incarnation,
             promised: *promised,
             chosen: *chosen,
-            runs: slots.runs(upto.0..slots.end()).map(|run| (Slot(run.first), run.tag, run.values)).collect(),
+            runs: runs.map(|run| (Slot(run.first), run.tag, run.values)).collect(),
         }
     }
 
@@ -121,6 +123,7 @@ impl Checkpoint {
         for (first, ballot, values) in &self.runs {
             log.log.put(first.0, *ballot, values.clone());
         }
+
         Durable { log, starts: self.starts, membership }
     }
 }

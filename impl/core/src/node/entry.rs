@@ -90,16 +90,16 @@ const FIXED: u64 = 128;
 
 impl Weigh for Command {
     fn weight(&self) -> u64 {
-        FIXED
-            + match self {
-                Command::Write { caller, operation } => caller.weight() + operation.weight(),
-                Command::Multi { caller, operations } => {
-                    caller.weight() + operations.iter().map(Weigh::weight).sum::<u64>()
-                }
-                Command::Catalog(transaction) => transaction.weight(),
-                Command::Stop(next) => next.weight(),
-                Command::Open { .. } | Command::Attach { .. } | Command::Close { .. } => 0,
+        let payload = match self {
+            Command::Write { caller, operation } => caller.weight() + operation.weight(),
+            Command::Multi { caller, operations } => {
+                caller.weight() + operations.iter().map(Weigh::weight).sum::<u64>()
             }
+            Command::Catalog(transaction) => transaction.weight(),
+            Command::Stop(next) => next.weight(),
+            Command::Open { .. } | Command::Attach { .. } | Command::Close { .. } => 0,
+        };
+        FIXED + payload
     }
 }
 

@@ -12,6 +12,7 @@ use quorate_machine::{Connection, Effects};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
+/// The client connections of one node.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Frontend {
     pub(super) clients: BTreeMap<Connection, Client>,
@@ -58,6 +59,7 @@ pub(super) enum Step {
 }
 
 impl Client {
+    /// The session and the identities of the connection, once it owns a session.
     pub(super) fn caller(&self) -> Option<&Caller> {
         match &self.phase {
             Phase::Open(caller) => Some(caller),
@@ -75,214 +77,245 @@ impl Frontend {
     pub(super) fn check_invariants(&self) {
         self.watches.check_invariants();
         assert_eq!(self.leases.len(), self.clients.len(), "every connection has a deadline");
-        let stranger = self.watches.watchers().find(|on| !self.clients.contains_key(on));
-        assert_eq!(stranger, None, "a closed connection has watches");
 
-        let sessions = self.clients.iter().filter_map(|(on, client)| Some((client.caller()?.session, *on)));
-        let mut sessions: Vec<_> = sessions.collect();
-        sessions.sort_unstable();
-        assert!(
-            sessions.into_iter().eq(self.owners.iter().map(|(id, on)| (*id, *on))),
-            "owners: {:?}",
-            self.owners
-        );
+        let closed_watcher =
+            self.watches.watchers().find(|connection| !self.clients.contains_key(connection));
+        assert_eq!(closed_watcher, None, "a closed connection has watches");
+
+        let mut expected_owners = Vec::new();
+        for (connection, client) in &self.clients {
+            if let Some(caller) = client.caller() {
+                expected_owners.push((&caller.session, connection));
+            }
+        }
+        expected_owners.sort_unstable();
+        assert!(self.owners.iter().eq(expected_owners), "owners: {:?}", self.owners);
     }
 }
 
 impl Node {
+    /// Begins the handshake of a new connection. A second handshake closes the connection.
     pub(super) fn connect(
         &mut self,
-        on: Connection,
+        connection: Connection,
         mut request: ConnectRequest,
         effects: &mut Effects<Node>,
     ) {
-        if self.frontend.clients.contains_key(&on) {
-            return self.close(on, effects);
+        if self.frontend.clients.contains_key(&connection) {
+            self.close(connection, effects);
+            return;
         }
 
         request.timeout_ms =
             request.timeout_ms.max(self.config.min_session_ms).min(self.config.max_session_ms);
         let client = Client { phase: Phase::Held(request), begun: VecDeque::new(), held: VecDeque::new() };
-        self.frontend.clients.insert(on, client);
-        self.frontend.leases.set(on, self.now + u64::from(self.config.connect_ticks));
+        self.frontend.clients.insert(connection, client);
+        self.frontend.leases.set(connection, self.now + u64::from(self.config.connect_ticks));
+
         if self.is_ready() {
-            self.propose_handshake(on);
+            self.propose_handshake(connection);
         }
     }
 
     pub(super) fn propose_held_handshakes(&mut self) {
-        let all: Vec<Connection> = self.frontend.clients.keys().copied().collect();
-        for on in all {
-            self.propose_handshake(on);
+        let connections: Vec<Connection> = self.frontend.clients.keys().copied().collect();
+        for connection in connections {
+            self.propose_handshake(connection);
         }
     }
 
-    fn propose_handshake(&mut self, on: Connection) {
-        let Some(client) = self.frontend.clients.get_mut(&on) else { return };
+    /// Proposes the command that opens or resumes the connection's session, if its handshake is held.
+    fn propose_handshake(&mut self, connection: Connection) {
+        let Some(client) = self.frontend.clients.get_mut(&connection) else { return };
         let Phase::Held(request) = &client.phase else { return };
+
         let ConnectRequest { session, password, timeout_ms, .. } = *request;
         let command = match session {
             None => Command::Open { timeout_ms, password },
             Some(session) => Command::Attach { session, password, timeout_ms },
         };
-        self.proposer.propose(on, command);
+
+        self.proposer.propose(connection, command);
         client.phase = Phase::Proposed(request.clone(), self.now);
     }
 
     /// Tells the clients concerned what an entry did. `origin` is the connection that proposed it, if that was on this node.
-    pub(super) fn conclude(
+    pub(super) fn report_outcome(
         &mut self,
         origin: Option<Connection>,
         applied: Applied,
         effects: &mut Effects<Node>,
     ) {
-        match (applied, origin) {
-            (Applied::Attached { session, connection, timeout_ms }, _) => {
-                self.close_session(session, effects);
-                if let Some(on) = origin {
-                    self.open(on, session, connection, timeout_ms, effects);
+        match applied {
+            Applied::Attached { session, connection: generation, timeout_ms } => {
+                // The session's previous connection may be on this node, wherever the new one is.
+                self.disconnect_session(session, effects);
+                if let Some(connection) = origin {
+                    self.complete_handshake(connection, session, generation, timeout_ms, effects);
                 }
             }
-            (Applied::Ended { session, is_gone, .. }, _) => self.end_session(session, is_gone, effects),
-            (Applied::Answered(body), Some(on)) => {
-                match self.frontend.clients.get(&on).map(|client| &client.phase) {
-                    // The session expired before the entry that was to close it.
-                    Some(_) if self.is_closing(on) => self.reply_and_close(on, body, effects),
-                    Some(Phase::Open(_)) => self.reply_and_serve(on, body, effects),
-                    Some(_) => self.refuse_handshake(on, &body, effects),
-                    None => {}
+            Applied::Ended { session, is_gone, .. } => self.end_session(session, is_gone, effects),
+            Applied::Answered(body) => {
+                if let Some(connection) = origin {
+                    self.answer_command(connection, body, effects);
                 }
             }
-            (Applied::Catalog(outcome, changes), _) => self.with_agent(effects, |agent, host| {
+            Applied::Catalog(outcome, changes) => self.with_agent(effects, |agent, host| {
                 agent.follow(&changes, host);
-                if let Some(on) = origin {
-                    agent.conclude(on, Some(outcome), host);
+                if let Some(connection) = origin {
+                    agent.report_outcome(connection, Some(outcome), host);
                 }
             }),
-            (Applied::Answered(_), None) | (Applied::Nothing | Applied::Led(_), _) => {}
+            Applied::Nothing | Applied::Led(_) => {}
         }
     }
 
-    /// Completes a handshake. The first lease counts from the proposal: the leader extends the session later, when it executes the entry.
-    fn open(
+    /// Passes the result of a write, or the refusal of any command, to the connection that proposed it.
+    fn answer_command(&mut self, connection: Connection, body: Body, effects: &mut Effects<Node>) {
+        let Some(client) = self.frontend.clients.get(&connection) else { return };
+
+        if self.is_closing(connection) {
+            // The session expired before the entry that was to close it.
+            self.reply_and_close(connection, body, effects);
+        } else if let Phase::Open(_) = client.phase {
+            self.reply_and_serve(connection, body, effects);
+        } else {
+            self.refuse_handshake(connection, &body, effects);
+        }
+    }
+
+    /// Completes a handshake. `generation` counts the connections of the session.
+    ///
+    /// The first lease counts from the proposal: the leader extends the session later, when it executes the entry.
+    fn complete_handshake(
         &mut self,
-        on: Connection,
+        connection: Connection,
         session: SessionId,
-        connection: u32,
+        generation: u32,
         timeout_ms: u32,
         effects: &mut Effects<Node>,
     ) {
-        let Some(client) = self.frontend.clients.get_mut(&on) else { return };
+        let Some(client) = self.frontend.clients.get_mut(&connection) else { return };
         let Phase::Proposed(request, proposed) = &client.phase else { return };
         let deadline = proposed + self.config.lease_ticks(timeout_ms);
 
         // A client that has seen more than this entry comes from another cluster, and its reads would go back.
         if deadline <= self.now || request.seen > self.state.zxid() {
-            return self.close(on, effects);
+            self.close(connection, effects);
+            return;
         }
 
         let identities = request.ip.map(Identity::Ip).into_iter().collect();
-        client.phase = Phase::Open(Caller { session, connection, identities });
-        self.frontend.owners.insert(session, on);
-        self.frontend.leases.set(on, deadline);
+        client.phase = Phase::Open(Caller { session, connection: generation, identities });
+        self.frontend.owners.insert(session, connection);
+        self.frontend.leases.set(connection, deadline);
 
         // The client's first ping comes a third of the timeout after this reply, which may be late in the first lease.
         self.heartbeats.note_activity(session);
-        effects.send(on.client, Message::Connected(on, ConnectResponse::Open { session, timeout_ms }));
-        self.serve(on, effects);
+        effects.send(
+            connection.client,
+            Message::Connected(connection, ConnectResponse::Open { session, timeout_ms }),
+        );
+        self.serve(connection, effects);
     }
 
     /// Closes a connection whose handshake failed. Only an expired session is reported: at the session limit, the client tries again.
-    fn refuse_handshake(&mut self, on: Connection, refusal: &Body, effects: &mut Effects<Node>) {
+    fn refuse_handshake(&mut self, connection: Connection, refusal: &Body, effects: &mut Effects<Node>) {
         if *refusal == Body::Refused(Error::Tree(lock::Error::SessionExpired)) {
-            effects.send(on.client, Message::Connected(on, ConnectResponse::Expired));
+            effects.send(connection.client, Message::Connected(connection, ConnectResponse::Expired));
         }
-        self.close(on, effects);
+        self.close(connection, effects);
     }
 
     /// Closes the connection of an ended session. One that asked for the end stays until it has its reply.
     fn end_session(&mut self, session: SessionId, is_gone: bool, effects: &mut Effects<Node>) {
-        let Some(on) = self.frontend.owners.get(&session).copied() else { return };
-        if !self.is_closing(on) {
-            return self.close(on, effects);
+        let Some(connection) = self.frontend.owners.get(&session).copied() else { return };
+        if !self.is_closing(connection) {
+            self.close(connection, effects);
+            return;
         }
         if is_gone {
-            self.reply_and_close(on, Body::Done, effects);
+            self.reply_and_close(connection, Body::Done, effects);
         }
     }
 
-    fn reply_and_close(&mut self, on: Connection, body: Body, effects: &mut Effects<Node>) {
-        self.reply_to_first(on, body, effects);
-        self.close(on, effects);
+    fn reply_and_close(&mut self, connection: Connection, body: Body, effects: &mut Effects<Node>) {
+        self.reply_to_first(connection, body, effects);
+        self.close(connection, effects);
     }
 
     /// Whether the oldest unanswered request of the connection ends its session.
-    fn is_closing(&self, on: Connection) -> bool {
-        matches!(
-            self.frontend.clients.get(&on).and_then(|client| client.begun.front()),
-            Some((_, Step::Close))
-        )
+    fn is_closing(&self, connection: Connection) -> bool {
+        let Some(client) = self.frontend.clients.get(&connection) else { return false };
+        matches!(client.begun.front(), Some((_, Step::Close)))
     }
 
     /// Extends the lease of a session whose heartbeat, sent at the tick `sent`, the leader has confirmed.
     pub(super) fn renew_lease(&mut self, id: SessionId, sent: u64) {
-        let (Some(on), Some(session)) = (self.frontend.owners.get(&id), self.state.session(id)) else {
-            return;
-        };
+        let Some(connection) = self.frontend.owners.get(&id) else { return };
+        let Some(session) = self.state.session(id) else { return };
+
         let deadline = sent + self.config.lease_ticks(session.timeout_ms);
-        if self.frontend.leases.get(on).is_some_and(|old| old < deadline) {
-            self.frontend.leases.set(*on, deadline);
+        if self.frontend.leases.get(connection).is_some_and(|old| old < deadline) {
+            self.frontend.leases.set(*connection, deadline);
         }
     }
 
-    /// The leader no longer counts heartbeats of this session. A connection that is closing it keeps waiting for its reply.
-    pub(super) fn drop_ended(&mut self, session: SessionId, effects: &mut Effects<Node>) {
-        let closes_it = |client: &Client| matches!(client.begun.back(), Some((_, Step::Close)));
-        let owner = self.frontend.owners.get(&session).and_then(|on| self.frontend.clients.get(on));
-        if !owner.is_some_and(closes_it) {
-            self.close_session(session, effects);
+    /// Closes the connection of a session that the leader has ended, unless it waits for the reply to its own close request.
+    pub(super) fn close_ended(&mut self, session: SessionId, effects: &mut Effects<Node>) {
+        let owner =
+            self.frontend.owners.get(&session).and_then(|connection| self.frontend.clients.get(connection));
+        let newest_request = owner.and_then(|client| client.begun.back());
+
+        if !matches!(newest_request, Some((_, Step::Close))) {
+            self.disconnect_session(session, effects);
         }
     }
 
+    /// Closes the connections whose lease, or wait for a session, has run out.
     pub(super) fn close_overdue(&mut self, effects: &mut Effects<Node>) {
-        while let Some(on) = self.frontend.leases.first_due(self.now) {
-            self.close(on, effects);
+        while let Some(connection) = self.frontend.leases.first_due(self.now) {
+            self.close(connection, effects);
         }
     }
 
-    fn close_session(&mut self, session: SessionId, effects: &mut Effects<Node>) {
-        if let Some(on) = self.frontend.owners.get(&session).copied() {
-            self.close(on, effects);
+    /// Closes the connection that owns the session, if it is on this node. The session itself lives on.
+    fn disconnect_session(&mut self, session: SessionId, effects: &mut Effects<Node>) {
+        if let Some(connection) = self.frontend.owners.get(&session).copied() {
+            self.close(connection, effects);
         }
     }
 
     pub(super) fn close_all(&mut self, effects: &mut Effects<Node>) {
-        while let Some(on) = self.frontend.clients.keys().next().copied() {
-            self.close(on, effects);
+        while let Some(connection) = self.frontend.clients.keys().next().copied() {
+            self.close(connection, effects);
         }
     }
 
     /// Ends a connection from this side.
-    pub(super) fn close(&mut self, on: Connection, effects: &mut Effects<Node>) {
-        effects.send(on.client, Message::Closed(on));
-        self.forget(on);
+    pub(super) fn close(&mut self, connection: Connection, effects: &mut Effects<Node>) {
+        effects.send(connection.client, Message::Closed(connection));
+        self.forget(connection);
     }
 
     /// The client has ended the connection. If its last request ends the session, its requests are still carried out.
-    pub(super) fn hang_up(&mut self, on: Connection) {
-        let last = self.frontend.clients.get(&on).and_then(|client| client.held.back());
+    pub(super) fn client_disconnected(&mut self, connection: Connection) {
+        let last = self.frontend.clients.get(&connection).and_then(|client| client.held.back());
         if !matches!(last, Some((_, ClientRequest::Close))) {
-            self.forget(on);
+            self.forget(connection);
         }
     }
 
     /// Removes the state of a connection. Its commands that are already proposed still execute.
-    fn forget(&mut self, on: Connection) {
-        if let Some(caller) = self.frontend.clients.remove(&on).as_ref().and_then(Client::caller) {
+    fn forget(&mut self, connection: Connection) {
+        if let Some(client) = self.frontend.clients.remove(&connection)
+            && let Some(caller) = client.caller()
+        {
             self.frontend.owners.remove(&caller.session);
         }
-        self.frontend.leases.remove(&on);
-        self.frontend.watches.forget(on);
-        self.cluster.cancel(on);
+
+        self.frontend.leases.remove(&connection);
+        self.frontend.watches.forget(connection);
+        self.cluster.cancel(connection);
     }
 }

@@ -38,6 +38,7 @@ pub(super) struct Heartbeats {
     syncs: VecDeque<(u64, Connection)>,
 }
 
+/// A heartbeat that was sent.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Round {
     number: u64,
@@ -70,47 +71,69 @@ impl Heartbeats {
         self.is_wanted = true;
     }
 
+    /// Includes the session in the next heartbeat.
     pub(super) fn note_activity(&mut self, session: SessionId) {
         self.active.insert(session, self.next);
     }
 
-    /// Syncs that arrive while a heartbeat is in flight share the next one.
-    pub(super) fn begin_sync(&mut self, on: Connection) {
-        self.syncs.push_back((self.next, on));
-        self.is_wanted |= self.rounds.is_empty();
+    /// Makes the connection wait for the confirmation of the next heartbeat.
+    pub(super) fn begin_sync(&mut self, connection: Connection) {
+        self.syncs.push_back((self.next, connection));
+
+        // Syncs that arrive while a heartbeat is in flight share the next one.
+        if self.rounds.is_empty() {
+            self.send_soon();
+        }
+    }
+
+    /// Records a new heartbeat for the active sessions. Returns its number and those sessions.
+    fn begin_round(&mut self, now: u64) -> (u64, Batch<SessionId>) {
+        let number = self.next;
+        self.next += 1;
+
+        if self.rounds.len() == MAX_ROUNDS {
+            self.rounds.pop_front();
+        }
+
+        let sessions: Batch<SessionId> = self.active.keys().copied().collect();
+        self.rounds.push_back(Round { number, sent: now, sessions: sessions.clone(), confirmed: None });
+        (number, sessions)
+    }
+
+    /// Takes the newest confirmed round whose index is at most `applied`, and drops the rounds before it.
+    fn take_finished_round(&mut self, applied: Slot) -> Option<Round> {
+        let is_reached = |round: &Round| round.confirmed.as_ref().is_some_and(|(index, _)| *index <= applied);
+        let newest = self.rounds.iter().rposition(is_reached)?;
+        self.rounds.drain(..=newest).next_back()
     }
 }
 
 impl Node {
     pub(super) fn tick_heartbeats(&mut self, effects: &mut Effects<Node>) {
         self.heartbeats.send_soon();
-        if self.heartbeats.ready_until.take_if(|until| *until <= self.now).is_some() {
+
+        if self.heartbeats.ready_until.is_some_and(|until| until <= self.now) {
+            self.heartbeats.ready_until = None;
             effects.publish(Notice::Ready(false));
         }
     }
 
     pub(super) fn send_heartbeat_if_wanted(&mut self, effects: &mut Effects<Node>) {
-        let beats = &mut self.heartbeats;
-        if !std::mem::take(&mut beats.is_wanted) || !beats.is_started {
+        let heartbeats = &mut self.heartbeats;
+        let is_wanted = std::mem::take(&mut heartbeats.is_wanted);
+        if !is_wanted || !heartbeats.is_started {
             return;
         }
         let Some(leader) = self.state.leader() else { return };
 
         // A heartbeat may be lost, so a session that is still connected is reported until one of its heartbeats is confirmed.
-        beats
-            .active
-            .retain(|session, first| *first == beats.next || self.frontend.owners.contains_key(session));
+        heartbeats.active.retain(|session, first_round| {
+            let is_unreported = *first_round == heartbeats.next;
+            is_unreported || self.frontend.owners.contains_key(session)
+        });
 
-        let sessions: Batch<SessionId> = beats.active.keys().copied().collect();
-        if beats.rounds.len() == MAX_ROUNDS {
-            beats.rounds.pop_front();
-        }
-
-        let round = Round { number: beats.next, sent: self.now, sessions: sessions.clone(), confirmed: None };
-        beats.rounds.push_back(round);
-        let round =
-            RoundId { disk: self.proposer.id.disk, start: self.proposer.id.start, number: beats.next };
-        beats.next += 1;
+        let (number, sessions) = heartbeats.begin_round(self.now);
+        let round = RoundId { disk: self.proposer.id.disk, start: self.proposer.id.start, number };
         effects.send(leader, Peer::Heartbeat { round, sessions }.into());
     }
 
@@ -122,10 +145,12 @@ impl Node {
         ended: Vec<SessionId>,
         effects: &mut Effects<Node>,
     ) {
-        let is_own = (id.disk, id.start) == (self.proposer.id.disk, self.proposer.id.start);
-        if let Some(round) =
-            self.heartbeats.rounds.iter_mut().find(|round| is_own && round.number == id.number)
-        {
+        let is_this_incarnation = id.disk == self.proposer.id.disk && id.start == self.proposer.id.start;
+        if !is_this_incarnation {
+            return;
+        }
+
+        if let Some(round) = self.heartbeats.rounds.iter_mut().find(|round| round.number == id.number) {
             round.confirmed = Some((index, ended));
             self.finish_rounds(effects);
         }
@@ -133,30 +158,46 @@ impl Node {
 
     /// Lets the newest confirmation whose index is reached take effect. It stands for the earlier heartbeats too.
     pub(super) fn finish_rounds(&mut self, effects: &mut Effects<Node>) {
-        let beats = &mut self.heartbeats;
-        let applied = self.state.applied();
-        let is_reached = |round: &Round| round.confirmed.as_ref().is_some_and(|(index, _)| *index <= applied);
-        let newest =
-            beats.rounds.iter().rposition(is_reached).and_then(|at| beats.rounds.drain(..=at).next_back());
-        let Some(Round { number, sent, sessions, confirmed: Some((_, ended)) }) = newest else { return };
+        let finished = self.heartbeats.take_finished_round(self.state.applied());
+        let Some(Round { number, sent, sessions, confirmed: Some((_, ended)) }) = finished else { return };
 
-        beats.active.retain(|_, first| *first > number);
+        self.heartbeats.active.retain(|_, first_round| *first_round > number);
         for session in sessions.iter() {
             // The leader keeps the order of the heartbeat, which is sorted.
             match ended.binary_search(session) {
-                Ok(_) => self.drop_ended(*session, effects),
+                Ok(_) => self.close_ended(*session, effects),
                 Err(_) => self.renew_lease(*session, sent),
             }
         }
 
-        while let Some((_, on)) = self.heartbeats.syncs.pop_front_if(|(first, _)| *first <= number) {
-            self.reply_and_serve(on, super::Body::Done, effects);
-            self.with_agent(effects, |agent, host| agent.confirm(on, host));
+        self.answer_syncs(number, effects);
+        self.extend_readiness(sent, effects);
+    }
+
+    /// Answers the syncs that were requested before the heartbeat number `confirmed` was sent.
+    fn answer_syncs(&mut self, confirmed: u64, effects: &mut Effects<Node>) {
+        while let Some((_, connection)) = self.heartbeats.syncs.pop_front_if(|(round, _)| *round <= confirmed)
+        {
+            // The connection belongs to either the front end or the agent, and the other ignores it.
+            self.reply_and_serve(connection, super::Body::Done, effects);
+            self.with_agent(effects, |agent, host| agent.confirm(connection, host));
         }
 
-        self.heartbeats.is_wanted |= self.heartbeats.rounds.is_empty() && !self.heartbeats.syncs.is_empty();
+        if self.heartbeats.rounds.is_empty() && !self.heartbeats.syncs.is_empty() {
+            self.heartbeats.send_soon();
+        }
+    }
+
+    /// Makes the node ready for `ready_ticks` from the tick at which a confirmed heartbeat was `sent`.
+    fn extend_readiness(&mut self, sent: u64, effects: &mut Effects<Node>) {
         let until = sent + u64::from(self.config.ready_ticks);
-        if until > self.now && self.heartbeats.ready_until.replace(until).is_none() {
+        if until <= self.now {
+            return;
+        }
+
+        let was_ready = self.heartbeats.is_ready();
+        self.heartbeats.ready_until = Some(until);
+        if !was_ready {
             effects.publish(Notice::Ready(true));
             self.propose_held_handshakes();
             self.close_read_only(effects);

@@ -42,33 +42,45 @@ enum Phase {
     Executed,
 }
 
+impl Term {
+    fn new(ballot: Ballot) -> Term {
+        Term {
+            ballot,
+            phase: Phase::Elected,
+            sessions: Deadlines::default(),
+            nodes: Deadlines::default(),
+            unswept: BTreeSet::new(),
+            heartbeats: BTreeMap::new(),
+            next_request: 0,
+            next_commands: BTreeMap::new(),
+            newest_rounds: BTreeMap::new(),
+        }
+    }
+}
+
 impl Node {
-    /// Begins or ends a term, as the replica's role demands.
+    /// Begins or ends a term, as the replica's role demands, and proposes a new term's first entry.
     pub(super) fn follow_role(&mut self) {
-        let ballot = (self.replica.standing() == ReplicaRole::Leader).then(|| self.replica.promised());
-        if ballot != self.term.as_ref().map(|term| term.ballot) {
-            self.term = ballot.map(|ballot| Term {
-                ballot,
-                phase: Phase::Elected,
-                sessions: Deadlines::default(),
-                nodes: Deadlines::default(),
-                unswept: BTreeSet::new(),
-                heartbeats: BTreeMap::new(),
-                next_request: 0,
-                next_commands: BTreeMap::new(),
-                newest_rounds: BTreeMap::new(),
-            });
+        if self.replica.standing() != ReplicaRole::Leader {
+            self.term = None;
+            return;
         }
 
-        if let Some(&Term { ballot, phase: Phase::Elected, .. }) = self.term.as_ref()
-            && self.submit(EntryKind::Lead { ballot, limits: self.config.limits })
-            && let Some(term) = &mut self.term
-        {
-            term.phase = Phase::Proposed;
+        let ballot = self.replica.promised();
+        if self.term.as_ref().is_none_or(|term| term.ballot != ballot) {
+            self.term = Some(Term::new(ballot));
+        }
+
+        if self.term.as_ref().is_some_and(|term| term.phase == Phase::Elected) {
+            let is_proposed = self.submit(EntryKind::Lead { ballot, limits: self.config.limits });
+            if is_proposed && let Some(term) = &mut self.term {
+                term.phase = Phase::Proposed;
+            }
         }
     }
 
-    pub(super) fn in_office(&mut self) -> Option<&mut Term> {
+    /// The term, if this node leads and its first entry is executed.
+    pub(super) fn active_term(&mut self) -> Option<&mut Term> {
         self.term.as_mut().filter(|term| term.phase == Phase::Executed)
     }
 
@@ -76,13 +88,16 @@ impl Node {
     /// command is dropped, and so is one for which there is no room: its proposer retries.
     pub(super) fn admit_forwarded(&mut self, proposal: Proposal) {
         let Proposal { proposer, sequence, .. } = proposal;
-        let executed = self.state.next_sequence(proposer);
-        let Some(term) = self.in_office() else { return };
+        let next_to_execute = self.state.next_sequence(proposer);
+        let Some(term) = self.active_term() else { return };
 
-        if term.next_commands.get(&proposer).copied().or(executed) == Some(sequence)
-            && self.submit(EntryKind::Client { proposal, at_ms: self.clock_ms })
-            && let Some(term) = &mut self.term
-        {
+        let expected = term.next_commands.get(&proposer).copied().or(next_to_execute);
+        if expected != Some(sequence) {
+            return;
+        }
+
+        let is_proposed = self.submit(EntryKind::Client { proposal, at_ms: self.clock_ms });
+        if is_proposed && let Some(term) = &mut self.term {
             term.next_commands.insert(proposer, sequence.saturating_add(1));
         }
     }
@@ -90,96 +105,116 @@ impl Node {
     /// Extends the sessions of a heartbeat, and asks a quorum to confirm that this node still leads. A copy is ignored, and so is a
     /// heartbeat that a newer one has overtaken.
     pub(super) fn count_heartbeat(&mut self, from: NodeId, round: RoundId, sessions: &[SessionId]) {
-        let Some(term) = self.in_office() else { return };
+        let Some(term) = self.active_term() else { return };
+
         let sender = ProposerId { node: from, disk: round.disk, start: round.start };
-        if term.newest_rounds.get(&sender) >= Some(&round.number) {
+        if term.newest_rounds.get(&sender).is_some_and(|newest| *newest >= round.number) {
             return;
         }
-
         term.newest_rounds.insert(sender, round.number);
+
         let (alive, ended): (Vec<_>, Vec<_>) =
             sessions.iter().partition(|id| term.sessions.get(id).is_some());
         let id = RequestId(term.next_request);
         term.next_request += 1;
         term.heartbeats.insert(id.0, (from, round, ended));
+
         for session in alive {
-            self.extend(session);
+            self.extend_session(session);
         }
         self.replica.handle(Input::Request { id, request: paxos::Request::Confirm }, &mut self.from_log);
     }
 
+    /// Confirms a heartbeat to its sender, if the replica's response says that a quorum still follows this leader.
     pub(super) fn answer_heartbeat(
         &mut self,
         id: RequestId,
         response: paxos::Response,
         effects: &mut Effects<Node>,
     ) {
-        let waiting = self.term.as_mut().and_then(|term| term.heartbeats.remove(&id.0));
-        if let (Some((to, round, ended)), paxos::Response::Confirmed { index }) = (waiting, response) {
-            effects.send(to, Peer::Confirmed { round, index, ended }.into());
+        let Some(term) = &mut self.term else { return };
+        let Some((sender, round, ended)) = term.heartbeats.remove(&id.0) else { return };
+
+        if let paxos::Response::Confirmed { index } = response {
+            effects.send(sender, Peer::Confirmed { round, index, ended }.into());
         }
     }
 
     /// Gives a session its whole timeout from now.
-    fn extend(&mut self, id: SessionId) {
+    fn extend_session(&mut self, id: SessionId) {
         let Some(session) = self.state.session(id) else { return };
         let deadline = self.now + self.config.expiry_ticks(session.timeout_ms);
-        if let Some(term) = self.in_office() {
+        if let Some(term) = self.active_term() {
             term.sessions.set(id, deadline);
         }
     }
 
     /// Keeps the deadlines in step with an executed entry.
-    pub(super) fn track(&mut self, applied: &Applied, changes: &[Noted]) {
-        if let (Applied::Led(ballot), Some(term)) = (applied, &self.term)
-            && term.ballot == *ballot
+    pub(super) fn update_deadlines(&mut self, applied: &Applied, changes: &[Noted]) {
+        if let Applied::Led(ballot) = applied
+            && self.term.as_ref().is_some_and(|term| term.ballot == *ballot)
         {
-            return self.take_office();
+            self.activate_term();
+            return;
         }
-        let Some(term) = self.in_office() else { return };
+        let Some(term) = self.active_term() else { return };
 
         match *applied {
-            Applied::Attached { session, .. } => self.extend(session),
+            Applied::Attached { session, .. } => self.extend_session(session),
             Applied::Ended { session, is_gone, .. } => {
                 term.sessions.remove(&session);
-                term.unswept.extend((!is_gone).then_some(session));
+                if !is_gone {
+                    term.unswept.insert(session);
+                }
                 self.propose_sweeps();
             }
             _ => {}
         }
 
-        if self.state.tree().passing().next().is_some() {
-            for (change, _) in changes.iter() {
+        let has_container_or_ttl_nodes = self.state.tree().passing().next().is_some();
+        if has_container_or_ttl_nodes {
+            for (change, _) in changes {
                 self.schedule_removal(change.path());
             }
         }
     }
 
-    fn take_office(&mut self) {
+    /// Takes up the leader's duties: gives a deadline to every session, container and TTL node.
+    fn activate_term(&mut self) {
         let Some(term) = &mut self.term else { return };
         term.phase = Phase::Executed;
         term.unswept = self.state.ending().collect();
 
         let tree = self.state.tree().clone();
         for (session, _) in tree.sessions() {
-            self.extend(session);
+            self.extend_session(session);
         }
         for path in tree.passing() {
             self.schedule_removal(path.as_str());
         }
+
         self.propose_sweeps();
     }
 
-    fn schedule_removal(&mut self, path: &str) {
-        let childless = self.state.tree().node(path).filter(|node| node.children == 0);
-        let due_ms = childless.and_then(|node| match node.kind {
+    /// The time of day at which a childless TTL node or an emptied container is removed; `None` for any other node.
+    fn removal_time_ms(&self, path: &str) -> Option<u64> {
+        let node = self.state.tree().node(path)?;
+        if node.children > 0 {
+            return None;
+        }
+
+        match node.kind {
             Kind::Container if node.births > 0 => {
                 Some(self.clock_ms.saturating_add(self.config.container_ms.into()))
             }
             Kind::Ttl(ttl_ms) => Some(node.changed_ms.saturating_add(ttl_ms)),
             _ => None,
-        });
-        let Some(term) = self.in_office() else { return };
+        }
+    }
+
+    fn schedule_removal(&mut self, path: &str) {
+        let due_ms = self.removal_time_ms(path);
+        let Some(term) = self.active_term() else { return };
 
         match due_ms {
             Some(due_ms) => term.nodes.set(path.to_owned(), due_ms),
@@ -190,39 +225,56 @@ impl Node {
     /// Proposes the entries that are due. One for which the replica has no room stays due.
     pub(super) fn propose_due(&mut self) {
         self.follow_role();
+
         for _ in 0..self.config.reaps_per_tick {
-            let has_expired = self.propose_expiry().is_some();
-            let has_reaped = self.propose_removal().is_some();
+            let has_expired = self.propose_expiry();
+            let has_reaped = self.propose_removal();
             if !has_expired && !has_reaped {
                 break;
             }
         }
+
         self.propose_sweeps();
     }
 
-    fn propose_expiry(&mut self) -> Option<()> {
+    /// Proposes the expiry of the session that is most overdue. Returns whether it has proposed one.
+    fn propose_expiry(&mut self) -> bool {
         let now = self.now;
-        let term = self.in_office()?;
+        let Some(term) = self.active_term() else { return false };
         let ballot = term.ballot;
-        let session = term.sessions.first_due(now)?;
-        let connection = self.state.session(session)?.connection;
-        self.submit(EntryKind::Expire { ballot, session, connection }).then_some(())?;
-        self.in_office().map(|term| term.sessions.remove(&session))
+        let Some(id) = term.sessions.first_due(now) else { return false };
+        let Some(session) = self.state.session(id) else { return false };
+
+        let entry = EntryKind::Expire { ballot, session: id, connection: session.connection };
+        let is_proposed = self.submit(entry);
+        if is_proposed && let Some(term) = &mut self.term {
+            term.sessions.remove(&id);
+        }
+        is_proposed
     }
 
-    fn propose_removal(&mut self) -> Option<()> {
+    /// Proposes the removal of the container or TTL node that is most overdue. Returns whether it has proposed one.
+    fn propose_removal(&mut self) -> bool {
         let at_ms = self.clock_ms;
-        let path = self.in_office()?.nodes.first_due(at_ms)?;
-        self.submit(EntryKind::Reap { path: path.clone(), at_ms }).then_some(())?;
-        self.in_office().map(|term| term.nodes.remove(&path))
+        let Some(term) = self.active_term() else { return false };
+        let Some(path) = term.nodes.first_due(at_ms) else { return false };
+
+        let is_proposed = self.submit(EntryKind::Reap { path: path.clone(), at_ms });
+        if is_proposed && let Some(term) = &mut self.term {
+            term.nodes.remove(&path);
+        }
+        is_proposed
     }
 
-    /// Each ending session has one `Sweep` in flight at a time, so other entries get in between.
+    /// Proposes a `Sweep` for each ending session that has none in flight. One at a time lets other entries get in between.
     fn propose_sweeps(&mut self) {
-        while let Some(session) = self.in_office().and_then(|term| term.unswept.first().copied())
-            && self.submit(EntryKind::Sweep { session })
-        {
-            self.in_office().map(|term| term.unswept.remove(&session));
+        while let Some(session) = self.active_term().and_then(|term| term.unswept.first().copied()) {
+            if !self.submit(EntryKind::Sweep { session }) {
+                return;
+            }
+            if let Some(term) = &mut self.term {
+                term.unswept.remove(&session);
+            }
         }
     }
 }

@@ -1,11 +1,12 @@
 //! Drives the Paxos replica: executes what it chooses, takes snapshots, and passes its other effects on.
 
-use super::Node;
 use super::durable::{Checkpoint, Write};
 use super::entry::{Entry, EntryKind};
 use super::message::{Notice, Peer, Timer};
 use super::snapshot::Chunk;
 use super::state::{Applied, State};
+use super::{Log, Node};
+use crate::batch::Batch;
 use crate::lock::Noted;
 use crate::paxos::{self, Slot, Value};
 use quorate_machine::{Effect, Effects, Input, Machine, RequestId, Weigh};
@@ -23,7 +24,8 @@ pub(super) struct Capture {
 }
 
 impl Node {
-    pub(super) fn ask_log(&mut self, request: paxos::Request<Entry>) {
+    /// Passes a request to the replica, and ignores the response.
+    pub(super) fn request_from_replica(&mut self, request: paxos::Request<Entry>) {
         self.replica.handle(Input::Request { id: UNANSWERED, request }, &mut self.from_log);
     }
 
@@ -45,27 +47,15 @@ impl Node {
             let mut taken = std::mem::take(&mut self.from_log);
             self.follow_role();
             for effect in taken.drain() {
-                match effect {
-                    Effect::Send { to, message } => self.send_for_log(to, message),
-                    // Entering the snapshot's configuration writes the checkpoint.
-                    Effect::Persist(paxos::Write::Snapshot { .. }) if self.has_later_snapshot() => {}
-                    Effect::Persist(paxos::Write::Snapshot { .. }) => {
-                        let checkpoint = Checkpoint::of(self.replica.durable(), self.proposer.id.start);
-                        self.deferred.persist(Write::Checkpoint(Box::new(checkpoint)));
-                    }
-                    Effect::Persist(write) => self.deferred.persist(Write::Log(write)),
-                    Effect::Barrier => self.deferred.barrier(),
-                    Effect::SetTimer(kind) => effects.set_timer(Timer::Log(kind)),
-                    Effect::CancelTimer(kind) => effects.cancel_timer(Timer::Log(kind)),
-                    Effect::Reply { id, response } => self.answer_heartbeat(id, response, effects),
-                    Effect::Publish(notice) => self.announce(notice, effects),
-                }
+                self.handle_log_effect(effect, effects);
             }
-
             self.capture_if_due();
+
             if self.from_log.as_slice().is_empty() {
-                // Keeps the buffer.
+                // Reuse the buffer's allocation.
                 self.from_log = taken;
+
+                // The replica is replaced only once all of its effects are handled.
                 if self.is_sealed() {
                     self.enter_configuration(effects);
                 }
@@ -73,48 +63,78 @@ impl Node {
         }
     }
 
+    fn handle_log_effect(&mut self, effect: Effect<Log>, effects: &mut Effects<Node>) {
+        match effect {
+            Effect::Send { to, message } => self.send_paxos(to, message),
+            // Entering the snapshot's configuration writes the checkpoint.
+            Effect::Persist(paxos::Write::Snapshot { .. }) if self.has_later_snapshot() => {}
+            Effect::Persist(paxos::Write::Snapshot { .. }) => {
+                let checkpoint = Checkpoint::of(self.replica.durable(), self.proposer.id.start);
+                self.deferred.persist(Write::Checkpoint(Box::new(checkpoint)));
+            }
+            Effect::Persist(write) => self.deferred.persist(Write::Log(write)),
+            Effect::Barrier => self.deferred.barrier(),
+            Effect::SetTimer(kind) => effects.set_timer(Timer::Log(kind)),
+            Effect::CancelTimer(kind) => effects.cancel_timer(Timer::Log(kind)),
+            Effect::Reply { id, response } => self.answer_heartbeat(id, response, effects),
+            Effect::Publish(notice) => self.handle_log_notice(notice, effects),
+        }
+    }
+
+    /// Whether the replica's snapshot belongs to a later configuration than the replica itself.
     fn has_later_snapshot(&self) -> bool {
-        let membership =
-            self.replica.durable().snapshot.as_ref().and_then(|it| Chunk::membership(&it.chunks));
+        let Some(snapshot) = &self.replica.durable().snapshot else { return false };
+        let membership = Chunk::membership(&snapshot.chunks);
         membership.is_some_and(|membership| membership.number > self.cluster.configuration())
     }
 
-    fn announce(&mut self, mut notice: paxos::Notice<Entry>, effects: &mut Effects<Node>) {
+    /// Acts on a notice of the replica, and passes it on to the program.
+    fn handle_log_notice(&mut self, mut notice: paxos::Notice<Entry>, effects: &mut Effects<Node>) {
         match &mut notice {
+            // Whatever a configuration chooses after its stop entry is dropped.
             paxos::Notice::Chosen { .. } if self.is_sealed() => return,
             paxos::Notice::Chosen { values, .. } if !self.has_failed => {
-                let mut changes = Vec::new();
-                let stop = values.iter().position(|value| {
-                    self.execute(value, &mut changes, effects);
-                    self.is_sealed()
-                });
-                if let Some(stop) = stop {
-                    *values = values.part(0..stop + 1);
-                }
+                self.execute_chosen(values, effects);
                 self.finish_rounds(effects);
             }
             paxos::Notice::Installed { .. } => self.install(effects),
             _ => {}
         }
+
         self.deferred.publish(Notice::Log(notice));
+    }
+
+    /// Executes chosen values in order. If one ends the configuration, `values` is truncated after it.
+    fn execute_chosen(&mut self, values: &mut Batch<Value<Entry>>, effects: &mut Effects<Node>) {
+        let mut changes = Vec::new();
+
+        for (index, value) in values.iter().enumerate() {
+            self.execute(value, &mut changes, effects);
+            if self.is_sealed() {
+                *values = values.part(0..index + 1);
+                return;
+            }
+        }
     }
 
     /// Executes one slot. Its client is served before the next slot executes, so a read sees none of the writes pipelined behind it.
     fn execute(&mut self, value: &Value<Entry>, changes: &mut Vec<Noted>, effects: &mut Effects<Node>) {
         let applied = self.state.execute(value, changes);
         self.unsnapshotted += paxos::Config::SLOT + value.weight();
+
         let origin = self.settle_proposal();
-        self.track(&applied, changes);
+        self.update_deadlines(&applied, changes);
         for (change, acl) in changes.drain(..) {
             self.fire_watches(&change, &acl, effects);
         }
 
         match applied {
-            Applied::Led(_) => self.meet_leader(),
+            Applied::Led(_) => self.resend_to_leader(),
             Applied::Ended { session, has_expired: true, .. } => effects.publish(Notice::Expired(session)),
             _ => {}
         }
-        self.conclude(origin, applied, effects);
+
+        self.report_outcome(origin, applied, effects);
     }
 
     /// Takes this node's oldest command if the state has executed it, and returns its connection.
@@ -122,11 +142,13 @@ impl Node {
         if self.proposer.len() == 0 {
             return None;
         }
-        self.proposer.settle(self.state.next_sequence(self.proposer.id)?)
+
+        let next_sequence = self.state.next_sequence(self.proposer.id)?;
+        self.proposer.settle(next_sequence)
     }
 
     /// Sends the pending commands and a heartbeat to a new leader, because the previous leader may have lost them.
-    fn meet_leader(&mut self) {
+    fn resend_to_leader(&mut self) {
         self.proposer.rewind();
         self.heartbeats.send_soon();
     }
@@ -137,6 +159,7 @@ impl Node {
         self.close_all(effects);
         self.capture = None;
         self.unsnapshotted = 0;
+
         match self.replica.durable().snapshot.as_ref().and_then(State::restore) {
             Some(state) => self.state = state,
             None => {
@@ -145,22 +168,25 @@ impl Node {
             }
         }
 
-        while let Some(on) = self.settle_proposal() {
-            self.with_agent(effects, |agent, host| agent.conclude(on, None, host));
+        while let Some(connection) = self.settle_proposal() {
+            self.with_agent(effects, |agent, host| agent.report_outcome(connection, None, host));
         }
+
         self.with_agent(effects, |agent, host| agent.reload(host));
-        self.meet_leader();
+        self.resend_to_leader();
     }
 
     /// Begins a snapshot once the log has grown in proportion to the state, so that the bytes written per entry do not grow with it.
     fn capture_if_due(&mut self) {
         let proportional = self.state.weight() / 100 * u64::from(self.config.snapshot_percent);
-        if self.capture.is_none() && self.unsnapshotted >= proportional.max(self.config.snapshot_bytes).max(1)
-        {
+        let threshold = proportional.max(self.config.snapshot_bytes).max(1);
+
+        if self.capture.is_none() && self.unsnapshotted >= threshold {
             self.begin_capture();
         }
     }
 
+    /// Begins a snapshot of the current state. A message to this node itself triggers the first chunks.
     pub(super) fn begin_capture(&mut self) {
         self.unsnapshotted = 0;
         self.capture = Some(Capture { state: self.state.clone(), next: 0 });
@@ -174,11 +200,14 @@ impl Node {
         };
 
         let count = capture.state.chunks();
-        for at in capture.next..count.min(capture.next.saturating_add(self.config.capture_chunks)) {
-            if !self.replica.capture(upto, at, count, capture.state.chunk(at), &mut self.from_log) {
+        let end = count.min(capture.next.saturating_add(self.config.capture_chunks));
+        for index in capture.next..end {
+            let chunk = capture.state.chunk(index);
+            let is_stored = self.replica.capture(upto, index, count, chunk, &mut self.from_log);
+            if !is_stored {
                 return;
             }
-            capture.next = at + 1;
+            capture.next = index + 1;
         }
 
         if capture.next < count {

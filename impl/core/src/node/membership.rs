@@ -107,20 +107,28 @@ impl Membership {
         let mut servers: Vec<&Server> = self.members.iter().map(|member| &member.server).collect();
         servers.sort();
 
-        let line = |Server { id, is_voter, peer_addr, client_addr }: &Server| {
+        let mut lines = Vec::new();
+        for Server { id, is_voter, peer_addr, client_addr } in servers {
             let election_port = peer_addr.rsplit(':').next().unwrap_or_default();
             let role = if *is_voter { "participant" } else { "observer" };
-            let client = client_addr.as_ref().filter(|_| shows_clients).map(|address| format!(";{address}"));
-            format!("server.{id}={peer_addr}:{election_port}:{role}{}\n", client.unwrap_or_default())
-        };
-        servers.into_iter().map(line).chain([format!("version={:x}", self.version.0)]).collect()
+            let client = match client_addr {
+                Some(address) if shows_clients => format!(";{address}"),
+                _ => String::new(),
+            };
+            lines.push(format!("server.{id}={peer_addr}:{election_port}:{role}{client}"));
+        }
+
+        lines.push(format!("version={:x}", self.version.0));
+        lines.join("\n")
     }
 
     /// Whether a cluster can run with these members. Checked for every membership from a disk or a peer.
     pub(super) fn is_valid(&self) -> bool {
-        let is_unique = |(at, member): (usize, &Member)| {
-            member.node.0 < self.next_node && self.members[..at].iter().all(|other| other.node != member.node)
+        let is_unique = |(index, member): (usize, &Member)| {
+            let earlier = &self.members[..index];
+            member.node.0 < self.next_node && earlier.iter().all(|other| other.node != member.node)
         };
+
         self.members.len() <= Membership::MAX_MEMBERS
             && self.next_node <= Membership::MAX_NODES
             && self.voters().next().is_some()

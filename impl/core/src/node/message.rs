@@ -68,16 +68,16 @@ impl Message {
     pub fn connection(&self) -> Option<Connection> {
         match self {
             Message::Paxos(_) | Message::Peer(_) => None,
-            Message::Connect(on, _)
-            | Message::Connected(on, _)
-            | Message::Call { on, .. }
-            | Message::Reply { on, .. }
-            | Message::Event(on, _)
-            | Message::CatalogCall(on, _)
-            | Message::CatalogReply(on, _)
-            | Message::MembershipCall(on, _)
-            | Message::MembershipReply(on, _)
-            | Message::Closed(on) => Some(*on),
+            Message::Connect(connection, _)
+            | Message::Connected(connection, _)
+            | Message::Call { on: connection, .. }
+            | Message::Reply { on: connection, .. }
+            | Message::Event(connection, _)
+            | Message::CatalogCall(connection, _)
+            | Message::CatalogReply(connection, _)
+            | Message::MembershipCall(connection, _)
+            | Message::MembershipReply(connection, _)
+            | Message::Closed(connection) => Some(*connection),
         }
     }
 

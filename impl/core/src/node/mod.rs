@@ -142,13 +142,18 @@ impl Machine for Node {
 
     fn recover(config: &Config, id: NodeId, durable: &Durable) -> Node {
         let log = durable.recovered_log();
-        let state = log.snapshot.as_ref().map_or_else(|| Some(State::default()), State::restore);
+        let state = match &log.snapshot {
+            Some(snapshot) => State::restore(snapshot),
+            None => Some(State::default()),
+        };
+
         let proposer = ProposerId { node: id, disk: log.epoch, start: durable.starts() + 1 };
         let cluster = Cluster::new(durable.membership().cloned());
+        let replica_id = cluster.own_replica(config, id, &log);
 
         Node {
             config: *config,
-            replica: Replica::recover(&cluster.log(config), cluster.own_replica(config, id, &log), &log),
+            replica: Replica::recover(&cluster.log_config(config), replica_id, &log),
             cluster,
             has_failed: state.is_none(),
             state: state.unwrap_or_default(),
@@ -174,23 +179,7 @@ impl Machine for Node {
             Input::Timer(Timer::Tick) => self.tick(effects),
             Input::Timer(Timer::Log(kind)) => self.replica.handle(Input::Timer(kind), &mut self.from_log),
             Input::Message { from, message } => self.receive(from, message, effects),
-            Input::Request { request: Request::Clock(ms), .. } => self.clock_ms = ms,
-            Input::Request { request: Request::Transfer(to), .. } => {
-                self.ask_log(paxos::Request::Transfer { to: self.cluster.replica_of(&self.config, to) });
-            }
-            Input::Request { request: Request::CatalogSupport(peer, has_it), .. } => {
-                self.with_agent(effects, |agent, _| agent.support.extend([(peer, has_it)]));
-            }
-            Input::Request { request: Request::Outdated(peer, is_outdated), .. } => {
-                self.cluster.outdated.remove(&peer);
-                self.cluster.outdated.extend(is_outdated.then_some(peer));
-            }
-            Input::Request { request: Request::Stop, .. } => {
-                if self.config.read_only {
-                    self.replica.record_chosen(&mut self.from_log);
-                }
-                self.ask_log(paxos::Request::Stop);
-            }
+            Input::Request { request, .. } => self.handle_request(request, effects),
         }
 
         self.drain_log(effects);
@@ -200,10 +189,12 @@ impl Machine for Node {
             return;
         }
 
+        // Any input can unblock work in any part of the node.
         self.advance_requests(effects);
         self.with_agent(effects, Agent::advance);
         self.send_heartbeat_if_wanted(effects);
         self.proposer.forward(self.state.leader(), &self.config, effects);
+
         for effect in self.deferred.drain() {
             effects.push(effect);
         }
@@ -215,9 +206,11 @@ impl Machine for Node {
 
     fn check_invariants(&self) {
         self.replica.check_invariants();
+
         let applied = self.state.applied();
         let chosen = self.replica.chosen();
         assert!(self.has_failed || applied == chosen, "executed up to {applied}, but {chosen} is chosen");
+
         self.state.tree().check_invariants();
         self.frontend.check_invariants();
     }
@@ -257,7 +250,7 @@ impl Node {
 
     /// The connections that have a session, each with its session.
     pub fn sessions(&self) -> impl Iterator<Item = (Connection, SessionId)> {
-        self.frontend.owners.iter().map(|(session, on)| (*on, *session))
+        self.frontend.owners.iter().map(|(session, connection)| (*connection, *session))
     }
 
     /// The number of watches of all connections.
@@ -275,14 +268,43 @@ impl Node {
         effects.set_timer(Timer::Tick);
         self.replica.handle(Input::Start, &mut self.from_log);
         self.drain_log(effects);
+
         self.deferred.persist(Write::Started(self.proposer.id.start));
         self.deferred.barrier();
         self.deferred.send(self.id(), Peer::Started.into());
     }
 
+    fn handle_request(&mut self, request: Request, effects: &mut Effects<Node>) {
+        match request {
+            Request::Clock(ms) => self.clock_ms = ms,
+            Request::Transfer(successor) => {
+                let to = self.cluster.replica_of(&self.config, successor);
+                self.request_from_replica(paxos::Request::Transfer { to });
+            }
+            Request::CatalogSupport(peer, is_supported) => self.with_agent(effects, |agent, _| {
+                agent.support.insert(peer, is_supported);
+            }),
+            Request::Outdated(peer, is_outdated) => {
+                if is_outdated {
+                    self.cluster.outdated.insert(peer);
+                } else {
+                    self.cluster.outdated.remove(&peer);
+                }
+            }
+            Request::Stop => {
+                // After a restart without a quorum, the node can serve only what its disk records as chosen.
+                if self.config.read_only {
+                    self.replica.record_chosen(&mut self.from_log);
+                }
+                self.request_from_replica(paxos::Request::Stop);
+            }
+        }
+    }
+
     fn tick(&mut self, effects: &mut Effects<Node>) {
         self.now += 1;
         effects.set_timer(Timer::Tick);
+
         self.tick_read_only(effects);
         self.close_overdue(effects);
         self.tick_heartbeats(effects);
@@ -299,16 +321,17 @@ impl Node {
 
     fn receive(&mut self, from: NodeId, message: Message, effects: &mut Effects<Node>) {
         match message {
-            Message::Paxos(message) => self.receive_for_log(from, 0, message, effects),
+            Message::Paxos(message) => self.receive_paxos(from, 0, message, effects),
             Message::Peer(PeerMessage(message)) => self.receive_from_peer(from, message, effects),
-            Message::Connect(on, request) => self.connect(on, request, effects),
-            Message::Call { on, xid, request } => self.call(on, xid, request, effects),
-            Message::CatalogCall(on, request) => self.call_agent(on, *request, effects),
-            Message::MembershipCall(on, request) => self.call_cluster(on, *request, effects),
-            Message::Closed(on) => {
-                self.hang_up(on);
-                self.with_agent(effects, |agent, _| agent.cancel(on));
+            Message::Connect(connection, request) => self.connect(connection, request, effects),
+            Message::Call { on: connection, xid, request } => self.call(connection, xid, request, effects),
+            Message::CatalogCall(connection, request) => self.call_agent(connection, *request, effects),
+            Message::MembershipCall(connection, request) => self.call_cluster(connection, *request, effects),
+            Message::Closed(connection) => {
+                self.client_disconnected(connection);
+                self.with_agent(effects, |agent, _| agent.cancel(connection));
             }
+            // Only clients receive these.
             Message::Connected(..)
             | Message::Reply { .. }
             | Message::Event(..)
@@ -318,20 +341,24 @@ impl Node {
     }
 
     fn receive_from_peer(&mut self, from: NodeId, message: Peer, effects: &mut Effects<Node>) {
-        let is_own = from == self.id();
+        let is_from_self = from == self.id();
+
         match message {
-            Peer::Paxos(configuration, message) => {
-                self.receive_for_log(from, configuration, *message, effects)
-            }
+            Peer::Paxos(configuration, message) => self.receive_paxos(from, configuration, *message, effects),
             Peer::Report(report) => self.receive_report(from, *report, effects),
-            Peer::Started if is_own => self.heartbeats.start(),
-            Peer::Capture(upto) if is_own => self.continue_capture(upto, effects),
-            _ if !self.is_member(from) && self.cluster.configuration() > 0 => self.alert(from, effects),
-            _ if !self.is_member(from) => {}
+            Peer::Started if is_from_self => self.heartbeats.start(),
+            Peer::Capture(upto) if is_from_self => self.continue_capture(upto, effects),
+
+            // The remaining messages count only from members. Any other sender may have missed its own removal.
+            _ if !self.is_member(from) => {
+                if self.cluster.configuration() > 0 {
+                    self.poll_once(from, effects);
+                }
+            }
             Peer::Forward(proposal) if proposal.proposer.node == from => self.admit_forwarded(proposal),
             Peer::Heartbeat { round, sessions } => {
                 self.count_heartbeat(from, round, &sessions);
-                self.with_agent(effects, |agent, host| agent.hear(from, host));
+                self.with_agent(effects, |agent, host| agent.note_heartbeat(from, host));
             }
             Peer::Confirmed { round, index, ended } => self.confirm(round, index, ended, effects),
             Peer::Forward(_) | Peer::Started | Peer::Capture(_) => {}

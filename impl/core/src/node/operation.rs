@@ -48,17 +48,21 @@ impl Operation {
     pub fn set(path: String, data: Option<Data>, expected: Option<i32>) -> Operation {
         let is_null = data.is_none();
         let data = data.unwrap_or_else(empty);
-        Operation::at(path, is_null, |path| lock::Operation::Set { path, data, expected })
+        Operation::with_valid_path(path, is_null, |path| lock::Operation::Set { path, data, expected })
     }
 
     /// Replaces the access list of a node.
     pub fn set_acl(path: String, acl: &[AclEntry], expected: Option<i32>) -> Operation {
-        Operation::at(path, false, |path| lock::Operation::SetAcl { path, acl: stored_acl(acl), expected })
+        Operation::with_valid_path(path, false, |path| lock::Operation::SetAcl {
+            path,
+            acl: stored_acl(acl),
+            expected,
+        })
     }
 
     /// Fails unless the node exists with this version.
     pub fn check(path: String, expected: Option<i32>) -> Operation {
-        Operation::at(path, false, |path| lock::Operation::Check { path, expected })
+        Operation::with_valid_path(path, false, |path| lock::Operation::Check { path, expected })
     }
 
     /// An operation that fails with [`lock::Error::BadArguments`].
@@ -71,7 +75,12 @@ impl Operation {
         &self.inner
     }
 
-    fn at(path: String, is_null: bool, inner: impl FnOnce(String) -> lock::Operation) -> Operation {
+    /// The operation that `inner` builds from the path, or an invalid operation if the path is malformed.
+    fn with_valid_path(
+        path: String,
+        is_null: bool,
+        inner: impl FnOnce(String) -> lock::Operation,
+    ) -> Operation {
         if Path::is_valid(&path) { Operation { inner: inner(path), is_null } } else { Operation::invalid() }
     }
 }
@@ -80,9 +89,13 @@ impl Operation {
 ///
 /// ZooKeeper validates the rest of a path only once it has found the parent, so a relative path such as `a/b` has a missing parent.
 fn child_path(path: String) -> Option<String> {
+    if path.contains('\0') {
+        return None;
+    }
+
     match path.find('/') {
-        _ if path.contains('\0') => None,
         Some(0) => Some(path),
+        // No node has a path that begins with two slashes.
         Some(_) => Some(format!("//{path}")),
         None => None,
     }

@@ -45,16 +45,18 @@ impl Proposer {
         self.pending.len()
     }
 
-    pub(super) fn propose(&mut self, on: Connection, command: Command) {
-        self.pending.push_back((on, Arc::new(command)));
+    pub(super) fn propose(&mut self, connection: Connection, command: Command) {
+        self.pending.push_back((connection, Arc::new(command)));
     }
 
     /// Forwards the commands that fit into the window.
     pub(super) fn forward(&mut self, leader: Option<NodeId>, config: &Config, effects: &mut Effects<Node>) {
         let Some(leader) = leader else { return };
+
         while let Some((_, command)) = self.pending.get(self.forwarded) {
             let bytes = self.forwarded_bytes + command.weight();
             let is_full = self.forwarded >= config.window as usize || bytes > config.window_bytes.into();
+            // A command that is larger than the whole window is sent alone.
             if is_full && self.forwarded > 0 {
                 return;
             }
@@ -62,7 +64,7 @@ impl Proposer {
             let sequence = self.first + self.forwarded as u64;
             let proposal = Proposal { proposer: self.id, sequence, command: Arc::clone(command) };
             effects.send(leader, Peer::Forward(proposal).into());
-            self.forwarded = self.forwarded + 1;
+            self.forwarded += 1;
             self.forwarded_bytes = bytes;
         }
     }
@@ -73,7 +75,7 @@ impl Proposer {
             return None;
         }
 
-        let (on, command) = self.pending.pop_front()?;
+        let (connection, command) = self.pending.pop_front()?;
         self.first += 1;
         if self.forwarded > 0 {
             self.forwarded -= 1;
@@ -82,7 +84,7 @@ impl Proposer {
 
         self.stalled = 0;
         self.retries = 0;
-        Some(on)
+        Some(connection)
     }
 
     /// Makes [`Proposer::forward`] begin again with the oldest command.
@@ -97,6 +99,7 @@ impl Proposer {
         if self.pending.is_empty() {
             return;
         }
+
         self.stalled += 1;
         if self.stalled >= retry_ticks.saturating_mul(1 << self.retries) {
             self.retries = MAX_DOUBLINGS.min(self.retries + 1);

@@ -3,63 +3,93 @@
 use super::access::{AclEntry, Caller};
 use super::client::{Body, Read};
 use super::state::State;
-use crate::lock::{Authority, Error, Permissions};
+use crate::lock::{self, Authority, Error, Permissions};
 use quorate_machine::Weigh;
 
 impl State {
     pub(super) fn read(&self, caller: &Caller, read: Read, path: &str) -> Result<Body, Error> {
-        let found = || self.tree.node(path).ok_or(Error::NoNode);
-        let readable = || found().and_then(|node| caller.permit(&node.acl, Permissions::READ).map(|()| node));
-        Ok(match read {
-            Read::Exists if path.contains('\0') => return Err(Error::BadArguments),
-            Read::Exists => Body::Stat(readable()?.stat()),
-            Read::Data => {
-                let node = readable()?;
-                let is_null =
-                    node.data.is_empty() && self.null_data.find(|other| other.order(path)).is_some();
-                Body::Data((!is_null).then(|| node.data.clone()), node.stat())
+        match read {
+            Read::Exists if path.contains('\0') => Err(Error::BadArguments),
+            Read::Exists => Ok(Body::Stat(self.readable_node(caller, path)?.stat())),
+            Read::Data => self.read_data(caller, path),
+            Read::Children => self.read_children(caller, path),
+            Read::Acl => self.read_acl(caller, path),
+            Read::Descendants => {
+                self.readable_node(caller, path)?;
+                Ok(Body::Count(self.count_descendants(path)))
             }
-            Read::Children => {
-                let stat = readable()?.stat();
-                Body::Children(
-                    self.tree.children(path).map(|(child, _)| child.name().to_owned()).collect(),
-                    stat,
-                )
-            }
-            Read::Acl => {
-                let is_admin = caller.permit(&found()?.acl, Permissions::ADMIN).is_ok();
-                let node = if is_admin { found() } else { readable() }?;
-                Body::Acl(node.acl.iter().map(|grant| AclEntry::of(grant, !is_admin)).collect(), node.stat())
-            }
-            Read::Descendants => readable().map(|_| Body::Count(self.descendants(path)))?,
-            Read::Ephemerals => {
-                let prefix = if matches!(path.trim_ascii(), "" | "/") { "" } else { path };
-                let own = self.tree.ephemerals(caller.session).map(|own| own.as_str());
-                Body::Paths(own.filter(|own| own.starts_with(prefix)).map(str::to_owned).collect())
-            }
-        })
+            Read::Ephemerals => Ok(self.read_ephemerals(caller, path)),
+        }
     }
 
     /// Answers several reads, or none if their results weigh more than `limit`.
     pub(super) fn read_all(&self, caller: &Caller, reads: &[(Read, String)], limit: u64) -> Body {
+        let mut results = Vec::new();
         let mut weight = 0;
-        let results = reads.iter().map(|(read, path)| {
+
+        for (read, path) in reads {
             let body = self.read(caller, *read, path).unwrap_or_else(Body::from);
             weight += body.weight();
-            (weight <= limit).then_some(body)
-        });
-        results.collect::<Option<_>>().map_or_else(|| Error::MarshallingError.into(), Body::MultiRead)
+            if weight > limit {
+                return Error::MarshallingError.into();
+            }
+            results.push(body);
+        }
+
+        Body::MultiRead(results)
     }
 
-    fn descendants(&self, path: &str) -> u32 {
+    fn readable_node(&self, caller: &Caller, path: &str) -> Result<&lock::Node, Error> {
+        let node = self.tree.node(path).ok_or(Error::NoNode)?;
+        caller.permit(&node.acl, Permissions::READ)?;
+        Ok(node)
+    }
+
+    fn read_data(&self, caller: &Caller, path: &str) -> Result<Body, Error> {
+        let node = self.readable_node(caller, path)?;
+        let is_null = node.data.is_empty() && self.null_data.find(|other| other.order(path)).is_some();
+        let data = if is_null { None } else { Some(node.data.clone()) };
+        Ok(Body::Data(data, node.stat()))
+    }
+
+    fn read_children(&self, caller: &Caller, path: &str) -> Result<Body, Error> {
+        let node = self.readable_node(caller, path)?;
+        let names = self.tree.children(path).map(|(child, _)| child.name().to_owned()).collect();
+        Ok(Body::Children(names, node.stat()))
+    }
+
+    /// Needs the right to administer or to read the node. Only an administrator sees digests.
+    fn read_acl(&self, caller: &Caller, path: &str) -> Result<Body, Error> {
+        let node = self.tree.node(path).ok_or(Error::NoNode)?;
+        let is_admin = caller.permit(&node.acl, Permissions::ADMIN).is_ok();
+        if !is_admin {
+            caller.permit(&node.acl, Permissions::READ)?;
+        }
+
+        let entries = node.acl.iter().map(|grant| AclEntry::of(grant, !is_admin)).collect();
+        Ok(Body::Acl(entries, node.stat()))
+    }
+
+    /// Lists the caller's ephemeral nodes that begin with `prefix`. A blank prefix matches all.
+    fn read_ephemerals(&self, caller: &Caller, prefix: &str) -> Body {
+        let prefix = if matches!(prefix.trim_ascii(), "" | "/") { "" } else { prefix };
+        let paths = self.tree.ephemerals(caller.session).map(|path| path.as_str());
+        Body::Paths(paths.filter(|path| path.starts_with(prefix)).map(str::to_owned).collect())
+    }
+
+    fn count_descendants(&self, path: &str) -> u32 {
         let mut count = 0_u32;
-        let mut open = vec![path];
-        while let Some(parent) = open.pop() {
+        let mut unvisited = vec![path];
+
+        while let Some(parent) = unvisited.pop() {
             for (child, node) in self.tree.children(parent) {
                 count = count.saturating_add(1);
-                open.extend((node.children > 0).then(|| child.as_str()));
+                if node.children > 0 {
+                    unvisited.push(child.as_str());
+                }
             }
         }
+
         count
     }
 }

@@ -12,7 +12,10 @@ use quorate_machine::{Connection, Effects};
 
 /// The id of a session that no log knows. It lies above every zxid, and any node can verify it.
 fn local_session(password: &Password) -> SessionId {
-    SessionId(password.iter().take(7).fold(0x7f, |id, byte| id << 8 | u64::from(*byte)))
+    let mut id = [0; 8];
+    id[0] = 0x7f;
+    id[1..].copy_from_slice(&password[..7]);
+    SessionId(u64::from_be_bytes(id))
 }
 
 impl ClientRequest {
@@ -39,29 +42,30 @@ impl Node {
             && !self.is_behind()
     }
 
+    /// In read-only mode, makes the executed state survive a restart, and completes the held handshakes.
     pub(super) fn tick_read_only(&mut self, effects: &mut Effects<Node>) {
         if self.is_read_only() {
             self.replica.record_chosen(&mut self.from_log);
-            for on in self.connections_in(|phase| matches!(phase, Phase::Held(_))) {
-                self.open_read_only(on, effects);
+            for connection in self.connections_in(|phase| matches!(phase, Phase::Held(_))) {
+                self.open_read_only(connection, effects);
             }
         }
     }
 
     pub(super) fn close_read_only(&mut self, effects: &mut Effects<Node>) {
-        for on in self.connections_in(|phase| matches!(phase, Phase::ReadOnly(..))) {
-            self.close(on, effects);
+        for connection in self.connections_in(|phase| matches!(phase, Phase::ReadOnly(..))) {
+            self.close(connection, effects);
         }
     }
 
-    fn connections_in(&self, is_wanted: fn(&Phase) -> bool) -> std::vec::IntoIter<Connection> {
+    fn connections_in(&self, is_wanted: fn(&Phase) -> bool) -> Vec<Connection> {
         let wanted = self.frontend.clients.iter().filter(|(_, client)| is_wanted(&client.phase));
-        wanted.map(|(on, _)| *on).collect::<Vec<_>>().into_iter()
+        wanted.map(|(connection, _)| *connection).collect()
     }
 
     /// Completes a held handshake, unless the client's reads would go back. Only a quorum can say that an unknown session has expired.
-    fn open_read_only(&mut self, on: Connection, effects: &mut Effects<Node>) {
-        let Some(client) = self.frontend.clients.get_mut(&on) else { return };
+    fn open_read_only(&mut self, connection: Connection, effects: &mut Effects<Node>) {
+        let Some(client) = self.frontend.clients.get_mut(&connection) else { return };
         let Phase::Held(ConnectRequest { session, password, timeout_ms, seen, ip, read_only: true }) =
             client.phase
         else {
@@ -75,12 +79,16 @@ impl Node {
             return;
         }
 
-        let caller =
-            Caller { session, connection: 0, identities: ip.map(Identity::Ip).into_iter().collect() };
+        let identities = ip.map(Identity::Ip).into_iter().collect();
+        let caller = Caller { session, connection: 0, identities };
         let idle_ticks = self.config.expiry_ticks(timeout_ms);
         client.phase = Phase::ReadOnly(caller, idle_ticks);
-        self.frontend.leases.set(on, self.now + idle_ticks);
-        effects.send(on.client, Message::Connected(on, ConnectResponse::ReadOnly { session, timeout_ms }));
-        self.serve(on, effects);
+        self.frontend.leases.set(connection, self.now + idle_ticks);
+
+        effects.send(
+            connection.client,
+            Message::Connected(connection, ConnectResponse::ReadOnly { session, timeout_ms }),
+        );
+        self.serve(connection, effects);
     }
 }

@@ -22,7 +22,7 @@ pub struct Progress {
 impl Progress {
     /// Whether this shows that a configuration no longer needs the members of earlier ones.
     pub(super) fn establishes(&self, configuration: u64) -> bool {
-        (self.configuration, self.is_established) >= (configuration, true)
+        self.configuration > configuration || (self.configuration == configuration && self.is_established)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::access::{AclEntry, stored_acl};
 use super::durable::{Checkpoint, Write};
-use super::operation::RESERVED;
+use super::operation::CONFIG;
 use super::snapshot::Chunk;
 use super::state::State;
 use crate::lock::{self, Grant, Holder, Kind, Path, Tree, Zxid};
@@ -66,34 +66,41 @@ impl Seed {
     /// # Errors
     /// If the jump is out of range, or the nodes are no tree as of `last`.
     pub fn imported(all: Vec<(Path, lock::Node, bool)>, last: Zxid, jump: u64) -> Result<Seed, SeedError> {
-        let zxid = last.0.checked_add(jump).filter(|zxid| jump > 0 && *zxid <= MAX_ZXID);
-        let mut state = State::after_first_slot(Zxid(zxid.ok_or(SeedError::Jump)?));
+        let zxid = match last.0.checked_add(jump) {
+            Some(zxid) if jump > 0 && zxid <= MAX_ZXID => Zxid(zxid),
+            _ => return Err(SeedError::Jump),
+        };
+
+        let mut state = State::after_first_slot(zxid);
         let reserved = state.tree.nodes().map(|(path, node)| (path.clone(), node.clone(), false));
         let mut all: Vec<_> = all.into_iter().chain(reserved).collect();
 
         // Parents come before their children, and the initial nodes only fill gaps.
-        all.sort_by(|a, b| a.0.cmp(&b.0));
-        all.dedup_by(|a, b| a.0 == b.0);
+        all.sort_by(|(path, ..), (other, ..)| path.cmp(other));
+        all.dedup_by(|(path, ..), (other, ..)| path == other);
 
         let mut nodes = Pages::default();
-        let [_, config, _] = RESERVED;
         for (path, mut node, is_null) in all {
             if node.created.max(node.changed).max(node.children_changed) > last {
                 return Err(SeedError::Ahead(path));
             }
 
             let is_kept = !matches!(node.kind, Kind::Ephemeral(_));
-            let count = |parent: &mut lock::Node| match is_kept {
-                true => parent.children += 1,
-                false => parent.children_changed = state.zxid(),
+            let update_parent = |parent: &mut lock::Node| {
+                if is_kept {
+                    parent.children += 1;
+                } else {
+                    parent.children_changed = zxid;
+                }
             };
-            if path.as_str() != "/"
-                && nodes.update_at(|other: &Path| other.order(path.parent()), count).is_none()
-            {
-                return Err(SeedError::Orphan(path));
+            if path.as_str() != "/" {
+                let updated = nodes.update_at(|other: &Path| other.order(path.parent()), update_parent);
+                if updated.is_none() {
+                    return Err(SeedError::Orphan(path));
+                }
             }
 
-            if path.as_str() == config {
+            if path.as_str() == CONFIG {
                 node.data = Vec::new().into();
             } else if is_kept && is_null {
                 state.null_data.insert(path.clone(), ());
@@ -104,8 +111,10 @@ impl Seed {
             }
         }
 
-        let pages = (0..nodes.pages()).filter_map(|at| nodes.page(at)).map(lock::Chunk::Nodes);
-        let chunks: Vec<_> = std::iter::once(Tree::chunk(&state.tree, 0)).chain(pages).collect();
+        // Restoring the tree from chunks validates it, and builds its indexes.
+        let head = Tree::chunk(&state.tree, 0);
+        let pages = (0..nodes.pages()).filter_map(|index| nodes.page(index)).map(lock::Chunk::Nodes);
+        let chunks: Vec<_> = std::iter::once(head).chain(pages).collect();
         state.tree = Tree::restore(&chunks).ok_or(SeedError::Invalid)?;
         Ok(Seed(state))
     }
@@ -120,20 +129,29 @@ impl Seed {
     /// # Panics
     /// If `epoch` is 0.
     pub fn records(&self, epoch: u64) -> (Vec<Write>, Write) {
-        let upto = self.0.applied();
-        let of = self.0.chunks();
+        let state = self.state();
+        let upto = state.applied();
+        let count = state.chunks();
+
         let mut disk = paxos::Durable::blank(epoch);
-        let chunks = (0..of).map(|at| paxos::Write::Chunk { upto, at, of, chunk: self.0.chunk(at) });
-        let chunks = chunks.inspect(|chunk| disk.apply(chunk)).map(Write::Log).collect();
+        let mut chunks = Vec::new();
+        for index in 0..count {
+            let write = paxos::Write::Chunk { upto, at: index, of: count, chunk: state.chunk(index) };
+            disk.apply(&write);
+            chunks.push(Write::Log(write));
+        }
         disk.apply(&paxos::Write::Snapshot { upto, cut: upto });
-        (chunks, Write::Checkpoint(Box::new(Checkpoint::of(&disk, 0))))
+
+        let checkpoint = Write::Checkpoint(Box::new(Checkpoint::of(&disk, 0)));
+        (chunks, checkpoint)
     }
 }
 
 impl State {
     /// The state as chunks, which share its memory.
     pub fn to_snapshot(&self) -> Snapshot<Chunk> {
-        Snapshot { upto: self.applied(), chunks: (0..self.chunks()).map(|at| self.chunk(at)).collect() }
+        let chunks = (0..self.chunks()).map(|index| self.chunk(index)).collect();
+        Snapshot { upto: self.applied(), chunks }
     }
 
     /// The inverse of [`State::to_snapshot`]; `None` if the chunks are incomplete or contradict each other.
@@ -145,6 +163,7 @@ impl State {
 impl AclEntry {
     /// The entry as a node of the tree holds it; `None` unless it is valid in the scheme `world`, `digest` or `ip`.
     pub fn to_grant(&self) -> Option<Grant> {
-        stored_acl(std::slice::from_ref(self)).iter().find(|grant| grant.to != Holder::Caller).cloned()
+        let grants = stored_acl(std::slice::from_ref(self));
+        grants.iter().find(|grant| grant.to != Holder::Caller).cloned()
     }
 }

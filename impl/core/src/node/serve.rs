@@ -8,133 +8,151 @@ use super::client::{Body, ClientRequest};
 use super::entry::Command;
 use super::frontend::{Client, Phase, Step};
 use super::message::Message;
+use crate::lock;
 use quorate_machine::{Connection, Effects};
+
+impl Step {
+    /// Whether this request must be answered before a later one is begun.
+    fn blocks_later_requests(&self) -> bool {
+        match self {
+            Step::Write => false,
+            Step::Close | Step::Sync => true,
+            Step::Local(request) => matches!(
+                request,
+                ClientRequest::Authenticate(_) | ClientRequest::Refuse(_) | ClientRequest::Reconfig(_)
+            ),
+        }
+    }
+}
 
 impl Client {
     /// Whether the next held request may be begun.
     fn may_begin(&self) -> bool {
-        let must_finish_first = |step: &Step| {
-            matches!(
-                step,
-                Step::Close
-                    | Step::Sync
-                    | Step::Local(
-                        ClientRequest::Authenticate(_)
-                            | ClientRequest::Refuse(_)
-                            | ClientRequest::Reconfig(_)
-                    )
-            )
-        };
-        self.begun.back().is_none_or(|(_, step)| !must_finish_first(step))
+        let Some((_, newest)) = self.begun.back() else { return true };
+
+        // Its confirmation answers the oldest request, so a sync is begun only when it is the oldest.
+        let is_sync = matches!(self.held.front(), Some((_, ClientRequest::Sync)));
+        !is_sync && !newest.blocks_later_requests()
+    }
+
+    /// Takes the oldest unanswered request with its xid, if it can be answered from the local state.
+    fn take_local_request(&mut self) -> Option<(i32, ClientRequest)> {
+        if let Phase::ReadOnly(..) = self.phase {
+            let (xid, request) = self.held.pop_front()?;
+            return Some((xid, request.without_quorum()));
+        }
+
+        match self.begun.pop_front_if(|(_, step)| matches!(step, Step::Local(_))) {
+            Some((xid, Step::Local(request))) => Some((xid, request)),
+            _ => None,
+        }
     }
 }
 
 impl Node {
+    /// Handles a client's request: counts it as activity of the session, and queues it behind the earlier requests.
     pub(super) fn call(
         &mut self,
-        on: Connection,
+        connection: Connection,
         xid: i32,
         request: ClientRequest,
         effects: &mut Effects<Node>,
     ) {
-        let Some(client) = self.frontend.clients.get_mut(&on) else { return };
+        let Some(client) = self.frontend.clients.get_mut(&connection) else { return };
+
         if let Some(caller) = client.caller() {
             self.heartbeats.note_activity(caller.session);
             // A write may wait for an election, and the client must not take this node for dead meanwhile.
             if request == ClientRequest::Ping {
-                return self.reply(on, xid, Body::Done, effects);
+                self.reply(connection, xid, Body::Done, effects);
+                return;
             }
         }
 
         if let Phase::ReadOnly(_, idle_ticks) = client.phase {
-            self.frontend.leases.set(on, self.now + idle_ticks);
+            self.frontend.leases.set(connection, self.now + idle_ticks);
         }
+
         client.held.push_back((xid, request));
-        self.serve(on, effects);
+        self.serve(connection, effects);
     }
 
     /// Answers and begins as many requests as the order allows.
-    pub(super) fn serve(&mut self, on: Connection, effects: &mut Effects<Node>) {
-        while let Some(client) = self.frontend.clients.get_mut(&on) {
-            if let Phase::ReadOnly(..) = client.phase
-                && let Some((xid, request)) = client.held.pop_front()
-            {
-                self.serve_locally(on, xid, request.without_quorum(), effects);
-                continue;
-            }
-            let Phase::Open(caller) = &client.phase else { return };
-            if let Some((xid, Step::Local(request))) =
-                client.begun.pop_front_if(|(_, step)| matches!(step, Step::Local(_)))
-            {
-                self.serve_locally(on, xid, request, effects);
+    pub(super) fn serve(&mut self, connection: Connection, effects: &mut Effects<Node>) {
+        while let Some(client) = self.frontend.clients.get_mut(&connection) {
+            if let Some((xid, request)) = client.take_local_request() {
+                self.serve_locally(connection, xid, request, effects);
                 continue;
             }
 
-            let may_begin = client.may_begin();
-            let Some((xid, request)) = client.held.pop_front_if(|_| may_begin) else { return };
-            let (step, command) = match request {
+            let Phase::Open(caller) = &client.phase else { return };
+            if !client.may_begin() {
+                return;
+            }
+            let Some((xid, request)) = client.held.pop_front() else { return };
+
+            let step = match request {
                 ClientRequest::Write(operation) => {
-                    (Step::Write, Some(Command::Write { caller: caller.clone(), operation }))
+                    self.proposer.propose(connection, Command::Write { caller: caller.clone(), operation });
+                    Step::Write
                 }
                 ClientRequest::Multi(operations) => {
-                    (Step::Write, Some(Command::Multi { caller: caller.clone(), operations }))
+                    self.proposer.propose(connection, Command::Multi { caller: caller.clone(), operations });
+                    Step::Write
                 }
-                ClientRequest::Close => (
-                    Step::Close,
-                    Some(Command::Close { session: caller.session, connection: caller.connection }),
-                ),
-                // Its confirmation answers the oldest request, so a sync is begun only when it is the oldest.
-                ClientRequest::Sync if !client.begun.is_empty() => {
-                    return client.held.push_front((xid, request));
+                ClientRequest::Close => {
+                    let close = Command::Close { session: caller.session, connection: caller.connection };
+                    self.proposer.propose(connection, close);
+                    Step::Close
                 }
                 ClientRequest::Sync => {
-                    self.heartbeats.begin_sync(on);
-                    (Step::Sync, None)
+                    self.heartbeats.begin_sync(connection);
+                    Step::Sync
                 }
-                local => (Step::Local(local), None),
+                local => Step::Local(local),
             };
-
             client.begun.push_back((xid, step));
-            if let Some(command) = command {
-                self.proposer.propose(on, command);
-            }
         }
     }
 
     /// Answers the oldest request, which has waited for the log or for a sync, and serves those behind it.
-    pub(super) fn reply_and_serve(&mut self, on: Connection, body: Body, effects: &mut Effects<Node>) {
-        self.reply_to_first(on, body, effects);
-        self.serve(on, effects);
+    pub(super) fn reply_and_serve(
+        &mut self,
+        connection: Connection,
+        body: Body,
+        effects: &mut Effects<Node>,
+    ) {
+        self.reply_to_first(connection, body, effects);
+        self.serve(connection, effects);
     }
 
-    pub(super) fn reply_to_first(&mut self, on: Connection, body: Body, effects: &mut Effects<Node>) {
-        let Some(client) = self.frontend.clients.get_mut(&on) else { return };
+    pub(super) fn reply_to_first(&mut self, connection: Connection, body: Body, effects: &mut Effects<Node>) {
+        let Some(client) = self.frontend.clients.get_mut(&connection) else { return };
         let Some((xid, _)) = client.begun.pop_front() else { return };
-        self.reply(on, xid, body, effects);
+        self.reply(connection, xid, body, effects);
     }
 
-    fn reply(&self, on: Connection, xid: i32, body: Body, effects: &mut Effects<Node>) {
-        effects.send(on.client, Message::Reply { on, xid, zxid: self.state.zxid(), body });
+    fn reply(&self, connection: Connection, xid: i32, body: Body, effects: &mut Effects<Node>) {
+        effects
+            .send(connection.client, Message::Reply { on: connection, xid, zxid: self.state.zxid(), body });
     }
 
+    /// Serves a request that needs no log entry of its own. All earlier requests of the connection are answered.
     fn serve_locally(
         &mut self,
-        on: Connection,
+        connection: Connection,
         xid: i32,
         request: ClientRequest,
         effects: &mut Effects<Node>,
     ) {
-        let Some(Client { phase: Phase::Open(caller) | Phase::ReadOnly(caller, _), .. }) =
-            self.frontend.clients.get_mut(&on)
-        else {
-            return;
-        };
+        let Some(client) = self.frontend.clients.get_mut(&connection) else { return };
+        let (Phase::Open(caller) | Phase::ReadOnly(caller, _)) = &mut client.phase else { return };
 
         let body = match request {
             ClientRequest::Read { read, path, watch } => {
                 let result = self.state.read(caller, read, &path);
                 if watch {
-                    self.watch_read(on, read, &path, result)
+                    self.watch_read(connection, read, &path, result)
                 } else {
                     result.unwrap_or_else(Body::from)
                 }
@@ -142,30 +160,31 @@ impl Node {
             ClientRequest::MultiRead(reads) => {
                 self.state.read_all(caller, &reads, self.config.multi_read_bytes)
             }
-            ClientRequest::Authenticate(identity) => {
-                caller.authenticate(identity).map_or_else(Body::from, |()| Body::Done)
-            }
+            ClientRequest::Authenticate(identity) => done_or_refused(caller.authenticate(identity)),
             ClientRequest::WhoAmI => Body::Identities(caller.identities.to_vec()),
             ClientRequest::AddWatch(path, interest) => {
-                self.add_watch(on, &path, interest).map_or_else(Body::from, |()| Body::Done)
+                done_or_refused(self.add_watch(connection, &path, interest))
             }
-            ClientRequest::SetWatches(seen, watches) => self.set_watches(on, seen, &watches, effects),
-            ClientRequest::CheckWatches(path, kind) => self.find_watches(on, &path, kind, false),
-            ClientRequest::RemoveWatches(path, kind) => self.find_watches(on, &path, kind, true),
+            ClientRequest::SetWatches(seen, watches) => self.set_watches(connection, seen, &watches, effects),
+            ClientRequest::CheckWatches(path, kind) => self.check_watches(connection, &path, kind),
+            ClientRequest::RemoveWatches(path, kind) => self.remove_watches(connection, &path, kind),
             ClientRequest::Refuse(error) => Body::Refused(error),
             ClientRequest::Ping => Body::Done,
             ClientRequest::Reconfig(edits) => {
                 let caller = caller.clone();
-                let Err(error) = self.reconfig(on, &caller, edits, effects) else {
-                    self.frontend.clients.entry(on).and_modify(|it| it.begun.push_front((xid, Step::Sync)));
-                    return;
-                };
-                Body::Refused(error)
+                match self.reconfig(connection, &caller, edits, effects) {
+                    Ok(()) => {
+                        self.await_reconfig(connection, xid);
+                        return;
+                    }
+                    Err(error) => Body::Refused(error),
+                }
             }
             // Only a read-only connection closes without the log.
             ClientRequest::Close => {
-                self.reply(on, xid, Body::Done, effects);
-                return self.close(on, effects);
+                self.reply(connection, xid, Body::Done, effects);
+                self.close(connection, effects);
+                return;
             }
             ClientRequest::Write(_) | ClientRequest::Multi(_) | ClientRequest::Sync => {
                 unreachable!("`serve` begins these as other steps")
@@ -173,9 +192,23 @@ impl Node {
         };
 
         let is_fatal = matches!(body, Body::Refused(error) if error.is_fatal());
-        self.reply(on, xid, body, effects);
+        self.reply(connection, xid, body, effects);
         if is_fatal {
-            self.close(on, effects);
+            self.close(connection, effects);
         }
+    }
+
+    /// Puts a request back at the head of the queue, where it waits for its membership change like a sync.
+    fn await_reconfig(&mut self, connection: Connection, xid: i32) {
+        if let Some(client) = self.frontend.clients.get_mut(&connection) {
+            client.begun.push_front((xid, Step::Sync));
+        }
+    }
+}
+
+fn done_or_refused(result: Result<(), lock::Error>) -> Body {
+    match result {
+        Ok(()) => Body::Done,
+        Err(error) => error.into(),
     }
 }

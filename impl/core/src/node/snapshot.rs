@@ -38,40 +38,53 @@ impl Chunk {
 }
 
 impl State {
+    /// The number of chunks. Their order is: the head, the tree, the paths with null data, the catalog, the membership.
     pub(super) fn chunks(&self) -> u32 {
         self.chunks_before_membership() + u32::from(self.membership.is_some())
     }
 
     /// An unused catalog has no chunks, so that releases without a catalog can read the snapshot.
     fn chunks_before_membership(&self) -> u32 {
-        self.chunks_before_catalog() + if self.catalog.is_used() { Catalog::chunks(&self.catalog) } else { 0 }
+        let catalog_chunks = if self.catalog.is_used() { Catalog::chunks(&self.catalog) } else { 0 };
+        self.chunks_before_catalog() + catalog_chunks
     }
 
     fn chunks_before_catalog(&self) -> u32 {
-        1 + Tree::chunks(&self.tree) + self.null_data.pages() as u32
+        self.chunks_before_null_data() + self.null_data.pages() as u32
+    }
+
+    fn chunks_before_null_data(&self) -> u32 {
+        1 + Tree::chunks(&self.tree)
     }
 
     /// The chunk at this index, which is below [`State::chunks`].
-    pub(super) fn chunk(&self, at: u32) -> Chunk {
-        if let Some(membership) = self.membership.as_ref().filter(|_| at == self.chunks_before_membership()) {
-            return Chunk(ChunkKind::Membership(Arc::clone(membership)));
-        }
-        if let Some(at) = at.checked_sub(self.chunks_before_catalog()) {
-            return Chunk(ChunkKind::Catalog(Catalog::chunk(&self.catalog, at)));
-        }
-        let Some(at) = at.checked_sub(1) else { return Chunk(ChunkKind::Head(Arc::new(self.head.clone()))) };
+    pub(super) fn chunk(&self, index: u32) -> Chunk {
+        let null_data_start = self.chunks_before_null_data();
+        let catalog_start = self.chunks_before_catalog();
 
-        let page = at.checked_sub(Tree::chunks(&self.tree)).and_then(|at| self.null_data.page(at as usize));
-        Chunk(page.map_or_else(|| ChunkKind::Tree(Tree::chunk(&self.tree, at)), ChunkKind::NullData))
+        let kind = if index == 0 {
+            ChunkKind::Head(Arc::new(self.head.clone()))
+        } else if index < null_data_start {
+            ChunkKind::Tree(Tree::chunk(&self.tree, index - 1))
+        } else if let Some(page) = self.null_data.page((index - null_data_start) as usize) {
+            ChunkKind::NullData(page)
+        } else if let Some(membership) = &self.membership
+            && index == self.chunks_before_membership()
+        {
+            ChunkKind::Membership(Arc::clone(membership))
+        } else {
+            ChunkKind::Catalog(Catalog::chunk(&self.catalog, index - catalog_start))
+        };
+        Chunk(kind)
     }
 
     /// The state of a snapshot; `None` if its chunks are incomplete or contradict each other.
     pub(super) fn restore(snapshot: &Snapshot<Chunk>) -> Option<State> {
         let (Chunk(ChunkKind::Head(head)), rest) = snapshot.chunks.split_first()? else { return None };
+
         let mut tree = Vec::new();
         let mut null_data = Vec::new();
         let mut catalog = Vec::new();
-
         for Chunk(chunk) in rest {
             match chunk {
                 ChunkKind::Head(_) => return None,
@@ -89,7 +102,9 @@ impl State {
             catalog: if catalog.is_empty() { Catalog::default() } else { Catalog::restore(&catalog)? },
             membership: Chunk::membership(&snapshot.chunks).cloned(),
         };
+
         let configuration = state.membership.as_ref().map_or(0, |membership| membership.number);
-        (state.applied() == snapshot.upto && state.configuration() == configuration).then_some(state)
+        let is_consistent = state.applied() == snapshot.upto && state.configuration() == configuration;
+        is_consistent.then_some(state)
     }
 }

@@ -8,12 +8,14 @@ use super::membership::Membership;
 use super::operation::{CONFIG, Operation, RESERVED};
 use crate::balance::catalog::{self, Catalog};
 use crate::lock::{
-    self, Change, Grant, Holder, Moment, Noted, Outcome, Output, Path, Permissions, SessionId, Tree, Zxid,
+    self, Change, Grant, Holder, Moment, Noted, Outcome, Output, Password, Path, Permissions, SessionId,
+    Tree, Zxid,
 };
 use crate::pages::Pages;
 use crate::paxos::{Ballot, Slot, Value};
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -76,7 +78,6 @@ impl Default for State {
         let read_only = vec![Grant { to: Holder::Anyone, permissions: Permissions::READ }];
         let [zookeeper, config, quota] = RESERVED;
         tree.preinstall(zookeeper, Grant::open(), 0);
-
         // This version of the access list is what ZooKeeper shows.
         tree.preinstall(config, read_only.into(), -1);
         tree.preinstall(quota, Grant::open(), 0);
@@ -135,10 +136,16 @@ impl State {
 
     /// The newest leader of this configuration whose first entry is executed.
     pub fn leader(&self) -> Option<NodeId> {
-        let replica = (self.head.ballot != Ballot::ZERO).then_some(self.head.ballot.node)?;
-        self.membership
-            .as_ref()
-            .map_or(Some(replica), |it| Some(it.members.get(usize::from(replica.0))?.node))
+        if self.head.ballot == Ballot::ZERO {
+            return None;
+        }
+
+        // A ballot names a replica, whose id is its index among the members.
+        let replica = self.head.ballot.node;
+        match &self.membership {
+            Some(membership) => membership.members.get(usize::from(replica.0)).map(|member| member.node),
+            None => Some(replica),
+        }
     }
 
     /// The approximate size of the state, in bytes.
@@ -158,6 +165,7 @@ impl State {
         changes.into_iter().map(|(change, _)| change).collect()
     }
 
+    /// The sessions that have ended, but still have ephemeral nodes.
     pub(super) fn ending(&self) -> impl Iterator<Item = SessionId> {
         self.head.ending.iter().copied()
     }
@@ -165,13 +173,19 @@ impl State {
     /// The sequence number of the only command of this proposer that would execute now.
     pub(super) fn next_sequence(&self, id: ProposerId) -> Option<u64> {
         let (start, next) = self.head.proposers.get(&(id.node, id.disk)).copied().unwrap_or_default();
-        if id.start == start { Some(next) } else { (id.start > start).then_some(0) }
+        match id.start.cmp(&start) {
+            // The node has restarted since, and has proposed again.
+            Ordering::Less => None,
+            Ordering::Equal => Some(next),
+            Ordering::Greater => Some(0),
+        }
     }
 
     /// Executes the value of the next slot. `changes` must be empty.
     pub(super) fn execute(&mut self, value: &Value<Entry>, changes: &mut Vec<Noted>) -> Applied {
         self.head.applied = self.head.applied.after(1);
         let Value::Command(Entry(entry)) = value else { return Applied::Nothing };
+
         match entry {
             EntryKind::Client { proposal, at_ms } => self.execute_in_order(proposal, *at_ms, changes),
             EntryKind::Lead { ballot, limits } if *ballot > self.head.ballot => {
@@ -181,92 +195,115 @@ impl State {
                 Applied::Led(*ballot)
             }
             EntryKind::Expire { ballot, session, connection }
-                if *ballot == self.head.ballot && self.admit(*session, *connection).is_ok() =>
+                if *ballot == self.head.ballot && self.check_connection(*session, *connection).is_ok() =>
             {
-                self.end(*session, true, changes)
+                self.end_session(*session, true, changes)
             }
             EntryKind::Sweep { session } if self.head.ending.contains(session) => {
-                self.end(*session, false, changes)
+                self.end_session(*session, false, changes)
             }
             EntryKind::Reap { path, at_ms } => {
                 self.tree.reap(Moment { zxid: self.zxid(), ms: *at_ms }, path, changes);
                 self.forget_deleted(changes);
                 Applied::Nothing
             }
+            // Later events have made the entry obsolete.
             EntryKind::Lead { .. } | EntryKind::Expire { .. } | EntryKind::Sweep { .. } => Applied::Nothing,
         }
     }
 
+    /// Executes a proposal if it is the next one of its proposer. A duplicate, or one behind a gap, has no effect.
     fn execute_in_order(&mut self, proposal: &Proposal, at_ms: u64, changes: &mut Vec<Noted>) -> Applied {
         let Proposal { proposer, sequence, command } = proposal;
         if self.next_sequence(*proposer) != Some(*sequence) {
             return Applied::Nothing;
         }
 
-        self.head
-            .proposers
-            .insert((proposer.node, proposer.disk), (proposer.start, sequence.saturating_add(1)));
+        let next_sequence = sequence.saturating_add(1);
+        self.head.proposers.insert((proposer.node, proposer.disk), (proposer.start, next_sequence));
+
         let now = Moment { zxid: self.zxid(), ms: at_ms };
-        self.perform(command, now, changes).unwrap_or_else(|error| Applied::Answered(error.into()))
+        self.execute_command(command, now, changes).unwrap_or_else(|error| Applied::Answered(error.into()))
     }
 
-    fn perform(
+    fn execute_command(
         &mut self,
         command: &Command,
         now: Moment,
         changes: &mut Vec<Noted>,
     ) -> Result<Applied, lock::Error> {
-        Ok(match command {
-            Command::Open { timeout_ms, password } => {
-                match self.tree.open(now.zxid, *timeout_ms, *password) {
-                    Output::Opened(session) => {
-                        Applied::Attached { session, connection: 0, timeout_ms: *timeout_ms }
-                    }
-                    _ => return Err(lock::Error::QuotaExceeded),
-                }
-            }
+        match command {
+            Command::Open { timeout_ms, password } => self.open_session(now.zxid, password, *timeout_ms),
             Command::Attach { session, password, timeout_ms } => {
-                self.session(*session).ok_or(lock::Error::SessionExpired)?;
-                let Output::Attached { connection, .. } = self.tree.attach(*session, password) else {
-                    return Err(lock::Error::SessionExpired);
-                };
-                self.tree.set_timeout(*session, *timeout_ms);
-                Applied::Attached { session: *session, connection, timeout_ms: *timeout_ms }
+                self.resume_session(*session, password, *timeout_ms)
             }
             Command::Close { session, connection } => {
-                self.admit(*session, *connection)?;
-                self.end(*session, false, changes)
+                self.check_connection(*session, *connection)?;
+                Ok(self.end_session(*session, false, changes))
             }
             Command::Write { caller, operation } => {
-                self.admit(caller.session, caller.connection)?;
+                self.check_connection(caller.session, caller.connection)?;
                 let outcome = self.tree.perform(now, caller, &operation.inner, changes)?;
-                self.note_null(operation, &outcome);
-                Applied::Answered(Body::Written(outcome))
+                self.update_null_data(operation, &outcome);
+                Ok(Applied::Answered(Body::Written(outcome)))
             }
             Command::Multi { caller, operations } => {
-                self.admit(caller.session, caller.connection)?;
-                Applied::Answered(self.multi(now, caller, operations, changes))
+                self.check_connection(caller.session, caller.connection)?;
+                Ok(Applied::Answered(self.execute_multi(now, caller, operations, changes)))
             }
             Command::Catalog(transaction) => {
-                let mut changes = Vec::new();
-                Applied::Catalog(self.catalog.execute(now.zxid.0, transaction, &mut changes), changes)
+                let mut catalog_changes = Vec::new();
+                let outcome = self.catalog.execute(now.zxid.0, transaction, &mut catalog_changes);
+                Ok(Applied::Catalog(outcome, catalog_changes))
             }
-            Command::Stop(next)
-                if next.number.checked_sub(1) == Some(self.head.configuration) && next.is_valid() =>
-            {
-                self.reconfigure(Membership { version: now.zxid, ..Membership::clone(next) }, now, changes)
-            }
-            Command::Stop(_) => Applied::Nothing,
-        })
+            Command::Stop(next) => Ok(self.reconfigure(next, now, changes)),
+        }
+    }
+
+    fn open_session(
+        &mut self,
+        zxid: Zxid,
+        password: &Password,
+        timeout_ms: u32,
+    ) -> Result<Applied, lock::Error> {
+        match self.tree.open(zxid, timeout_ms, *password) {
+            Output::Opened(session) => Ok(Applied::Attached { session, connection: 0, timeout_ms }),
+            _ => Err(lock::Error::QuotaExceeded),
+        }
+    }
+
+    /// Moves a session to a new connection. A wrong password is reported as an expired session.
+    fn resume_session(
+        &mut self,
+        session: SessionId,
+        password: &Password,
+        timeout_ms: u32,
+    ) -> Result<Applied, lock::Error> {
+        if self.session(session).is_none() {
+            return Err(lock::Error::SessionExpired);
+        }
+        let Output::Attached { connection, .. } = self.tree.attach(session, password) else {
+            return Err(lock::Error::SessionExpired);
+        };
+
+        self.tree.set_timeout(session, timeout_ms);
+        Ok(Applied::Attached { session, connection, timeout_ms })
     }
 
     /// Executes a stop entry: shows the new members in the tree, and takes the removed ones out of the catalog.
-    fn reconfigure(&mut self, next: Membership, now: Moment, changes: &mut Vec<Noted>) -> Applied {
+    fn reconfigure(&mut self, proposed: &Membership, now: Moment, changes: &mut Vec<Noted>) -> Applied {
+        let is_successor = proposed.number.checked_sub(1) == Some(self.head.configuration);
+        if !is_successor || !proposed.is_valid() {
+            return Applied::Nothing;
+        }
+
+        let next = Membership { version: now.zxid, ..proposed.clone() };
         self.head.configuration = next.number;
         self.head.ballot = Ballot::ZERO;
+
         let operation = Operation::set(CONFIG.to_owned(), Some(next.text().into_bytes().into()), None);
         if let Ok(outcome) = self.tree.perform(now, &Caller::server(), &operation.inner, changes) {
-            self.note_null(&operation, &outcome);
+            self.update_null_data(&operation, &outcome);
         }
 
         let mut departures = Vec::new();
@@ -279,12 +316,12 @@ impl State {
     }
 
     /// Fails unless the session is open, and this is its newest connection.
-    fn admit(&self, session: SessionId, connection: u32) -> Result<(), lock::Error> {
+    fn check_connection(&self, session: SessionId, connection: u32) -> Result<(), lock::Error> {
         let session = self.session(session).ok_or(lock::Error::SessionExpired)?;
         if session.connection == connection { Ok(()) } else { Err(lock::Error::SessionMoved) }
     }
 
-    fn multi(
+    fn execute_multi(
         &mut self,
         now: Moment,
         caller: &Caller,
@@ -294,24 +331,24 @@ impl State {
         match self.tree.perform_all(now, caller, operations.iter().map(Operation::on_tree), changes) {
             Ok(outcomes) => {
                 for (operation, outcome) in operations.iter().zip(&outcomes) {
-                    self.note_null(operation, outcome);
+                    self.update_null_data(operation, outcome);
                 }
                 Body::Multi(outcomes)
             }
-            Err((at, error)) => Body::MultiFailed(at, error.into()),
+            Err((index, error)) => Body::MultiFailed(index, error.into()),
         }
     }
 
     /// Ends a session, and removes as many of its ephemeral nodes as one entry may.
-    fn end(&mut self, session: SessionId, has_expired: bool, changes: &mut Vec<Noted>) -> Applied {
+    fn end_session(&mut self, session: SessionId, has_expired: bool, changes: &mut Vec<Noted>) -> Applied {
         let zxid = self.zxid();
         let limit = self.head.sweep.max(1) as usize;
         let paths: Vec<Path> = self.tree.ephemerals(session).take(limit).cloned().collect();
-        for path in paths.iter() {
+        for path in &paths {
             self.tree.remove(zxid, path.as_str(), changes);
         }
-
         self.forget_deleted(changes);
+
         let is_gone = self.tree.ephemerals(session).next().is_none();
         if is_gone {
             self.tree.end(zxid, session, changes);
@@ -323,7 +360,7 @@ impl State {
     }
 
     /// Records whether a successful operation left its node with null data.
-    fn note_null(&mut self, operation: &Operation, outcome: &Outcome) {
+    fn update_null_data(&mut self, operation: &Operation, outcome: &Outcome) {
         let path = match (&operation.inner, outcome) {
             (_, Outcome::Created { path, .. })
             | (lock::Operation::Set { path, .. } | lock::Operation::Delete { path, .. }, _) => path,
@@ -337,6 +374,7 @@ impl State {
         }
     }
 
+    /// Removes deleted nodes from the set of those with null data.
     fn forget_deleted(&mut self, changes: &[Noted]) {
         for (change, _) in changes {
             if let Change::Deleted(path) = change {

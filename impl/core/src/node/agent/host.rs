@@ -8,9 +8,13 @@ use crate::node::proposer::Proposer;
 use crate::node::{Config, Message, Node};
 use quorate_machine::{Connection, Effects};
 
-/// The number of the connection on which an agent proposes its join. Its other proposals have the number 0.
+/// The number of the connection on which an agent proposes its join.
 pub(super) const JOIN: u32 = 1;
 
+/// The number of the connection for an agent's other proposals, whose outcomes it ignores.
+pub(super) const UNANSWERED: u32 = 0;
+
+/// The parts of a node that its agent borrows for one step.
 pub(in crate::node) struct Host<'h> {
     pub(super) config: &'h Config,
     pub(super) catalog: &'h Catalog,
@@ -26,14 +30,14 @@ pub(in crate::node) struct Host<'h> {
 }
 
 impl Host<'_> {
-    pub(super) fn reply(&mut self, on: Connection, reply: CatalogReply) {
-        self.effects.send(on.client, Message::CatalogReply(on, reply));
+    pub(super) fn reply(&mut self, connection: Connection, reply: CatalogReply) {
+        self.effects.send(connection.client, Message::CatalogReply(connection, reply));
     }
 
     /// Proposes a transaction of the agent itself.
     pub(super) fn propose(&mut self, number: u32, operations: Vec<Operation>) {
-        let on = Connection { client: self.proposer.id.node, number };
-        self.proposer.propose(on, Command::Catalog(operations.into()));
+        let connection = Connection { client: self.proposer.id.node, number };
+        self.proposer.propose(connection, Command::Catalog(operations.into()));
     }
 
     /// The number of ticks in a duration, rounded up.

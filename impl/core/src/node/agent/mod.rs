@@ -53,9 +53,10 @@ pub(super) struct Agent {
 }
 
 impl Node {
+    /// Starts the agent, or passes a client's request to it.
     pub(super) fn call_agent(
         &mut self,
-        on: Connection,
+        connection: Connection,
         request: CatalogRequest,
         effects: &mut Effects<Node>,
     ) {
@@ -64,7 +65,7 @@ impl Node {
                 self.agent = Some(Box::new(Agent::new(member)));
                 self.with_agent(effects, Agent::reload);
             }
-            request => self.with_agent(effects, |agent, host| agent.call(on, request, host)),
+            request => self.with_agent(effects, |agent, host| agent.call(connection, request, host)),
         }
     }
 
@@ -74,15 +75,20 @@ impl Node {
         effects: &mut Effects<Node>,
         step: impl FnOnce(&mut Agent, &mut Host),
     ) {
-        let leads = self.in_office().is_some();
+        let leads = self.active_term().is_some();
         let Node { agent: Some(agent), config, state, proposer, heartbeats, .. } = self else { return };
-        let catalog = state.catalog();
-        let index = state.zxid().0;
-        let is_reconfigured = state.configuration() > 0;
-        step(
-            agent,
-            &mut Host { config, catalog, index, leads, is_reconfigured, proposer, heartbeats, effects },
-        );
+
+        let mut host = Host {
+            config,
+            catalog: state.catalog(),
+            index: state.zxid().0,
+            leads,
+            is_reconfigured: state.configuration() > 0,
+            proposer,
+            heartbeats,
+            effects,
+        };
+        step(agent, &mut host);
     }
 }
 
@@ -106,11 +112,13 @@ impl Agent {
 
     /// Adapts to a catalog whose changes are unknown: at the start, and after a snapshot.
     pub(super) fn reload(&mut self, host: &mut Host) {
-        self.must_join |= !self.is_listed_as_alive(host);
+        self.rejoin_unless_alive(host);
+
         self.timers = Deadlines::default();
         for countdown in host.catalog.countdowns() {
             self.schedule(&countdown.timer, host);
         }
+
         self.reload_monitors(host);
         self.watches.wake_changed(host);
     }
@@ -121,9 +129,9 @@ impl Agent {
             match change {
                 Change::Topic(topic) => self.watches.wake(topic, host),
                 Change::Timer(timer) => self.schedule(timer, host),
-                Change::Check(node, id) if self.is_own(node) => {
-                    self.must_join |= !self.is_listed_as_alive(host);
-                    self.monitor(id, host);
+                Change::Check(node, id) if self.is_own_node(node) => {
+                    self.rejoin_unless_alive(host);
+                    self.update_monitor(id, host);
                 }
                 Change::Check(..) => {}
             }
@@ -131,15 +139,20 @@ impl Agent {
     }
 
     /// A command of this node was executed. Its outcome is unknown if a snapshot contained it.
-    pub(super) fn conclude(&mut self, on: Connection, outcome: Option<Outcome>, host: &mut Host) {
-        if self.proposed.remove(&on) {
-            host.reply(on, outcome.map_or(CatalogReply::Interrupted, CatalogReply::Executed));
-        } else if (on.client, on.number) == (host.proposer.id.node, JOIN) {
+    pub(super) fn report_outcome(
+        &mut self,
+        connection: Connection,
+        outcome: Option<Outcome>,
+        host: &mut Host,
+    ) {
+        if self.proposed.remove(&connection) {
+            host.reply(connection, outcome.map_or(CatalogReply::Interrupted, CatalogReply::Executed));
+        } else if connection.client == host.proposer.id.node && connection.number == JOIN {
             self.is_joining = false;
         }
     }
 
-    /// Does what has become possible, at the end of each input.
+    /// Joins the catalog if that is due, or else begins the held requests. Runs at the end of each input.
     pub(super) fn advance(&mut self, host: &mut Host) {
         self.follow_role(host);
         if !host.heartbeats.is_ready() || self.is_joining {
@@ -147,51 +160,65 @@ impl Agent {
         }
 
         if !self.must_join {
-            return std::mem::take(&mut self.held)
-                .into_iter()
-                .for_each(|(on, request)| self.begin(on, request, host));
-        }
-
-        if host.catalog.is_used() || (!self.held.is_empty() && self.unsupported(host).is_none()) {
+            for (connection, request) in std::mem::take(&mut self.held) {
+                self.begin(connection, request, host);
+            }
+        } else if self.may_join(host) {
             self.must_join = false;
             self.is_joining = true;
             host.propose(JOIN, vec![Operation::Join(host.proposer.id.node, Arc::clone(&self.member))]);
         }
     }
 
+    /// The first join puts the catalog in use, so it waits for a request, and until every member can read it.
+    fn may_join(&self, host: &Host) -> bool {
+        host.catalog.is_used() || (!self.held.is_empty() && self.unsupported_member(host).is_none())
+    }
+
     pub(super) fn tick(&mut self, host: &mut Host) {
         if !host.heartbeats.is_ready() {
-            return self.watches.interrupt(host);
+            self.watches.interrupt(host);
+            return;
         }
 
         self.clock += 1;
         self.propose_elapsed(host);
         self.run_monitors(host);
-        if let Some(member) = self.unsupported(host).filter(|_| !host.catalog.is_used()) {
-            for on in std::mem::take(&mut self.held).into_keys() {
-                host.reply(on, CatalogReply::Unsupported(member));
+
+        if !host.catalog.is_used()
+            && let Some(member) = self.unsupported_member(host)
+        {
+            for connection in std::mem::take(&mut self.held).into_keys() {
+                host.reply(connection, CatalogReply::Unsupported(member));
             }
         }
     }
 
     /// A member that may be unable to read the catalog's entries. An observer that has never connected does not count: no quorum needs it.
-    fn unsupported(&self, host: &Host) -> Option<NodeId> {
+    fn unsupported_member(&self, host: &Host) -> Option<NodeId> {
         if host.is_reconfigured {
             return None;
         }
+
         let log = &host.config.log;
-        let mut peers =
-            (0..log.replicas + log.observers).map(NodeId).filter(|peer| *peer != host.proposer.id.node);
-        peers.find(|peer| !self.support.get(peer).copied().unwrap_or(peer.0 >= log.replicas))
+        let is_supported = |peer: NodeId| match self.support.get(&peer) {
+            Some(is_supported) => *is_supported,
+            None => !log.members().votes(peer),
+        };
+
+        let mut members = (0..log.replicas + log.observers).map(NodeId);
+        members.find(|member| *member != host.proposer.id.node && !is_supported(*member))
     }
 
-    fn is_own(&self, node: &str) -> bool {
+    fn is_own_node(&self, node: &str) -> bool {
         self.member.node.name.eq_ignore_ascii_case(node)
     }
 
-    fn is_listed_as_alive(&self, host: &Host) -> bool {
-        host.catalog
-            .check(&self.member.node.name, SERVER_CHECK)
-            .is_some_and(|check| check.status == Status::Passing)
+    /// Schedules a join unless the catalog lists this server as alive.
+    fn rejoin_unless_alive(&mut self, host: &Host) {
+        let check = host.catalog.check(&self.member.node.name, SERVER_CHECK);
+        if check.is_none_or(|check| check.status != Status::Passing) {
+            self.must_join = true;
+        }
     }
 }

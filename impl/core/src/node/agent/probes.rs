@@ -1,7 +1,7 @@
 //! Runs the HTTP, TCP and gRPC checks of this node. A [`Health`] machine for each decides its status, and only changes reach the log.
 
 use super::Agent;
-use super::host::Host;
+use super::host::{Host, UNANSWERED};
 use super::message::Probe;
 use crate::balance::catalog::{Check, Definition, Name, Operation, Query, Status};
 use crate::balance::health::{self, Health, HealthRequest, INSTANCE, Incarnation, ProbeMessage, Timer};
@@ -35,36 +35,40 @@ struct Monitor {
     reported: Option<(Status, u64)>,
 }
 
-fn settings(definition: &Definition) -> health::Config {
-    let short = |ms: u64| u32::try_from(ms).unwrap_or(u32::MAX);
+fn health_config(definition: &Definition) -> health::Config {
+    let saturate = |ms: u64| u32::try_from(ms).unwrap_or(u32::MAX);
     health::Config {
         failures: definition.failures,
         warnings: if definition.warnings == 0 { definition.failures } else { definition.warnings },
         successes: definition.successes,
         falls: definition.flaps,
-        interval_ms: short(definition.interval_ms),
-        calm_ms: short(definition.damping_ms),
+        interval_ms: saturate(definition.interval_ms),
+        calm_ms: saturate(definition.damping_ms),
         ..health::Config::default()
     }
 }
 
 impl Agent {
+    /// Updates the monitor of every check that is in the catalog for this node, or is running.
     pub(super) fn reload_monitors(&mut self, host: &mut Host) {
         let listed = host.catalog.query(&Query::NodeChecks(self.member.node.name.clone())).checks;
-        let ids = listed.iter().map(|(_, check)| &check.id).chain(self.monitors.running.keys());
-        for id in ids.cloned().collect::<Vec<_>>().iter() {
-            self.monitor(id, host);
+        let mut ids: Vec<Name> = listed.iter().map(|(_, check)| check.id.clone()).collect();
+        ids.extend(self.monitors.running.keys().cloned());
+
+        for id in &ids {
+            self.update_monitor(id, host);
         }
     }
 
     /// Starts, restarts or stops the probes of a check, as the catalog demands.
-    pub(super) fn monitor(&mut self, id: &str, host: &mut Host) {
+    pub(super) fn update_monitor(&mut self, id: &str, host: &mut Host) {
         let id = id.to_ascii_lowercase_smolstr();
         let check = host.catalog.check(&self.member.node.name, &id);
         let check = check.filter(|check| check.defined.is_some() && check.definition.interval_ms > 0);
 
         // A status that this monitor has not reported is from before a restart of the server. The thresholds must count from it.
-        if let (Some(check), Some(monitor)) = (check, self.monitors.running.get_mut(&id))
+        if let Some(check) = check
+            && let Some(monitor) = self.monitors.running.get_mut(&id)
             && check.defined == monitor.check.defined
             && (monitor.reported.is_some() || check.status == monitor.check.status)
         {
@@ -77,11 +81,15 @@ impl Agent {
             self.monitors.timers.remove(&(id.clone(), timer));
         }
 
-        let Some(check) = check else { return };
-        let health = Health::recover(&settings(&check.definition), NodeId(0), &());
-        self.monitors
-            .running
-            .insert(id.clone(), Monitor { check: Arc::clone(check), health, awaited: None, reported: None });
+        if let Some(check) = check {
+            self.start_monitor(&id, check, host);
+        }
+    }
+
+    fn start_monitor(&mut self, id: &Name, check: &Arc<Check>, host: &mut Host) {
+        let health = Health::recover(&health_config(&check.definition), NodeId(0), &());
+        let monitor = Monitor { check: Arc::clone(check), health, awaited: None, reported: None };
+        self.monitors.running.insert(id.clone(), monitor);
 
         // A check has at most one probe in each tick, so no earlier monitor has used the numbers above the clock.
         let request = HealthRequest::Registered {
@@ -89,22 +97,32 @@ impl Agent {
             status: check.status,
             probe: self.clock,
         };
-        self.step_monitor(&id, Input::Request { id: RequestId(0), request }, host);
+        self.step_monitor(id, Input::Request { id: RequestId(0), request }, host);
     }
 
+    /// Fires the monitors' timers that are due.
     pub(super) fn run_monitors(&mut self, host: &mut Host) {
         while let Some(due) = self.monitors.timers.first_due(self.clock) {
             self.monitors.timers.remove(&due);
-            self.step_monitor(&due.0, Input::Timer(due.1), host);
+            let (id, timer) = due;
+            self.step_monitor(&id, Input::Timer(timer), host);
         }
     }
 
-    pub(super) fn count_result(&mut self, probe: &Probe, result: Status, output: Name, host: &mut Host) {
+    /// Feeds the result of the awaited probe to its monitor, and proposes a report if the status or the output has changed.
+    pub(super) fn handle_probe_result(
+        &mut self,
+        probe: &Probe,
+        result: Status,
+        output: Name,
+        host: &mut Host,
+    ) {
         let id = probe.check.id.to_ascii_lowercase_smolstr();
         let Some(monitor) = self.monitors.running.get_mut(&id) else { return };
-        if monitor.awaited.take_if(|it| *it == probe.number).is_none() {
+        if monitor.awaited != Some(probe.number) {
             return;
         }
+        monitor.awaited = None;
 
         let message = ProbeMessage::Answer(probe.number, result);
         self.step_monitor(&id, Input::Message { from: INSTANCE, message }, host);
@@ -114,15 +132,20 @@ impl Agent {
 
         let status = health.status().unwrap_or(check.status);
         let has_changed = status != check.status || reported.is_some_and(|(last, _)| last != status);
-        let is_output_due = reported.is_none_or(|(_, at)| at + host.ticks(OUTPUT_INTERVAL_MS) <= self.clock);
-        if has_changed || (status == result && output != check.output && is_output_due) {
+        let has_new_output = status == result && output != check.output;
+        let is_output_due =
+            reported.is_none_or(|(_, tick)| tick + host.ticks(OUTPUT_INTERVAL_MS) <= self.clock);
+
+        if has_changed || (has_new_output && is_output_due) {
             *reported = Some((status, self.clock));
             let node = check.node.clone();
             let defined = check.defined;
-            host.propose(0, vec![Operation::Report { node, check: id, defined, status, output }]);
+            host.propose(UNANSWERED, vec![Operation::Report { node, check: id, defined, status, output }]);
         }
     }
 
+    /// Passes an input to a check's health machine, and carries out its effects.
+    ///
     /// The program times probes out, and the catalog deregisters instances, so the machine's timers for those are not used.
     fn step_monitor(&mut self, id: &Name, input: Input<Health>, host: &mut Host) {
         let Some(Monitor { check, health, awaited, .. }) = self.monitors.running.get_mut(id) else { return };
@@ -130,6 +153,7 @@ impl Agent {
         let is_first = matches!(input, Input::Request { .. });
         health.handle(input, &mut effects);
 
+        // The node has no random generator, so a hash supplies the jitter.
         let random = foldhash::quality::FixedState::default().hash_one((&check.node, id, self.clock));
         for effect in effects.drain() {
             match effect {

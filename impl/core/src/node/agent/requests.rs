@@ -24,62 +24,67 @@ fn is_local(request: &CatalogRequest, host: &Host) -> bool {
     is_fresh_enough && seen <= host.index
 }
 
-fn answer(on: Connection, request: &CatalogRequest, host: &mut Host) {
+/// Answers a query or a read-only transaction from the local state.
+fn answer(connection: Connection, request: &CatalogRequest, host: &mut Host) {
     let reply = match request {
         CatalogRequest::Read { query, cached, .. } => match host.catalog.index(query) {
             index if index == *cached => CatalogReply::Unchanged,
             index => CatalogReply::Found(index, host.catalog.query(query).into()),
         },
         CatalogRequest::Execute(reads, _) => {
+            // `apply` needs a mutable catalog, and a clone shares its pages.
             CatalogReply::Executed(host.catalog.clone().apply(host.index, reads))
         }
         _ => return,
     };
-    host.reply(on, reply);
+    host.reply(connection, reply);
 }
 
 impl Agent {
-    pub(super) fn call(&mut self, on: Connection, request: CatalogRequest, host: &mut Host) {
+    /// Serves a request at once if it can, and otherwise holds it for [`Agent::advance`].
+    pub(super) fn call(&mut self, connection: Connection, request: CatalogRequest, host: &mut Host) {
         match request {
             CatalogRequest::Start(_) => {}
-            CatalogRequest::Probed(probe, status, output) => self.count_result(&probe, status, output, host),
-            CatalogRequest::Watch(query, consistency, index) => {
-                self.watches.add(on, query, consistency, index, host)
+            CatalogRequest::Probed(probe, status, output) => {
+                self.handle_probe_result(&probe, status, output, host)
             }
-            _ if host.catalog.is_used() && is_local(&request, host) => answer(on, &request, host),
+            CatalogRequest::Watch(query, consistency, index) => {
+                self.watches.add(connection, query, consistency, index, host)
+            }
+            _ if host.catalog.is_used() && is_local(&request, host) => answer(connection, &request, host),
             // An isolated node proposes nothing, since that could take effect long after the client has given up.
             _ => {
-                self.held.insert(on, request);
+                self.held.insert(connection, request);
             }
         }
     }
 
     /// Begins a request that was held.
-    pub(super) fn begin(&mut self, on: Connection, request: CatalogRequest, host: &mut Host) {
+    pub(super) fn begin(&mut self, connection: Connection, request: CatalogRequest, host: &mut Host) {
         match request {
             CatalogRequest::Execute(transaction, _) if !transaction.is_read_only() => {
-                self.proposed.insert(on);
-                host.proposer.propose(on, Command::Catalog(transaction));
+                self.proposed.insert(connection);
+                host.proposer.propose(connection, Command::Catalog(transaction));
             }
             _ => {
-                self.confirming.insert(on, request);
-                host.heartbeats.begin_sync(on);
+                self.confirming.insert(connection, request);
+                host.heartbeats.begin_sync(connection);
             }
         }
     }
 
-    /// The node has executed every write that was acknowledged before this read began.
-    pub(in crate::node) fn confirm(&mut self, on: Connection, host: &mut Host) {
-        if let Some(request) = self.confirming.remove(&on) {
-            answer(on, &request, host);
+    /// Answers a read, once the node has executed every write that was acknowledged before the read began.
+    pub(in crate::node) fn confirm(&mut self, connection: Connection, host: &mut Host) {
+        if let Some(request) = self.confirming.remove(&connection) {
+            answer(connection, &request, host);
         }
     }
 
     /// Forgets a request. A transaction that is already proposed still executes.
-    pub(in crate::node) fn cancel(&mut self, on: Connection) {
-        self.held.remove(&on);
-        self.confirming.remove(&on);
-        self.proposed.remove(&on);
-        self.watches.remove(on);
+    pub(in crate::node) fn cancel(&mut self, connection: Connection) {
+        self.held.remove(&connection);
+        self.confirming.remove(&connection);
+        self.proposed.remove(&connection);
+        self.watches.remove(connection);
     }
 }

@@ -3,7 +3,7 @@
 //! A wait begins when the agent executes the timer's start, or takes the timer over. So a timer may elapse late, but never early.
 
 use super::Agent;
-use super::host::Host;
+use super::host::{Host, UNANSWERED};
 use crate::balance::catalog::{Name, Operation, Timer};
 use quorate_machine::NodeId;
 
@@ -18,48 +18,59 @@ fn owner(timer: &Timer) -> Option<&Name> {
 impl Agent {
     /// Waits for the timer's whole duration from now, if it runs and is this agent's.
     pub(super) fn schedule(&mut self, timer: &Timer, host: &Host) {
-        let is_own = owner(timer).map_or(self.leads, |node| self.is_own(node));
-        match host.catalog.countdown(timer).filter(|_| is_own) {
-            Some(countdown) => {
-                let mut ticks = host.ticks(countdown.ms);
-                // An isolated leader hears nobody. Its clock must stop before it reports the others, since its proposals outlive its term.
-                if let Timer::Server(_) = timer {
-                    ticks = ticks.max(u64::from(host.config.ready_ticks) + 1);
-                }
-                // The next tick may be imminent, so it does not count.
-                self.timers.set(timer.clone(), ticks.saturating_add(self.clock + 1));
-            }
-            None => self.timers.remove(timer),
+        let is_responsible = match owner(timer) {
+            Some(node) => self.is_own_node(node),
+            None => self.leads,
+        };
+        let countdown = if is_responsible { host.catalog.countdown(timer) } else { None };
+        let Some(countdown) = countdown else {
+            self.timers.remove(timer);
+            return;
+        };
+
+        let mut ticks = host.ticks(countdown.ms);
+        // An isolated leader hears nobody. Its clock must stop before it reports the others, since its proposals outlive its term.
+        if let Timer::Server(_) = timer {
+            ticks = ticks.max(u64::from(host.config.ready_ticks) + 1);
         }
+
+        // The next tick may be imminent, so it does not count.
+        self.timers.set(timer.clone(), ticks.saturating_add(self.clock + 1));
     }
 
+    /// Starts or stops the leader's timers when the node gains or loses leadership.
     pub(super) fn follow_role(&mut self, host: &Host) {
-        if std::mem::replace(&mut self.leads, host.leads) != host.leads {
-            let of_leader = host.catalog.countdowns().filter(|countdown| owner(&countdown.timer).is_none());
-            for countdown in of_leader {
+        if self.leads == host.leads {
+            return;
+        }
+        self.leads = host.leads;
+
+        for countdown in host.catalog.countdowns() {
+            if owner(&countdown.timer).is_none() {
                 self.schedule(&countdown.timer, host);
             }
         }
     }
 
-    /// A heartbeat of this server has arrived.
-    pub(in crate::node) fn hear(&mut self, server: NodeId, host: &Host) {
+    /// Restarts the timer of a server whose heartbeat has arrived.
+    pub(in crate::node) fn note_heartbeat(&mut self, server: NodeId, host: &Host) {
         self.schedule(&Timer::Server(server), host);
     }
 
+    /// Proposes one transaction for the timers that are due.
     pub(super) fn propose_elapsed(&mut self, host: &mut Host) {
         let mut elapsed = Vec::new();
         while elapsed.len() < host.config.reaps_per_tick as usize
             && let Some(timer) = self.timers.first_due(self.clock)
         {
             self.timers.remove(&timer);
-            elapsed.extend(
-                host.catalog.countdown(&timer).map(|countdown| Operation::Elapse(timer, countdown.since)),
-            );
+            if let Some(countdown) = host.catalog.countdown(&timer) {
+                elapsed.push(Operation::Elapse(timer, countdown.since));
+            }
         }
 
         if !elapsed.is_empty() {
-            host.propose(0, elapsed);
+            host.propose(UNANSWERED, elapsed);
         }
     }
 }

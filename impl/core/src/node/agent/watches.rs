@@ -16,7 +16,7 @@ pub(super) struct Watches {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Group {
     query: Query,
-    /// The query's index when the last of them began to wait. It can rise without a change, when tombstones are dropped.
+    /// The query's index when the last watcher began to wait. It can rise without a change, when tombstones are dropped.
     index: u64,
     watchers: BTreeSet<Connection>,
 }
@@ -25,10 +25,21 @@ fn result(query: &Query, host: &Host) -> CatalogReply {
     CatalogReply::Found(host.catalog.index(query), host.catalog.query(query).into())
 }
 
+/// The byte offset of the first character that differs; `None` if one text is a prefix of the other.
+fn first_difference(left: &str, right: &str) -> Option<usize> {
+    for ((offset, left_char), right_char) in left.char_indices().zip(right.chars()) {
+        if left_char != right_char {
+            return Some(offset);
+        }
+    }
+    None
+}
+
 impl Watches {
+    /// Answers the query at once if its index is above `seen`, and otherwise when its topic changes.
     pub(super) fn add(
         &mut self,
-        on: Connection,
+        connection: Connection,
         query: Query,
         consistency: Consistency,
         seen: u64,
@@ -36,20 +47,23 @@ impl Watches {
     ) {
         let index = host.catalog.index(&query);
         if index > seen {
-            return host.reply(on, result(&query, host));
+            host.reply(connection, result(&query, host));
+            return;
         }
 
         let topic = query.topic();
-        self.watchers.insert(on, (topic.clone(), consistency));
+        self.watchers.insert(connection, (topic.clone(), consistency));
+
         let group = self.groups.entry(topic).or_insert(Group { query, index, watchers: BTreeSet::new() });
         group.index = index;
-        group.watchers.insert(on);
+        group.watchers.insert(connection);
     }
 
-    pub(super) fn remove(&mut self, on: Connection) {
-        let Some((topic, _)) = self.watchers.remove(&on) else { return };
+    pub(super) fn remove(&mut self, connection: Connection) {
+        let Some((topic, _)) = self.watchers.remove(&connection) else { return };
         let Some(group) = self.groups.get_mut(&topic) else { return };
-        group.watchers.remove(&on);
+
+        group.watchers.remove(&connection);
         if group.watchers.is_empty() {
             self.groups.remove(&topic);
         }
@@ -59,12 +73,14 @@ impl Watches {
     pub(super) fn wake(&mut self, topic: &Key, host: &mut Host) {
         self.answer(topic, host);
         let Some(mut key) = Topic::Entry.text_of(topic) else { return };
-        // The last watched prefix up to the key either begins the key, or shows how much of the key any other can share.
+
+        // Walk the watched prefixes backwards from the key. One that matches is answered, which removes it. One that does not match
+        // shows that an earlier match can be no longer than the part that it shares with the key.
         while let Some((last, _)) = self.groups.range(..=Topic::Prefix.verbatim(key)).next_back()
             && let Some(prefix) = Topic::Prefix.text_of(last)
         {
-            match key.char_indices().zip(prefix.chars()).find(|((_, ours), theirs)| ours != theirs) {
-                Some(((shared, _), _)) => key = &key[..shared],
+            match first_difference(key, prefix) {
+                Some(shared) => key = &key[..shared],
                 None => self.answer(&last.clone(), host),
             }
         }
@@ -74,7 +90,7 @@ impl Watches {
     pub(super) fn wake_changed(&mut self, host: &mut Host) {
         let changed = self.groups.iter().filter(|(_, group)| host.catalog.index(&group.query) != group.index);
         let topics: Vec<Key> = changed.map(|(topic, _)| topic.clone()).collect();
-        for topic in topics.iter() {
+        for topic in &topics {
             self.answer(topic, host);
         }
     }
@@ -82,18 +98,20 @@ impl Watches {
     /// Ends the watches that need a quorum.
     pub(super) fn interrupt(&mut self, host: &mut Host) {
         let fresh = self.watchers.iter().filter(|(_, (_, consistency))| *consistency != Consistency::Stale);
-        for on in fresh.map(|(on, _)| *on).collect::<Vec<_>>() {
-            self.remove(on);
-            host.reply(on, CatalogReply::Interrupted);
+        let connections: Vec<Connection> = fresh.map(|(connection, _)| *connection).collect();
+
+        for connection in connections {
+            self.remove(connection);
+            host.reply(connection, CatalogReply::Interrupted);
         }
     }
 
     fn answer(&mut self, topic: &Key, host: &mut Host) {
         let Some(group) = self.groups.remove(topic) else { return };
         let reply = result(&group.query, host);
-        for on in group.watchers {
-            self.watchers.remove(&on);
-            host.reply(on, reply.clone());
+        for connection in group.watchers {
+            self.watchers.remove(&connection);
+            host.reply(connection, reply.clone());
         }
     }
 }

@@ -63,22 +63,29 @@ impl Cluster {
     }
 
     /// The settings of this configuration's Paxos instance.
-    pub(super) fn log(&self, config: &Config) -> paxos::Config {
+    pub(super) fn log_config(&self, config: &Config) -> paxos::Config {
         self.membership.as_ref().map_or(config.log, |membership| membership.configure(config.log))
     }
 
     /// The id under which other replicas know a node.
     pub(super) fn replica_of(&self, config: &Config, node: NodeId) -> NodeId {
         let index = match &self.membership {
-            Some(it) => it.members.iter().position(|member| member.node == node).map(|at| at as u16),
+            Some(membership) => {
+                membership.members.iter().position(|member| member.node == node).map(|index| index as u16)
+            }
             None => config.log.members().contains(node).then_some(node.0),
         };
         NodeId(index.unwrap_or(OUTSIDE | node.0))
     }
 
+    /// The inverse of [`Cluster::replica_of`].
     pub(super) fn node_of(&self, replica: NodeId) -> NodeId {
-        let member = self.membership.as_ref().and_then(|it| it.members.get(usize::from(replica.0)));
-        member.map_or(NodeId(replica.0 & !OUTSIDE), |member| member.node)
+        if let Some(membership) = &self.membership
+            && let Some(member) = membership.members.get(usize::from(replica.0))
+        {
+            return member.node;
+        }
+        NodeId(replica.0 & !OUTSIDE)
     }
 
     /// The id of a node's own replica. With any disk but the one that the configuration names, it stays outside.
@@ -88,13 +95,15 @@ impl Cluster {
         node: NodeId,
         disk: &paxos::Durable<Entry, Chunk>,
     ) -> NodeId {
-        let has_place = match &self.membership {
-            Some(it) => {
-                it.by_node(node).and_then(|own| own.disk).map_or(disk.may_vote(), |it| it == disk.epoch)
-            }
+        let has_expected_disk = match &self.membership {
+            Some(membership) => match membership.by_node(node).and_then(|member| member.disk) {
+                Some(epoch) => epoch == disk.epoch,
+                None => disk.may_vote(),
+            },
             None => !config.has_joined,
         };
-        if has_place { self.replica_of(config, node) } else { NodeId(OUTSIDE | node.0) }
+
+        if has_expected_disk { self.replica_of(config, node) } else { NodeId(OUTSIDE | node.0) }
     }
 }
 
@@ -130,35 +139,34 @@ impl Node {
     /// Replaces the replica by one of the state's configuration.
     pub(super) fn enter_configuration(&mut self, effects: &mut Effects<Node>) {
         let membership = self.state.membership.clone().expect("a stop entry sets the membership");
-        // One node campaigns at once, so that writes do not wait for an election timeout: the leader, or else the first voter.
-        let heir = self.leader().filter(|_| !self.is_behind()).map(|leader| {
-            membership.voters().find(|it| it.node == leader).unwrap_or(&membership.members[0]).node
-        });
+        let first_candidate = self.first_candidate(&membership);
         self.cluster.membership = Some(Arc::clone(&membership));
 
         let upto = self.state.applied();
         let was_stopped = self.replica.is_stopped();
-        let old = self.replica.durable();
-        let log = self.cluster.log(&self.config);
-        let id = self.cluster.own_replica(&self.config, self.id(), old);
-        let admitted = log.members().votes(id);
-        let disk = old.successor(upto, admitted);
+        let old_disk = self.replica.durable();
+        let log_config = self.cluster.log_config(&self.config);
+        let replica_id = self.cluster.own_replica(&self.config, self.id(), old_disk);
+        let admitted = log_config.members().votes(replica_id);
+        let disk = old_disk.successor(upto, admitted);
 
         // A snapshot of the new configuration must never be on the disk together with votes of the old one.
-        self.deferred.persist(if disk.snapshot_upto() == upto {
+        let record = if disk.snapshot_upto() == upto {
             Write::Checkpoint(Box::new(Checkpoint::of(&disk, self.proposer.id.start)))
         } else {
             Write::Configured { upto, admitted, membership: Arc::clone(&membership) }
-        });
-        self.replica.succeed(&log, id, &disk, &mut self.from_log);
+        };
+        self.deferred.persist(record);
+
+        self.replica.succeed(&log_config, replica_id, &disk, &mut self.from_log);
         if was_stopped {
-            self.ask_log(paxos::Request::Stop);
-        } else if heir == Some(self.id()) {
+            self.request_from_replica(paxos::Request::Stop);
+        } else if first_candidate == Some(self.id()) {
             self.replica.campaign(&mut self.from_log);
         }
-
         self.term = None;
-        // A checkpoint takes its configuration from its snapshot.
+
+        // A checkpoint takes its configuration from its snapshot, so an unfinished snapshot starts again.
         if self.capture.take().is_some() {
             self.begin_capture();
         }
@@ -167,7 +175,20 @@ impl Node {
         effects.publish(Notice::Reconfigured(membership));
     }
 
-    pub(super) fn send_for_log(&mut self, to: NodeId, message: LogMessage) {
+    /// The node that campaigns as soon as it enters `next`, so that writes do not wait for an election timeout: the leader if it still
+    /// votes, or else the first voter.
+    fn first_candidate(&self, next: &Membership) -> Option<NodeId> {
+        if self.is_behind() {
+            return None;
+        }
+
+        let leader = self.leader()?;
+        let still_votes = next.voters().any(|voter| voter.node == leader);
+        Some(if still_votes { leader } else { next.members[0].node })
+    }
+
+    /// Sends a message of the replica, tagged with its configuration.
+    pub(super) fn send_paxos(&mut self, to: NodeId, message: LogMessage) {
         let message = match self.cluster.configuration() {
             0 => Message::Paxos(message),
             configuration => Peer::Paxos(configuration, Box::new(message)).into(),
@@ -175,7 +196,8 @@ impl Node {
         self.deferred.send(self.cluster.node_of(to), message);
     }
 
-    pub(super) fn receive_for_log(
+    /// Passes a message to the replica if it is from the same configuration, or is catch-up between two configurations.
+    pub(super) fn receive_paxos(
         &mut self,
         sender: NodeId,
         configuration: u64,
@@ -183,15 +205,21 @@ impl Node {
         effects: &mut Effects<Node>,
     ) {
         let from = self.cluster.replica_of(&self.config, sender);
-        let own = self.cluster.configuration();
-        if configuration == own {
+        let current = self.cluster.configuration();
+        if configuration == current {
             self.replica.handle(Input::Message { from, message }, &mut self.from_log);
-        } else if (configuration < own && message.requests_catch_up())
-            || (configuration > own && message.answers_catch_up() && self.hear_source(sender))
-        {
+            return;
+        }
+
+        let is_catch_up = if configuration < current {
+            message.requests_catch_up()
+        } else {
+            message.answers_catch_up() && self.note_catch_up_from(sender)
+        };
+        if is_catch_up {
             self.replica.receive_across(from, message, &mut self.from_log);
         } else {
-            self.alert(sender, effects);
+            self.poll_once(sender, effects);
         }
     }
 }

@@ -28,52 +28,65 @@ pub(super) struct Survey<'s> {
 }
 
 impl Survey<'_> {
+    /// The next configuration on the way to the edited membership, or the reason why none is safe yet.
     pub(super) fn next_step(&self, edits: &[Edit]) -> Result<Step, Refusal> {
         let mut next = self.current.edited(edits)?;
         let is_replaced = |member: &Member| edits.iter().any(|edit| edit.replaces(member.server.id));
-        if let Some(member) =
-            next.voters().find(|it| is_replaced(it) && self.progress(it).is_some_and(|it| it.votes))
-        {
-            return Err(Refusal::StillVotes(member.server.id));
-        }
+        let begins_voting = |member: &Member| {
+            member.server.is_voter && (is_replaced(member) || !self.is_current_voter(member))
+        };
 
+        for voter in next.voters() {
+            if is_replaced(voter) && self.voting_disk(voter).is_some() {
+                return Err(Refusal::StillVotes(voter.server.id));
+            }
+        }
         self.check_quorum(self.current).map_err(|_| Refusal::NoQuorum)?;
-        let was_voter =
-            |member: &Member| self.current.by_node(member.node).is_some_and(|old| old.server.is_voter);
-        let begins_voting = |it: &Member| it.server.is_voter && (is_replaced(it) || !was_voter(it));
-        let strangers = next.members.iter().filter(|member| begins_voting(member) && !self.stays(member));
-        let arrivals: Vec<Edit> =
-            strangers.map(|it| Edit::Put(Server { is_voter: was_voter(it), ..it.server.clone() })).collect();
+
+        // A future voter that is new or has moved must first be reachable, so that it can catch up. It gains no vote in this step.
+        let mut arrivals = Vec::new();
+        for member in &next.members {
+            if begins_voting(member) && !self.keeps_address(member) {
+                let is_voter = self.is_current_voter(member);
+                arrivals.push(Edit::Put(Server { is_voter, ..member.server.clone() }));
+            }
+        }
         if !arrivals.is_empty() {
-            return self.checked(self.current.edited(&arrivals)?).map(Step::Prepare);
+            let interim = self.current.edited(&arrivals)?;
+            return self.finalize(interim).map(Step::Prepare);
         }
 
         for member in next.members.iter_mut().filter(|member| begins_voting(member)) {
             member.disk = Some(self.caught_up(member)?.disk);
         }
+
         if next.members == self.current.members {
             Ok(Step::Nothing)
         } else {
-            self.checked(next).map(Step::Complete)
+            self.finalize(next).map(Step::Complete)
         }
     }
 
     /// Names the disks of the voters that have answered, and fails unless they are a quorum.
-    fn checked(&self, mut next: Membership) -> Result<Membership, Refusal> {
+    fn finalize(&self, mut next: Membership) -> Result<Membership, Refusal> {
         for member in &mut next.members {
-            member.disk = member.disk.or(self.progress(member).filter(|it| it.votes).map(|it| it.disk));
+            if member.disk.is_none() {
+                member.disk = self.voting_disk(member);
+            }
         }
-        self.check_quorum(&next).map(|()| next)
+
+        self.check_quorum(&next)?;
+        Ok(next)
     }
 
+    /// Fails unless a majority of the voters is available.
     fn check_quorum(&self, membership: &Membership) -> Result<(), Refusal> {
-        let can_vote = |member: &Member| {
-            self.stays(member)
-                && self.caught_up(member).is_ok_and(|it| member.disk.map_or(it.votes, |disk| disk == it.disk))
-        };
-        let voters: Vec<u64> = membership.voters().map(|member| member.server.id).collect();
-        let unavailable: Vec<u64> =
-            membership.voters().filter(|it| !can_vote(it)).map(|it| it.server.id).collect();
+        let voters: Vec<u64> = membership.voters().map(|voter| voter.server.id).collect();
+        let unavailable: Vec<u64> = membership
+            .voters()
+            .filter(|voter| !self.is_available(voter))
+            .map(|voter| voter.server.id)
+            .collect();
 
         if unavailable.len() * 2 < voters.len() {
             Ok(())
@@ -82,8 +95,28 @@ impl Survey<'_> {
         }
     }
 
+    /// Whether the member is reachable, has caught up, and has the disk with which it may vote.
+    fn is_available(&self, member: &Member) -> bool {
+        let Ok(progress) = self.caught_up(member) else { return false };
+        let has_expected_disk = match member.disk {
+            Some(disk) => disk == progress.disk,
+            None => progress.votes,
+        };
+        has_expected_disk && self.keeps_address(member)
+    }
+
+    fn is_current_voter(&self, member: &Member) -> bool {
+        self.current.by_node(member.node).is_some_and(|current| current.server.is_voter)
+    }
+
+    /// The epoch of the member's disk, if it has reported that it votes.
+    fn voting_disk(&self, member: &Member) -> Option<u64> {
+        let progress = self.progress(member)?;
+        progress.votes.then_some(progress.disk)
+    }
+
     /// Whether the server is a member at the same address. Nothing shows that it can be reached at another.
-    fn stays(&self, member: &Member) -> bool {
+    fn keeps_address(&self, member: &Member) -> bool {
         self.current.by_node(member.node).is_some_and(|old| old.server.peer_addr == member.server.peer_addr)
     }
 
@@ -91,6 +124,7 @@ impl Survey<'_> {
         self.replies.iter().find(|(node, _)| *node == member.node).map(|(_, progress)| progress)
     }
 
+    /// The member's progress, if it has reached the goal.
     fn caught_up(&self, member: &Member) -> Result<&Progress, Refusal> {
         let progress = self.progress(member).ok_or(Refusal::Silent(member.server.id))?;
         match self.goal.0.saturating_sub(progress.zxid.0) {

@@ -37,92 +37,109 @@ impl Node {
 
     pub(in crate::node) fn tick_cluster(&mut self, effects: &mut Effects<Node>) {
         self.cluster.alerted.clear();
-        // A chunk takes longer than entries do, and another source would have to begin its snapshot anew.
-        let has_chunks = self.replica.durable().partial.is_some();
-        let patience = if has_chunks { self.config.ready_ticks } else { self.config.retry_ticks };
-        self.cluster.source.take_if(|source| {
-            source.silence += 1;
-            source.silence > patience
-        });
+        self.expire_silent_source();
         self.continue_catch_up();
 
         let is_settled = if self.is_removed() { self.is_released() } else { self.state.leader().is_some() };
-        if self.cluster.has_requests() || (self.cluster.configuration() > 0 && !is_settled) {
+        if self.cluster.is_polling() || (self.cluster.configuration() > 0 && !is_settled) {
             self.poll_members(effects);
         }
     }
 
+    /// Counts a tick of the source's silence, and gives the source up after too many.
+    fn expire_silent_source(&mut self) {
+        let Some(source) = &mut self.cluster.source else { return };
+
+        // A chunk takes longer than entries do, and another source would have to begin its snapshot anew.
+        let has_chunks = self.replica.durable().partial.is_some();
+        let timeout_ticks = if has_chunks { self.config.ready_ticks } else { self.config.retry_ticks };
+
+        source.silence += 1;
+        if source.silence > timeout_ticks {
+            self.cluster.source = None;
+        }
+    }
+
+    /// Asks the source for more, until this node has reached the source's configuration or was removed.
     pub(super) fn continue_catch_up(&mut self) {
-        let own = self.cluster.configuration();
-        let is_removed = self.is_removed();
-        self.cluster.source.take_if(|source| source.configuration <= own || is_removed);
-        if let Some(source) = self.cluster.source {
-            self.replica
-                .ask_successor(self.cluster.replica_of(&self.config, source.node), &mut self.from_log);
+        let Some(source) = self.cluster.source else { return };
+
+        if source.configuration <= self.cluster.configuration() || self.is_removed() {
+            self.cluster.source = None;
+        } else {
+            let replica = self.cluster.replica_of(&self.config, source.node);
+            self.replica.ask_successor(replica, &mut self.from_log);
         }
     }
 
     /// Notes that this peer has sent entries or chunks. Returns whether it is the source.
-    pub(super) fn hear_source(&mut self, peer: NodeId) -> bool {
-        self.cluster
-            .source
-            .as_mut()
-            .filter(|source| source.node == peer)
-            .map(|source| source.silence = 0)
-            .is_some()
+    pub(super) fn note_catch_up_from(&mut self, peer: NodeId) -> bool {
+        match &mut self.cluster.source {
+            Some(source) if source.node == peer => {
+                source.silence = 0;
+                true
+            }
+            _ => false,
+        }
     }
 
     /// Polls a peer that seems to be in another configuration, at most once a tick.
-    pub(in crate::node) fn alert(&mut self, peer: NodeId, effects: &mut Effects<Node>) {
+    pub(in crate::node) fn poll_once(&mut self, peer: NodeId, effects: &mut Effects<Node>) {
         if peer != self.id() && self.cluster.alerted.insert(peer) {
             self.report(peer, None, effects);
         }
     }
 
     pub(super) fn poll_members(&self, effects: &mut Effects<Node>) {
-        for member in self.cluster.described().iter().flat_map(|membership| &membership.members) {
+        let Some(membership) = self.cluster.current_membership() else { return };
+
+        for member in &membership.members {
             if member.node != self.id() && !self.cluster.outdated.contains(&member.node) {
                 self.report(member.node, None, effects);
             }
         }
     }
 
-    /// Sends a poll, or the reply to the poll of this tick.
+    /// Sends this node's progress: as the reply to a poll that was sent at the tick `polled`, or with `None` as a new poll.
     fn report(&self, to: NodeId, polled: Option<u64>, effects: &mut Effects<Node>) {
+        let receiver = self.cluster.membership.as_ref().and_then(|membership| membership.by_node(to));
         let report = Report {
             progress: self.progress(),
-            expected_disk: self.cluster.membership.as_ref().and_then(|it| it.by_node(to)?.disk),
+            expected_disk: receiver.and_then(|member| member.disk),
             polled: polled.unwrap_or(self.now),
             is_reply: polled.is_some(),
         };
         effects.send(to, Peer::Report(Box::new(report)).into());
     }
 
+    /// Answers a poll or records a reply, and then acts on the peer's progress.
     pub(in crate::node) fn receive_report(
         &mut self,
         from: NodeId,
         report: Report,
         effects: &mut Effects<Node>,
     ) {
-        let own = self.progress();
+        let local = self.progress();
         let Report { progress, expected_disk, polled, is_reply } = report;
+
         // Empty disks can admit each other to a second configuration 0, whose log must not be continued with this cluster's.
-        if own.configuration == 0 && own.votes && expected_disk.is_some_and(|disk| disk != own.disk) {
+        if local.configuration == 0 && local.votes && expected_disk.is_some_and(|disk| disk != local.disk) {
             self.has_failed = true;
-            return effects.publish(Notice::Superseded);
+            effects.publish(Notice::Superseded);
+            return;
         }
 
         if !is_reply {
             self.report(from, Some(polled), effects);
-        } else if self.cluster.has_requests() && polled <= self.now {
+        } else if self.cluster.is_polling() && polled <= self.now {
             self.cluster.replies.insert(from, (polled, progress));
         }
 
         if self.is_removed() {
-            if progress.establishes(own.configuration) {
+            if progress.establishes(local.configuration) {
                 self.release(effects);
             }
-        } else if progress.configuration > own.configuration && !self.is_behind() {
+        } else if progress.configuration > local.configuration && !self.is_behind() {
             self.cluster.source =
                 Some(Source { node: from, configuration: progress.configuration, silence: 0 });
             self.continue_catch_up();

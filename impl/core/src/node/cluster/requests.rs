@@ -22,7 +22,8 @@ const CATCH_UP_PERIODS: u64 = 4;
 /// A change in progress.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Change {
-    on: Connection,
+    #[serde(rename = "on")]
+    connection: Connection,
     edits: Vec<Edit>,
     phase: Phase,
 }
@@ -38,100 +39,120 @@ enum Phase {
 }
 
 impl Cluster {
-    pub(super) fn has_requests(&self) -> bool {
-        let is_polling = self.change.as_ref().is_some_and(|it| matches!(it.phase, Phase::Polling { .. }));
+    /// Whether a request waits for replies to polls.
+    pub(super) fn is_polling(&self) -> bool {
+        let is_polling =
+            self.change.as_ref().is_some_and(|change| matches!(change.phase, Phase::Polling { .. }));
         is_polling || !self.lists.is_empty()
     }
 
     /// The present configuration, with the ids and addresses of its members.
-    pub(super) fn described(&self) -> Option<&Arc<Membership>> {
+    pub(super) fn current_membership(&self) -> Option<&Arc<Membership>> {
         self.membership.as_ref().or(self.initial.as_ref())
     }
 
-    pub(in crate::node) fn cancel(&mut self, on: Connection) {
-        self.lists.remove(&on);
-        self.change.take_if(|change| change.on == on);
+    pub(in crate::node) fn cancel(&mut self, connection: Connection) {
+        self.lists.remove(&connection);
+        if self.change.as_ref().is_some_and(|change| change.connection == connection) {
+            self.change = None;
+        }
     }
 }
 
 impl Node {
     pub(in crate::node) fn call_cluster(
         &mut self,
-        on: Connection,
+        connection: Connection,
         request: MembershipRequest,
         effects: &mut Effects<Node>,
     ) {
         match request {
             MembershipRequest::Start(initial) => self.cluster.initial = Some(initial),
             MembershipRequest::List => {
-                self.cluster.lists.insert(on, self.now);
+                self.cluster.lists.insert(connection, self.now);
                 self.poll_members(effects);
             }
             MembershipRequest::Change(_) if self.cluster.change.is_some() => {
-                self.answer(on, MembershipReply::Refused(Refusal::InProgress), effects);
+                self.answer(connection, MembershipReply::Refused(Refusal::InProgress), effects);
             }
-            MembershipRequest::Change(edits) => self.begin_change(on, edits, effects),
+            MembershipRequest::Change(edits) => self.begin_change(connection, edits, effects),
         }
     }
 
     /// Begins the change that a ZooKeeper client asks for. It needs the right to write `/zookeeper/config`.
     pub(in crate::node) fn reconfig(
         &mut self,
-        on: Connection,
+        connection: Connection,
         caller: &Caller,
         edits: Vec<Edit>,
         effects: &mut Effects<Node>,
     ) -> Result<(), Error> {
-        self.cluster.described().ok_or(Error::ReconfigDisabled)?;
-        caller.permit(&self.state.tree().node(CONFIG).ok_or(lock::Error::NoNode)?.acl, Permissions::WRITE)?;
+        if self.cluster.current_membership().is_none() {
+            return Err(Error::ReconfigDisabled);
+        }
+
+        let config_node = self.state.tree().node(CONFIG).ok_or(lock::Error::NoNode)?;
+        caller.permit(&config_node.acl, Permissions::WRITE)?;
         if self.cluster.change.is_some() {
             return Err(Error::ReconfigInProgress);
         }
-        self.begin_change(on, edits, effects);
+
+        self.begin_change(connection, edits, effects);
         Ok(())
     }
 
-    fn begin_change(&mut self, on: Connection, edits: Vec<Edit>, effects: &mut Effects<Node>) {
+    fn begin_change(&mut self, connection: Connection, edits: Vec<Edit>, effects: &mut Effects<Node>) {
         let phase = Phase::Polling { since: self.now, goal: self.state.zxid() };
-        self.cluster.change = Some(Box::new(Change { on, edits, phase }));
+        self.cluster.change = Some(Box::new(Change { connection, edits, phase }));
         self.poll_members(effects);
     }
 
-    /// Does what has become possible, at the end of each input.
+    /// Answers the list requests that are complete or overdue, and advances the change. Runs at the end of each input.
     pub(in crate::node) fn advance_requests(&mut self, effects: &mut Effects<Node>) {
-        let is_busy = self.cluster.change.is_some() || !self.cluster.lists.is_empty();
-        let Some(current) = self.cluster.described().filter(|_| is_busy).cloned() else { return };
-        for (on, since) in self.cluster.lists.clone() {
+        if self.cluster.change.is_none() && self.cluster.lists.is_empty() {
+            return;
+        }
+        let Some(current) = self.cluster.current_membership().cloned() else { return };
+
+        for (connection, since) in self.cluster.lists.clone() {
             let replies = self.replies_since(since, &current);
-            if replies.len() == current.members.len() || self.now - since > self.config.retry_ticks.into() {
-                self.cluster.lists.remove(&on);
-                self.answer(on, MembershipReply::Listed(Arc::clone(&current), replies), effects);
+            let is_overdue = self.now - since > self.config.retry_ticks.into();
+            if replies.len() == current.members.len() || is_overdue {
+                self.cluster.lists.remove(&connection);
+                self.answer(connection, MembershipReply::Listed(Arc::clone(&current), replies), effects);
             }
         }
 
         if let Some(mut change) = self.cluster.change.take() {
             match self.advance_change(&mut change, &current, effects) {
                 Ok(false) => self.cluster.change = Some(change),
-                Ok(true) => self.answer(change.on, MembershipReply::Changed(current), effects),
-                Err(refusal) => self.answer(change.on, MembershipReply::Refused(refusal), effects),
+                Ok(true) => self.answer(change.connection, MembershipReply::Changed(current), effects),
+                Err(refusal) => self.answer(change.connection, MembershipReply::Refused(refusal), effects),
             }
         }
 
-        if !self.cluster.has_requests() {
+        if !self.cluster.is_polling() {
             self.cluster.replies.clear();
         }
     }
 
     /// The progress of this node, and of the members that have answered a recent poll.
     fn replies_since(&self, since: u64, current: &Membership) -> Vec<(NodeId, Progress)> {
-        let since = since.max(self.now.saturating_sub(self.config.ready_ticks.into()));
-        let recent = self.cluster.replies.iter().filter(|(_, (polled, _))| *polled >= since);
-        let all =
-            recent.map(|(node, (_, progress))| (*node, *progress)).chain([(self.id(), self.progress())]);
-        all.filter(|(node, _)| current.by_node(*node).is_some()).collect()
+        let oldest_poll = since.max(self.now.saturating_sub(self.config.ready_ticks.into()));
+
+        let mut replies = Vec::new();
+        for (&node, &(polled, progress)) in &self.cluster.replies {
+            if polled >= oldest_poll {
+                replies.push((node, progress));
+            }
+        }
+        replies.push((self.id(), self.progress()));
+
+        replies.retain(|(node, _)| current.by_node(*node).is_some());
+        replies
     }
 
-    /// Returns whether the change is complete.
+    /// Moves a change to its next phase, if it can. Returns whether the change is complete.
     fn advance_change(
         &mut self,
         change: &mut Change,
@@ -146,19 +167,26 @@ impl Node {
                     Some(Step::Prepare(next)) => (Arc::new(next), false),
                     Some(Step::Complete(next)) => (Arc::new(next), true),
                 };
-                self.proposer
-                    .propose(Connection { client: self.id(), number: 0 }, Command::Stop(Arc::clone(&next)));
+
+                // No client waits for the entry's result: the new configuration shows it.
+                let internal = Connection { client: self.id(), number: 0 };
+                self.proposer.propose(internal, Command::Stop(Arc::clone(&next)));
                 change.phase = Phase::Proposed { next, is_last };
             }
+
+            // Wait for the next configuration, which may be that of a competing change.
             Phase::Proposed { next, .. } if current.number < next.number => {}
             Phase::Proposed { next, .. } if current.members != next.members => return Err(Refusal::Conflict),
             Phase::Proposed { is_last, .. } => {
                 change.phase = Phase::Entered { version: current.version, is_last: *is_last };
                 return self.advance_change(change, current, effects);
             }
+
+            // Wait until it is established.
             Phase::Entered { .. } if !self.progress().is_established => {}
             Phase::Entered { is_last: true, .. } => return Ok(true),
             Phase::Entered { version, .. } => {
+                // The preparing step has changed the version, which must not count as a conflict.
                 for edit in change.edits.iter_mut().filter(|edit| matches!(edit, Edit::Expect(_))) {
                     *edit = Edit::Expect(*version);
                 }
@@ -181,14 +209,19 @@ impl Node {
             return Err(Refusal::Outdated(member.server.id));
         }
 
+        let verdict = if self.is_ready() && self.progress().is_established {
+            let replies = self.replies_since(since, current);
+            let survey = Survey { current, replies: &replies, goal: goal.max(current.version) };
+            survey.next_step(edits)
+        } else {
+            Err(Refusal::NoQuorum)
+        };
+
         let waited = self.now - since;
         let period = u64::from(self.config.ready_ticks);
-        let survey =
-            Survey { current, replies: &self.replies_since(since, current), goal: goal.max(current.version) };
-        let is_settled = self.is_ready() && self.progress().is_established;
         let moves = edits.iter().any(|edit| matches!(edit, Edit::Replace { peer_addr: Some(_), .. }));
 
-        match if is_settled { survey.next_step(edits) } else { Err(Refusal::NoQuorum) } {
+        match verdict {
             // The server gets time to say that it still votes at its old address.
             Ok(Step::Prepare(_)) if moves && waited < self.config.retry_ticks.into() => Ok(None),
             Err(Refusal::NoQuorum | Refusal::LosesQuorum { .. }) if waited <= period => Ok(None),
@@ -197,9 +230,12 @@ impl Node {
         }
     }
 
-    fn answer(&mut self, on: Connection, reply: MembershipReply, effects: &mut Effects<Node>) {
-        if !self.frontend.clients.contains_key(&on) {
-            return effects.send(on.client, Message::MembershipReply(on, Box::new(reply)));
+    /// Sends the reply to an operator, or its ZooKeeper form to a client that has called `reconfig`.
+    fn answer(&mut self, connection: Connection, reply: MembershipReply, effects: &mut Effects<Node>) {
+        let is_zookeeper_client = self.frontend.clients.contains_key(&connection);
+        if !is_zookeeper_client {
+            effects.send(connection.client, Message::MembershipReply(connection, Box::new(reply)));
+            return;
         }
 
         let body = match reply {
@@ -211,6 +247,6 @@ impl Node {
             MembershipReply::Refused(_) => lock::Error::BadArguments.into(),
             _ => self.state.read(&Caller::server(), Read::Data, CONFIG).unwrap_or_else(Body::from),
         };
-        self.reply_and_serve(on, body, effects);
+        self.reply_and_serve(connection, body, effects);
     }
 }
