@@ -23,10 +23,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Phase 1b (*Paxos Made Simple*, section 2.2): promise, and report what was accepted at lower ballots.
     pub(super) fn prepare(&mut self, ballot: Ballot, from: Slot, effects: &mut Effects<Self>) {
         if ballot < self.promised() {
-            return self.reject(ballot.node, effects);
+            self.reject(ballot.node, effects);
+            return;
         }
         if self.needs_catch_up(from) {
-            return self.send_catch_up(ballot.node, from, effects);
+            self.send_catch_up(ballot.node, from, effects);
+            return;
         }
 
         if ballot > self.promised() {
@@ -35,7 +37,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
 
         // A report may take many messages. Restart the election timer, so that the candidate has time to finish.
-        self.await_leader(effects);
+        self.restart_election_timer(effects);
+
         let (accepted, more) = self.report(from);
         let chosen = self.chosen().min(from.after(accepted.len()));
         effects.barrier();
@@ -45,24 +48,28 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Builds the contents of a promise: the accepted entries from slot `from` on, as many as fit into a message. Also
     /// returns whether more entries follow. The list has at least one entry if any exists, and never ends in `None`.
     fn report(&self, from: Slot) -> (Vec<Option<Entry<C>>>, bool) {
-        let count = self.config.chunk.max(1) as usize;
-        let bytes = u64::from(self.config.message_bytes);
+        let max_entries = self.config.chunk.max(1) as usize;
+        let max_bytes = u64::from(self.config.message_bytes);
         let mut accepted = Vec::new();
         let mut weight = 0;
-        let mut has_any = false;
+        let mut has_entry = false;
 
         for (_, held) in self.durable.log.iter_from(from.0) {
-            let more = held.map_or(0, |(_, value)| value.weight());
-            let is_heavy = bytes > 0 && weight > 0 && weight + more > bytes;
-            if has_any && (is_heavy || accepted.len() >= count) {
+            let slot_weight = held.map_or(0, |(_, value)| value.weight());
+            let is_heavy = max_bytes > 0 && weight > 0 && weight + slot_weight > max_bytes;
+            if has_entry && (is_heavy || accepted.len() >= max_entries) {
                 break;
             }
-            weight += more;
-            has_any |= held.is_some();
+
+            weight += slot_weight;
+            has_entry = has_entry || held.is_some();
             accepted.push(held.map(|(ballot, value)| Entry { ballot, value: value.clone() }));
         }
 
-        while accepted.pop_if(|held| held.is_none()).is_some() {}
+        while let Some(None) = accepted.last() {
+            accepted.pop();
+        }
+
         let more = from.after(accepted.len()) < self.durable.end();
         (accepted, more)
     }
@@ -71,7 +78,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// It must if it lags by more entries than fit into one `Learn`, or if it needs compacted slots. A promise
     /// cannot report compacted slots, and omitting them would wrongly imply that nothing was accepted in them.
     pub(super) fn needs_catch_up(&self, from: Slot) -> bool {
-        from.0 < self.durable.log.offset() || self.chosen().since(from) > u64::from(self.config.chunk)
+        let needs_compacted_slots = from.0 < self.durable.log.offset();
+        needs_compacted_slots || self.chosen().since(from) > u64::from(self.config.chunk)
     }
 
     /// Phase 2b: vote for the proposal, unless a higher ballot was promised.
@@ -81,11 +89,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(super) fn accept(&mut self, proposal: Proposal<C>, effects: &mut Effects<Self>) {
         let Proposal { ballot, floor, first, values, chosen } = proposal;
         if ballot < self.promised() {
-            return self.reject(ballot.node, effects);
+            self.reject(ballot.node, effects);
+            return;
         }
 
+        // Drop a proposal that would leave too large a gap in the log.
         let end = first.after(values.len());
-        if end > self.durable.end().max(self.chosen()).after(self.config.reach as usize) {
+        let log_end = self.durable.end().max(self.chosen());
+        if end > log_end.after(self.config.reach as usize) {
             return;
         }
 
@@ -94,6 +105,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
         self.note_leader();
 
+        // Only the slots `open..end` still need a vote, and a retransmission needs no write.
         let open = first.max(self.chosen().min(end));
         let is_new = ballot > self.promised()
             || end > self.durable.end()
@@ -152,8 +164,10 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Records another replica's ballot, and steps down if it is above the promised one. Promises nothing.
     pub(super) fn observe_ballot(&mut self, ballot: Ballot, effects: &mut Effects<Self>) {
         if ballot > self.promised() {
-            self.is_outlived &= ballot <= self.heard;
-            self.heard = self.heard.max(ballot);
+            if ballot > self.heard {
+                self.heard = ballot;
+                self.is_outlived = false;
+            }
             self.step_down(Some(self.heard.node), effects);
         }
     }
@@ -165,8 +179,9 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return;
         }
 
-        self.await_leader(effects);
+        self.restart_election_timer(effects);
         effects.publish(Notice::Role(ReplicaRole::Follower));
+
         if let Role::Leader(leader) = role {
             effects.cancel_timer(TimerKind::Heartbeat);
             effects.cancel_timer(TimerKind::Resend);

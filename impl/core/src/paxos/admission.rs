@@ -30,7 +30,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return;
         }
 
-        self.await_leader(effects);
+        self.restart_election_timer(effects);
         let epoch = self.durable.epoch;
         for peer in self.peers() {
             effects.send(peer, Message::Introduce { epoch });
@@ -41,12 +41,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Handles `Message::Introduce`. Durably records the sender's disk epoch, unless an epoch is already
     /// recorded for the sender. Replies with the recorded epoch.
     pub(super) fn introduced(&mut self, from: NodeId, epoch: u64, effects: &mut Effects<Self>) {
-        let first = self.durable.known.get(&from).copied();
-        if first.is_none() {
+        let recorded = self.durable.known.get(&from).copied();
+        if recorded.is_none() {
             self.write(Write::Known { node: from, epoch }, effects);
         }
+
         effects.barrier();
-        effects.send(from, Message::Known { epoch: first.unwrap_or(epoch) });
+        effects.send(from, Message::Known { epoch: recorded.unwrap_or(epoch) });
     }
 
     /// Handles `Message::Known`: `epoch` is the disk epoch (unique disk id) that `from` recorded for this

@@ -18,7 +18,7 @@ use quorate_machine::{Effects, NodeId};
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Starts a new period of the quorum check. The leader counts as having responded.
-    pub(super) fn await_answers(&mut self, effects: &mut Effects<Self>) {
+    pub(super) fn begin_period(&mut self, effects: &mut Effects<Self>) {
         if let Role::Leader(leader) = &mut self.role
             && self.config.quorum_check
         {
@@ -46,9 +46,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(super) fn probe_silent_peers(&self, effects: &mut Effects<Self>) {
         let Some(leader) = self.leading() else { return };
         let ballot = self.promised();
-        let is_silent = |peer: &NodeId| leader.answered.get(usize::from(peer.0)) == Some(&false);
-        for peer in self.peers().filter(is_silent).filter(|peer| !leader.reads.awaits(*peer)) {
-            effects.send(peer, Message::Probe { ballot, round: 0 });
+
+        for peer in self.peers() {
+            let is_silent = leader.answered.get(usize::from(peer.0)) == Some(&false);
+            if is_silent && !leader.reads.awaits(peer) {
+                effects.send(peer, Message::Probe { ballot, round: 0 });
+            }
         }
     }
 
@@ -56,16 +59,19 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// leader that fails the check steps down, and then grants pre-votes.
     pub(super) fn end_period(&mut self, effects: &mut Effects<Self>) {
         let Some(leader) = self.leading() else { return };
+
         let count = leader.answered.iter().filter(|answered| **answered).count();
-        let own = leader.peers.get(usize::from(self.id.0));
-        let is_stuck = own.is_some_and(|own| own.matched < leader.owed);
-        if self.config.quorum_check && (is_stuck || count < usize::from(self.config.quorums.accept)) {
+        let has_quorum = count >= usize::from(self.config.quorums.accept);
+        let own_progress = leader.peers.get(usize::from(self.id.0));
+        let is_disk_stalled = own_progress.is_some_and(|progress| progress.matched < leader.owed);
+
+        if self.config.quorum_check && (is_disk_stalled || !has_quorum) {
             self.step_down(None, effects);
             self.lonely = self.config.pre_vote;
             return;
         }
 
         self.give_up_transfer(effects);
-        self.await_answers(effects);
+        self.begin_period(effects);
     }
 }

@@ -48,22 +48,23 @@ pub struct Kinds {
 impl Kinds {
     /// The sum over all kinds.
     pub fn total(&self) -> u64 {
-        let Kinds {
-            prepare,
-            promise,
-            reject,
-            accept,
-            accepted,
-            commit,
-            catch_up,
-            learn,
-            snapshot,
-            fetch,
-            ..
-        } = *self;
-        let Kinds { probe, alive, pre_vote, pre_grant, introduce, known, timeout_now, .. } = *self;
-        let first = prepare + promise + reject + accept + accepted + commit + catch_up + learn;
-        first + snapshot + fetch + probe + alive + pre_vote + pre_grant + introduce + known + timeout_now
+        self.prepare
+            + self.promise
+            + self.reject
+            + self.accept
+            + self.accepted
+            + self.commit
+            + self.catch_up
+            + self.learn
+            + self.snapshot
+            + self.fetch
+            + self.probe
+            + self.alive
+            + self.pre_vote
+            + self.pre_grant
+            + self.introduce
+            + self.known
+            + self.timeout_now
     }
 
     fn count<C, S>(&mut self, message: &Message<C, S>) {
@@ -205,7 +206,9 @@ impl Counters {
     /// Counts a disk sync, which made `writes` records durable and released `released` waiting outputs.
     pub fn persisted(&mut self, writes: usize, released: usize) {
         self.synced += writes as u64;
-        self.waited += u64::from(released > 0);
+        if released > 0 {
+            self.waited += 1;
+        }
     }
 
     /// Counts a published notice.

@@ -11,7 +11,7 @@ use quorate_machine::{Effects, NodeId};
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
     /// The initial progress of each member under a new leader. Empty if `Config::peer_window` is 0.
-    pub(super) fn first_progress(&self, floor: Slot) -> Vec<Progress> {
+    pub(super) fn initial_progress(&self, floor: Slot) -> Vec<Progress> {
         let members = self.config.replicas.saturating_add(self.config.observers);
         let count = if self.config.peer_window > 0 { usize::from(members) } else { 0 };
         vec![Progress { matched: floor, sent: floor, holds: floor, quiet: true, taught: None }; count]
@@ -20,16 +20,20 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Whether `member` was just sent this same catch-up message, in the current heartbeat period. If not,
     /// records the message as sent. A lagging member repeats its request after every chosen command, and
     /// would otherwise get many copies.
-    pub(super) fn is_repeated_catch_up(&mut self, member: NodeId, what: (Slot, u32)) -> bool {
+    ///
+    /// `position` identifies the message, as in [`Progress::taught`].
+    pub(super) fn is_repeated_catch_up(&mut self, member: NodeId, position: (Slot, u32)) -> bool {
         let Role::Leader(leader) = &mut self.role else { return false };
-        let progress = leader.peers.get_mut(usize::from(member.0));
-        progress.is_some_and(|progress| progress.taught.replace(what) == Some(what))
+        let Some(progress) = leader.peers.get_mut(usize::from(member.0)) else { return false };
+
+        let previous = progress.taught.replace(position);
+        previous == Some(position)
     }
 
     /// Allows catch-up messages to be sent again, because they may have been lost.
     pub(super) fn forget_catch_ups(&mut self) {
         if let Role::Leader(leader) = &mut self.role {
-            for progress in leader.peers.iter_mut() {
+            for progress in &mut leader.peers {
                 progress.taught = None;
             }
         }
@@ -40,7 +44,10 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let peers = self.peers();
         let window = self.config.peer_window;
         if window == 0 {
-            return peers.for_each(|peer| effects.send(peer, proposal.message()));
+            for peer in peers {
+                effects.send(peer, proposal.message());
+            }
+            return;
         }
 
         let first = proposal.first;
@@ -72,13 +79,17 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(super) fn note_progress(&mut self, member: NodeId, upto: Slot, effects: &mut Effects<Self>) {
         let Role::Leader(leader) = &mut self.role else { return };
         let next = leader.next;
-        let Some(progress) = leader.peers.get_mut(usize::from(member.0)).filter(|_| upto <= next) else {
+        let Some(progress) = leader.peers.get_mut(usize::from(member.0)) else { return };
+        if upto > next {
             return;
-        };
+        }
 
-        progress.quiet &= upto <= progress.matched;
-        progress.matched = progress.matched.max(upto);
+        if upto > progress.matched {
+            progress.matched = upto;
+            progress.quiet = false;
+        }
         progress.sent = progress.sent.max(upto);
+
         if progress.sent < next && member != self.id && self.config.members().votes(member) {
             self.send_backlog(member, usize::MAX, effects);
         }
@@ -118,6 +129,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let ballot = self.promised();
         let chosen = self.chosen();
         self.forget_catch_ups();
+
         for peer in self.peers() {
             let Role::Leader(leader) = &mut self.role else { return };
             let next = leader.next;
@@ -133,18 +145,18 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     }
 
     /// Sends the chosen entries from slot `first` on to each observer that was already sent all earlier entries.
-    pub(super) fn push_to_observers(&mut self, first: Slot, effects: &mut Effects<Self>) {
+    pub(super) fn push_to_observers(&mut self, mut first: Slot, effects: &mut Effects<Self>) {
         if self.config.observers == 0 {
             return;
         }
 
-        let mut first = first;
         while first < self.chosen() {
             let entries = self.catch_up_entries(first);
             let upto = first.after(entries.len());
             if upto == first {
                 return;
             }
+
             self.push_entries(first, &entries, effects);
             first = upto;
         }

@@ -130,6 +130,9 @@ type MessageOf<A> = ForwarderMessage<<Server<A> as Machine>::Message, <A as Repl
 /// The request id for requests whose responses the forwarder ignores, because it reads their outcome from its own log.
 const IGNORED: RequestId = RequestId(u64::MAX);
 
+/// While the log makes no progress, requests are sent again after at most this many expiries of the retry timer.
+const MAX_BACKOFF: u8 = 8;
+
 impl<A: Replicated> Machine for Forwarder<A> {
     type Config = Config;
     type Message = MessageOf<A>;
@@ -149,20 +152,7 @@ impl<A: Replicated> Machine for Forwarder<A> {
         match input {
             Input::Start => self.drive(Input::Start, effects),
             Input::Timer(Timer::Log(kind)) => self.drive(Input::Timer(kind), effects),
-            Input::Timer(Timer::Retry) => {
-                let oldest = self.pending.first_key_value().map(|(number, _)| *number);
-                let asked = std::mem::take(&mut self.asked);
-                // If the oldest command has completed, the log is making progress, so no command needs a retry.
-                let is_stuck = self.session.is_none() || oldest == asked.oldest;
-                let fruitless = if is_stuck { asked.fruitless.checked_add(1).unwrap_or(8) } else { 0 };
-
-                // Back off exponentially, because resending everything in flight would further load a slow log.
-                let retries = is_stuck && (fruitless.is_power_of_two() || fruitless.is_multiple_of(8));
-                self.asked = match retries {
-                    true => Asked { leader: asked.leader, fruitless, ..Asked::default() },
-                    false => Asked { is_timed: false, fruitless, ..asked },
-                };
-            }
+            Input::Timer(Timer::Retry) => self.retry_timeout(),
             Input::Message { from, message } => match message {
                 ForwarderMessage::Log(message) => self.drive(Input::Message { from, message }, effects),
                 ForwarderMessage::Open(name) => self.open(name, effects),
@@ -178,6 +168,7 @@ impl<A: Replicated> Machine for Forwarder<A> {
                 self.pending.insert(sequence, Pending { id, command });
             }
         }
+
         while self.forward_next(effects) {}
     }
 
@@ -201,10 +192,28 @@ impl<A: Replicated> Forwarder<A> {
         self.pending.len()
     }
 
+    /// Handles the retry timer. A retry forgets what was sent, so that `forward_next` sends it again.
+    fn retry_timeout(&mut self) {
+        self.asked.is_timed = false;
+
+        // If the oldest command has completed, the log is making progress, so no command needs a retry.
+        let oldest = self.pending.keys().next().copied();
+        if self.session.is_some() && oldest != self.asked.oldest {
+            self.asked.fruitless = 0;
+            return;
+        }
+
+        // Back off exponentially, because resending everything in flight would further load a slow log.
+        let timeouts = self.asked.fruitless.checked_add(1).unwrap_or(MAX_BACKOFF);
+        if timeouts.is_power_of_two() || timeouts.is_multiple_of(MAX_BACKOFF) {
+            self.asked = Asked { leader: self.asked.leader, ..Asked::default() };
+        }
+        self.asked.fruitless = timeouts;
+    }
+
     /// Sends the leader the next unsent request: first the request to open a session, then commands up to the
     /// pipeline limit. Returns whether there may be more to send.
     fn forward_next(&mut self, effects: &mut Effects<Self>) -> bool {
-        let own = self.server.replica().id();
         let leader = self.server.replica().leader();
         if leader != self.asked.leader {
             // The leader has changed, so every request must be sent again.
@@ -212,27 +221,46 @@ impl<A: Replicated> Forwarder<A> {
             self.asked = Asked { leader, is_timed, oldest, ..Asked::default() };
         }
 
-        let (Some(leader), Some(name), Some((oldest, _))) =
-            (leader, self.name, self.pending.first_key_value())
-        else {
-            return false;
-        };
+        let Some(leader) = leader else { return false };
+        let Some(name) = self.name else { return false };
+        let Some(&oldest) = self.pending.keys().next() else { return false };
 
-        if !std::mem::replace(&mut self.asked.is_timed, true) {
-            self.asked.oldest = Some(*oldest);
+        if !self.asked.is_timed {
+            self.asked.is_timed = true;
+            self.asked.oldest = Some(oldest);
             effects.set_timer(Timer::Retry);
         }
 
-        let Some(client) = self.session else {
-            match std::mem::replace(&mut self.asked.session, true) {
-                true => return false,
-                false if leader == own => self.open(name, effects),
-                false => effects.send(leader, ForwarderMessage::Open(name)),
-            }
-            return leader == own;
-        };
+        match self.session {
+            None => self.request_session(leader, name, effects),
+            Some(client) => self.forward_command(leader, client, oldest, effects),
+        }
+    }
 
-        let oldest = *oldest;
+    /// Asks the leader for a session, once. Returns whether the request was handled locally, and so may be complete already.
+    fn request_session(&mut self, leader: NodeId, name: u64, effects: &mut Effects<Self>) -> bool {
+        if self.asked.session {
+            return false;
+        }
+        self.asked.session = true;
+
+        let is_local = leader == self.server.replica().id();
+        if is_local {
+            self.open(name, effects);
+        } else {
+            effects.send(leader, ForwarderMessage::Open(name));
+        }
+        is_local
+    }
+
+    /// Sends the next unsent command within the pipeline limit of the `oldest` pending one. Returns whether there was one.
+    fn forward_command(
+        &mut self,
+        leader: NodeId,
+        client: ClientId,
+        oldest: u64,
+        effects: &mut Effects<Self>,
+    ) -> bool {
         let pipeline = self.server.clients().limits().pipeline;
         let first = self.asked.commands.max(oldest);
         let next = self.pending.range(first..oldest + u64::from(pipeline)).next();
@@ -241,13 +269,16 @@ impl<A: Replicated> Forwarder<A> {
         let stamp = CommandId { client, sequence: Sequence(*number), acknowledged: Sequence(oldest) };
         let command = command.clone();
         self.asked.commands = number + 1;
-        match leader == own {
-            true => self.execute(stamp, command, effects),
-            false => effects.send(leader, ForwarderMessage::Forward { stamp, command }),
+
+        if leader == self.server.replica().id() {
+            self.execute(stamp, command, effects);
+        } else {
+            effects.send(leader, ForwarderMessage::Forward { stamp, command });
         }
         true
     }
 
+    /// Opens a session on the embedded server. The incarnation's id serves as the request id, which routes the response.
     fn open(&mut self, name: u64, effects: &mut Effects<Self>) {
         self.drive(Input::Request { id: RequestId(name), request: Request::Open }, effects);
     }
@@ -259,9 +290,10 @@ impl<A: Replicated> Forwarder<A> {
 
     /// Passes an input to the embedded server, and translates its effects.
     fn drive(&mut self, input: Input<Server<A>>, effects: &mut Effects<Self>) {
-        let mut wanted = Effects::default();
-        self.server.handle(input, &mut wanted);
-        for effect in wanted.drain() {
+        let mut server_effects = Effects::default();
+        self.server.handle(input, &mut server_effects);
+
+        for effect in server_effects.drain() {
             match effect {
                 Effect::Send { to, message } => effects.send(to, ForwarderMessage::Log(message)),
                 Effect::Persist(write) => effects.persist(write),
@@ -272,6 +304,7 @@ impl<A: Replicated> Forwarder<A> {
                     if Some(name) == self.name {
                         self.session.get_or_insert(session);
                     } else {
+                        // The lowest 16 bits of an incarnation's id are its node id.
                         effects.send(NodeId(name as u16), ForwarderMessage::Opened { name, session });
                     }
                 }
@@ -287,7 +320,8 @@ impl<A: Replicated> Forwarder<A> {
             }
         }
 
-        if self.pending.is_empty() && std::mem::take(&mut self.asked.is_timed) {
+        if self.pending.is_empty() && self.asked.is_timed {
+            self.asked.is_timed = false;
             self.asked.fruitless = 0;
             effects.cancel_timer(Timer::Retry);
         }
@@ -301,46 +335,63 @@ impl<A: Replicated> Forwarder<A> {
         }
 
         match notice {
-            Notice::Log(message::Notice::Chosen { first, values }) => {
-                let own = |(at, value): (u64, &Value<Command<A::Command>>)| match value {
-                    Value::Command(Command::Execute { stamp, .. }) if Some(stamp.client) == self.session => {
-                        Some((stamp.sequence.0, at))
-                    }
-                    _ => None,
-                };
-
-                let own: Vec<(u64, u64)> = (first.0..).zip(values.iter()).filter_map(own).collect();
-                let settled: Vec<_> =
-                    own.iter().filter_map(|(number, at)| self.settle(*number, *at)).collect();
-
-                // If one of this server's commands was chosen but not executed, its session has been evicted.
-                let is_refused = own.iter().any(|(number, _)| self.pending.contains_key(number));
-                if is_refused && !self.is_known() { self.refuse() } else { settled }
-            }
-            // The snapshot may cover some of this server's pending commands.
-            Notice::Log(message::Notice::Installed { upto }) => {
-                let index = upto.0.saturating_sub(1);
-                let numbers: Vec<u64> = self.pending.keys().copied().collect();
-                let settled: Vec<_> =
-                    numbers.into_iter().filter_map(|number| self.settle(number, index)).collect();
-                let is_older = self.session.is_some_and(|session| session.0 < upto.0);
-                if is_older && !self.is_known() { self.refuse() } else { settled }
-            }
+            Notice::Log(message::Notice::Chosen { first, values }) => self.settle_chosen(*first, values),
+            Notice::Log(message::Notice::Installed { upto }) => self.settle_installed(*upto),
             Notice::Evicted(client) if Some(*client) == self.session => self.refuse(),
             _ => Vec::new(),
         }
     }
 
+    /// Completes the pending commands that are among these chosen values.
+    fn settle_chosen(
+        &mut self,
+        first: Slot,
+        values: &[Value<Command<A::Command>>],
+    ) -> Vec<(RequestId, Execution<A::Output>)> {
+        let mut responses = Vec::new();
+        let mut has_unexecuted = false;
+
+        for (index, value) in (first.0..).zip(values) {
+            let Value::Command(Command::Execute { stamp, .. }) = value else { continue };
+            if Some(stamp.client) != self.session {
+                continue;
+            }
+
+            let Sequence(number) = stamp.sequence;
+            if let Some(response) = self.settle(number, index) {
+                responses.push(response);
+            } else if self.pending.contains_key(&number) {
+                has_unexecuted = true;
+            }
+        }
+
+        // If one of this server's commands was chosen but not executed, its session has been evicted.
+        if has_unexecuted && !self.has_session_in_table() { self.refuse() } else { responses }
+    }
+
+    /// Completes the pending commands that an installed snapshot covers.
+    fn settle_installed(&mut self, upto: Slot) -> Vec<(RequestId, Execution<A::Output>)> {
+        let index = upto.0.saturating_sub(1);
+        let numbers: Vec<u64> = self.pending.keys().copied().collect();
+        let responses = numbers.into_iter().filter_map(|number| self.settle(number, index)).collect();
+
+        // A session that was opened before the snapshot, and is not in it, has been evicted.
+        let predates_snapshot = self.session.is_some_and(|session| session.0 < upto.0);
+        if predates_snapshot && !self.has_session_in_table() { self.refuse() } else { responses }
+    }
+
     /// Whether this server's session is in the client table.
-    fn is_known(&self) -> bool {
+    fn has_session_in_table(&self) -> bool {
         self.server.clients().clients().any(|client| Some(client) == self.session)
     }
 
+    /// Removes a pending command if the client table has its output, and returns its response.
     fn settle(&mut self, number: u64, index: u64) -> Option<(RequestId, Execution<A::Output>)> {
         let stamp =
             CommandId { client: self.session?, sequence: Sequence(number), acknowledged: Sequence(0) };
         let id = self.pending.get(&number)?.id;
         let CommandStatus::Executed(output) = self.server.clients().known(&stamp) else { return None };
+
         let response = Execution::Done { index, output: output.clone() };
         self.pending.remove(&number);
         Some((id, response))

@@ -38,6 +38,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let waiting = leader.queue.len();
         let is_heavy = config.queue_bytes > 0 && leader.weight + weight > u64::from(config.queue_bytes);
         let is_full = waiting >= config.queue as usize || is_heavy;
+
+        // A command that can be proposed at once needs no space in the queue.
         if is_full && (waiting > 0 || self.free_slots() == 0) {
             return Err(Response::Full);
         }
@@ -49,14 +51,18 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(crate) fn enqueue(&mut self, command: C, effects: &mut Effects<Self>) {
         let Replica { config, role: Role::Leader(leader), chosen, .. } = self else { return };
         let batch = config.batch.min(config.queue) as usize;
-        let alone = leader.next == *chosen || batch <= 1;
-        if alone && leader.queue.is_empty() && self.free_slots() > 0 {
-            return self.propose_one(Value::Command(command), effects);
-        }
-        let Replica { config, role: Role::Leader(leader), .. } = self else { return };
 
+        // Batches form only while earlier slots are in flight.
+        let skips_batching = leader.next == *chosen || batch <= 1;
+        if skips_batching && leader.queue.is_empty() && self.free_slots() > 0 {
+            self.propose_one(Value::Command(command), effects);
+            return;
+        }
+
+        let Replica { config, role: Role::Leader(leader), .. } = self else { return };
         leader.weight += command.weight();
         push_in_place(&mut leader.queue, || Value::Noop, Value::Command(command));
+
         let is_heavy = config.message_bytes > 0 && leader.weight >= u64::from(config.message_bytes);
         if (leader.queue.len() >= batch || is_heavy) && self.free_slots() > 0 {
             self.flush(effects);
@@ -67,18 +73,22 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// number of slots that are not yet on the leader's disk.
     fn free_slots(&self) -> u64 {
         let Some(leader) = self.leading() else { return 0 };
-        let own = leader.peers.get(usize::from(self.id.0)).map_or(Slot::LIMIT, |own| own.matched);
-        u64::from(self.config.window).saturating_sub(leader.next.since(self.chosen().min(own)))
+
+        let own_progress = leader.peers.get(usize::from(self.id.0));
+        let on_own_disk = own_progress.map_or(Slot::LIMIT, |progress| progress.matched);
+        let in_flight = leader.next.since(self.chosen().min(on_own_disk));
+        u64::from(self.config.window).saturating_sub(in_flight)
     }
 
     /// Proposes queued commands, as far as the window allows.
     fn flush(&mut self, effects: &mut Effects<Self>) {
-        let room = self.free_slots();
+        let free_slots = self.free_slots();
         let Role::Leader(leader) = &mut self.role else { return };
-        let count = leader.queue.len().min(usize::try_from(room).unwrap_or(usize::MAX));
+        let count = leader.queue.len().min(usize::try_from(free_slots).unwrap_or(usize::MAX));
+
+        // `propose` borrows the whole replica, so the queue is moved out meanwhile.
         let mut queue = std::mem::take(&mut leader.queue);
-        let left = queue[count..].iter().map(Value::weight).sum();
-        leader.weight = left;
+        leader.weight = queue[count..].iter().map(Value::weight).sum();
         self.propose(queue.drain(..count), effects);
         if let Role::Leader(leader) = &mut self.role {
             leader.queue = queue;
@@ -96,8 +106,10 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// step. So the proposals do not wait for the leader's disk write.
     pub(super) fn propose(&mut self, mut values: vec::Drain<'_, Value<C>>, effects: &mut Effects<Self>) {
         let Some(first) = self.send_next(&mut values, effects) else { return };
+
         // Usually all values fit into one `Accept`, so `more` stays empty and does not allocate.
         let more: Vec<_> = iter::from_fn(|| self.send_next(&mut values, effects)).collect();
+
         self.accept(first, effects);
         for proposal in more {
             self.accept(proposal, effects);
@@ -110,26 +122,29 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         values: &mut vec::Drain<'_, Value<C>>,
         effects: &mut Effects<Self>,
     ) -> Option<Proposal<C>> {
-        let count = self.fitting(values.as_slice());
+        let count = self.batch_len(values.as_slice());
         if count == 0 {
             return None;
         }
+
         let proposal = self.next_proposal(values.take(count))?;
         self.send_to_peers(&proposal, effects);
         Some(proposal)
     }
 
     /// How many of these values fit into one `Accept`: at least one, unless `values` is empty.
-    fn fitting(&self, values: &[Value<C>]) -> usize {
-        let count = self.config.batch.max(1) as usize;
-        let bytes = u64::from(self.config.message_bytes);
-        let values = &values[..count.min(values.len())];
-        let weighed = values.iter().scan(0, |sum, value| {
-            *sum += value.weight();
-            Some(*sum)
-        });
-        let fits = |sum: &u64| bytes == 0 || *sum <= bytes;
-        weighed.take_while(fits).count().max(usize::from(!values.is_empty()))
+    fn batch_len(&self, values: &[Value<C>]) -> usize {
+        let max_count = values.len().min(self.config.batch.max(1) as usize);
+        let max_bytes = u64::from(self.config.message_bytes);
+
+        let mut weight = 0;
+        for (index, value) in values[..max_count].iter().enumerate() {
+            weight += value.weight();
+            if max_bytes > 0 && weight > max_bytes {
+                return index.max(1);
+            }
+        }
+        max_count
     }
 
     /// Assigns the next slots to these values, which must not be empty. `None` if this replica does not lead.
@@ -137,6 +152,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let ballot = self.promised();
         let chosen = self.chosen();
         let Role::Leader(leader) = &mut self.role else { return None };
+
         let values: Batch<_> = values.collect();
         let floor = leader.floor;
         let first = leader.next;
@@ -160,22 +176,23 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
 
         if self.config.peer_window > 0 {
-            let had_room = self.free_slots() > 0;
+            let had_free_slots = self.free_slots() > 0;
             self.note_held(from, upto, effects);
             // If the leader's own disk was limiting the window and has now caught up, propose the queued commands.
-            if !had_room && self.free_slots() > 0 {
+            if !had_free_slots && self.free_slots() > 0 {
                 self.flush(effects);
             }
         }
     }
 
+    /// Records a replica's votes for the slots before `upto`, and chooses the slots that have a quorum.
     fn count_vote(&mut self, from: NodeId, upto: Slot, effects: &mut Effects<Self>) {
         let chosen = self.chosen();
         let quorum = self.config.quorums.accept;
         let Role::Leader(leader) = &mut self.role else { return };
-        let Some(mark) = leader.acked.get_mut(usize::from(from.0)) else { return };
+        let Some(acked) = leader.acked.get_mut(usize::from(from.0)) else { return };
 
-        *mark = upto.max(*mark);
+        *acked = upto.max(*acked);
         if let Some(reached) = reached_by(&leader.acked, quorum, chosen) {
             leader.forget_acknowledged(reached);
             self.choose(reached, effects);
@@ -186,8 +203,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Runs after slots are chosen: proposes queued commands in the freed window space. The peers learn of
     /// the chosen slots from that proposal, or from a `Commit` if no command is queued.
     fn after_choosing(&mut self, first: Slot, effects: &mut Effects<Self>) {
-        let waiting = self.leading().is_some_and(|leader| !leader.queue.is_empty());
-        if waiting {
+        let has_queued_commands = self.leading().is_some_and(|leader| !leader.queue.is_empty());
+        if has_queued_commands {
             self.flush(effects);
         } else if self.config.commit_messages {
             self.commit_to_peers(effects);
@@ -196,6 +213,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.config.commit_messages {
             self.push_to_observers(first, effects);
         }
+
         self.answer_reads(effects);
         self.hand_over(effects);
     }
@@ -222,7 +240,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.send_probes(effects);
         if self.config.peer_window > 0 {
             self.resend_within_windows(effects);
-            return self.hand_over_again(effects);
+            self.hand_over_again(effects);
+            return;
         }
 
         for peer in self.peers() {
@@ -238,11 +257,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// Sends the end of the chosen prefix to every member, including observers.
     fn commit_to_members(&self, effects: &mut Effects<Self>) {
+        self.commit_to_peers(effects);
+
         let ballot = self.promised();
         let chosen = self.chosen();
-        self.commit_to_peers(effects);
-        let observers = self.config.members().observers();
-        for observer in observers {
+        for observer in self.config.members().observers() {
             effects.send(observer, Message::Commit { ballot, chosen });
         }
     }
@@ -259,8 +278,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 impl<C> Leader<C> {
     /// Clears the acknowledgements of chosen slots, which are no longer needed.
     fn forget_acknowledged(&mut self, chosen: Slot) {
-        for mark in self.acked.iter_mut().filter(|mark| **mark <= chosen) {
-            *mark = Slot(0);
+        for acked in self.acked.iter_mut().filter(|acked| **acked <= chosen) {
+            *acked = Slot(0);
         }
     }
 }

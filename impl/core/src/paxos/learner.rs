@@ -9,10 +9,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Handles `Message::Commit`: the leader of `ballot` is alive, and every slot before `chosen` is chosen.
     pub(super) fn commit(&mut self, from: NodeId, ballot: Ballot, chosen: Slot, effects: &mut Effects<Self>) {
         if ballot < self.promised() {
-            return self.reject(from, effects);
+            self.reject(from, effects);
+            return;
         }
 
         self.observe_ballot(ballot, effects);
+
         // Follow this leader, although a higher ballot was heard of. Either that ballot's owner never became
         // leader, or it will send another message.
         if ballot > self.promised() && ballot < self.heard {
@@ -28,7 +30,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
         self.note_leader();
         if self.standing() == ReplicaRole::Follower {
-            self.await_leader(effects);
+            self.restart_election_timer(effects);
         }
 
         self.learn_from_votes(ballot, chosen, effects);
@@ -41,6 +43,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if chosen <= self.chosen() {
             return;
         }
+
         let upto = self.durable.voted_upto(ballot, self.chosen()).min(chosen);
         if upto > self.chosen() {
             self.choose(upto, effects);
@@ -51,8 +54,9 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(super) fn choose(&mut self, upto: Slot, effects: &mut Effects<Self>) {
         let first = std::mem::replace(&mut self.chosen, upto);
         self.announce(first, effects);
-        let every = u64::from(self.config.chosen_every);
-        if every > 0 && upto.since(self.durable.chosen) >= every {
+
+        let interval = u64::from(self.config.chosen_every);
+        if interval > 0 && upto.since(self.durable.chosen) >= interval {
             self.write(Write::Chosen(upto), effects);
         }
     }
@@ -60,7 +64,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Sends a lagging member the chosen values from slot `from` on, or a snapshot if those slots are compacted.
     pub(super) fn send_catch_up(&mut self, to: NodeId, from: Slot, effects: &mut Effects<Self>) {
         if from.0 < self.durable.log.offset() {
-            return self.offer_snapshot(to, effects);
+            self.offer_snapshot(to, effects);
+            return;
         }
         if from >= self.chosen() || self.is_repeated_catch_up(to, (from, 0)) {
             return;
@@ -74,15 +79,18 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// The chosen entries from slot `from` on, as many as fit into one message. Returns at least one, if any exists.
     pub(super) fn catch_up_entries(&self, from: Slot) -> Batch<Entry<C>> {
-        let count = self.config.chunk.max(1) as usize;
-        let bytes = u64::from(self.config.message_bytes);
-        let slots = from.0..self.chosen().0.min(from.after(count).0);
+        let max_entries = self.config.chunk.max(1) as usize;
+        let max_bytes = u64::from(self.config.message_bytes);
+        let end = self.chosen().min(from.after(max_entries));
+
         let mut weight = 0;
-        let entries = slots.map_while(|slot| {
+        let entries = (from.0..end.0).map_while(|slot| {
             let entry = self.durable.entry(Slot(slot))?;
             let is_first = weight == 0;
             weight += entry.value.weight();
-            (is_first || bytes == 0 || weight <= bytes).then_some(entry)
+
+            let fits = is_first || max_bytes == 0 || weight <= max_bytes;
+            fits.then_some(entry)
         });
         entries.collect()
     }
@@ -98,19 +106,21 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         effects: &mut Effects<Self>,
     ) {
         let start = self.chosen();
-        let known = usize::try_from(start.since(first)).unwrap_or(usize::MAX);
-        if self.standing() == ReplicaRole::Leader || first > start || known >= entries.len() {
+        let already_known = usize::try_from(start.since(first)).unwrap_or(usize::MAX);
+        let extends_prefix = first <= start && already_known < entries.len();
+        if self.standing() == ReplicaRole::Leader || !extends_prefix {
             return;
         }
 
-        let entries = if known == 0 { entries } else { entries[known..].iter().cloned().collect() };
+        let entries =
+            if already_known == 0 { entries } else { entries[already_known..].iter().cloned().collect() };
         self.chosen = start.after(entries.len());
         self.write(Write::Learned { first: start, entries }, effects);
         self.announce(start, effects);
         self.request_missing(from, chosen, effects);
 
-        let has_all = self.standing() == ReplicaRole::Follower && self.chosen() >= chosen;
-        if has_all && (self.config.peer_window > 0 || self.config.pin_bytes > 0) {
+        let is_caught_up = self.standing() == ReplicaRole::Follower && self.chosen() >= chosen;
+        if is_caught_up && (self.config.peer_window > 0 || self.config.pin_bytes > 0) {
             // Learned slots are not acknowledged by votes. So report progress by requesting the next slot.
             effects.barrier();
             effects.send(from, Message::CatchUp { from: self.chosen() });
@@ -126,6 +136,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.receiving().is_some() {
             self.request_chunks(from, effects);
         } else {
+            // With flow control, the leader takes the request as a report of what is on this disk.
             if self.config.peer_window > 0 {
                 effects.barrier();
             }
@@ -136,9 +147,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Publishes the chosen values from slot `first` on to the local process.
     pub(super) fn announce(&mut self, mut first: Slot, effects: &mut Effects<Self>) {
         let chosen = self.chosen();
-        while let Some(run) = self.durable.log.run_at(first.0).filter(|_| first < chosen) {
+        while first < chosen
+            && let Some(run) = self.durable.log.run_at(first.0)
+        {
             let upto = run.end().min(chosen.0);
-            let values = run.values.part((first.0 - run.first) as usize..(upto - run.first) as usize);
+            let start = (first.0 - run.first) as usize;
+            let end = (upto - run.first) as usize;
+
+            let values = run.values.part(start..end);
             effects.publish(Notice::Chosen { first, values });
             first = Slot(upto);
         }

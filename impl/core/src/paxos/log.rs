@@ -6,7 +6,7 @@
 use crate::batch::Batch;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
-use std::{fmt, hash, iter, ops::Range};
+use std::{fmt, hash, ops::Range};
 
 /// The slots `offset..end`. Each slot is empty, or holds a value and a tag (in Paxos, the ballot). The last
 /// slot is never empty.
@@ -38,7 +38,7 @@ impl<K: Copy, T> Run<K, T> {
     fn within(&self, slots: Range<u64>) -> Self {
         let first = self.first.max(slots.start);
         let end = self.end().min(slots.end);
-        let values = if (first, end) == (self.first, self.end()) {
+        let values = if first == self.first && end == self.end() {
             self.values.clone()
         } else {
             self.values.part((first - self.first) as usize..(end - self.first) as usize)
@@ -88,14 +88,16 @@ impl<K: Copy, T> Log<K, T> {
         self.tagged_among_older(from, tag)
     }
 
+    /// The slow path of [`Log::tagged_upto`], for a slot before the newest run.
     fn tagged_among_older(&self, from: u64, tag: K) -> u64
     where
         K: PartialEq,
     {
-        let runs = self.runs.range(self.first_ending_after(from)..);
         let mut upto = from;
-        let mut runs = runs.take_while(|run| run.tag == tag);
-        while let Some(run) = runs.next().filter(|run| run.first <= upto) {
+        for run in self.runs.range(self.first_ending_after(from)..) {
+            if run.tag != tag || run.first > upto {
+                break;
+            }
             upto = run.end();
         }
         upto
@@ -114,23 +116,36 @@ impl<K: Copy, T> Log<K, T> {
         }
     }
 
+    /// The slow path of [`Log::put`], for a run that begins before the end of the log.
     #[cold]
     fn put_over(&mut self, new: Run<K, T>) {
-        if new.end() > self.offset {
-            self.replace(if new.first < self.offset { new.within(self.offset..u64::MAX) } else { new });
+        if new.end() <= self.offset {
+            return;
         }
+
+        let untruncated = if new.first < self.offset { new.within(self.offset..u64::MAX) } else { new };
+        self.replace(untruncated);
     }
 
+    /// Inserts a run in place of whatever its slots hold.
     fn replace(&mut self, new: Run<K, T>) {
-        let from = self.first_ending_after(new.first);
-        let before =
-            self.runs.get(from).filter(|run| run.first < new.first).map(|run| run.within(0..new.first));
-        let overlap = self.runs.range(from..).take_while(|run| run.first < new.end()).count();
-        let last = overlap.checked_sub(1).and_then(|last| self.runs.get(from + last));
-        let after = last.filter(|run| run.end() > new.end()).map(|run| run.within(new.end()..u64::MAX));
-        self.runs.drain(from..from + overlap);
-        for (at, run) in (from..).zip(before.into_iter().chain(iter::once(new)).chain(after)) {
-            self.runs.insert(at, run);
+        let start = self.first_ending_after(new.first);
+        let overlapping = self.runs.range(start..).take_while(|run| run.first < new.end()).count();
+
+        // The first and the last overlapping run keep their parts outside the new one.
+        let mut before = None;
+        let mut after = None;
+        for old in self.runs.drain(start..start + overlapping) {
+            if old.first < new.first {
+                before = Some(old.within(0..new.first));
+            }
+            if old.end() > new.end() {
+                after = Some(old.within(new.end()..u64::MAX));
+            }
+        }
+
+        for (index, run) in [before, Some(new), after].into_iter().flatten().enumerate() {
+            self.runs.insert(start + index, run);
         }
     }
 
@@ -139,6 +154,7 @@ impl<K: Copy, T> Log<K, T> {
         if offset <= self.offset {
             return;
         }
+
         self.offset = offset;
         self.runs.drain(..self.first_ending_after(offset));
         if let Some(run) = self.runs.front_mut().filter(|run| run.first < offset) {
@@ -158,7 +174,9 @@ impl<K: Copy, T> Log<K, T> {
     pub fn iter_from(&self, from: u64) -> impl Iterator<Item = (u64, Option<(K, &T)>)> {
         let from = from.max(self.offset);
         let mut runs = self.runs.range(self.first_ending_after(from)..).peekable();
+
         (from..self.end()).map(move |slot| {
+            // Move on to the next run once this slot is past the current one.
             runs.next_if(|run| run.end() <= slot);
             let run = runs.peek().filter(|run| run.first <= slot);
             (slot, run.map(|run| (run.tag, &run.values[(slot - run.first) as usize])))
@@ -169,35 +187,37 @@ impl<K: Copy, T> Log<K, T> {
     /// exponential search from the newest run.
     fn first_ending_after(&self, slot: u64) -> usize {
         if let Some(newest) = self.runs.back().filter(|run| run.first <= slot) {
-            return self.runs.len() - usize::from(slot < newest.end());
+            return if slot < newest.end() { self.runs.len() - 1 } else { self.runs.len() };
         }
 
-        let mut after = self.runs.len().saturating_sub(1);
+        // The result is in `low..=high`. Double the step backwards until a run ends at or before the slot.
+        let mut low = 0;
+        let mut high = self.runs.len().saturating_sub(1);
         let mut step = 1;
-        let mut before = 0;
-        while let Some(at) = after.checked_sub(step) {
-            let run = &self.runs[at];
+        while let Some(index) = high.checked_sub(step) {
+            let run = &self.runs[index];
             if run.end() <= slot {
-                before = at + 1;
+                low = index + 1;
                 break;
             }
             if run.first <= slot {
-                return at;
+                return index;
             }
 
-            after = at;
-            step = step * 2;
+            high = index;
+            step *= 2;
         }
 
-        while before < after {
-            let middle = before + (after - before) / 2;
+        // Binary search in what is left.
+        while low < high {
+            let middle = low + (high - low) / 2;
             if self.runs[middle].end() <= slot {
-                before = middle + 1;
+                low = middle + 1;
             } else {
-                after = middle;
+                high = middle;
             }
         }
-        after
+        high
     }
 }
 
@@ -205,7 +225,7 @@ impl<K: Copy + PartialEq, T: PartialEq> PartialEq for Log<K, T> {
     fn eq(&self, other: &Self) -> bool {
         self.offset == other.offset
             && self.end() == other.end()
-            && self.iter_from(0).zip(other.iter_from(0)).all(|(here, there)| here == there)
+            && self.iter_from(0).zip(other.iter_from(0)).all(|(left, right)| left == right)
     }
 }
 
@@ -222,7 +242,8 @@ impl<K: Copy + hash::Hash, T: hash::Hash> hash::Hash for Log<K, T> {
 
 impl<K: Copy + fmt::Debug, T: fmt::Debug> fmt::Debug for Log<K, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_map().entries(self.iter_from(0).filter_map(|(slot, held)| Some((slot, held?)))).finish()
+        let filled = self.iter_from(0).filter_map(|(slot, held)| Some((slot, held?)));
+        f.debug_map().entries(filled).finish()
     }
 }
 

@@ -107,7 +107,7 @@
 //!    `Handle::try_submit`, which does not block.
 //! 2. **Receive.** The replica's thread gets the request from `handle.rs`, `Receiver::take_some`, and calls `driver.rs`,
 //!    `Driver::request`. `Driver::step` runs the machine on the input, and performs its effects in order.
-//! 3. **Deduplicate.** `server.rs`, `Server::handle` calls `Server::request`. `Server::known` answers an already executed
+//! 3. **Deduplicate.** `server.rs`, `Server::handle` calls `Server::handle_request`. `Server::known` answers an already executed
 //!    command from the *client table*, which caches each session's responses while the client may retry. This is only
 //!    a shortcut: step 9 decides whether a command takes effect. Any other command becomes a `Command::Execute`, which
 //!    `Server::submit` passes to the embedded replica.
@@ -117,7 +117,7 @@
 //!    The replica's effects are collected in a separate list, which `server.rs`, `Server::perform` then processes.
 //!    Replies go to `Server::respond`, notices go to `Server::announce`, and everything else passes unchanged.
 //!    *Errors:* `Refusal::Stale` from `Server::known` if the client has already acknowledged the response;
-//!    `Response::NotLeader` from `Server::request` if the server's snapshot is unreadable (`Server::is_blind`).
+//!    `Response::NotLeader` from `Server::handle_request` if the server's snapshot is unreadable (`Server::is_blind`).
 //! 4. **Admit and batch.** `leader.rs`, `Replica::admit` picks the next free slot. `server.rs`, `Server::submit` records
 //!    that the request waits for it (`waiters.rs`, `Waiters::add`). Then `leader.rs`, `Replica::enqueue` proposes the
 //!    command immediately (`Replica::propose_one`) if three conditions hold: the queue is empty, the window has space,
@@ -188,7 +188,7 @@
 //! * Campaign messages are not repeated: the election timer starts a new campaign.
 //! * Responses to clients: the client retries at any replica, with the same `CommandId`.
 //!
-//! **Reads** branch off in step 3. `server.rs`, `Server::request` stores the query and asks the log for a read index.
+//! **Reads** branch off in step 3. `server.rs`, `Server::handle_request` stores the query and asks the log for a read index.
 //! `reader.rs`, `Replica::confirm` takes the end of the chosen prefix, or of the slots found in phase 1 if that
 //! is later. It then confirms its leadership: `Replica::begin_round` and `Replica::send_probes` send a
 //! `Message::Probe`. Each peer that has promised no higher ballot replies with `Message::Alive`, behind a

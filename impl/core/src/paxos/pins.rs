@@ -7,14 +7,16 @@
 //! early; its member restarts the transfer and publishes `Notice::StartedAnew`. Pins do not survive a restart
 //! of the sender.
 
-use super::message::{Ballot, Chunk, Payload, Slot, Value};
-use super::state::{Config, Pin, Replica, Snapshot};
-use quorate_machine::{NodeId, Weigh};
+use super::message::{Chunk, Payload, Slot};
+use super::state::{Pin, Replica, Snapshot, slot_weight};
+use quorate_machine::NodeId;
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Pins the newest snapshot for a member that is about to receive it, so that a newer snapshot does not discard it.
     pub(super) fn pin(&mut self, member: NodeId) {
-        if let Some(snapshot) = self.durable.snapshot.as_ref().filter(|_| self.config.pin_bytes > 0) {
+        if self.config.pin_bytes > 0
+            && let Some(snapshot) = &self.durable.snapshot
+        {
             let from = snapshot.upto;
             self.pins.insert(member, Pin { snapshot: Some(snapshot.clone()), from });
         }
@@ -22,13 +24,15 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// The end slot of the snapshot that is kept (pinned) for the transfer to `member`, if any.
     pub(super) fn pinned(&self, member: NodeId) -> Option<Slot> {
-        Some(self.pins.get(&member)?.snapshot.as_ref()?.upto)
+        let pin = self.pins.get(&member)?;
+        pin.snapshot.as_ref().map(|snapshot| snapshot.upto)
     }
 
     /// The snapshot that ends at `upto`, if it is the newest one or is kept for the transfer to `member`.
     pub(super) fn snapshot_for(&self, member: NodeId, upto: Slot) -> Option<&Snapshot<S>> {
         let pinned = self.pins.get(&member).and_then(|pin| pin.snapshot.as_ref());
-        pinned.into_iter().chain(&self.durable.snapshot).find(|snapshot| snapshot.upto == upto)
+        let newest = self.durable.snapshot.as_ref();
+        [pinned, newest].into_iter().flatten().find(|snapshot| snapshot.upto == upto)
     }
 
     /// Handles a member's report that it has every slot before `upto`. The member's pin holds the snapshot and
@@ -36,6 +40,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(super) fn move_pin(&mut self, member: NodeId, upto: Slot) {
         let chosen = self.chosen();
         let Some(pin) = self.pins.get_mut(&member) else { return };
+
         if upto >= chosen {
             self.pins.remove(&member);
         } else if upto >= pin.from {
@@ -46,23 +51,28 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Lowers the log's truncation point `cut` to keep the slots that snapshot receivers still need (their
     /// pins). First releases any pin that would keep more log than `Config::pin_bytes` allows.
     pub(super) fn pinned_cut(&mut self, cut: Slot) -> Slot {
-        let lowest = self.pins.values().map(|pin| pin.from).min().unwrap_or(cut).min(cut);
+        let lowest = self.lowest_pinned_slot(cut);
+
         // Iterate in slot order, because a sequential scan of the log is much faster than a search for each slot.
         let slots = || self.durable.log.iter_from(lowest.0).take_while(|(slot, _)| *slot < cut.0);
-        let weight =
-            |held: Option<(Ballot, &Value<C>)>| Config::SLOT + held.map_or(0, |(_, value)| value.weight());
-        let mut kept = lowest;
-        let mut all = slots().map(|(_, held)| weight(held)).sum::<u64>();
+        let mut pinned_weight: u64 = slots().map(|(_, held)| slot_weight(held)).sum();
 
+        // Give up the oldest slots until the rest is within the limit.
+        let mut first_kept = lowest;
         for (slot, held) in slots() {
-            if all <= u64::from(self.config.pin_bytes) {
+            if pinned_weight <= u64::from(self.config.pin_bytes) {
                 break;
             }
-            all = all - weight(held);
-            kept = Slot(slot + 1);
+            pinned_weight -= slot_weight(held);
+            first_kept = Slot(slot + 1);
         }
 
-        self.pins.retain(|_, pin| pin.from >= kept);
-        self.pins.values().map(|pin| pin.from).min().unwrap_or(cut).min(cut)
+        self.pins.retain(|_, pin| pin.from >= first_kept);
+        self.lowest_pinned_slot(cut)
+    }
+
+    /// The first slot that any pin keeps, or `limit` if that is lower.
+    fn lowest_pinned_slot(&self, limit: Slot) -> Slot {
+        self.pins.values().map(|pin| pin.from).fold(limit, Slot::min)
     }
 }

@@ -27,11 +27,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Handles an election timeout without campaigning. The replica grants others' pre-votes from now on.
     pub(super) fn abstain(&mut self, effects: &mut Effects<Self>) {
         self.lonely = self.config.pre_vote;
-        self.await_leader(effects);
+        self.restart_election_timer(effects);
     }
 
     /// Restarts the election timer, unless this replica is stopped or an observer.
-    pub(super) fn await_leader(&self, effects: &mut Effects<Self>) {
+    pub(super) fn restart_election_timer(&self, effects: &mut Effects<Self>) {
         if !self.stopped && !self.is_observer() {
             effects.set_timer(TimerKind::Election);
         }
@@ -41,7 +41,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let Some(ballot) = self.next_ballot() else { return };
         self.lonely = true;
         self.poll = Some(Poll { ballot, grants: Tally::default() });
-        self.await_leader(effects);
+        self.restart_election_timer(effects);
 
         let from = self.chosen();
         for peer in self.peers() {
@@ -53,7 +53,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Handles `Message::PreVote`. If the sender lags too far to get a promise, it is sent catch-up data, not a grant.
     pub(super) fn pre_vote(&mut self, ballot: Ballot, from: Slot, effects: &mut Effects<Self>) {
         if ballot <= self.promised() {
-            return self.reject(ballot.node, effects);
+            self.reject(ballot.node, effects);
+            return;
         }
         // A stopped replica has no election timer, so it cannot know whether the leader is alive.
         if !self.lonely && !self.stopped {

@@ -24,10 +24,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
         self.forget_ballot(ballot);
         self.write(Write::Promise(ballot), effects);
+
         let from = self.chosen();
         self.role = Role::Candidate(Candidate::default());
-        self.await_leader(effects);
+        self.restart_election_timer(effects);
         effects.publish(Notice::Role(ReplicaRole::Candidate));
+
         effects.barrier();
         for node in 0..self.config.replicas {
             effects.send(NodeId(node), Message::Prepare { ballot, from });
@@ -37,11 +39,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// The ballot that this replica would campaign with. `None` if the replica already leads, if it may not
     /// lead, or if the round number has reached its maximum.
     pub(super) fn next_ballot(&self) -> Option<Ballot> {
+        if self.standing() == ReplicaRole::Leader || self.stopped || !self.is_admitted() || self.is_observer()
+        {
+            return None;
+        }
+
         let round = self.promised().max(self.heard).round + 1;
-        let may_lead = self.standing() != ReplicaRole::Leader && !self.stopped && self.is_admitted();
-        let may_lead = may_lead && !self.is_observer();
         let ballot = Ballot { round, node: self.id, incarnation: self.incarnation };
-        (may_lead && round <= Ballot::LAST_ROUND).then_some(ballot)
+        (round <= Ballot::LAST_ROUND).then_some(ballot)
     }
 
     /// Handles a promise, or one message of a split promise. A quorum of complete promises makes this replica
@@ -49,6 +54,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(super) fn promise(&mut self, from: NodeId, report: Report<C>, effects: &mut Effects<Self>) {
         let ballot = self.promised();
         let Role::Candidate(candidate) = &self.role else { return };
+
+        // A part of a promise counts only if it leaves no gap after the parts before it.
         let reported = candidate.reported.get(&from).copied().unwrap_or(Slot(0)).max(self.chosen());
         if report.ballot != ballot || report.first > reported {
             return;
@@ -59,9 +66,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let upto = report.first.after(report.accepted.len());
         let Role::Candidate(candidate) = &mut self.role else { return };
 
+        // Keep the vote with the highest ballot for each slot that is still open.
         candidate.best = candidate.best.split_off(&open);
         for (slot, entry) in (report.first.0..).map(Slot).zip(report.accepted) {
-            if let Some(entry) = entry.filter(|_| slot >= open) {
+            if slot >= open
+                && let Some(entry) = entry
+            {
                 candidate.consider(slot, entry);
             }
         }
@@ -69,10 +79,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if report.more && !candidate.promises.contains(from) {
             // Request the rest of the promise. The sender's entries cannot change meanwhile, because it no
             // longer accepts lower ballots.
-            let upto = upto.max(reported).max(open);
-            candidate.reported.insert(from, upto);
-            self.await_leader(effects);
-            return effects.send(from, Message::Prepare { ballot, from: upto });
+            let resume_from = upto.max(reported).max(open);
+            candidate.reported.insert(from, resume_from);
+            self.restart_election_timer(effects);
+            effects.send(from, Message::Prepare { ballot, from: resume_from });
+            return;
         }
 
         candidate.reported.remove(&from);
@@ -84,11 +95,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// Learns the entries that the promise reports as chosen. Their values are final, regardless of their ballots.
     fn learn_from_promise(&mut self, from: NodeId, report: &Report<C>, effects: &mut Effects<Self>) {
-        let is_final = usize::try_from(report.chosen.since(report.first)).unwrap_or(usize::MAX);
         if report.chosen <= self.chosen() {
             return;
         }
-        let entries: Batch<_> = report.accepted.iter().take(is_final).flatten().cloned().collect();
+
+        let chosen_count = usize::try_from(report.chosen.since(report.first)).unwrap_or(usize::MAX);
+        let entries: Batch<_> = report.accepted.iter().take(chosen_count).flatten().cloned().collect();
         let upto = report.first.after(entries.len());
         self.learn(from, report.first, entries, upto, effects);
     }
@@ -104,7 +116,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             acked: vec![Slot(0); replicas],
             queue: Vec::new(),
             weight: 0,
-            peers: self.first_progress(floor),
+            peers: self.initial_progress(floor),
             reads: Reads::default(),
             transfer: None,
             answered: Vec::new(),
@@ -115,7 +127,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         };
 
         effects.cancel_timer(TimerKind::Election);
-        self.await_answers(effects);
+        self.begin_period(effects);
+
         effects.publish(Notice::Role(ReplicaRole::Leader));
         if self.config.resend {
             effects.set_timer(TimerKind::Resend);
@@ -125,8 +138,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
 
         let end = candidate.best.last_key_value().map_or(floor, |(last, _)| last.after(1));
-        let values = (floor.0..end.0).map(|slot| adopted(candidate.best.get(&Slot(slot))));
-        self.propose(values.collect::<Vec<_>>().drain(..), effects);
+        let mut values: Vec<_> =
+            (floor.0..end.0).map(|slot| adopted(candidate.best.get(&Slot(slot)))).collect();
+        self.propose(values.drain(..), effects);
+
+        // Reads must wait for these slots, which may hold writes that an earlier leader acknowledged.
         if let Role::Leader(leader) = &mut self.role
             && self.config.reads > 0
             && end > self.chosen

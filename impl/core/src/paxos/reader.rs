@@ -20,15 +20,19 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let limit = self.config.reads;
         let hint = self.leader();
         let Role::Leader(Leader { reads, .. }) = &mut self.role else {
-            return effects.reply(id, Response::NotLeader { leader: hint });
+            effects.reply(id, Response::NotLeader { leader: hint });
+            return;
         };
         if reads.waiting.len() >= limit as usize {
-            return effects.reply(id, Response::Full);
+            effects.reply(id, Response::Full);
+            return;
         }
 
+        // A running round began before this read, so only the next one can confirm it.
         let round = reads.round + 1;
         let index = chosen.max(reads.floor);
         reads.waiting.push(Waiting { id, round, index });
+
         if !reads.is_probing() {
             self.begin_round(effects);
         }
@@ -60,13 +64,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Handles `Message::Probe`: confirms `ballot`, unless a higher one was promised.
     pub(super) fn probe(&mut self, from: NodeId, ballot: Ballot, round: u64, effects: &mut Effects<Self>) {
         if ballot < self.promised() {
-            return self.reject(from, effects);
+            self.reject(from, effects);
+            return;
         }
 
         self.observe_ballot(ballot, effects);
         self.note_leader();
         if self.standing() == ReplicaRole::Follower {
-            self.await_leader(effects);
+            self.restart_election_timer(effects);
         }
 
         effects.barrier();
@@ -77,6 +82,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(super) fn alive(&mut self, from: NodeId, ballot: Ballot, round: u64, effects: &mut Effects<Self>) {
         let promised = self.promised();
         self.note_answer(from, ballot);
+
         let Role::Leader(Leader { reads, .. }) = &mut self.role else { return };
         if ballot == promised && round == reads.round && reads.is_probing() {
             reads.alive.add(from);
@@ -93,9 +99,9 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
 
         reads.end_round();
-        let is_wanted = reads.waiting.last().is_some_and(|read| read.round > 0);
+        let has_unconfirmed_reads = reads.waiting.last().is_some_and(|read| read.round > 0);
         self.answer_reads(effects);
-        if is_wanted {
+        if has_unconfirmed_reads {
             self.begin_round(effects);
         }
     }

@@ -111,12 +111,9 @@ impl<A: Replicated> Machine for Server<A> {
             Input::Timer(TimerKind::Capture) => self.capture(effects),
             Input::Timer(TimerKind::Election) if self.is_blind() => self.replica.abstain(&mut self.effects),
             Input::Timer(kind) => self.replica.handle(Input::Timer(kind), &mut self.effects),
-            Input::Request { id, request } => {
-                if let Some(request) = self.request(id, request, effects) {
-                    self.replica.handle(Input::Request { id, request }, &mut self.effects);
-                }
-            }
+            Input::Request { id, request } => self.handle_request(id, request, effects),
         }
+
         self.perform(effects);
     }
 
@@ -126,6 +123,7 @@ impl<A: Replicated> Machine for Server<A> {
 
     fn check_invariants(&self) {
         self.replica.check_invariants();
+
         let id = self.replica.id();
         let applied = self.executor.applied;
         let chosen = self.replica.chosen();
@@ -133,8 +131,11 @@ impl<A: Replicated> Machine for Server<A> {
 
         let waiting = self.waiters.len();
         let first = self.waiters.first();
-        let is_idle = waiting == 0 || self.replica.standing() == ReplicaRole::Leader;
-        assert!(is_idle, "server {id} is not the leader, but {waiting} requests wait for it");
+        let is_leader = self.replica.standing() == ReplicaRole::Leader;
+        assert!(
+            is_leader || waiting == 0,
+            "server {id} is not the leader, but {waiting} requests wait for it"
+        );
         assert!(
             first.is_none_or(|first| first >= applied),
             "server {id} executed slot {first:?} without replying"
@@ -194,18 +195,11 @@ impl<A: Replicated> Server<A> {
         }
     }
 
-    /// Handles a client's request. Returns the request to pass on to the replica, or `None` if this function
-    /// has already answered the request or submitted its command.
     #[inline(always)]
-    fn request(
-        &mut self,
-        id: RequestId,
-        request: RequestOf<A>,
-        effects: &mut Effects<Self>,
-    ) -> Option<message::Request<Command<A::Command>>> {
+    fn handle_request(&mut self, id: RequestId, request: RequestOf<A>, effects: &mut Effects<Self>) {
         match request {
-            Request::Transfer { to } => return Some(message::Request::Transfer { to }),
-            Request::Stop => return Some(message::Request::Stop),
+            Request::Transfer { to } => self.pass_to_replica(id, message::Request::Transfer { to }),
+            Request::Stop => self.pass_to_replica(id, message::Request::Stop),
             _ if self.is_blind() => effects.reply(id, Response::NotLeader { leader: None }),
             Request::Execute { stamp, command } => match self.known(&stamp) {
                 Some(response) => effects.reply(id, response),
@@ -214,10 +208,13 @@ impl<A: Replicated> Server<A> {
             Request::Open => self.submit(id, Command::Open, effects),
             Request::Read { query } => {
                 self.reads.insert(id, query);
-                return Some(message::Request::Confirm);
+                self.pass_to_replica(id, message::Request::Confirm);
             }
         }
-        None
+    }
+
+    fn pass_to_replica(&mut self, id: RequestId, request: message::Request<Command<A::Command>>) {
+        self.replica.handle(Input::Request { id, request }, &mut self.effects);
     }
 
     /// Proposes a command. The request is registered as waiting first, so that it cannot miss the command's outcome.
@@ -249,9 +246,10 @@ impl<A: Replicated> Server<A> {
         let upto = capture.upto;
         let at = capture.at;
         let of = capture.chunks();
-        let wanted = self.replica.capture(upto, at, of, capture.part(), &mut self.effects);
+        let is_stored = self.replica.capture(upto, at, of, capture.next_chunk(), &mut self.effects);
+
         capture.at += 1;
-        if wanted && capture.at < of {
+        if is_stored && capture.at < of {
             self.capture = Some(capture);
             effects.set_timer(TimerKind::Capture);
         }
@@ -267,8 +265,8 @@ impl<A: Replicated> Server<A> {
             return;
         }
 
-        let mut list = std::mem::take(&mut self.effects);
-        for effect in list.drain() {
+        let mut buffer = std::mem::take(&mut self.effects);
+        for effect in buffer.drain() {
             match effect {
                 Effect::Send { to, message } => effects.send(to, message),
                 Effect::Persist(write) => effects.persist(write),
@@ -279,9 +277,11 @@ impl<A: Replicated> Server<A> {
                 Effect::Publish(notice) => self.announce(notice, effects),
             }
         }
-        self.effects = list;
+
+        self.effects = buffer;
     }
 
+    /// Translates the replica's response for the client. A confirmed read is answered from the state machine.
     #[inline]
     fn respond(&mut self, id: RequestId, response: message::Response, effects: &mut Effects<Self>) {
         let query = if self.reads.is_empty() { None } else { self.reads.remove(&id) };
@@ -300,16 +300,17 @@ impl<A: Replicated> Server<A> {
             message::Response::NotTransferred => Response::NotTransferred,
             message::Response::Stopping => Response::Stopping,
         };
+
         effects.reply(id, response);
     }
 
+    /// Acts on a notice of the replica, and passes it on to the program.
     fn announce(&mut self, notice: message::Notice<Command<A::Command>>, effects: &mut Effects<Self>) {
         match &notice {
             message::Notice::Chosen { first, values } => self.execute(*first, values, effects),
             message::Notice::Role(standing) if *standing != ReplicaRole::Leader => {
                 let leader = self.replica.leader();
-                let waiters = self.waiters.take_all();
-                for id in waiters {
+                for id in self.waiters.take_all() {
                     effects.reply(id, Response::NotLeader { leader });
                 }
             }
@@ -317,6 +318,7 @@ impl<A: Replicated> Server<A> {
             message::Notice::Role(_) | message::Notice::StartedAnew { .. } | message::Notice::Stopped => {}
             message::Notice::Admitted | message::Notice::Refused { .. } => {}
         }
+
         effects.publish(Notice::Log(notice));
     }
 
@@ -326,12 +328,14 @@ impl<A: Replicated> Server<A> {
             return;
         }
 
+        // A scheduled snapshot must see the state at exactly its slot, which may lie within these values.
         let boundary = self.boundary();
-        let before = boundary.map_or(u64::MAX, |boundary| boundary.since(first));
-        let (before, after) =
-            values.split_at(values.len().min(usize::try_from(before).unwrap_or(usize::MAX)));
+        let until_boundary = boundary.map_or(u64::MAX, |boundary| boundary.since(first));
+        let split = until_boundary.min(values.len() as u64) as usize;
+        let (before, after) = values.split_at(split);
+
         self.execute_all(before, effects);
-        if boundary == Some(self.executor.applied) || self.is_heavy(before) {
+        if boundary == Some(self.executor.applied) || self.add_log_weight(before) {
             self.begin_capture(effects);
         }
         self.execute_all(after, effects);
@@ -357,8 +361,8 @@ impl<A: Replicated> Server<A> {
             effects.cancel_timer(TimerKind::Capture);
         }
 
-        let passed = self.waiters.take_before(upto);
-        for id in passed {
+        // The outcomes of the skipped slots are unknown here, so their clients must retry.
+        for id in self.waiters.take_before(upto) {
             effects.reply(id, Response::NotLeader { leader: None });
         }
     }

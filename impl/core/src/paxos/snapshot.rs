@@ -5,8 +5,8 @@
 //! after a restart. Votes and heartbeats continue during a transfer.
 
 use super::message::{Chunk, Message, Notice, Payload, ReplicaRole, Slot};
-use super::state::{Config, Partial, Replica, Write};
-use quorate_machine::{Effects, NodeId, Weigh};
+use super::state::{Partial, Replica, Write, slot_weight};
+use quorate_machine::{Effects, NodeId};
 
 /// The contents of a `Message::Snapshot`.
 pub(super) struct Piece<S> {
@@ -35,14 +35,16 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return false;
         }
 
-        let same = partial.filter(|partial| (partial.upto, partial.of) == (upto, of));
         // A capture that restarts after a crash may repeat chunks that are already stored.
-        let have = same.map_or(0, Partial::next);
-        if at == have {
+        let stored_chunks = match partial {
+            Some(partial) if partial.upto == upto && partial.of == of => partial.next(),
+            _ => 0,
+        };
+        if at == stored_chunks {
             self.write(Write::Chunk { upto, at, of, chunk }, effects);
             self.finish_snapshot(effects);
         }
-        at <= have
+        at <= stored_chunks
     }
 
     /// The end slot of the newest snapshot; 0 if there is none. The next snapshot must end after this slot, and not
@@ -55,10 +57,10 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// snapshot. A snapshot from another replica supersedes every slot before its end, regardless of the
     /// log's entries for those slots.
     pub(super) fn finish_snapshot(&mut self, effects: &mut Effects<Self>) {
-        let Some(partial) = self.durable.partial.as_ref().filter(|partial| partial.next() >= partial.of)
-        else {
+        let Some(partial) = &self.durable.partial else { return };
+        if partial.next() < partial.of {
             return;
-        };
+        }
 
         let upto = partial.upto;
         let is_ahead = upto > self.chosen();
@@ -88,16 +90,19 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
 
         let slots = self.durable.log.iter_from(first).take_while(|(slot, _)| *slot < upto.0);
-        let weights =
-            slots.map(|(slot, held)| (slot, Config::SLOT + held.map_or(0, |(_, value)| value.weight())));
-        let weights: Vec<(u64, u64)> = weights.collect();
-        let mut weight = 0;
-        let fits = |(_, own): &&(u64, u64)| {
-            weight += own;
-            weight <= limit
-        };
-        let kept = weights.iter().rev().take_while(fits).last();
-        Slot(kept.map_or(upto.0, |(slot, _)| *slot))
+        let weights: Vec<_> = slots.map(|(slot, held)| (Slot(slot), slot_weight(held))).collect();
+
+        // Keep the newest slots that fit.
+        let mut first_kept = upto;
+        let mut total = 0;
+        for (slot, weight) in weights.into_iter().rev() {
+            total += weight;
+            if total > limit {
+                break;
+            }
+            first_kept = slot;
+        }
+        first_kept
     }
 
     /// Handles a chunk of another replica's snapshot. A leader ignores the chunk, because it learns chosen
@@ -116,20 +121,20 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return;
         }
 
-        let upto = piece.upto;
-        let of = piece.of;
-        let reached = piece.at + 1;
-        if piece.at == 0 && self.receiving().is_some() {
+        let Piece { upto, at, of, chunk } = piece;
+        if at == 0 && self.receiving().is_some() {
             effects.publish(Notice::StartedAnew { upto });
         }
 
-        let Piece { at, chunk, .. } = piece;
         self.write(Write::Chunk { upto, at, of, chunk }, effects);
         self.finish_snapshot(effects);
-        if self.chosen() >= upto {
+
+        let is_installed = self.chosen() >= upto;
+        let is_last_of_group = (at + 1).is_multiple_of(self.config.chunks.max(1));
+        if is_installed {
             effects.barrier();
             effects.send(from, Message::CatchUp { from: self.chosen() });
-        } else if reached % self.config.chunks.max(1) == 0 {
+        } else if is_last_of_group {
             self.request_chunks(from, effects);
         }
     }
@@ -138,10 +143,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// ignored, because a newer snapshot is being received and the offer is not from the current leader.
     fn next_chunk(&self, from: NodeId, piece: &Piece<S>) -> Option<u32> {
         let Some(partial) = &self.durable.partial else { return Some(0) };
-        if (partial.upto, partial.of) == (piece.upto, piece.of) {
+        if partial.upto == piece.upto && partial.of == piece.of {
             return Some(partial.next());
         }
-        (piece.upto >= partial.upto || self.leader() == Some(from)).then_some(0)
+
+        let replaces_partial = piece.upto >= partial.upto || self.leader() == Some(from);
+        replaces_partial.then_some(0)
     }
 
     /// The partial snapshot, if it comes from another replica. Only such a snapshot can end after the chosen prefix.
@@ -163,9 +170,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// longer has that snapshot, the member's catch-up starts over.
     pub(super) fn fetch(&mut self, to: NodeId, from: Slot, upto: Slot, at: u32, effects: &mut Effects<Self>) {
         self.note_held(to, from.min(self.chosen()), effects);
-        let is_here = from.0 < self.durable.log.offset() && self.snapshot_for(to, upto).is_some();
-        if !is_here {
-            return self.send_catch_up(to, from, effects);
+
+        let needs_compacted_slots = from.0 < self.durable.log.offset();
+        if !needs_compacted_slots || self.snapshot_for(to, upto).is_none() {
+            self.send_catch_up(to, from, effects);
+            return;
         }
 
         if self.pinned(to) != Some(upto) {
@@ -187,18 +196,19 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Sends the chunks from index `at` to the end of that chunk's group. Chunks are sent in groups of
     /// `Config::chunks`, and the receiver requests each group separately.
     fn send_chunks(&mut self, to: NodeId, upto: Slot, at: u32, effects: &mut Effects<Self>) {
-        let group = self.config.chunks.max(1);
-        if self.is_repeated_catch_up(to, (upto, (at / group).saturating_add(1))) {
+        let group_size = self.config.chunks.max(1);
+        let next_group = (at / group_size).saturating_add(1);
+        if self.is_repeated_catch_up(to, (upto, next_group)) {
             return;
         }
         let Some(snapshot) = self.snapshot_for(to, upto) else { return };
 
         let upto = snapshot.upto;
         let of = u32::try_from(snapshot.chunks.len()).unwrap_or(u32::MAX);
-        let end = at.saturating_add(group - at % group).min(of);
-        for at in at..end {
-            let chunk = snapshot.chunks[at as usize].clone();
-            effects.send(to, Message::Snapshot { upto, at, of, chunk });
+        let end = next_group.saturating_mul(group_size).min(of);
+        for index in at..end {
+            let chunk = snapshot.chunks[index as usize].clone();
+            effects.send(to, Message::Snapshot { upto, at: index, of, chunk });
         }
     }
 }

@@ -10,7 +10,7 @@ pub use durable::{Durable, Partial, Snapshot, Write};
 use super::message::{Ballot, Entry, ReplicaRole, Slot, Value};
 use super::quorum::Tally;
 use quorate_flat::Map;
-use quorate_machine::{NodeId, Plain, RequestId};
+use quorate_machine::{NodeId, Plain, RequestId, Weigh};
 use serde::{Deserialize, Serialize};
 
 /// One Multi-Paxos replica: acceptor, proposer and learner. This value is its entire state.
@@ -166,6 +166,11 @@ pub(super) struct Transfer {
     pub(super) told: bool,
 }
 
+/// The weight of a slot with these contents, as the limits `pin_bytes` and `log_bytes` count it.
+pub(super) fn slot_weight<C: Weigh>(held: Option<(Ballot, &Value<C>)>) -> u64 {
+    Config::SLOT + held.map_or(0, |(_, value)| value.weight())
+}
+
 impl<C: Plain, S: Plain> Replica<C, S> {
     /// The id of this replica.
     pub fn id(&self) -> NodeId {
@@ -220,8 +225,8 @@ impl<C: Plain, S: Plain> Replica<C, S> {
     /// The leader, as far as this replica knows.
     pub fn leader(&self) -> Option<NodeId> {
         let ballot = self.follows();
-        let knows = ballot != Ballot::ZERO && (ballot.node != self.id || self.leading().is_some());
-        knows.then_some(ballot.node)
+        let is_self_without_leading = ballot.node == self.id && self.leading().is_none();
+        if ballot == Ballot::ZERO || is_self_without_leading { None } else { Some(ballot.node) }
     }
 
     /// On a leader: the first slot that its ballot proposes, and the slot of its next proposal.
@@ -231,7 +236,10 @@ impl<C: Plain, S: Plain> Replica<C, S> {
 
     /// On a leader with a quorum check: the replicas that have responded in this period, including itself.
     pub fn answered(&self) -> impl Iterator<Item = NodeId> {
-        let answered = self.leading().map_or(&[][..], |leader| &leader.answered);
+        let answered: &[bool] = match self.leading() {
+            Some(leader) => &leader.answered,
+            None => &[],
+        };
         (0..).map(NodeId).zip(answered).filter(|(_, answered)| **answered).map(|(node, _)| node)
     }
 

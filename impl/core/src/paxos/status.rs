@@ -31,25 +31,29 @@ impl channel::Status for Status {
     type Words = [u64; 4];
 
     fn to_words(self) -> [u64; 4] {
+        // 0 stands for no leader.
         let leader = self.leader.map_or(0, |node| u64::from(node.0) + 1);
         let standing = match self.standing {
             ReplicaRole::Follower => 0,
             ReplicaRole::Candidate => 1,
             ReplicaRole::Leader => 2,
         };
+        let leader_and_role = (leader << 2) | standing;
+
         let Ballot { round, node, incarnation } = self.promised;
-        [self.chosen.0, leader << 2 | standing, round, u64::from(node.0) << 32 | u64::from(incarnation)]
+        let owner = (u64::from(node.0) << 32) | u64::from(incarnation);
+        [self.chosen.0, leader_and_role, round, owner]
     }
 
-    fn from_words([chosen, part, round, owner]: [u64; 4]) -> Self {
-        let standing = match part & 3 {
+    fn from_words([chosen, leader_and_role, round, owner]: [u64; 4]) -> Self {
+        let standing = match leader_and_role & 3 {
             0 => ReplicaRole::Follower,
             1 => ReplicaRole::Candidate,
             _ => ReplicaRole::Leader,
         };
 
         // The casts drop the other values that `to_words` packed into the same word.
-        let leader = (part >> 2).checked_sub(1).map(|node| NodeId(node as u16));
+        let leader = (leader_and_role >> 2).checked_sub(1).map(|node| NodeId(node as u16));
         let promised = Ballot { round, node: NodeId((owner >> 32) as u16), incarnation: owner as u32 };
         Status { chosen: Slot(chosen), leader, standing, promised }
     }

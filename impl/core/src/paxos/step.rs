@@ -72,7 +72,7 @@ impl<C: Payload, S: Chunk> Machine for Replica<C, S> {
 impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Handles the first input after a start: announces again the chosen slots that are on disk after the snapshot.
     fn start(&mut self, effects: &mut Effects<Self>) {
-        self.await_leader(effects);
+        self.restart_election_timer(effects);
         self.announce(self.durable.snapshot_upto(), effects);
         self.finish_snapshot(effects);
         self.introduce(effects);

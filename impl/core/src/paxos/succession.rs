@@ -34,11 +34,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.standing() != ReplicaRole::Follower {
             effects.publish(Notice::Role(ReplicaRole::Follower));
         }
+
         *self = Replica::recover(config, id, disk);
         for timer in [TimerKind::Election, TimerKind::Heartbeat, TimerKind::Resend] {
             effects.cancel_timer(timer);
         }
-        self.await_leader(effects);
+        self.restart_election_timer(effects);
     }
 
     /// Asks a replica of a later instance for the chosen values that this one lacks.
@@ -53,6 +54,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         message: Message<C, S>,
         effects: &mut Effects<Self>,
     ) {
+        // Replica 0 stands in for the sender, because it is always a member.
         if !message.is_plausible(NodeId(0), self.id, self.config.members()) {
             return;
         }
@@ -61,10 +63,15 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if message.answers_catch_up() && self.standing() == ReplicaRole::Leader {
             self.step_down(None, effects);
         }
+
         // The sender of a newer, unfinished snapshot may be gone.
-        if let Message::Snapshot { upto, at: 0, .. } = message {
-            self.durable.partial.take_if(|partial| partial.upto > upto && upto > self.chosen);
+        if let Message::Snapshot { upto, at: 0, .. } = message
+            && upto > self.chosen
+            && self.durable.partial.as_ref().is_some_and(|partial| partial.upto > upto)
+        {
+            self.durable.partial = None;
         }
+
         self.receive(from, message, effects);
     }
 

@@ -22,12 +22,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Handles a request to transfer leadership to `to`.
     pub(super) fn transfer(&mut self, id: RequestId, to: NodeId, effects: &mut Effects<Self>) {
         let hint = self.leader();
-        let is_other = self.config.members().votes(to) && to != self.id;
+        let is_other_voter = self.config.members().votes(to) && to != self.id;
         let Role::Leader(leader) = &mut self.role else {
-            return effects.reply(id, Response::NotLeader { leader: hint });
+            effects.reply(id, Response::NotLeader { leader: hint });
+            return;
         };
-        if !is_other || leader.transfer.is_some() || leader.peers.is_empty() {
-            return effects.reply(id, Response::NotTransferred);
+        if !is_other_voter || leader.transfer.is_some() || leader.peers.is_empty() {
+            effects.reply(id, Response::NotTransferred);
+            return;
         }
 
         leader.transfer = Some(Transfer { to: Some(to), id: Some(id), told: false });
@@ -44,6 +46,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
         self.stopped = true;
         self.note_leader();
+
         if let Role::Leader(leader) = &mut self.role {
             leader.transfer.get_or_insert(Transfer { to: None, id: None, told: false });
             effects.set_timer(TimerKind::Election);
@@ -73,7 +76,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return;
         }
         let Some(to) = transfer.to.or(successor) else {
-            return self.step_down(None, effects);
+            self.step_down(None, effects);
+            return;
         };
 
         transfer.to = Some(to);
@@ -120,8 +124,10 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Handles `Message::TimeoutNow`: the leader of `ballot` wants this replica to campaign.
     pub(super) fn timeout_now(&mut self, ballot: Ballot, effects: &mut Effects<Self>) {
         if ballot < self.promised() {
-            return self.reject(ballot.node, effects);
+            self.reject(ballot.node, effects);
+            return;
         }
+
         self.observe_ballot(ballot, effects);
         if self.standing() == ReplicaRole::Follower {
             self.campaign(effects);

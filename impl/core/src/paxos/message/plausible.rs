@@ -14,60 +14,65 @@ impl<C, S> Message<C, S> {
     /// Replicas ignore messages that fail this check. A message can decode and still hold invalid values, and the
     /// arithmetic on slots and ballots assumes that this check has filtered such messages out.
     pub fn is_plausible(&self, from: NodeId, to: NodeId, members: Members) -> bool {
-        let voters = members.votes(from) && members.votes(to);
-        let slots = |first: Slot, count: usize| first.after(count) <= Slot::LIMIT;
+        let both_vote = members.votes(from) && members.votes(to);
+        let in_range = |slot: Slot| slot <= Slot::LIMIT;
+
         match self {
             Message::Prepare { ballot, from: first } | Message::PreVote { ballot, from: first } => {
-                voters && ballot.belongs_to(from) && slots(*first, 0)
+                both_vote && ballot.belongs_to(from) && in_range(*first)
             }
             Message::Promise { ballot, chosen, first, accepted, more } => {
-                let goes_on = !more || !accepted.is_empty();
-                voters
+                let makes_progress = !more || !accepted.is_empty();
+                both_vote
                     && ballot.belongs_to(to)
-                    && goes_on
+                    && makes_progress
                     && is_valid_report(*ballot, *chosen, *first, accepted)
             }
             Message::Reject { promised } => {
-                voters && members.votes(promised.node) && promised.belongs_to(promised.node)
+                both_vote && members.votes(promised.node) && promised.belongs_to(promised.node)
             }
             Message::Accept { ballot, floor, first, values, chosen } => {
-                voters
+                both_vote
                     && ballot.belongs_to(from)
                     && floor <= first
                     && !values.is_empty()
-                    && slots(*first, values.len())
+                    && in_range(first.after(values.len()))
                     && *chosen <= first.after(values.len())
             }
-            Message::Accepted { ballot, upto } => voters && ballot.belongs_to(to) && slots(*upto, 0),
+            Message::Accepted { ballot, upto } => both_vote && ballot.belongs_to(to) && in_range(*upto),
             Message::Commit { ballot, chosen } => {
-                members.votes(from) && ballot.belongs_to(from) && slots(*chosen, 0)
+                members.votes(from) && ballot.belongs_to(from) && in_range(*chosen)
             }
             Message::Probe { ballot, .. } | Message::TimeoutNow { ballot } => {
-                voters && ballot.belongs_to(from)
+                both_vote && ballot.belongs_to(from)
             }
-            Message::Introduce { epoch } | Message::Known { epoch } => voters && from != to && *epoch != 0,
-            Message::Alive { ballot, .. } | Message::PreGrant { ballot } => voters && ballot.belongs_to(to),
-            Message::CatchUp { from: first } => members.contains(from) && slots(*first, 0),
+            Message::Introduce { epoch } | Message::Known { epoch } => both_vote && from != to && *epoch != 0,
+            Message::Alive { ballot, .. } | Message::PreGrant { ballot } => {
+                both_vote && ballot.belongs_to(to)
+            }
+            Message::CatchUp { from: first } => members.contains(from) && in_range(*first),
             Message::Learn { first, entries, chosen } => {
                 let upto = first.after(entries.len());
-                members.contains(from) && !entries.is_empty() && slots(*chosen, 0) && upto <= *chosen
+                members.contains(from) && !entries.is_empty() && in_range(*chosen) && upto <= *chosen
             }
             Message::Snapshot { upto, at, of, .. } => {
-                members.contains(from) && at < of && *upto > Slot(0) && slots(*upto, 0)
+                members.contains(from) && at < of && *upto > Slot(0) && in_range(*upto)
             }
             Message::Fetch { from: first, upto, .. } => {
-                members.contains(from) && first < upto && slots(*upto, 0)
+                members.contains(from) && first < upto && in_range(*upto)
             }
         }
     }
 }
 
+/// Whether a promise has an entry for each slot that it reports as chosen, and no vote above its ballot.
 fn is_valid_report<C>(ballot: Ballot, chosen: Slot, first: Slot, accepted: &[Option<Entry<C>>]) -> bool {
-    let last = first.after(accepted.len());
-    let is_final = usize::try_from(chosen.since(first)).unwrap_or(usize::MAX);
-    last <= Slot::LIMIT
-        && chosen <= last.max(first)
-        && accepted.iter().take(is_final).all(Option::is_some)
+    let end = first.after(accepted.len());
+    let chosen_count = usize::try_from(chosen.since(first)).unwrap_or(usize::MAX);
+
+    end <= Slot::LIMIT
+        && chosen <= end.max(first)
+        && accepted.iter().take(chosen_count).all(Option::is_some)
         && accepted.iter().flatten().all(|entry| entry.ballot <= ballot)
 }
 

@@ -111,6 +111,7 @@ impl<O: Plain> Table<O> {
         if self.limits.sessions == 0 {
             return Err(Refusal::NoSession);
         }
+
         let evicted = if self.open < self.limits.sessions { None } else { self.evict() };
         let client = ClientId(index.saturating_add(self.limits.residents.into()));
         self.insert(Client::new(client, index));
@@ -136,9 +137,9 @@ impl<O: Plain> Table<O> {
     /// The [`Refusal`] that says why the command was not executed.
     #[inline(always)]
     pub fn execute(&mut self, index: u64, stamp: &CommandId, run: impl FnOnce() -> O) -> Result<&O, Refusal> {
-        let shard = self.shard_of(stamp.client);
+        let shard_index = self.shard_of(stamp.client);
         let is_static = self.is_static(stamp.client);
-        let shard = &mut self.shards[shard];
+        let shard = &mut self.shards[shard_index];
         let client = if is_static {
             shard.get_at_mut(static_index(stamp.client), stamp.client)
         } else {
@@ -148,6 +149,7 @@ impl<O: Plain> Table<O> {
         let client = client.ok_or(Refusal::NoSession)?;
         client.active = index;
         client.acknowledge(stamp.acknowledged.min(stamp.sequence));
+
         let reply = client.reply_of(stamp.sequence, self.limits.pipeline)?;
         Ok(reply.get_or_insert_with(run))
     }
@@ -173,9 +175,9 @@ impl<O: Plain> Table<O> {
     /// Builds a table from the clients in a snapshot, and adds any missing static client. The input comes
     /// from a disk or a peer and may be invalid, so clients that exceed `limits` are left out.
     pub fn restore<'a>(limits: Limits, clients: impl IntoIterator<Item = &'a Client<O>>) -> Self {
-        let residents = u64::from(limits.residents).div_ceil(CLIENTS_PER_SHARD);
-        let others = u64::from(limits.sessions).div_ceil(CLIENTS_PER_SHARD).max(1).next_power_of_two();
-        let shards = (0..residents + others).map(|_| Shard::default()).collect();
+        let static_shards = u64::from(limits.residents).div_ceil(CLIENTS_PER_SHARD);
+        let hashed_shards = u64::from(limits.sessions).div_ceil(CLIENTS_PER_SHARD).max(1).next_power_of_two();
+        let shards = (0..static_shards + hashed_shards).map(|_| Shard::default()).collect();
         let mut table = Table { limits, open: 0, shards };
 
         for client in clients {
@@ -199,7 +201,8 @@ impl<O: Plain> Table<O> {
     /// Whether a non-static client has sent a command since it opened its session. The client's id gives the
     /// slot in which the session was opened.
     fn is_used(&self, client: &Client<O>) -> bool {
-        client.active > client.id.0.saturating_sub(self.limits.residents.into())
+        let opened_at = client.id.0.saturating_sub(self.limits.residents.into());
+        client.active > opened_at
     }
 
     /// The index of a client's shard. Non-static ids are slot numbers with an unknown pattern, so they are hashed
@@ -209,17 +212,20 @@ impl<O: Plain> Table<O> {
         if self.is_static(client) {
             return (client.0 / CLIENTS_PER_SHARD) as usize;
         }
-        let residents = u64::from(self.limits.residents).div_ceil(CLIENTS_PER_SHARD) as usize;
-        let others = self.shards.len() - residents;
-        residents + ((client.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as usize & (others - 1))
+
+        let static_shards = u64::from(self.limits.residents).div_ceil(CLIENTS_PER_SHARD) as usize;
+        let hashed_shards = self.shards.len() - static_shards;
+        let hash = (client.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as usize;
+        static_shards + (hash & (hashed_shards - 1))
     }
 
     /// Adds a client, unless it is already present.
     fn insert(&mut self, client: Client<O>) {
         let shard = self.shard_of(client.id);
         let is_static = self.is_static(client.id);
-        if self.shards[shard].insert(client) {
-            self.open += u32::from(!is_static);
+        let is_added = self.shards[shard].insert(client);
+        if is_added && !is_static {
+            self.open += 1;
         }
     }
 
@@ -230,11 +236,16 @@ impl<O: Plain> Table<O> {
     /// that clients that arrive together do not evict each other before their first command.
     fn evict(&mut self) -> Option<ClientId> {
         let all = self.shards.iter().flat_map(|shard| shard.iter());
-        let others: Vec<&Client<O>> = all.filter(|client| !self.is_static(client.id)).collect();
-        let unused = others.iter().filter(|client| !self.is_used(client)).count() as u32;
-        let is_crowded = unused >= (self.limits.sessions / 8).max(1);
-        let order = |client: &&Client<O>| (self.is_used(client) == is_crowded, client.active, client.id);
-        let (.., client) = others.iter().map(order).min()?;
+        let sessions: Vec<&Client<O>> = all.filter(|client| !self.is_static(client.id)).collect();
+        let unused = sessions.iter().filter(|client| !self.is_used(client)).count() as u32;
+        let evicts_unused = unused >= (self.limits.sessions / 8).max(1);
+
+        let victim = sessions.iter().min_by_key(|client| {
+            let is_spared = if evicts_unused { self.is_used(client) } else { !self.is_used(client) };
+            (is_spared, client.active, client.id)
+        })?;
+        let client = victim.id;
+
         let shard = self.shard_of(client);
         if self.shards[shard].remove(client) {
             self.open -= 1;

@@ -40,16 +40,18 @@ impl<A: Replicated> Executor<A> {
 
     /// Restores the state from a snapshot; `None` if the state machine cannot read it.
     pub(super) fn restore(limits: Limits, snapshot: &Snapshot<ChunkOf<A>>) -> Option<Self> {
-        let sessions = snapshot.chunks.iter().flat_map(|part| match part {
+        let sessions = snapshot.chunks.iter().flat_map(|chunk| match chunk {
             ServerChunk::Sessions(sessions) => &**sessions,
             ServerChunk::State(_) => &[],
         });
         let clients = Table::restore(limits, sessions);
-        let chunks = snapshot.chunks.iter().filter_map(|part| match part {
+
+        let chunks = snapshot.chunks.iter().filter_map(|chunk| match chunk {
             ServerChunk::Sessions(_) => None,
             ServerChunk::State(chunk) => Some(chunk.clone()),
         });
         let state = A::restore(&chunks.collect::<Vec<_>>())?;
+
         Some(Executor { state, clients, applied: snapshot.upto })
     }
 
@@ -62,9 +64,11 @@ impl<A: Replicated> Executor<A> {
     ) {
         let Executor { state, clients, applied } = self;
         let mut changes = Vec::new();
+
         for value in values {
             let slot = *applied;
             *applied = slot.after(1);
+
             match value {
                 Value::Command(Command::Execute { stamp, command }) => {
                     let run = || state.apply_noting(slot.0, command, &mut changes);
@@ -120,12 +124,13 @@ impl<A: Replicated> Capture<A> {
     }
 
     /// The next chunk.
-    pub(super) fn part(&self) -> ChunkOf<A> {
-        match self.at.checked_sub(self.clients.chunks()) {
-            None => {
-                ServerChunk::Sessions(self.clients.chunk(self.at).cloned().collect::<Vec<Client<_>>>().into())
-            }
-            Some(at) => ServerChunk::State(A::chunk(&self.state, at)),
+    pub(super) fn next_chunk(&self) -> ChunkOf<A> {
+        let table_chunks = self.clients.chunks();
+        if self.at < table_chunks {
+            let clients: Vec<Client<_>> = self.clients.chunk(self.at).cloned().collect();
+            ServerChunk::Sessions(clients.into())
+        } else {
+            ServerChunk::State(A::chunk(&self.state, self.at - table_chunks))
         }
     }
 }

@@ -7,9 +7,13 @@ use quorate_machine::{Effects, Replicated, Weigh};
 impl<A: Replicated> Server<A> {
     /// The end slot of the next scheduled snapshot; `None` during a capture, or if snapshots are off.
     pub(super) fn boundary(&self) -> Option<Slot> {
-        let every = u64::from(self.config.compact_every);
-        let passed = self.executor.applied.0.checked_div(every)?;
-        self.capture.is_none().then(|| Slot((passed + 1).saturating_mul(every)))
+        let interval = u64::from(self.config.compact_every);
+        if interval == 0 || self.capture.is_some() {
+            return None;
+        }
+
+        let intervals_passed = self.executor.applied.0 / interval;
+        Some(Slot((intervals_passed + 1).saturating_mul(interval)))
     }
 
     /// Takes a copy-on-write view of the state, and starts to capture a snapshot from it. The disk may
@@ -18,8 +22,9 @@ impl<A: Replicated> Server<A> {
     pub(super) fn begin_capture(&mut self, effects: &mut Effects<Self>) {
         self.weight = 0;
         let mut capture = Capture::new(&mut self.executor);
-        let partial = self.replica.durable().partial.as_ref();
-        match partial {
+
+        match &self.replica.durable().partial {
+            // A newer snapshot is being received.
             Some(partial) if partial.upto > capture.upto => return,
             Some(partial) if (partial.upto, partial.of) == (capture.upto, capture.chunks()) => {
                 capture.at = partial.next().min(partial.of - 1);
@@ -34,11 +39,12 @@ impl<A: Replicated> Server<A> {
 
     /// Adds the weight of these values to the total since the last snapshot. Returns whether the total now
     /// calls for a new snapshot (see `Config::log_bytes`).
-    pub(super) fn is_heavy(&mut self, values: &[ValueOf<A>]) -> bool {
+    pub(super) fn add_log_weight(&mut self, values: &[ValueOf<A>]) -> bool {
         let limit = u64::from(self.config.log.log_bytes);
         if limit == 0 || self.config.compact_every == 0 {
             return false;
         }
+
         self.weight += values.iter().map(|value| paxos::Config::SLOT + value.weight()).sum::<u64>();
         self.weight > limit && self.capture.is_none()
     }

@@ -82,12 +82,16 @@ impl Config {
     /// disks are lost at once than the quorums tolerate.
     pub(in crate::paxos) fn witnesses(&self) -> u16 {
         let others = self.replicas.saturating_sub(1);
-        let lost = self.replicas.saturating_sub(self.quorums.prepare.min(self.quorums.accept));
         if others == 0 {
-            0
-        } else {
-            (others / 2 + 1).max((others + lost).saturating_sub(1) / 2 + 1).min(others)
+            return 0;
         }
+
+        // Two groups of size `n` share at least `2n - others` peers. This replica's disk is one of those lost, so a share
+        // of `tolerated_losses` peers includes one that has kept its disk.
+        let tolerated_losses = self.replicas.saturating_sub(self.quorums.prepare.min(self.quorums.accept));
+        let overlapping = (others + tolerated_losses).div_ceil(2);
+        let majority = others / 2 + 1;
+        majority.max(overlapping).min(others)
     }
 
     /// The production defaults for a cluster of this size.

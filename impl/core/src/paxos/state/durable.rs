@@ -184,19 +184,25 @@ impl<C: Plain, S: Plain> Durable<C, S> {
         match write {
             Write::Incarnation(incarnation) => self.incarnation = *incarnation,
             Write::Epoch(epoch) => self.epoch = *epoch,
-            Write::Known { node, epoch } => drop(self.known.entry(*node).or_insert(*epoch)),
-            Write::Admitted(epoch) => self.admitted |= *epoch == self.epoch,
+            Write::Known { node, epoch } => {
+                self.known.entry(*node).or_insert(*epoch);
+            }
+            Write::Admitted(epoch) => {
+                if *epoch == self.epoch {
+                    self.admitted = true;
+                }
+            }
             Write::Promise(ballot) => self.promised = self.promised.max(*ballot),
-            Write::Accept { ballot, first, values } => self.store(*ballot, *first, values),
+            Write::Accept { ballot, first, values } => self.store_votes(*ballot, *first, values),
             Write::Chosen(upto) => self.chosen = self.chosen.max(*upto),
             Write::Learned { first, entries } => self.learn(*first, entries),
-            Write::Chunk { upto, at, of, chunk } => self.add(*upto, *at, *of, chunk),
-            Write::Snapshot { upto, cut } => self.replace(*upto, *cut),
+            Write::Chunk { upto, at, of, chunk } => self.store_chunk(*upto, *at, *of, chunk),
+            Write::Snapshot { upto, cut } => self.complete_snapshot(*upto, *cut),
         }
     }
 
     #[inline]
-    fn store(&mut self, ballot: Ballot, first: Slot, values: &Batch<Value<C>>) {
+    fn store_votes(&mut self, ballot: Ballot, first: Slot, values: &Batch<Value<C>>) {
         if ballot > self.promised {
             self.promised = ballot;
         }
@@ -205,24 +211,28 @@ impl<C: Plain, S: Plain> Durable<C, S> {
 
     /// Stores learned values. A slot that already holds the chosen value keeps its vote.
     fn learn(&mut self, first: Slot, entries: &[Entry<C>]) {
-        let known =
-            |at: usize| self.log.get(first.after(at).0).is_some_and(|(_, held)| *held == entries[at].value);
-        let mut learned = Vec::new();
-        for part in (0..entries.len()).collect::<Vec<_>>().chunk_by(|a, b| known(*a) == known(*b)) {
-            if !known(part[0]) {
-                let values = entries[part[0]..part[0] + part.len()].iter().map(|entry| entry.value.clone());
-                learned.push((first.after(part[0]), values.collect()));
-            }
+        let mut is_stored = Vec::with_capacity(entries.len());
+        for (index, entry) in entries.iter().enumerate() {
+            let Slot(slot) = first.after(index);
+            is_stored.push(self.log.get(slot).is_some_and(|(_, held)| *held == entry.value));
         }
 
-        for (first, values) in learned {
-            self.log.put(first.0, Ballot::ZERO, values);
+        // Each stretch of missing values becomes one run of the log.
+        let mut start = 0;
+        for stretch in is_stored.chunk_by(|left, right| left == right) {
+            let end = start + stretch.len();
+            if !is_stored[start] {
+                let values = entries[start..end].iter().map(|entry| entry.value.clone()).collect();
+                self.log.put(first.after(start).0, Ballot::ZERO, values);
+            }
+            start = end;
         }
+
         self.chosen = self.chosen.max(first.after(entries.len()));
     }
 
     /// Stores a snapshot chunk. A chunk that is out of order is ignored; a correct replica never writes one.
-    fn add(&mut self, upto: Slot, at: u32, of: u32, chunk: &S) {
+    fn store_chunk(&mut self, upto: Slot, at: u32, of: u32, chunk: &S) {
         if at == 0 {
             self.partial = Some(Partial { upto, of, chunks: Vec::new() });
         }
@@ -231,7 +241,8 @@ impl<C: Plain, S: Plain> Durable<C, S> {
         }
     }
 
-    fn replace(&mut self, upto: Slot, cut: Slot) {
+    /// Makes the partial snapshot that ends at `upto` the newest snapshot, and truncates the log below `cut`.
+    fn complete_snapshot(&mut self, upto: Slot, cut: Slot) {
         let Some(partial) = self.partial.take_if(|partial| partial.upto == upto) else { return };
         self.snapshot = Some(Snapshot { upto, chunks: partial.chunks });
         self.log.cut(cut.0);

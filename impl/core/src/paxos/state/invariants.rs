@@ -12,6 +12,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
             "replica {id}: the ballot heard, {}, must be zero or above the promised one",
             self.heard
         );
+
         self.assert_log();
         match &self.role {
             Role::Follower => {}
@@ -28,6 +29,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         let end = self.durable.end();
         let offset = self.durable.log.offset();
         let compacted = self.durable.snapshot_upto();
+
         assert!(
             offset <= compacted.0,
             "replica {id}: log truncated at {offset}, past its snapshot at {compacted}"
@@ -47,10 +49,10 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         if let Some(partial) = &self.durable.partial {
             let upto = partial.upto;
             let of = partial.of;
-            let have = partial.chunks.len();
+            let stored = partial.chunks.len();
             assert!(
                 partial.next() < of,
-                "replica {id}: snapshot at {upto} has {have} of {of} chunks, but is still partial"
+                "replica {id}: snapshot at {upto} has {stored} of {of} chunks, but is still partial"
             );
         }
 
@@ -58,9 +60,11 @@ impl<C: Plain, S: Plain> Replica<C, S> {
             on_disk <= chosen && chosen <= end,
             "replica {id}: expected chosen on disk {on_disk} <= chosen {chosen} <= log end {end}"
         );
+
         for (slot, held) in self.durable.log.iter_from(0) {
             let ballot = held.map(|(ballot, _)| ballot);
             assert!(ballot <= Some(promised), "replica {id}: slot {slot} at {ballot:?}, promised {promised}");
+
             let is_open = slot >= chosen.0;
             assert!(
                 is_open || ballot.is_some(),
@@ -101,10 +105,11 @@ impl<C: Plain, S: Plain> Replica<C, S> {
 
         let voted = self.durable.voted_upto(ballot, floor.max(Slot(self.durable.log.offset())));
         assert!(voted >= next, "replica {id} proposed up to {next}, but voted only up to {voted}");
-        for mark in &leader.acked {
+
+        for acked in &leader.acked {
             assert!(
-                *mark == Slot(0) || (chosen < *mark && *mark <= next),
-                "replica {id}: expected chosen {chosen} < acknowledged {mark} <= next {next}"
+                *acked == Slot(0) || (chosen < *acked && *acked <= next),
+                "replica {id}: expected chosen {chosen} < acknowledged {acked} <= next {next}"
             );
         }
 
@@ -114,6 +119,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
             rounds.is_sorted() && rounds.last() <= Some(&(last + 1)),
             "replica {id}: expected sorted read rounds up to {last} + 1, got {rounds:?}"
         );
+
         for Progress { matched, sent, holds, .. } in &leader.peers {
             assert!(
                 holds <= matched && matched <= sent && *sent <= next,

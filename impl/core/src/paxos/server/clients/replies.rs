@@ -79,7 +79,9 @@ impl<O> Client<O> {
         let reply = match sequence.0.checked_sub(self.acknowledged.0) {
             None => return CommandStatus::Stale,
             Some(0) => self.first.as_ref(),
-            Some(nth) => usize::try_from(nth - 1).ok().and_then(|nth| self.rest.get(nth)?.as_ref()),
+            Some(offset) => {
+                usize::try_from(offset - 1).ok().and_then(|offset| self.rest.get(offset)?.as_ref())
+            }
         };
         reply.map_or(CommandStatus::New, CommandStatus::Executed)
     }
@@ -87,43 +89,43 @@ impl<O> Client<O> {
     /// Forgets the replies below `acknowledged`.
     #[inline(always)]
     pub(super) fn acknowledge(&mut self, acknowledged: Sequence) {
-        let gone = acknowledged.0.saturating_sub(self.acknowledged.0);
-        if gone == 0 {
+        let discarded = acknowledged.0.saturating_sub(self.acknowledged.0);
+        if discarded == 0 {
             return;
         }
 
         self.acknowledged = acknowledged;
         self.first = None;
         if !self.rest.is_empty() {
-            self.advance(gone - 1);
+            self.advance(discarded - 1);
         }
     }
 
-    /// Advances the cached replies: discards the first `between` entries of `rest`, and moves the next entry
+    /// Advances the cached replies: discards the first `skipped` entries of `rest`, and moves the next entry
     /// to `first`.
-    fn advance(&mut self, between: u64) {
-        let gone = usize::try_from(between).unwrap_or(usize::MAX).min(self.rest.len());
-        self.rest.drain(..gone);
+    fn advance(&mut self, skipped: u64) {
+        let discarded = usize::try_from(skipped).unwrap_or(usize::MAX).min(self.rest.len());
+        self.rest.drain(..discarded);
         self.first = self.rest.pop_front().flatten();
     }
 
     /// The cache entry for the reply to `sequence`; it is `None` if the command has not been executed.
     #[inline(always)]
     pub(super) fn reply_of(&mut self, sequence: Sequence, pipeline: u32) -> Result<&mut Option<O>, Refusal> {
-        let nth = sequence.0.checked_sub(self.acknowledged.0).ok_or(Refusal::Stale)?;
-        if nth >= u64::from(pipeline) {
+        let offset = sequence.0.checked_sub(self.acknowledged.0).ok_or(Refusal::Stale)?;
+        if offset >= u64::from(pipeline) {
             return Err(Refusal::TooFar);
         }
-        let Some(nth) = (nth as usize).checked_sub(1) else { return Ok(&mut self.first) };
-        Ok(self.later(nth))
+
+        if offset == 0 { Ok(&mut self.first) } else { Ok(self.rest_entry(offset as usize - 1)) }
     }
 
-    /// The entry at index `nth` of `rest`, which grows as needed.
-    fn later(&mut self, nth: usize) -> &mut Option<O> {
-        while self.rest.len() <= nth {
+    /// The entry at index `offset` of `rest`, which grows as needed.
+    fn rest_entry(&mut self, offset: usize) -> &mut Option<O> {
+        while self.rest.len() <= offset {
             self.rest.push_back(None);
         }
-        &mut self.rest[nth]
+        &mut self.rest[offset]
     }
 
     /// Whether the cached replies fit within the pipeline limit.

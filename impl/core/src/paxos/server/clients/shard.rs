@@ -21,34 +21,34 @@ impl<O> Default for Shard<O> {
 impl<O: Clone> Shard<O> {
     #[inline]
     pub(super) fn get(&self, id: ClientId) -> Option<&Client<O>> {
-        let at = search(self, id).ok()?;
-        self.deref().get(at)
+        let index = search(self, id).ok()?;
+        self.deref().get(index)
     }
 
     #[inline]
     pub(super) fn get_mut(&mut self, id: ClientId) -> Option<&mut Client<O>> {
-        let clients = self.own();
-        let at = search(clients, id).ok()?;
-        clients.get_mut(at)
+        let clients = self.make_mut();
+        let index = search(clients, id).ok()?;
+        clients.get_mut(index)
     }
 
-    /// The client at index `at`, if it has this id.
+    /// The client at index `index`, if it has this id.
     #[inline(always)]
-    pub(super) fn get_at(&self, at: usize, id: ClientId) -> Option<&Client<O>> {
-        self.deref().get(at).filter(|client| client.id == id)
+    pub(super) fn get_at(&self, index: usize, id: ClientId) -> Option<&Client<O>> {
+        self.deref().get(index).filter(|client| client.id == id)
     }
 
-    /// The client at index `at`, if it has this id.
+    /// The client at index `index`, if it has this id.
     #[inline(always)]
-    pub(super) fn get_at_mut(&mut self, at: usize, id: ClientId) -> Option<&mut Client<O>> {
-        self.own().get_mut(at).filter(|client| client.id == id)
+    pub(super) fn get_at_mut(&mut self, index: usize, id: ClientId) -> Option<&mut Client<O>> {
+        self.make_mut().get_mut(index).filter(|client| client.id == id)
     }
 
     /// Adds a client unless it is already present. Returns whether it was added.
     pub(super) fn insert(&mut self, client: Client<O>) -> bool {
         let found = search(self, client.id);
-        if let Err(at) = found {
-            self.own().insert(at, client);
+        if let Err(index) = found {
+            self.make_mut().insert(index, client);
         }
         found.is_err()
     }
@@ -56,8 +56,8 @@ impl<O: Clone> Shard<O> {
     /// Removes a client. Returns whether it was present.
     pub(super) fn remove(&mut self, id: ClientId) -> bool {
         let found = search(self, id);
-        if let Ok(at) = found {
-            self.own().remove(at);
+        if let Ok(index) = found {
+            self.make_mut().remove(index);
         }
         found.is_ok()
     }
@@ -71,7 +71,7 @@ impl<O: Clone> Shard<O> {
     }
 
     #[inline]
-    fn own(&mut self) -> &mut Vec<Client<O>> {
+    fn make_mut(&mut self) -> &mut Vec<Client<O>> {
         if let Shard::Shared(_) = self {
             self.copy();
         }
