@@ -41,13 +41,16 @@ impl Demo {
     fn new() -> Result<Demo, Box<dyn Error>> {
         let mut from_server = Vec::new();
         let mut from_client = Vec::new();
+
         let disk = Default::default();
         let server = Driver::start(&server::Config::new(1), SERVER, &disk, &mut from_server);
+
         let all = Set { service: "web".into(), tag: None, is_passing: false };
         let question = Query::Instances(all).into();
         let config =
             watch::Config { servers: vec![SERVER], question, wait_ms: 60_000, max_age_ms: None, burst: None };
         let client = Driver::start(&config, CLIENT, &(), &mut from_client);
+
         let (publisher, picker) = balance::open(Config::default())?;
         Ok(Demo { server, client, from_server, from_client, publisher, picker })
     }
@@ -68,6 +71,7 @@ impl Demo {
         println!("  1,000 requests, by host id: {picks:?}\n");
     }
 
+    /// Delivers messages until none is left.
     fn run(&mut self) {
         while !(self.from_server.is_empty() && self.from_client.is_empty()) {
             for output in std::mem::take(&mut self.from_server) {
@@ -85,21 +89,21 @@ impl Demo {
                     Output::Send { message, .. } => {
                         self.server.message(CLIENT, message, &mut self.from_server);
                     }
-                    Output::Publish(answer) => {
-                        if let store::Answer::Registry(Answer {
-                            found: Found::Instances(instances), ..
-                        }) = &*answer
-                        {
-                            let changes = watch::changes(self.publisher.members(), instances);
-                            self.publisher.publish(&changes);
-                        }
-                    }
+                    Output::Publish(answer) => self.update_hosts(&answer),
                     _ => {}
                 }
             }
 
             // There is no disk, so every write is durable at once.
             self.server.persisted(self.server.unsynced(), &mut self.from_server);
+        }
+    }
+
+    /// Gives the balancer the instances that the watch has reported.
+    fn update_hosts(&mut self, answer: &store::Answer) {
+        if let store::Answer::Registry(Answer { found: Found::Instances(instances), .. }) = answer {
+            let changes = watch::changes(self.publisher.members(), instances);
+            self.publisher.publish(&changes);
         }
     }
 }
@@ -116,8 +120,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     };
     demo.apply("Instance one is registered. Its check has not passed yet.", register("one"));
 
-    let incarnation = demo.server.machine().log().server().state().registry.instance(&name("one"));
-    let incarnation = incarnation.ok_or("instance one is not registered")?.incarnation;
+    let registry = &demo.server.machine().log().server().state().registry;
+    let incarnation = registry.instance(&name("one")).ok_or("instance one is not registered")?.incarnation;
     let report = |status, number| Command::Report {
         name: name("one"),
         incarnation,

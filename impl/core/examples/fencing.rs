@@ -43,8 +43,9 @@ struct Log {
 
 impl Log {
     fn append(&mut self, command: Command) -> Output {
+        let index = self.length;
         self.length += 1;
-        self.tree.apply(self.length - 1, &command)
+        self.tree.apply(index, &command)
     }
 
     fn open(&mut self) -> SessionId {
@@ -83,6 +84,7 @@ fn main() {
     let mut row = Row::default();
     let first = log.open();
     let second = log.open();
+
     let early = log.join(first);
     let late = log.join(second);
     assert_eq!(log.holder(), Some(early));

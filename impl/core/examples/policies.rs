@@ -6,7 +6,7 @@
 //! host is 50 % slower.
 
 use quorate_core::balance::{Change, Config, Host, HostId, Outcome, Pick, PickRequest, Policy, open};
-use std::{cmp::Reverse, collections::BinaryHeap, error::Error};
+use std::{cmp::Reverse, collections::BTreeMap, error::Error};
 
 const REQUESTS: usize = 400_000;
 const HOSTS: u64 = 20;
@@ -38,18 +38,35 @@ impl Rng {
     }
 
     /// A uniform number in (0, 1].
-    fn part(&mut self) -> f64 {
+    fn uniform(&mut self) -> f64 {
         ((self.next() >> 11) + 1) as f64 / (1_u64 << 53) as f64
     }
 
     /// An exponentially distributed time between two arrivals.
     fn gap(&mut self, mean: f64) -> f64 {
-        -mean * self.part().ln()
+        -mean * self.uniform().ln()
     }
 
     /// A heavy-tailed service time: Pareto with exponent 1.5, capped at a hundred times its mean.
     fn service(&mut self) -> f64 {
-        (MEAN / 3.0 / self.part().powf(1.0 / 1.5)).min(100.0 * MEAN)
+        (MEAN / 3.0 / self.uniform().powf(1.0 / 1.5)).min(100.0 * MEAN)
+    }
+}
+
+/// A request that a host has not answered yet.
+struct InFlight {
+    pick: Pick,
+    start_us: u64,
+    end_us: u64,
+}
+
+impl InFlight {
+    /// Reports the answer and its latency to the balancer.
+    fn finish(self) {
+        let latency_us = (self.end_us - self.start_us) as u32;
+        let now_ms = (self.end_us / 1_000) as u32;
+        self.pick.took(latency_us, now_ms);
+        self.pick.end(Outcome::Answered);
     }
 }
 
@@ -63,33 +80,33 @@ fn latencies(policy: Policy) -> Result<Vec<u64>, Box<dyn Error>> {
     let mut rng = Rng(1);
     let mut now = 0.0;
     let mut free_at = [0.0_f64; HOSTS as usize];
-    let mut running: BinaryHeap<(Reverse<u64>, usize)> = BinaryHeap::new();
-    let mut picks: Vec<Option<(Pick, u64)>> = Vec::new();
     let mut latencies = Vec::new();
+    // Ordered by the time of the answer. The request's number breaks ties.
+    let mut in_flight: BTreeMap<(u64, Reverse<usize>), InFlight> = BTreeMap::new();
 
     for number in 0..REQUESTS {
         now += rng.gap(MEAN / (HOSTS as f64 * LOAD));
-        while let Some((Reverse(end), request)) =
-            running.peek().copied().filter(|(end, _)| end.0 <= now as u64)
+        while let Some(earliest) = in_flight.first_entry()
+            && earliest.get().end_us <= now as u64
         {
-            running.pop();
-            if let Some((pick, begin)) = picks[request].take() {
-                pick.took((end - begin) as u32, (end / 1_000) as u32);
-                pick.end(Outcome::Answered);
-            }
+            earliest.remove().finish();
         }
 
         let random = rng.next();
-        let key = rng.next() % CLIENTS;
-        let key = Rng(key).next();
-        let pick = pickers[number % 4].pick(PickRequest { random, key, now_ms: (now / 1_000.0) as u32 })?;
-        let host = pick.host();
-        let service = rng.service() * if host == SLOW { 1.5 } else { 1.0 };
-        let free_at = &mut free_at[host.0 as usize];
-        *free_at = free_at.max(now) + service;
-        running.push((Reverse(*free_at as u64), picks.len()));
-        picks.push(Some((pick, now as u64)));
-        latencies.push((*free_at - now) as u64);
+        let client = rng.next() % CLIENTS;
+        let client_hash = Rng(client).next();
+        let request = PickRequest { random, key: client_hash, now_ms: (now / 1_000.0) as u32 };
+        let pick = pickers[number % 4].pick(request)?;
+
+        // The host serves the request after those that it already has.
+        let slowdown = if pick.host() == SLOW { 1.5 } else { 1.0 };
+        let host = pick.host().0 as usize;
+        let end = free_at[host].max(now) + rng.service() * slowdown;
+        free_at[host] = end;
+
+        let end_us = end as u64;
+        in_flight.insert((end_us, Reverse(number)), InFlight { pick, start_us: now as u64, end_us });
+        latencies.push((end - now) as u64);
     }
 
     latencies.sort_unstable();
@@ -105,11 +122,12 @@ fn bar(us: u64) -> String {
 fn main() -> Result<(), Box<dyn Error>> {
     println!("Latency in milliseconds: {REQUESTS} requests, {HOSTS} hosts, one of them slow.\n");
     println!("{:<20} {:>8} {:>8} {:>8}   p99 (log scale)", "", "p50", "p99", "p99.9");
+
     for (name, policy) in POLICIES {
         let latencies = latencies(policy)?;
-        let within = |part: f64| latencies[(latencies.len() as f64 * part) as usize];
-        let ms = |part| format!("{:.1}", within(part) as f64 / 1_000.0);
-        println!("{name:<20} {:>8} {:>8} {:>8}   {}", ms(0.5), ms(0.99), ms(0.999), bar(within(0.99)));
+        let quantile = |fraction: f64| latencies[(latencies.len() as f64 * fraction) as usize];
+        let ms = |fraction| format!("{:.1}", quantile(fraction) as f64 / 1_000.0);
+        println!("{name:<20} {:>8} {:>8} {:>8}   {}", ms(0.5), ms(0.99), ms(0.999), bar(quantile(0.99)));
     }
     Ok(())
 }

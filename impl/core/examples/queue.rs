@@ -58,32 +58,42 @@ impl Worker {
             Output::Reply {
                 response: Response::Answer(Body::Answer(Answer::Children(tasks, _))), ..
             } => {
-                // The response to the deletion was lost. If the task is gone, this worker took it.
-                if let Some(task) = self.taking.take().filter(|task| !tasks.contains(task)) {
-                    self.done.push(task);
-                    return self.request(Request::Release);
-                }
-
-                match tasks.into_iter().min() {
-                    Some(task) => {
-                        let path = format!("{TASKS}/{task}");
-                        self.taking = Some(task);
-                        let delete = Operation::Delete { path, expected: None };
-                        self.request(Request::Guarded(Operations::One(delete)));
-                    }
-                    None => {
-                        self.is_finished = true;
-                        self.request(Request::Release);
-                    }
-                }
+                self.take_first(tasks);
             }
-            Output::Reply { response: Response::Answer(Body::Said(_)), .. } if self.taking.is_some() => {
-                self.done.extend(self.taking.take());
-                self.request(Request::Release);
+            Output::Reply { response: Response::Answer(Body::Said(_)), .. } => {
+                if let Some(task) = self.taking.take() {
+                    self.finish(task);
+                }
             }
             Output::Publish(Notice::Free) if !self.is_finished => self.request(Request::Acquire),
             _ => {}
         }
+    }
+
+    /// Deletes the first of the listed tasks, under the lock.
+    fn take_first(&mut self, tasks: Vec<String>) {
+        // The response to an earlier deletion was lost. If that task is gone, this worker took it.
+        if let Some(task) = self.taking.take()
+            && !tasks.contains(&task)
+        {
+            self.finish(task);
+            return;
+        }
+
+        let Some(task) = tasks.into_iter().min() else {
+            self.is_finished = true;
+            self.request(Request::Release);
+            return;
+        };
+
+        let delete = Operation::Delete { path: format!("{TASKS}/{task}"), expected: None };
+        self.taking = Some(task);
+        self.request(Request::Guarded(Operations::One(delete)));
+    }
+
+    fn finish(&mut self, task: String) {
+        self.done.push(task);
+        self.request(Request::Release);
     }
 }
 
@@ -108,39 +118,52 @@ impl Cluster {
 
     /// Delivers messages until none is left.
     fn run(&mut self) {
-        let mut is_quiet = false;
-        while !is_quiet {
-            for output in std::mem::take(&mut self.out) {
-                if let Output::Send { to, message } = output
-                    && let Some(worker) = self.workers.get_mut(usize::from(to.0).wrapping_sub(1))
-                {
-                    let is_answer = matches!(message, FrontendMessage::Reply(..)) && worker.taking.is_some();
-                    let message = match message.connection() {
-                        Some(on) if is_answer && std::mem::take(&mut self.will_disconnect) => {
-                            println!("A connection breaks before a worker learns that it has taken a task.");
-                            self.server.message(to, FrontendMessage::Closed(on), &mut self.out);
-                            FrontendMessage::Closed(on)
-                        }
-                        _ => message,
-                    };
-                    worker.client.message(SERVER, message, &mut worker.out);
-                }
-            }
-
-            for (id, worker) in (1..).zip(&mut self.workers) {
-                for output in std::mem::take(&mut worker.out) {
-                    match output {
-                        Output::Send { message, .. } => {
-                            self.server.message(NodeId(id), message, &mut self.out);
-                        }
-                        output => worker.handle(output),
-                    }
-                }
-            }
+        loop {
+            self.deliver_to_workers();
+            self.deliver_to_server();
 
             // This server has no real disk, so every write counts as durable at once.
             self.server.persisted(self.server.unsynced(), &mut self.out);
-            is_quiet = self.out.is_empty() && self.workers.iter().all(|worker| worker.out.is_empty());
+
+            if self.out.is_empty() && self.workers.iter().all(|worker| worker.out.is_empty()) {
+                return;
+            }
+        }
+    }
+
+    /// Delivers the server's messages, except that the first reply to a deletion is lost with its connection.
+    fn deliver_to_workers(&mut self) {
+        for output in std::mem::take(&mut self.out) {
+            let Output::Send { to, mut message } = output else { continue };
+            // The workers' ids begin at 1.
+            let Some(index) = usize::from(to.0).checked_sub(1) else { continue };
+            let worker = &mut self.workers[index];
+
+            if self.will_disconnect
+                && worker.taking.is_some()
+                && let FrontendMessage::Reply(connection, _) = message
+            {
+                println!("A connection breaks before a worker learns that it has taken a task.");
+                self.will_disconnect = false;
+                self.server.message(to, FrontendMessage::Closed(connection), &mut self.out);
+                message = FrontendMessage::Closed(connection);
+            }
+
+            worker.client.message(SERVER, message, &mut worker.out);
+        }
+    }
+
+    /// Delivers the workers' messages, and lets each worker handle its other outputs.
+    fn deliver_to_server(&mut self) {
+        for (id, worker) in (1..).zip(&mut self.workers) {
+            for output in std::mem::take(&mut worker.out) {
+                match output {
+                    Output::Send { message, .. } => {
+                        self.server.message(NodeId(id), message, &mut self.out);
+                    }
+                    output => worker.handle(output),
+                }
+            }
         }
     }
 }
@@ -155,20 +178,24 @@ fn create(path: &str, sequential: bool) -> Operation {
 fn main() {
     let mut cluster = Cluster::new(3);
     cluster.run();
-    let [producer, ..] = &mut cluster.workers[..] else { unreachable!("there are three clients") };
 
-    producer.request(Request::Connect);
-    cluster.run();
-    let tasks = (0..6).map(|_| create("/tasks/task-", true));
-    let tasks = Operations::Many([create(TASKS, false)].into_iter().chain(tasks).collect());
-    cluster.workers[0].request(Request::Write(tasks));
+    // The first client fills the queue.
+    cluster.workers[0].request(Request::Connect);
     cluster.run();
 
-    for worker in cluster.workers[1..].iter_mut() {
+    let mut operations = vec![create(TASKS, false)];
+    for _ in 0..6 {
+        operations.push(create("/tasks/task-", true));
+    }
+    cluster.workers[0].request(Request::Write(Operations::Many(operations)));
+    cluster.run();
+
+    // The other two empty it.
+    for worker in &mut cluster.workers[1..] {
         worker.request(Request::Acquire);
     }
-
     cluster.run();
+
     let mut all = Vec::new();
     for (id, worker) in (1..).zip(&cluster.workers[1..]) {
         println!("Worker {id} has done {}.", worker.done.join(", "));

@@ -37,17 +37,19 @@ impl Demo {
     fn new() -> Demo {
         let mut from_server = Vec::new();
         let mut from_client = Vec::new();
+
         let config = frontend::Config {
             log: server::Config::new(1),
             queue: 100,
             greetings: 1_000,
             timeouts_ms: (4_000, 40_000),
         };
-
         let server = Driver::start(&config, SERVER, &Disk::default(), &mut from_server);
+
         let lock = Lock::exclusive("printer");
         let config = Config { servers: vec![SERVER], timeout_ms: 10_000, password: [7; 16], lock };
         let client = Driver::start(&config, CLIENT, &(), &mut from_client);
+
         Demo { server, client, from_server, from_client }
     }
 

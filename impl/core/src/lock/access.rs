@@ -45,7 +45,8 @@ pub(super) fn permit(acl: &Acl, identities: &[String], needed: Permissions) -> R
         Holder::Caller => false,
     };
     let allows = |grant: &Grant| grant.permissions.contain(needed) && is_caller(&grant.to);
-    acl.iter().any(allows).then_some(()).ok_or(Error::NoAuth)
+
+    if acl.iter().any(allows) { Ok(()) } else { Err(Error::NoAuth) }
 }
 
 /// The access list as a node stores it: without duplicates, and with `Holder::Caller` replaced by the caller's
@@ -55,26 +56,29 @@ pub(crate) fn expand_acl(acl: &Acl, identities: &[String]) -> Result<Acl, Error>
         return Ok(acl.clone());
     }
 
-    let mut grants = Vec::new();
-    let mut known = BTreeSet::new();
+    // Find duplicates with sets, because a quadratic scan of a long access list would stall the server.
     let mut seen = BTreeSet::new();
-    for grant in acl.iter().filter(|grant| seen.insert(*grant)) {
-        let named: Vec<Grant> = match &grant.to {
-            Holder::Caller if identities.is_empty() => return Err(Error::InvalidAcl),
-            Holder::Caller => {
-                let names = identities.iter().cloned().map(Holder::Digest);
-                names.map(|to| Grant { to, permissions: grant.permissions }).collect()
-            }
-            Holder::Anyone | Holder::Digest(_) => vec![grant.clone()],
-        };
+    let mut stored = BTreeSet::new();
+    let mut grants = Vec::new();
 
-        for grant in named {
-            // Find duplicates with a set, because a quadratic scan of a long access list would stall the server.
-            if known.insert(grant.clone()) {
-                grants.push(grant);
+    for grant in acl.iter() {
+        if !seen.insert(grant) {
+            continue;
+        }
+
+        let holders = match &grant.to {
+            Holder::Caller if identities.is_empty() => return Err(Error::InvalidAcl),
+            Holder::Caller => identities.iter().cloned().map(Holder::Digest).collect(),
+            Holder::Anyone | Holder::Digest(_) => vec![grant.to.clone()],
+        };
+        for to in holders {
+            let expanded = Grant { to, permissions: grant.permissions };
+            if stored.insert(expanded.clone()) {
+                grants.push(expanded);
             }
         }
     }
+
     if grants.is_empty() { Err(Error::InvalidAcl) } else { Ok(grants.into()) }
 }
 

@@ -24,8 +24,8 @@ impl Tree {
     }
 
     /// The containers and the TTL nodes.
-    pub(crate) fn passing(&self) -> impl Iterator<Item = &Path> {
-        self.passing.iter().map(|(path, ())| path)
+    pub(crate) fn reapable(&self) -> impl Iterator<Item = &Path> {
+        self.reapable.iter().map(|(path, ())| path)
     }
 
     /// The approximate size of the nodes and the sessions, in bytes.

@@ -143,17 +143,18 @@ impl Default for Limits {
 
 impl Weigh for Command {
     fn weight(&self) -> u64 {
-        const REST: u64 = 64;
-        REST + match self {
-            Command::Write { caller, operations, .. } => caller.weight() + operations.weight(),
-            Command::Reap { path, .. } => path.weight(),
-            Command::Open { .. }
-            | Command::Attach { .. }
-            | Command::Close { .. }
-            | Command::Lead { .. }
-            | Command::Expire { .. }
-            | Command::Limit(_) => 0,
-        }
+        const FIXED: u64 = 64;
+        FIXED
+            + match self {
+                Command::Write { caller, operations, .. } => caller.weight() + operations.weight(),
+                Command::Reap { path, .. } => path.weight(),
+                Command::Open { .. }
+                | Command::Attach { .. }
+                | Command::Close { .. }
+                | Command::Lead { .. }
+                | Command::Expire { .. }
+                | Command::Limit(_) => 0,
+            }
     }
 }
 

@@ -140,16 +140,17 @@ impl Locks {
     /// Rebuilds the locks from snapshot pages; `None` if the pages are out of order or inconsistent.
     pub(super) fn restore(pages: Vec<Page<String, Lock>>) -> Option<Self> {
         let pages = pages.iter().map(|page| page.map(|lock| IndexedLock::from(lock.clone())));
-        let locks = Pages::restore(pages.collect())?;
+        let locks: Pages<String, IndexedLock> = Pages::restore(pages.collect())?;
+
         let mut uses = Pages::default();
-        for (name, lock) in Pages::<String, IndexedLock>::iter(&locks) {
+        for (name, lock) in locks.iter() {
             for session in lock.users() {
                 uses.insert(Use { session, name: name.clone() }, ());
             }
         }
 
         let locks = Locks { locks, uses };
-        locks.consistent().ok().map(|()| locks)
+        locks.consistent().is_ok().then_some(locks)
     }
 
     pub(super) fn pages(&self) -> usize {
@@ -215,9 +216,11 @@ impl Locks {
             (LockRequest::Acquire(demand), LockReply::Free) => self.acquire(now, session, name, *demand),
             // Refuse a repeated acquire with a different share. Otherwise a reader that now asks for write
             // access would be told that it holds the lock.
-            (LockRequest::Acquire(demand), _) if !self.is_as_asked(session, name, demand) => LockReply::Unfit,
+            (LockRequest::Acquire(demand), _) if !self.matches_demand(session, name, demand) => {
+                LockReply::Unfit
+            }
             (LockRequest::Acquire(_), _) => status,
-            (LockRequest::Release(token), LockReply::Holds(own)) if *token == own => {
+            (LockRequest::Release(token), LockReply::Holds(held)) if *token == held => {
                 self.leave(now, &[session], name, settled);
                 LockReply::Free
             }
@@ -231,37 +234,46 @@ impl Locks {
     }
 
     pub(super) fn status(&self, session: SessionId, name: &str) -> LockReply {
-        match self.find(name).map(|lock| (lock.hold(session), lock.wait(session))) {
-            Some((Some(hold), _)) => LockReply::Holds(hold.token),
-            Some((None, Some(_))) => LockReply::Waits,
-            Some((None, None)) | None => LockReply::Free,
+        let Some(lock) = self.find(name) else { return LockReply::Free };
+
+        if let Some(hold) = lock.hold(session) {
+            LockReply::Holds(hold.token)
+        } else if lock.wait(session).is_some() {
+            LockReply::Waits
+        } else {
+            LockReply::Free
         }
     }
 
     /// Whether the share and capacity in `demand` equal those with which the session already holds or awaits the lock.
-    fn is_as_asked(&self, session: SessionId, name: &str, demand: &Demand) -> bool {
-        self.find(name).is_some_and(|lock| {
-            let held = lock.hold(session).map(|hold| hold.share);
-            let share = held.or_else(|| lock.wait(session).map(|wait| wait.demand.share));
-            lock.capacity() == demand.capacity && share == Some(demand.share)
-        })
+    fn matches_demand(&self, session: SessionId, name: &str, demand: &Demand) -> bool {
+        let Some(lock) = self.find(name) else { return false };
+
+        let share = match lock.hold(session) {
+            Some(hold) => Some(hold.share),
+            None => lock.wait(session).map(|wait| wait.demand.share),
+        };
+        lock.capacity() == demand.capacity && share == Some(demand.share)
     }
 
+    /// Handles the first request of a session for a lock, and creates the lock if it is not in use.
     fn acquire(&mut self, now: Zxid, session: SessionId, name: &str, demand: Demand) -> LockReply {
         let Demand { share, capacity, delay_ms, .. } = demand;
-        let agrees = self.find(name).is_none_or(|lock| lock.capacity() == capacity);
-        if share == 0 || share > capacity || !agrees || delay_ms > MAX_DELAY_MS {
+        let has_same_capacity = self.find(name).is_none_or(|lock| lock.capacity() == capacity);
+        if share == 0 || share > capacity || !has_same_capacity || delay_ms > MAX_DELAY_MS {
             return LockReply::Unfit;
         }
 
         let join = |lock: &mut IndexedLock| lock.edit().join(now, session, demand);
-        let known = self.locks.update_at(|other| other.as_str().cmp(name), join);
-        let reply = known.unwrap_or_else(|| {
-            let mut lock = IndexedLock::new(capacity);
-            let reply = join(&mut lock);
-            self.locks.insert(name.to_owned(), lock);
-            reply
-        });
+        let reply = match self.locks.update_at(|other| other.as_str().cmp(name), join) {
+            Some(reply) => reply,
+            None => {
+                let mut lock = IndexedLock::new(capacity);
+                let reply = join(&mut lock);
+                self.locks.insert(name.to_owned(), lock);
+                reply
+            }
+        };
 
         if reply != LockReply::Free {
             self.uses.insert(Use { session, name: name.to_owned() }, ());
@@ -278,9 +290,11 @@ impl Locks {
         expired_ms: Option<u64>,
         settled: &mut Vec<WaitOutcome>,
     ) {
+        // No entry compares as equal, so the search stops before the session's first one.
         let order = |other: &Use| other.session.cmp(&session).then(Ordering::Greater);
-        let own = self.uses.from(order).take_while(|(used, ())| used.session == session);
-        let names: Vec<String> = own.map(|(used, ())| used.name.clone()).collect();
+        let uses = self.uses.from(order).take_while(|(used, ())| used.session == session);
+        let names: Vec<String> = uses.map(|(used, ())| used.name.clone()).collect();
+
         for name in names {
             if let Some(expired_ms) = expired_ms {
                 self.locks.update_at(
@@ -296,12 +310,14 @@ impl Locks {
     /// triggers this through a log entry.
     pub fn elapse(&mut self, now: Zxid, name: &str, at_ms: u64, settled: &mut Vec<WaitOutcome>) {
         self.locks.update_at(|other| other.as_str().cmp(name), |lock| lock.edit().end_delays(at_ms));
+
         let waits = self.find(name).into_iter().flat_map(IndexedLock::waits);
         let late: Vec<SessionId> =
             waits.filter(|wait| wait.is_late(at_ms)).map(|wait| wait.session).collect();
-        let timeouts =
-            late.iter().map(|session| WaitOutcome { session: *session, name: name.to_owned(), token: None });
-        settled.extend(timeouts);
+        for &session in &late {
+            settled.push(WaitOutcome { session, name: name.to_owned(), token: None });
+        }
+
         self.leave(now, &late, name, settled);
     }
 
@@ -315,7 +331,7 @@ impl Locks {
     /// the lock if it is unused afterwards.
     fn leave(&mut self, now: Zxid, sessions: &[SessionId], name: &str, settled: &mut Vec<WaitOutcome>) {
         let grant = |lock: &mut IndexedLock| {
-            for session in sessions.iter() {
+            for session in sessions {
                 lock.edit().forget(*session);
             }
             lock.edit().grant(now, |session, token| {
@@ -325,7 +341,8 @@ impl Locks {
         };
 
         let order = |other: &String| other.as_str().cmp(name);
-        if self.locks.update_at(order, grant) == Some(true) {
+        let is_unused = self.locks.update_at(order, grant);
+        if is_unused == Some(true) {
             self.locks.remove_at(order);
         }
 
@@ -340,8 +357,8 @@ impl Locks {
     /// # Panics
     /// If one of these invariants is violated. The message names the lock.
     pub fn check_invariants(&self) {
-        if let Err(what) = self.consistent() {
-            panic!("{what}");
+        if let Err(inconsistency) = self.consistent() {
+            panic!("{inconsistency}");
         }
     }
 
@@ -355,9 +372,9 @@ impl Locks {
             let taken = lock.taken();
             let capacity = u64::from(lock.capacity());
             let next = lock.waits().next().map_or(u64::MAX, |wait| u64::from(wait.demand.share));
-            let is_used = taken > 0 && taken <= capacity && taken.saturating_add(next) > capacity;
+            let is_grantable = taken.saturating_add(next) <= capacity;
 
-            if !is_used {
+            if taken == 0 || taken > capacity || is_grantable {
                 return Err(format!(
                     "lock {name} is unused, overfull or grantable: {taken} of {capacity} taken, next wants {next}"
                 ));
@@ -366,8 +383,9 @@ impl Locks {
         }
 
         let listed = self.uses.len();
-        (users == listed).then_some(()).ok_or_else(|| {
-            format!("the locks have {users} holders and waiters, but the index lists {listed}")
-        })
+        if users != listed {
+            return Err(format!("the locks have {users} holders and waiters, but the index lists {listed}"));
+        }
+        Ok(())
     }
 }

@@ -11,8 +11,10 @@ impl Tree {
     pub(super) fn answer(&self, request: &ReadRequest) -> Result<Answer, Error> {
         let readable = |path: &str| -> Result<&Node, Error> {
             let node = self.node(path).ok_or(Error::NoNode)?;
-            permit(&node.acl, &request.identities, Permissions::READ).map(|()| node)
+            permit(&node.acl, &request.identities, Permissions::READ)?;
+            Ok(node)
         };
+
         let answer = match &request.query {
             Query::Exists(path) => Answer::Exists(self.node(path).ok_or(Error::NoNode)?.stat()),
             Query::Data(path) => {
@@ -22,7 +24,7 @@ impl Tree {
             Query::Children(path) => {
                 let stat = readable(path)?.stat();
                 let names = self.children(path).map(|(child, _)| child.name());
-                Answer::Children(self.within_bounds(names)?, stat)
+                Answer::Children(self.collect_within_limit(names)?, stat)
             }
             Query::Acl(path) => {
                 let node = self.node(path).ok_or(Error::NoNode)?;
@@ -34,21 +36,25 @@ impl Tree {
                     Answer::Acl(masked(&node.acl), node.stat())
                 }
             }
-            Query::Ephemerals(session, below) => {
+            Query::Ephemerals(session, prefix) => {
                 let paths = self.ephemerals(*session).map(|path| path.as_str());
-                Answer::Paths(self.within_bounds(paths.filter(|path| path.starts_with(below.as_str())))?)
+                Answer::Paths(
+                    self.collect_within_limit(paths.filter(|path| path.starts_with(prefix.as_str())))?,
+                )
             }
         };
         Ok(answer)
     }
 
     /// Collects strings for a reply, or fails if their total size exceeds `Limits::answer_bytes`.
-    fn within_bounds<'t>(&self, texts: impl Iterator<Item = &'t str>) -> Result<Vec<String>, Error> {
-        const LENGTH: usize = 4;
+    fn collect_within_limit<'t>(&self, texts: impl Iterator<Item = &'t str>) -> Result<Vec<String>, Error> {
+        const LENGTH_PREFIX_BYTES: usize = 4;
+
         let mut bytes_left = self.limits.answer_bytes as usize;
         let mut list = Vec::new();
         for text in texts {
-            bytes_left = bytes_left.checked_sub(LENGTH + text.len()).ok_or(Error::MarshallingError)?;
+            bytes_left =
+                bytes_left.checked_sub(LENGTH_PREFIX_BYTES + text.len()).ok_or(Error::MarshallingError)?;
             list.push(text.to_owned());
         }
         Ok(list)

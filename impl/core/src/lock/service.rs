@@ -87,6 +87,16 @@ pub enum ServiceEvent {
 }
 
 impl Service {
+    /// Whether a lock request has too long a name, or would add one holder or waiter too many.
+    fn exceeds_limits(&self, session: SessionId, name: &str, request: &LockRequest) -> bool {
+        // The limits apply only to a session that neither holds the lock nor waits for it. Any other
+        // session may be retrying after a lost reply.
+        let joins =
+            matches!(request, LockRequest::Acquire(_)) && self.locks.status(session, name) == LockReply::Free;
+        let is_full = self.locks.uses() >= u64::from(self.tree.limits().nodes);
+        joins && (is_full || !self.tree.name_fits(name))
+    }
+
     /// Applies an entry and records what changed.
     fn perform(
         &mut self,
@@ -96,23 +106,19 @@ impl Service {
         settled: &mut Vec<WaitOutcome>,
     ) -> ServiceOutput {
         let now = Zxid(index + 1);
+
         match entry {
             Entry::Tree(command) => {
                 let output = self.tree.perform_entry(index, command, changes);
-                if let (Some((session, expired_ms)), Output::Done) = (ended(command), &output) {
+                if output == Output::Done
+                    && let Some((session, expired_ms)) = ended_session(command)
+                {
                     self.locks.end(now, session, expired_ms, settled);
                 }
                 ServiceOutput::Tree(output)
             }
             Entry::Lock { caller, name, ask } => match self.tree.admit(caller) {
-                // The limits apply only to a session that neither holds the lock nor waits for it. Any other
-                // session may be retrying after a lost reply.
-                Ok(())
-                    if matches!(ask, LockRequest::Acquire(_))
-                        && self.locks.status(caller.session, name) == LockReply::Free
-                        && !(self.tree.name_fits(name)
-                            && self.locks.uses() < self.tree.limits().nodes.into()) =>
-                {
+                Ok(()) if self.exceeds_limits(caller.session, name, ask) => {
                     ServiceOutput::Lock(LockReply::Unfit)
                 }
                 Ok(()) => ServiceOutput::Lock(self.locks.ask(now, caller.session, name, ask, settled)),
@@ -125,6 +131,7 @@ impl Service {
                 if self.locks.holds(caller.session, name) != Some(*token) {
                     return ServiceOutput::NotHeld;
                 }
+
                 let now = Moment { zxid: now, ms: *at_ms };
                 ServiceOutput::Tree(self.tree.write(now, caller, operations, changes))
             }
@@ -157,8 +164,10 @@ impl Service {
 }
 
 /// The `Owned` event, if this entry ended a session or moved it to another connection.
-fn owned(entry: &Entry, output: &ServiceOutput) -> Option<ServiceEvent> {
-    let (Entry::Tree(command), ServiceOutput::Tree(output)) = (entry, output) else { return None };
+fn ownership_event(entry: &Entry, output: &ServiceOutput) -> Option<ServiceEvent> {
+    let Entry::Tree(command) = entry else { return None };
+    let ServiceOutput::Tree(output) = output else { return None };
+
     match (command, output) {
         (Command::Attach { session, .. }, Output::Attached { connection, .. }) => {
             Some(ServiceEvent::Owned { session: *session, connection: Some(*connection) })
@@ -171,7 +180,7 @@ fn owned(entry: &Entry, output: &ServiceOutput) -> Option<ServiceEvent> {
 }
 
 /// The session that the command would end, if any. For an expiry, also the time of the expiry.
-fn ended(command: &Command) -> Option<(SessionId, Option<u64>)> {
+fn ended_session(command: &Command) -> Option<(SessionId, Option<u64>)> {
     match command {
         Command::Close { session } => Some((*session, None)),
         Command::Expire { session, at_ms, .. } => Some((*session, Some(*at_ms))),
@@ -222,9 +231,10 @@ impl Replicated for Service {
         let mut changes = Vec::new();
         let mut settled = Vec::new();
         let output = self.perform(index, entry, &mut changes, &mut settled);
+
         events.extend(changes.into_iter().map(|(change, acl)| ServiceEvent::Node(change, acl)));
         events.extend(settled.into_iter().map(ServiceEvent::Settled));
-        events.extend(owned(entry, &output));
+        events.extend(ownership_event(entry, &output));
         output
     }
 
@@ -241,16 +251,20 @@ impl Replicated for Service {
     }
 
     fn chunk(view: &Service, at: u32) -> ServiceChunk {
-        let after = at.checked_sub(Tree::chunks(&view.tree));
-        let locks = after.and_then(|at| view.locks.page(at as usize));
-        locks.map_or_else(|| ServiceChunk::Tree(Tree::chunk(&view.tree, at)), ServiceChunk::Locks)
+        // The pages of the locks follow the chunks of the tree.
+        if let Some(index) = at.checked_sub(Tree::chunks(&view.tree))
+            && let Some(page) = view.locks.page(index as usize)
+        {
+            return ServiceChunk::Locks(page);
+        }
+        ServiceChunk::Tree(Tree::chunk(&view.tree, at))
     }
 
-    fn restore(parts: &[ServiceChunk]) -> Option<Service> {
+    fn restore(chunks: &[ServiceChunk]) -> Option<Service> {
         let mut tree = Vec::new();
         let mut locks = Vec::new();
-        for part in parts {
-            match part {
+        for chunk in chunks {
+            match chunk {
                 ServiceChunk::Tree(chunk) if locks.is_empty() => tree.push(chunk.clone()),
                 ServiceChunk::Tree(_) => return None,
                 ServiceChunk::Locks(page) => locks.push(page.clone()),

@@ -14,6 +14,7 @@ impl Tree {
         if self.sessions.len() >= self.limits.sessions as usize {
             return Output::Refused(Error::QuotaExceeded);
         }
+
         let id = SessionId(now.0);
         self.sessions.insert(id, Session { timeout_ms, connection: 0, touches: 0, ephemerals: 0, password });
         Output::Opened(id)
@@ -38,7 +39,10 @@ impl Tree {
     /// heartbeat.
     pub(super) fn admit(&mut self, caller: &Caller) -> Result<(), Error> {
         let session = self.session(caller.session).ok_or(Error::SessionExpired)?;
-        (session.connection == caller.connection).then_some(()).ok_or(Error::SessionMoved)?;
+        if session.connection != caller.connection {
+            return Err(Error::SessionMoved);
+        }
+
         self.sessions.update(&caller.session, |session| session.touches += 1);
         Ok(())
     }
@@ -48,6 +52,7 @@ impl Tree {
         if !self.sessions.contains(&id) {
             return Output::Void;
         }
+
         self.remove_ephemerals(now, id, changes);
         self.sessions.remove(&id);
         Output::Done
@@ -58,6 +63,7 @@ impl Tree {
         if reign <= self.reign {
             return Output::Void;
         }
+
         self.reign = reign;
         self.leader = Some(leader);
         Output::Done
@@ -69,7 +75,8 @@ impl Tree {
         &mut self,
         now: Zxid,
         id: SessionId,
-        (reign, touches): (u64, u64),
+        reign: u64,
+        touches: u64,
         changes: &mut Vec<Noted>,
     ) -> Output {
         let is_silent = self.session(id).is_some_and(|session| session.touches == touches);

@@ -27,29 +27,33 @@ pub enum Chunk {
 }
 
 impl Tree {
-    pub(super) fn parts(&self) -> usize {
+    pub(super) fn chunk_count(&self) -> usize {
         1 + self.sessions.pages() + self.nodes.pages()
     }
 
-    pub(super) fn part(&self, at: usize) -> Chunk {
-        let sessions = self.sessions.pages();
-        let session = at.checked_sub(1).and_then(|at| self.sessions.page(at)).map(Chunk::Sessions);
-        let node = || at.checked_sub(1 + sessions).and_then(|at| self.nodes.page(at)).map(Chunk::Nodes);
-        session.or_else(node).unwrap_or(Chunk::Head {
-            reign: self.reign,
-            leader: self.leader,
-            limits: self.limits,
-        })
+    /// The chunk at this index: first the head, then the pages of sessions, then those of nodes.
+    pub(super) fn chunk_at(&self, index: usize) -> Chunk {
+        if let Some(page_index) = index.checked_sub(1) {
+            if let Some(page) = self.sessions.page(page_index) {
+                return Chunk::Sessions(page);
+            }
+            if let Some(page) = self.nodes.page(page_index - self.sessions.pages()) {
+                return Chunk::Nodes(page);
+            }
+        }
+
+        Chunk::Head { reign: self.reign, leader: self.leader, limits: self.limits }
     }
 
     /// Rebuilds a tree and its indexes from chunks. The result is validated, because the chunks may come from a
     /// damaged disk.
-    pub(super) fn join(parts: &[Chunk]) -> Option<Tree> {
-        let Some((Chunk::Head { reign, leader, limits }, rest)) = parts.split_first() else { return None };
+    pub(super) fn from_chunks(chunks: &[Chunk]) -> Option<Tree> {
+        let Some((Chunk::Head { reign, leader, limits }, rest)) = chunks.split_first() else { return None };
+
         let mut sessions = Vec::new();
         let mut nodes = Vec::new();
-        for part in rest {
-            match part {
+        for chunk in rest {
+            match chunk {
                 Chunk::Sessions(page) if nodes.is_empty() => sessions.push(page.clone()),
                 Chunk::Nodes(page) => nodes.push(page.clone()),
                 Chunk::Head { .. } | Chunk::Sessions(_) => return None,
@@ -57,22 +61,21 @@ impl Tree {
         }
 
         let sessions = Pages::restore(sessions)?;
-        let nodes = Pages::restore(nodes)?;
-        let mut ephemerals = Pages::default();
-        let mut passing = Pages::default();
+        let nodes: Pages<Path, Node> = Pages::restore(nodes)?;
 
-        for (path, node) in Pages::iter(&nodes) {
-            let node: &Node = node;
+        let mut ephemerals = Pages::default();
+        let mut reapable = Pages::default();
+        for (path, node) in nodes.iter() {
             if let Kind::Ephemeral(session) = node.kind {
                 ephemerals.insert(Held { session, path: path.clone() }, ());
             }
             if node.kind.is_reapable() {
-                passing.insert(Path::clone(path), ());
+                reapable.insert(path.clone(), ());
             }
         }
 
         let tree =
-            Tree { nodes, sessions, ephemerals, passing, reign: *reign, leader: *leader, limits: *limits };
-        tree.consistent().ok().map(|()| tree)
+            Tree { nodes, sessions, ephemerals, reapable, reign: *reign, leader: *leader, limits: *limits };
+        tree.consistent().is_ok().then_some(tree)
     }
 }

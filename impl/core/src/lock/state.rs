@@ -64,7 +64,8 @@ pub struct Tree {
     /// Every ephemeral node, by session.
     pub(super) ephemerals: Pages<Held, ()>,
     /// Every container and TTL node. The leader removes these nodes automatically when they expire.
-    pub(super) passing: Pages<Path, ()>,
+    #[serde(rename = "passing")]
+    pub(super) reapable: Pages<Path, ()>,
     /// The term of the leader that proposed the newest entries.
     pub(super) reign: u64,
     /// The leader that proposed the newest entries; `None` before the first leader.
@@ -82,7 +83,7 @@ impl Default for Tree {
             nodes,
             sessions: Pages::default(),
             ephemerals: Pages::default(),
-            passing: Pages::default(),
+            reapable: Pages::default(),
             reign: 0,
             leader: None,
             limits: Limits::default(),
@@ -95,7 +96,9 @@ impl Tree {
     /// The node at a path.
     pub fn node(&self, path: &str) -> Option<&Node> {
         work::step();
-        path.starts_with('/').then_some(())?;
+        if !path.starts_with('/') {
+            return None;
+        }
         self.nodes.find(|other| other.order(path)).map(|(_, node)| node)
     }
 
@@ -127,6 +130,7 @@ impl Tree {
 
     /// The ephemeral nodes of a session, by parent and then by name.
     pub fn ephemerals(&self, session: SessionId) -> impl Iterator<Item = &Path> {
+        // No entry compares as equal, so the search stops before the session's first one.
         let order = move |held: &Held| match held.session.cmp(&session) {
             Ordering::Equal => Ordering::Greater,
             other => other,
@@ -152,7 +156,7 @@ impl Tree {
 
     /// The container and TTL nodes that have expired by `now_ms`. The leader should propose to remove them.
     pub fn due(&self, now_ms: u64) -> impl Iterator<Item = &Path> {
-        let paths = self.passing.iter().map(|(path, ())| path);
+        let paths = self.reapable.iter().map(|(path, ())| path);
         paths.filter(move |path| self.node(path.as_str()).is_some_and(|node| is_due(node, now_ms)))
     }
 
@@ -161,8 +165,8 @@ impl Tree {
     /// # Panics
     /// If an invariant is violated. The message names the inconsistent path or session.
     pub fn check_invariants(&self) {
-        if let Err(what) = self.consistent() {
-            panic!("{what}");
+        if let Err(inconsistency) = self.consistent() {
+            panic!("{inconsistency}");
         }
     }
 
@@ -171,65 +175,83 @@ impl Tree {
     /// # Errors
     /// A description of the first inconsistency.
     pub fn consistent(&self) -> Result<(), String> {
-        let mut counted: Option<(&str, u32)> = None;
-        let mut settled = 0_u64;
-        let mut settle = |parent: &str, children: u32| match self.node(parent) {
-            Some(node) if node.children == children => {
-                settled += u64::from(children);
-                Ok(())
+        self.check_nodes()?;
+        self.check_ephemeral_counts()?;
+
+        let has_root = self.node("/").is_some_and(|root| root.kind == Kind::Persistent);
+        if !has_root || self.nodes().any(|(_, node)| node.births >= COUNTER_LIMIT) {
+            return Err("there is no persistent root, or a counter is about to overflow".to_owned());
+        }
+        Ok(())
+    }
+
+    /// Checks every node against its parent and the indexes.
+    fn check_nodes(&self) -> Result<(), String> {
+        let mut nodes = self.nodes().filter(|(path, _)| path.as_str() != "/").peekable();
+        let mut siblings = 0;
+        let mut total = 0_u64;
+
+        while let Some((path, node)) = nodes.next() {
+            self.check_indexed(path, node)?;
+            siblings += 1;
+            total += 1;
+
+            // Siblings are adjacent in the order of paths.
+            let is_last_sibling = nodes.peek().is_none_or(|(next, _)| next.parent() != path.parent());
+            if is_last_sibling {
+                self.check_child_count(path.parent(), siblings)?;
+                siblings = 0;
             }
+        }
+
+        let recorded: u64 = self.nodes().map(|(_, node)| u64::from(node.children)).sum();
+        if recorded != total {
+            return Err("a node records children but has none".to_owned());
+        }
+        Ok(())
+    }
+
+    fn check_child_count(&self, parent: &str, children: u32) -> Result<(), String> {
+        match self.node(parent) {
+            Some(node) if node.children == children => Ok(()),
             Some(node) => Err(format!("{parent} records {} children but has {children}", node.children)),
             None => Err(format!("{parent} has children but does not exist")),
-        };
+        }
+    }
 
-        for (path, node) in self.nodes().filter(|(path, _)| path.as_str() != "/") {
-            counted = match counted {
-                Some((parent, count)) if parent == path.parent() => Some((parent, count + 1)),
-                Some((parent, count)) => settle(parent, count).map(|()| Some((path.parent(), 1)))?,
-                None => Some((path.parent(), 1)),
-            };
-            if let Kind::Ephemeral(session) = node.kind {
-                let held = Held { session, path: path.clone() };
-                let is_held =
-                    self.sessions.contains(&session) && self.ephemerals.contains(&held) && node.children == 0;
-                is_held.then_some(()).ok_or_else(|| {
-                    format!("ephemeral node {path:?} has no open session, is not indexed or has children")
-                })?;
+    /// Checks that a node is in the indexes that its kind requires.
+    fn check_indexed(&self, path: &Path, node: &Node) -> Result<(), String> {
+        if let Kind::Ephemeral(session) = node.kind {
+            let is_indexed = self.ephemerals.contains(&Held { session, path: path.clone() });
+            if !self.sessions.contains(&session) || !is_indexed || node.children > 0 {
+                return Err(format!(
+                    "ephemeral node {path:?} has no open session, is not indexed or has children"
+                ));
             }
-
-            let is_listed = node.kind.is_reapable() == self.passing.contains(path);
-            is_listed
-                .then_some(())
-                .ok_or_else(|| format!("{path:?} disagrees with the index of container and TTL nodes"))?;
         }
 
-        if let Some((parent, count)) = counted {
-            settle(parent, count)?;
+        if node.kind.is_reapable() != self.reapable.contains(path) {
+            return Err(format!("{path:?} disagrees with the index of container and TTL nodes"));
         }
-        let counts: u64 = self.nodes().map(|(_, node)| u64::from(node.children)).sum();
-        (counts == settled).then_some(()).ok_or("a node records children but has none")?;
+        Ok(())
+    }
+
+    /// Checks that the sessions, the index and the nodes agree on the number of ephemeral nodes.
+    fn check_ephemeral_counts(&self) -> Result<(), String> {
         for (id, session) in self.sessions() {
-            let held = self.ephemerals(id).count();
-            let counted = session.ephemerals as usize;
-            let agree = held == counted && session.touches < COUNTER_LIMIT;
-            agree
-                .then_some(())
-                .ok_or_else(|| format!("{id:?} records {counted} ephemeral nodes but has {held}"))?;
+            let indexed = self.ephemerals(id).count();
+            let recorded = session.ephemerals as usize;
+            if indexed != recorded || session.touches >= COUNTER_LIMIT {
+                return Err(format!("{id:?} records {recorded} ephemeral nodes but has {indexed}"));
+            }
         }
 
-        let held: u64 = self.sessions().map(|(_, session)| u64::from(session.ephemerals)).sum();
-        let ephemerals = self.nodes().filter(|(_, node)| matches!(node.kind, Kind::Ephemeral(_))).count();
-        let agree = held == ephemerals as u64 && ephemerals == self.ephemerals.len();
-        agree
-            .then_some(())
-            .ok_or_else(|| format!("sessions record {held} ephemeral nodes but the tree has {ephemerals}"))?;
-
-        let is_root = |node: &Node| node.kind == Kind::Persistent;
-        let is_sound =
-            self.node("/").is_some_and(is_root) && self.nodes().all(|(_, node)| node.births < COUNTER_LIMIT);
-        is_sound
-            .then_some(())
-            .ok_or_else(|| "there is no persistent root, or a counter is about to overflow".to_owned())
+        let recorded: u64 = self.sessions().map(|(_, session)| u64::from(session.ephemerals)).sum();
+        let existing = self.nodes().filter(|(_, node)| matches!(node.kind, Kind::Ephemeral(_))).count();
+        if recorded != existing as u64 || existing != self.ephemerals.len() {
+            return Err(format!("sessions record {recorded} ephemeral nodes but the tree has {existing}"));
+        }
+        Ok(())
     }
 }
 
@@ -247,6 +269,6 @@ pub(super) fn is_due(node: &Node, now_ms: u64) -> bool {
 }
 
 /// The access list to store in a new node. Most lists equal the parent's, and then share the parent's allocation.
-pub(super) fn shared(acl: Acl, parent: &Node) -> Acl {
+pub(super) fn share_with_parent(acl: Acl, parent: &Node) -> Acl {
     if acl == parent.acl { parent.acl.clone() } else { acl }
 }

@@ -65,15 +65,15 @@ impl Replicated for Tree {
     }
 
     fn chunks(view: &Tree) -> u32 {
-        view.parts() as u32
+        view.chunk_count() as u32
     }
 
     fn chunk(view: &Tree, at: u32) -> Chunk {
-        view.part(at as usize)
+        view.chunk_at(at as usize)
     }
 
     fn restore(chunks: &[Chunk]) -> Option<Tree> {
-        Tree::join(chunks)
+        Tree::from_chunks(chunks)
     }
 }
 
@@ -97,7 +97,7 @@ impl Tree {
             Command::Reap { path, at_ms } => self.reap(Moment { zxid: now, ms: *at_ms }, path, changes),
             Command::Lead { reign, leader } => self.lead(*reign, *leader),
             Command::Expire { session, reign, touches, .. } => {
-                self.expire(now, *session, (*reign, *touches), changes)
+                self.expire(now, *session, *reign, *touches, changes)
             }
             Command::Limit(limits) => {
                 self.limits = *limits;

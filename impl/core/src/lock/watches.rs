@@ -80,70 +80,79 @@ pub struct Watches {
     /// The watches on each path.
     paths: BTreeMap<String, BTreeSet<(Interest, Connection)>>,
     /// The watches of each connection.
-    own: BTreeMap<Connection, BTreeSet<(String, Interest)>>,
+    #[serde(rename = "own")]
+    by_watcher: BTreeMap<Connection, BTreeSet<(String, Interest)>>,
     /// The number of [`Interest::Below`] watches. If it is 0, `fire` skips the ancestors of a changed node.
-    below: u32,
+    #[serde(rename = "below")]
+    recursive: u32,
 }
 
 impl Watches {
     /// The total number of watches.
     pub fn len(&self) -> usize {
-        self.own.values().map(BTreeSet::len).sum()
+        self.by_watcher.values().map(BTreeSet::len).sum()
     }
 
     /// Whether there are no watches.
     pub fn is_empty(&self) -> bool {
-        self.own.is_empty()
+        self.by_watcher.is_empty()
     }
 
     /// The number of watches of one connection.
     pub fn count(&self, watcher: Connection) -> usize {
-        self.own.get(&watcher).map_or(0, BTreeSet::len)
+        self.by_watcher.get(&watcher).map_or(0, BTreeSet::len)
     }
 
     /// The watches of one connection, by path.
     pub fn of(&self, watcher: Connection) -> impl Iterator<Item = (&str, Interest)> {
-        let own = self.own.get(&watcher).into_iter().flatten();
-        own.map(|(path, interest)| (path.as_str(), *interest))
+        let watches = self.by_watcher.get(&watcher).into_iter().flatten();
+        watches.map(|(path, interest)| (path.as_str(), *interest))
     }
 
     /// Every connection that watches something.
     pub fn watchers(&self) -> impl Iterator<Item = Connection> {
-        self.own.keys().copied()
+        self.by_watcher.keys().copied()
     }
 
     /// Sets a watch. Setting the same watch twice has no further effect.
     pub fn arm(&mut self, watcher: Connection, path: &str, interest: Interest) {
-        let own = self.own.entry(watcher).or_default();
-        if own.insert((path.to_owned(), interest)) {
-            self.paths.entry(path.to_owned()).or_default().insert((interest, watcher));
-            self.below += u32::from(interest == Interest::Below);
+        let is_new = self.by_watcher.entry(watcher).or_default().insert((path.to_owned(), interest));
+        if !is_new {
+            return;
+        }
+
+        self.paths.entry(path.to_owned()).or_default().insert((interest, watcher));
+        if interest == Interest::Below {
+            self.recursive += 1;
         }
     }
 
     /// Removes a watch, and returns whether it existed.
     pub fn disarm(&mut self, watcher: Connection, path: &str, interest: Interest) -> bool {
-        let Some(own) = self.own.get_mut(&watcher) else { return false };
-        let was_there = own.remove(&(path.to_owned(), interest));
-        if own.is_empty() {
-            self.own.remove(&watcher);
+        let Some(watches) = self.by_watcher.get_mut(&watcher) else { return false };
+        let existed = watches.remove(&(path.to_owned(), interest));
+        if watches.is_empty() {
+            self.by_watcher.remove(&watcher);
         }
 
-        if let Some(here) = self.paths.get_mut(path) {
-            here.remove(&(interest, watcher));
-            if here.is_empty() {
+        if let Some(on_path) = self.paths.get_mut(path) {
+            on_path.remove(&(interest, watcher));
+            if on_path.is_empty() {
                 self.paths.remove(path);
             }
         }
 
-        self.below -= u32::from(was_there && interest == Interest::Below);
-        was_there
+        if existed && interest == Interest::Below {
+            self.recursive -= 1;
+        }
+        existed
     }
 
     /// Removes every watch of a connection that is gone.
     pub fn forget(&mut self, watcher: Connection) {
-        let own: Vec<(String, Interest)> = self.own.get(&watcher).into_iter().flatten().cloned().collect();
-        for (path, interest) in own {
+        let watches: Vec<(String, Interest)> =
+            self.by_watcher.get(&watcher).into_iter().flatten().cloned().collect();
+        for (path, interest) in watches {
             self.disarm(watcher, &path, interest);
         }
     }
@@ -153,27 +162,38 @@ impl Watches {
         let path = change.path();
         let interests = Interest::ALL.into_iter().filter(|interest| interest.fires_on(change));
         let fired: Vec<(Interest, Connection)> = match self.paths.get(path) {
-            Some(here) => interests.flat_map(|interest| with_interest(here, interest)).collect(),
+            Some(on_path) => interests.flat_map(|interest| with_interest(on_path, interest)).collect(),
             None => Vec::new(),
         };
-        let mut notified: BTreeSet<Connection> = fired.iter().map(|(_, watcher)| *watcher).collect();
-        for (interest, watcher) in fired.into_iter().filter(|(interest, _)| !interest.is_lasting()) {
-            self.disarm(watcher, path, interest);
+
+        let mut notified = BTreeSet::new();
+        for (interest, watcher) in fired {
+            notified.insert(watcher);
+            if !interest.is_lasting() {
+                self.disarm(watcher, path, interest);
+            }
         }
 
-        let mut above = path;
-        while self.below > 0 && above != "/" && Interest::Below.fires_on(change) {
-            above = parent(above);
-            let recursive =
-                self.paths.get(above).into_iter().flat_map(|here| with_interest(here, Interest::Below));
-            notified.extend(recursive.map(|(_, watcher)| watcher));
+        if self.recursive > 0 && Interest::Below.fires_on(change) {
+            self.add_recursive_watchers(path, &mut notified);
         }
         notified.into_iter().collect()
     }
 
+    /// Adds the connections that have a recursive watch on an ancestor of `path`.
+    fn add_recursive_watchers(&self, path: &str, watchers: &mut BTreeSet<Connection>) {
+        let mut ancestor = path;
+        while ancestor != "/" {
+            ancestor = parent(ancestor);
+            if let Some(on_path) = self.paths.get(ancestor) {
+                watchers.extend(with_interest(on_path, Interest::Below).map(|(_, watcher)| watcher));
+            }
+        }
+    }
+
     /// Whether the connection has this watch.
     pub(crate) fn has(&self, watcher: Connection, path: &str, interest: Interest) -> bool {
-        self.paths.get(path).is_some_and(|here| here.contains(&(interest, watcher)))
+        self.paths.get(path).is_some_and(|on_path| on_path.contains(&(interest, watcher)))
     }
 
     /// Panics if the index of watches by path disagrees with the index by connection.
@@ -189,11 +209,11 @@ impl Watches {
 
 /// The watches of one kind among those of a path. Watches of other kinds cost nothing.
 fn with_interest(
-    here: &BTreeSet<(Interest, Connection)>,
+    on_path: &BTreeSet<(Interest, Connection)>,
     interest: Interest,
 ) -> impl Iterator<Item = (Interest, Connection)> {
     let first = Connection { client: NodeId(0), number: 0 };
-    let from_first = here.range((interest, first)..).inspect(|_| work::step());
+    let from_first = on_path.range((interest, first)..).inspect(|_| work::step());
     from_first.copied().take_while(move |(other, _)| *other == interest)
 }
 
@@ -202,19 +222,30 @@ fn with_interest(
 /// A node that was deleted and created again counts as changed. Changes in a subtree cannot be reconstructed,
 /// so a client with an [`Interest::Below`] watch must read the subtree again.
 pub fn missed(tree: &Tree, path: &str, interest: Interest, since: Zxid) -> Vec<Change> {
-    let stat = tree.node(path).map(|node| node.stat());
-    let was_absent = stat.is_none() && was_absent(tree, path, since);
-    let path = || path.to_owned();
-    match (interest, stat) {
-        (Interest::Lasting, None) if was_absent => Vec::new(),
-        (Interest::Lasting, Some(stat)) if stat.created > since => vec![Change::Created(path())],
-        (Interest::Birth, None) | (Interest::Below, _) => Vec::new(),
-        (Interest::Birth, Some(_)) => vec![Change::Created(path())],
-        (Interest::Data | Interest::Children | Interest::Lasting, None) => vec![Change::Deleted(path())],
-        (Interest::Data | Interest::Children | Interest::Lasting, Some(stat)) => {
-            let data = (stat.changed > since).then(|| Change::Data(path()));
-            let children = (stat.children_changed > since).then(|| Change::Children(path()));
-            data.into_iter().chain(children).filter(|change| interest.fires_on(change)).collect()
+    let Some(node) = tree.node(path) else {
+        let was_deleted = match interest {
+            Interest::Data | Interest::Children => true,
+            Interest::Lasting => !was_absent(tree, path, since),
+            Interest::Birth | Interest::Below => false,
+        };
+        return if was_deleted { vec![Change::Deleted(path.to_owned())] } else { Vec::new() };
+    };
+
+    match interest {
+        Interest::Below => Vec::new(),
+        Interest::Birth => vec![Change::Created(path.to_owned())],
+        Interest::Lasting if node.created > since => vec![Change::Created(path.to_owned())],
+        Interest::Data | Interest::Children | Interest::Lasting => {
+            let mut changes = Vec::new();
+            if node.changed > since {
+                changes.push(Change::Data(path.to_owned()));
+            }
+            if node.children_changed > since {
+                changes.push(Change::Children(path.to_owned()));
+            }
+
+            changes.retain(|change| interest.fires_on(change));
+            changes
         }
     }
 }
@@ -222,9 +253,9 @@ pub fn missed(tree: &Tree, path: &str, interest: Interest, since: Zxid) -> Vec<C
 /// Whether the node certainly did not exist at the zxid `since`. That is the case if the children of its
 /// nearest existing ancestor have not changed after `since`.
 fn was_absent(tree: &Tree, path: &str, since: Zxid) -> bool {
-    let mut above = parent(path);
-    while above != "/" && tree.node(above).is_none() {
-        above = parent(above);
+    let mut ancestor = parent(path);
+    while ancestor != "/" && tree.node(ancestor).is_none() {
+        ancestor = parent(ancestor);
     }
-    tree.node(above).is_some_and(|node| node.children_changed <= since)
+    tree.node(ancestor).is_some_and(|node| node.children_changed <= since)
 }

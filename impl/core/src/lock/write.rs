@@ -10,7 +10,7 @@ use super::{
         Acl, Caller, Change, Create, Data, Grant, Lifetime, Operation, Operations, Outcome, Output,
         Permissions, SessionId, Zxid,
     },
-    state::{Held, Kind, Node, Path, Tree, is_due, parent, shared},
+    state::{Held, Kind, Node, Path, Tree, is_due, parent, share_with_parent},
 };
 use quorate_machine::Weigh;
 
@@ -22,6 +22,13 @@ pub(crate) type Noted = (Change, Acl);
 pub(crate) struct Moment {
     pub(crate) zxid: Zxid,
     pub(crate) ms: u64,
+}
+
+/// What has happened to a child of a node.
+#[derive(Clone, Copy)]
+enum ChildChange {
+    Created,
+    Deleted,
 }
 
 /// An undo record: the previous state of the nodes that an operation may change.
@@ -78,30 +85,32 @@ impl Tree {
         operations: impl ExactSizeIterator<Item = &'o Operation>,
         changes: &mut Vec<Noted>,
     ) -> Result<Vec<Outcome>, (u32, Error)> {
-        let mut undone = Vec::new();
-        let noted = changes.len();
+        let mut undo_log = Vec::new();
+        let earlier_changes = changes.len();
         let mut outcomes = Vec::with_capacity(operations.len());
+
         for operation in operations {
-            let undo = self.before(operation);
+            let undo = self.undo_record(operation);
             match self.perform(now, caller, operation, changes) {
                 Ok(outcome) => {
-                    undone.push(undo.after(&outcome));
+                    undo_log.push(undo.after(&outcome));
                     outcomes.push(outcome);
                 }
                 Err(error) => {
-                    for undo in undone.into_iter().rev() {
+                    for undo in undo_log.into_iter().rev() {
                         self.undo(undo);
                     }
-                    changes.truncate(noted);
+                    changes.truncate(earlier_changes);
                     return Err((outcomes.len() as u32, error));
                 }
             }
         }
+
         Ok(outcomes)
     }
 
     /// Builds the undo record for an operation, by saving the nodes that the operation may change.
-    fn before(&self, operation: &Operation) -> Undo {
+    fn undo_record(&self, operation: &Operation) -> Undo {
         let path = match operation {
             Operation::Create(Create { path, .. })
             | Operation::Delete { path, .. }
@@ -109,18 +118,23 @@ impl Tree {
             | Operation::SetAcl { path, .. }
             | Operation::Check { path, .. } => path,
         };
-        let above = parent(path).to_owned();
-        let parent_node = self.node(&above).cloned().map(|node| (above, node));
+
+        let parent_path = parent(path);
+        let parent_node = self.node(parent_path).map(|node| (parent_path.to_owned(), node.clone()));
         Undo { parent_node, path: path.clone(), node: self.node(path).cloned() }
     }
 
+    /// Puts a node and its parent back into their saved states.
     fn undo(&mut self, undo: Undo) {
-        self.take(&undo.path);
-        if let (Some(node), Ok(path)) = (undo.node, Path::try_from(undo.path)) {
+        self.detach_node(&undo.path);
+        if let Some(node) = undo.node
+            && let Ok(path) = Path::try_from(undo.path)
+        {
             self.insert_node(path, node);
         }
-        if let Some((above, node)) = undo.parent_node {
-            self.nodes.update_at(|other| other.order(&above), |now| *now = node);
+
+        if let Some((parent_path, saved)) = undo.parent_node {
+            self.nodes.update_at(|other| other.order(&parent_path), |parent| *parent = saved);
         }
     }
 
@@ -134,39 +148,18 @@ impl Tree {
     ) -> Result<Outcome, Error> {
         match operation {
             Operation::Create(create) => self.create(now, caller, create, changes),
-            Operation::Delete { path, expected } => {
-                let above = self.node(above(path)?).ok_or(Error::NoNode)?;
-                caller.permit(&above.acl, Permissions::DELETE)?;
-                let node = self.node(path).ok_or(Error::NoNode)?;
-                is_version(node.version, *expected)?;
-                (node.children == 0).then_some(()).ok_or(Error::NotEmpty)?;
-                self.remove(now.zxid, path, changes);
-                Ok(Outcome::Deleted)
-            }
+            Operation::Delete { path, expected } => self.delete(now.zxid, caller, path, *expected, changes),
             Operation::Set { path, data, expected } => {
-                let node = self.named(path)?;
+                let node = self.existing_node(path)?;
                 caller.permit(&node.acl, Permissions::WRITE)?;
-                is_version(node.version, *expected)?;
+                check_version(node.version, *expected)?;
                 self.set(now, path, data, changes)
             }
-            Operation::SetAcl { path, acl, expected } => {
-                let acl = caller.resolve(acl)?;
-                let node = self.named(path)?;
-                self.check_acl_size(acl.iter())?;
-                caller.permit(&node.acl, Permissions::ADMIN)?;
-                is_version(node.acl_version, *expected)?;
-
-                let change = |node: &mut Node| {
-                    node.acl = acl;
-                    node.acl_version = node.acl_version.wrapping_add(1);
-                    node.stat()
-                };
-                self.nodes.update_at(|other| other.order(path), change).map(Outcome::Set).ok_or(Error::NoNode)
-            }
+            Operation::SetAcl { path, acl, expected } => self.set_acl(caller, path, acl, *expected),
             Operation::Check { path, expected } => {
-                let node = self.named(path)?;
+                let node = self.existing_node(path)?;
                 caller.permit(&node.acl, Permissions::READ)?;
-                is_version(node.version, *expected)?;
+                check_version(node.version, *expected)?;
                 Ok(Outcome::Checked)
             }
         }
@@ -179,40 +172,91 @@ impl Tree {
         create: &Create,
         changes: &mut Vec<Noted>,
     ) -> Result<Outcome, Error> {
-        let is_valid = create.path.starts_with('/')
-            && !matches!(create.lifetime, Lifetime::Ttl(ms) if !(1..=MAX_TTL_MS).contains(&ms));
-        is_valid.then_some(()).ok_or(Error::BadArguments)?;
+        let has_invalid_ttl = matches!(create.lifetime, Lifetime::Ttl(ms) if !(1..=MAX_TTL_MS).contains(&ms));
+        if !create.path.starts_with('/') || has_invalid_ttl {
+            return Err(Error::BadArguments);
+        }
 
-        let over = parent(&create.path);
+        let parent_path = parent(&create.path);
         let acl = caller.resolve(&create.acl)?;
-        let above = self.node(over).ok_or(Error::NoNode)?;
-        caller.permit(&above.acl, Permissions::CREATE)?;
+        let parent_node = self.node(parent_path).ok_or(Error::NoNode)?;
+        caller.permit(&parent_node.acl, Permissions::CREATE)?;
 
-        let path = match create.sequential {
-            true if above.births > MAX_SEQUENCE_NUMBER => return Err(Error::QuotaExceeded),
-            true => format!("{}{:010}", create.path, above.births),
-            false => create.path.clone(),
+        let path = if create.sequential {
+            if parent_node.births > MAX_SEQUENCE_NUMBER {
+                return Err(Error::QuotaExceeded);
+            }
+            format!("{}{:010}", create.path, parent_node.births)
+        } else {
+            create.path.clone()
         };
 
         let path = Path::try_from(path)?;
         if self.node(path.as_str()).is_some() {
             return Err(Error::NodeExists);
         }
-        if matches!(above.kind, Kind::Ephemeral(_)) {
+        if matches!(parent_node.kind, Kind::Ephemeral(_)) {
             return Err(Error::NoChildrenForEphemerals);
         }
 
         let kind = Kind::of(create.lifetime, caller.session());
         self.check_acl_size(acl.iter())?;
-        let acl = shared(acl, above);
+        let acl = share_with_parent(acl, parent_node);
         self.check_limits(&path, &create.data, kind)?;
 
         let node = Node::new(create.data.clone(), acl, kind, now.zxid, now.ms);
         let outcome = Outcome::Created { path: path.as_str().to_owned(), stat: node.stat() };
         changes.push((Change::Created(path.as_str().to_owned()), node.acl.clone()));
         self.insert_node(path, node);
-        self.update_parent(over, now.zxid, 1, changes);
+        self.update_parent(parent_path, now.zxid, ChildChange::Created, changes);
         Ok(outcome)
+    }
+
+    fn delete(
+        &mut self,
+        now: Zxid,
+        caller: &impl Authority,
+        path: &str,
+        expected: Option<i32>,
+        changes: &mut Vec<Noted>,
+    ) -> Result<Outcome, Error> {
+        if path == "/" || !path.starts_with('/') {
+            return Err(Error::BadArguments);
+        }
+
+        let parent_node = self.node(parent(path)).ok_or(Error::NoNode)?;
+        caller.permit(&parent_node.acl, Permissions::DELETE)?;
+
+        let node = self.node(path).ok_or(Error::NoNode)?;
+        check_version(node.version, expected)?;
+        if node.children > 0 {
+            return Err(Error::NotEmpty);
+        }
+
+        self.remove(now, path, changes);
+        Ok(Outcome::Deleted)
+    }
+
+    fn set_acl(
+        &mut self,
+        caller: &impl Authority,
+        path: &str,
+        acl: &Acl,
+        expected: Option<i32>,
+    ) -> Result<Outcome, Error> {
+        let acl = caller.resolve(acl)?;
+        let node = self.existing_node(path)?;
+        self.check_acl_size(acl.iter())?;
+        caller.permit(&node.acl, Permissions::ADMIN)?;
+        check_version(node.acl_version, expected)?;
+
+        let change = |node: &mut Node| {
+            node.acl = acl;
+            node.acl_version = node.acl_version.wrapping_add(1);
+            node.stat()
+        };
+        let stat = self.nodes.update_at(|other| other.order(path), change).ok_or(Error::NoNode)?;
+        Ok(Outcome::Set(stat))
     }
 
     fn set(
@@ -222,7 +266,10 @@ impl Tree {
         data: &Data,
         changes: &mut Vec<Noted>,
     ) -> Result<Outcome, Error> {
-        (data.len() <= self.limits.data_bytes as usize).then_some(()).ok_or(Error::QuotaExceeded)?;
+        if data.len() > self.limits.data_bytes as usize {
+            return Err(Error::QuotaExceeded);
+        }
+
         let change = |node: &mut Node| {
             node.data = data.clone();
             node.changed = now.zxid;
@@ -230,53 +277,60 @@ impl Tree {
             node.version = node.version.wrapping_add(1);
             (node.stat(), node.acl.clone())
         };
+
         let (stat, acl) = self.nodes.update_at(|other| other.order(path), change).ok_or(Error::NoNode)?;
         changes.push((Change::Data(path.to_owned()), acl));
         Ok(Outcome::Set(stat))
     }
 
     /// Looks up the node at `path`. Fails if the path does not begin with a slash, or if there is no such node.
-    fn named(&self, path: &str) -> Result<&Node, Error> {
-        path.starts_with('/').then_some(()).ok_or(Error::BadArguments)?;
+    fn existing_node(&self, path: &str) -> Result<&Node, Error> {
+        if !path.starts_with('/') {
+            return Err(Error::BadArguments);
+        }
         self.node(path).ok_or(Error::NoNode)
     }
 
     /// Checks the size of an access list, which has the same limit as a node's data.
     fn check_acl_size<'a>(&self, grants: impl Iterator<Item = &'a Grant>) -> Result<(), Error> {
         let bytes: u64 = grants.map(Weigh::weight).sum();
-        (bytes <= self.limits.data_bytes.into()).then_some(()).ok_or(Error::QuotaExceeded)
+        if bytes <= self.limits.data_bytes.into() { Ok(()) } else { Err(Error::QuotaExceeded) }
     }
 
     /// Checks that a new node stays within the limits.
     fn check_limits(&self, path: &Path, data: &Data, kind: Kind) -> Result<(), Error> {
         let limits = &self.limits;
-        (path.as_str().len() <= limits.path_bytes as usize).then_some(()).ok_or(Error::BadArguments)?;
-        let held = match kind {
+        if path.as_str().len() > limits.path_bytes as usize {
+            return Err(Error::BadArguments);
+        }
+
+        let ephemerals = match kind {
             Kind::Ephemeral(session) => self.session(session).map_or(0, |session| session.ephemerals),
             Kind::Persistent | Kind::Container | Kind::Ttl(_) => 0,
         };
         let fits = data.len() <= limits.data_bytes as usize
             && self.nodes.len() < limits.nodes as usize
-            && held < limits.ephemerals;
-        fits.then_some(()).ok_or(Error::QuotaExceeded)
+            && ephemerals < limits.ephemerals;
+        if fits { Ok(()) } else { Err(Error::QuotaExceeded) }
     }
 
+    /// Adds a node and its index entries, but leaves its parent's child count unchanged.
     fn insert_node(&mut self, path: Path, node: Node) {
         if let Kind::Ephemeral(session) = node.kind {
             self.ephemerals.insert(Held { session, path: path.clone() }, ());
             self.sessions.update(&session, |session| session.ephemerals += 1);
         }
         if node.kind.is_reapable() {
-            self.passing.insert(path.clone(), ());
+            self.reapable.insert(path.clone(), ());
         }
         self.nodes.insert(path, node);
     }
 
     /// Removes a node and its index entries, but leaves its parent's child count unchanged.
-    fn take(&mut self, path: &str) -> Option<Path> {
+    fn detach_node(&mut self, path: &str) -> Option<Path> {
         let (path, node) = self.nodes.remove_at(|other| other.order(path))?;
         if node.kind.is_reapable() {
-            self.passing.remove(&path);
+            self.reapable.remove(&path);
         }
 
         if let Kind::Ephemeral(session) = node.kind {
@@ -289,21 +343,28 @@ impl Tree {
     /// Removes a node without children.
     pub(crate) fn remove(&mut self, now: Zxid, path: &str, changes: &mut Vec<Noted>) {
         let Some(acl) = self.node(path).map(|node| node.acl.clone()) else { return };
-        let Some(path) = self.take(path) else { return };
+        let Some(path) = self.detach_node(path) else { return };
         changes.push((Change::Deleted(path.as_str().to_owned()), acl));
-        self.update_parent(path.parent(), now, 0, changes);
+        self.update_parent(path.parent(), now, ChildChange::Deleted, changes);
     }
 
-    /// Updates a parent after a child was created (`born` is 1) or deleted (`born` is 0).
-    fn update_parent(&mut self, above: &str, now: Zxid, born: u64, changes: &mut Vec<Noted>) {
+    /// Updates the node at `path` after a child was created or deleted.
+    fn update_parent(&mut self, path: &str, now: Zxid, child: ChildChange, changes: &mut Vec<Noted>) {
         let change = |node: &mut Node| {
-            node.births += born;
-            node.children = if born > 0 { node.children + 1 } else { node.children - 1 };
+            match child {
+                ChildChange::Created => {
+                    node.births += 1;
+                    node.children += 1;
+                }
+                ChildChange::Deleted => node.children -= 1,
+            }
             node.children_changed = now;
             node.acl.clone()
         };
-        let acl = self.nodes.update_at(|other| other.order(above), change);
-        changes.extend(acl.map(|acl| (Change::Children(above.to_owned()), acl)));
+
+        if let Some(acl) = self.nodes.update_at(|other| other.order(path), change) {
+            changes.push((Change::Children(path.to_owned()), acl));
+        }
     }
 
     /// Removes a container or TTL node if it is still expired. A child may have been created since the leader
@@ -319,17 +380,15 @@ impl Tree {
     /// Removes every ephemeral node of a session.
     pub(super) fn remove_ephemerals(&mut self, now: Zxid, session: SessionId, changes: &mut Vec<Noted>) {
         let paths: Vec<Path> = self.ephemerals(session).cloned().collect();
-        for path in paths.iter() {
+        for path in &paths {
             self.remove(now, path.as_str(), changes);
         }
     }
 }
 
-/// The path of the parent of a node that is to be created or deleted.
-fn above(path: &str) -> Result<&str, Error> {
-    (path != "/" && path.starts_with('/')).then(|| parent(path)).ok_or(Error::BadArguments)
-}
-
-fn is_version(version: i32, expected: Option<i32>) -> Result<(), Error> {
-    expected.is_none_or(|expected| expected == version).then_some(()).ok_or(Error::BadVersion)
+fn check_version(version: i32, expected: Option<i32>) -> Result<(), Error> {
+    match expected {
+        Some(expected) if expected != version => Err(Error::BadVersion),
+        _ => Ok(()),
+    }
 }

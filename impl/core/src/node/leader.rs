@@ -171,7 +171,7 @@ impl Node {
             _ => {}
         }
 
-        let has_container_or_ttl_nodes = self.state.tree().passing().next().is_some();
+        let has_container_or_ttl_nodes = self.state.tree().reapable().next().is_some();
         if has_container_or_ttl_nodes {
             for (change, _) in changes {
                 self.schedule_removal(change.path());
@@ -189,7 +189,7 @@ impl Node {
         for (session, _) in tree.sessions() {
             self.extend_session(session);
         }
-        for path in tree.passing() {
+        for path in tree.reapable() {
             self.schedule_removal(path.as_str());
         }
 

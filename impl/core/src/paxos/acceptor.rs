@@ -158,7 +158,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.heard <= ballot {
             self.heard = Ballot::ZERO;
         }
-        self.is_outlived = false;
+        self.is_heard_stale = false;
     }
 
     /// Records another replica's ballot, and steps down if it is above the promised one. Promises nothing.
@@ -166,7 +166,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if ballot > self.promised() {
             if ballot > self.heard {
                 self.heard = ballot;
-                self.is_outlived = false;
+                self.is_heard_stale = false;
             }
             self.step_down(Some(self.heard.node), effects);
         }

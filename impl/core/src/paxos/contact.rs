@@ -24,7 +24,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         {
             leader.answered = vec![false; usize::from(self.config.replicas)];
             leader.answered[usize::from(self.id.0)] = true;
-            leader.owed = if leader.peers.is_empty() { leader.floor } else { leader.next };
+            leader.due_on_disk = if leader.peers.is_empty() { leader.floor } else { leader.next };
             effects.set_timer(TimerKind::Election);
         }
     }
@@ -63,11 +63,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let count = leader.answered.iter().filter(|answered| **answered).count();
         let has_quorum = count >= usize::from(self.config.quorums.accept);
         let own_progress = leader.peers.get(usize::from(self.id.0));
-        let is_disk_stalled = own_progress.is_some_and(|progress| progress.matched < leader.owed);
+        let is_disk_stalled = own_progress.is_some_and(|progress| progress.matched < leader.due_on_disk);
 
         if self.config.quorum_check && (is_disk_stalled || !has_quorum) {
             self.step_down(None, effects);
-            self.lonely = self.config.pre_vote;
+            self.suspects_leader = self.config.pre_vote;
             return;
         }
 

@@ -14,19 +14,19 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(super) fn initial_progress(&self, floor: Slot) -> Vec<Progress> {
         let members = self.config.replicas.saturating_add(self.config.observers);
         let count = if self.config.peer_window > 0 { usize::from(members) } else { 0 };
-        vec![Progress { matched: floor, sent: floor, holds: floor, quiet: true, taught: None }; count]
+        vec![Progress { matched: floor, sent: floor, holds: floor, quiet: true, last_catch_up: None }; count]
     }
 
     /// Whether `member` was just sent this same catch-up message, in the current heartbeat period. If not,
     /// records the message as sent. A lagging member repeats its request after every chosen command, and
     /// would otherwise get many copies.
     ///
-    /// `position` identifies the message, as in [`Progress::taught`].
+    /// `position` identifies the message, as in [`Progress::last_catch_up`].
     pub(super) fn is_repeated_catch_up(&mut self, member: NodeId, position: (Slot, u32)) -> bool {
         let Role::Leader(leader) = &mut self.role else { return false };
         let Some(progress) = leader.peers.get_mut(usize::from(member.0)) else { return false };
 
-        let previous = progress.taught.replace(position);
+        let previous = progress.last_catch_up.replace(position);
         previous == Some(position)
     }
 
@@ -34,7 +34,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(super) fn forget_catch_ups(&mut self) {
         if let Role::Leader(leader) = &mut self.role {
             for progress in &mut leader.peers {
-                progress.taught = None;
+                progress.last_catch_up = None;
             }
         }
     }

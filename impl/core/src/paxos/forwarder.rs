@@ -106,7 +106,8 @@ pub struct Forwarder<A: Replicated> {
     /// The commands that have no response yet, by sequence number.
     pending: BTreeMap<u64, Pending<A::Command>>,
     /// Tracks the requests sent to the leader. They are all sent again after a leader change, or on a retry.
-    asked: Asked,
+    #[serde(rename = "asked")]
+    sent: Asked,
 }
 
 /// The requests that were sent to the current leader, and the state of the retry timer.
@@ -118,11 +119,13 @@ struct Asked {
     /// Every command below this sequence number was sent.
     commands: u64,
     /// Whether the retry timer is armed.
-    is_timed: bool,
+    #[serde(rename = "is_timed")]
+    is_timer_armed: bool,
     /// The oldest pending command when the timer was armed.
     oldest: Option<u64>,
     /// How many times in a row the timer expired without progress.
-    fruitless: u8,
+    #[serde(rename = "fruitless")]
+    timeouts: u8,
 }
 
 type MessageOf<A> = ForwarderMessage<<Server<A> as Machine>::Message, <A as Replicated>::Command>;
@@ -145,7 +148,7 @@ impl<A: Replicated> Machine for Forwarder<A> {
 
     fn recover(config: &Config, id: NodeId, durable: &Self::Durable) -> Self {
         let server = Server::recover(config, id, durable);
-        Forwarder { server, name: None, session: None, pending: BTreeMap::new(), asked: Asked::default() }
+        Forwarder { server, name: None, session: None, pending: BTreeMap::new(), sent: Asked::default() }
     }
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
@@ -194,40 +197,40 @@ impl<A: Replicated> Forwarder<A> {
 
     /// Handles the retry timer. A retry forgets what was sent, so that `forward_next` sends it again.
     fn retry_timeout(&mut self) {
-        self.asked.is_timed = false;
+        self.sent.is_timer_armed = false;
 
         // If the oldest command has completed, the log is making progress, so no command needs a retry.
         let oldest = self.pending.keys().next().copied();
-        if self.session.is_some() && oldest != self.asked.oldest {
-            self.asked.fruitless = 0;
+        if self.session.is_some() && oldest != self.sent.oldest {
+            self.sent.timeouts = 0;
             return;
         }
 
         // Back off exponentially, because resending everything in flight would further load a slow log.
-        let timeouts = self.asked.fruitless.checked_add(1).unwrap_or(MAX_BACKOFF);
+        let timeouts = self.sent.timeouts.checked_add(1).unwrap_or(MAX_BACKOFF);
         if timeouts.is_power_of_two() || timeouts.is_multiple_of(MAX_BACKOFF) {
-            self.asked = Asked { leader: self.asked.leader, ..Asked::default() };
+            self.sent = Asked { leader: self.sent.leader, ..Asked::default() };
         }
-        self.asked.fruitless = timeouts;
+        self.sent.timeouts = timeouts;
     }
 
     /// Sends the leader the next unsent request: first the request to open a session, then commands up to the
     /// pipeline limit. Returns whether there may be more to send.
     fn forward_next(&mut self, effects: &mut Effects<Self>) -> bool {
         let leader = self.server.replica().leader();
-        if leader != self.asked.leader {
+        if leader != self.sent.leader {
             // The leader has changed, so every request must be sent again.
-            let Asked { is_timed, oldest, .. } = self.asked;
-            self.asked = Asked { leader, is_timed, oldest, ..Asked::default() };
+            let Asked { is_timer_armed, oldest, .. } = self.sent;
+            self.sent = Asked { leader, is_timer_armed, oldest, ..Asked::default() };
         }
 
         let Some(leader) = leader else { return false };
         let Some(name) = self.name else { return false };
         let Some(&oldest) = self.pending.keys().next() else { return false };
 
-        if !self.asked.is_timed {
-            self.asked.is_timed = true;
-            self.asked.oldest = Some(oldest);
+        if !self.sent.is_timer_armed {
+            self.sent.is_timer_armed = true;
+            self.sent.oldest = Some(oldest);
             effects.set_timer(Timer::Retry);
         }
 
@@ -239,10 +242,10 @@ impl<A: Replicated> Forwarder<A> {
 
     /// Asks the leader for a session, once. Returns whether the request was handled locally, and so may be complete already.
     fn request_session(&mut self, leader: NodeId, name: u64, effects: &mut Effects<Self>) -> bool {
-        if self.asked.session {
+        if self.sent.session {
             return false;
         }
-        self.asked.session = true;
+        self.sent.session = true;
 
         let is_local = leader == self.server.replica().id();
         if is_local {
@@ -262,13 +265,13 @@ impl<A: Replicated> Forwarder<A> {
         effects: &mut Effects<Self>,
     ) -> bool {
         let pipeline = self.server.clients().limits().pipeline;
-        let first = self.asked.commands.max(oldest);
+        let first = self.sent.commands.max(oldest);
         let next = self.pending.range(first..oldest + u64::from(pipeline)).next();
         let Some((number, Pending { command, .. })) = next else { return false };
 
         let stamp = CommandId { client, sequence: Sequence(*number), acknowledged: Sequence(oldest) };
         let command = command.clone();
-        self.asked.commands = number + 1;
+        self.sent.commands = number + 1;
 
         if leader == self.server.replica().id() {
             self.execute(stamp, command, effects);
@@ -320,9 +323,9 @@ impl<A: Replicated> Forwarder<A> {
             }
         }
 
-        if self.pending.is_empty() && self.asked.is_timed {
-            self.asked.is_timed = false;
-            self.asked.fruitless = 0;
+        if self.pending.is_empty() && self.sent.is_timer_armed {
+            self.sent.is_timer_armed = false;
+            self.sent.timeouts = 0;
             effects.cancel_timer(Timer::Retry);
         }
     }
@@ -400,7 +403,7 @@ impl<A: Replicated> Forwarder<A> {
     /// Fails all pending commands, because the session was evicted. The next command opens a new session.
     fn refuse(&mut self) -> Vec<(RequestId, Execution<A::Output>)> {
         self.session = None;
-        self.asked.session = false;
+        self.sent.session = false;
         let pending = std::mem::take(&mut self.pending);
         pending.into_values().map(|pending| (pending.id, Execution::Refused)).collect()
     }

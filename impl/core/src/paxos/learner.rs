@@ -19,13 +19,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         // leader, or it will send another message.
         if ballot > self.promised() && ballot < self.heard {
             self.heard = ballot;
-            self.is_outlived = false;
+            self.is_heard_stale = false;
         }
 
         // If the leader of the promised ballot is still active, follow it. A higher ballot that was heard of
         // has either failed, or its owner will send another message.
         if ballot == self.promised() || ballot == self.heard {
-            self.is_outlived = ballot < self.heard;
+            self.is_heard_stale = ballot < self.heard;
         }
 
         self.note_leader();

@@ -26,7 +26,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// Handles an election timeout without campaigning. The replica grants others' pre-votes from now on.
     pub(super) fn abstain(&mut self, effects: &mut Effects<Self>) {
-        self.lonely = self.config.pre_vote;
+        self.suspects_leader = self.config.pre_vote;
         self.restart_election_timer(effects);
     }
 
@@ -39,7 +39,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     fn request_pre_votes(&mut self, effects: &mut Effects<Self>) {
         let Some(ballot) = self.next_ballot() else { return };
-        self.lonely = true;
+        self.suspects_leader = true;
         self.poll = Some(Poll { ballot, grants: Tally::default() });
         self.restart_election_timer(effects);
 
@@ -57,7 +57,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return;
         }
         // A stopped replica has no election timer, so it cannot know whether the leader is alive.
-        if !self.lonely && !self.stopped {
+        if !self.suspects_leader && !self.stopped {
             return;
         }
 
@@ -87,7 +87,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// Records that a leader is active, and abandons any pre-vote.
     pub(super) fn note_leader(&mut self) {
-        self.lonely = false;
+        self.suspects_leader = false;
         self.poll = None;
     }
 }

@@ -120,7 +120,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             reads: Reads::default(),
             transfer: None,
             answered: Vec::new(),
-            owed: floor,
+            due_on_disk: floor,
         };
         let Role::Candidate(candidate) = std::mem::replace(&mut self.role, Role::Leader(leader)) else {
             return;

@@ -27,7 +27,8 @@ pub struct Replica<C, S = ()> {
     /// The highest ballot that this replica has seen, if that is above its promised ballot; otherwise [`Ballot::ZERO`].
     pub(super) heard: Ballot,
     /// Whether the leader of the promised ballot has sent a `Commit` since `heard` was recorded.
-    pub(super) is_outlived: bool,
+    #[serde(rename = "is_outlived")]
+    pub(super) is_heard_stale: bool,
     /// The end of the slots that this replica has acknowledged at the promised ballot; `None` until it
     /// receives an `Accept` of that ballot.
     pub(super) acknowledged: Option<Slot>,
@@ -39,7 +40,8 @@ pub struct Replica<C, S = ()> {
     /// Whether this replica was asked to stop, and so no longer campaigns.
     pub(super) stopped: bool,
     /// Whether the election timer has fired since this replica last heard from a leader. Only used with pre-votes.
-    pub(super) lonely: bool,
+    #[serde(rename = "lonely")]
+    pub(super) suspects_leader: bool,
     /// The pre-vote in progress, if any.
     pub(super) poll: Option<Poll>,
     /// The snapshot and log that this replica keeps for each member that is receiving a snapshot from it, or
@@ -109,7 +111,8 @@ pub(super) struct Leader<C> {
     /// For the quorum check: whether each replica has responded in this period. Empty if the check is off.
     pub(super) answered: Vec<bool>,
     /// For the quorum check: the slots before this one must be on the leader's own disk when the period ends.
-    pub(super) owed: Slot,
+    #[serde(rename = "owed")]
+    pub(super) due_on_disk: Slot,
 }
 
 /// The leader's view of one member's progress.
@@ -126,7 +129,8 @@ pub(super) struct Progress {
     pub(super) quiet: bool,
     /// The last catch-up message sent to the member, which is not sent again in the same heartbeat period. It
     /// is `(first slot, 0)` for log entries, and `(snapshot end, chunk group + 1)` for snapshot chunks.
-    pub(super) taught: Option<(Slot, u32)>,
+    #[serde(rename = "taught")]
+    pub(super) last_catch_up: Option<(Slot, u32)>,
 }
 
 /// The reads that wait for their read index.
@@ -163,7 +167,8 @@ pub(super) struct Transfer {
     /// The request that asked for the transfer; `None` if the leader is handing over because it is stopping.
     pub(super) id: Option<RequestId>,
     /// Whether `TimeoutNow` was sent to the successor.
-    pub(super) told: bool,
+    #[serde(rename = "told")]
+    pub(super) is_timeout_now_sent: bool,
 }
 
 /// The weight of a slot with these contents, as the limits `pin_bytes` and `log_bytes` count it.
@@ -219,7 +224,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
     /// The current leader's ballot, as far as this replica knows. Normally that is the highest ballot seen.
     /// It is the promised ballot if that ballot's leader has sent a `Commit` after the higher one was seen.
     pub fn follows(&self) -> Ballot {
-        if self.is_outlived { self.promised() } else { self.promised().max(self.heard) }
+        if self.is_heard_stale { self.promised() } else { self.promised().max(self.heard) }
     }
 
     /// The leader, as far as this replica knows.

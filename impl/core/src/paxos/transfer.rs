@@ -32,7 +32,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return;
         }
 
-        leader.transfer = Some(Transfer { to: Some(to), id: Some(id), told: false });
+        leader.transfer = Some(Transfer { to: Some(to), id: Some(id), is_timeout_now_sent: false });
         effects.set_timer(TimerKind::Election);
         self.hand_over(effects);
     }
@@ -48,7 +48,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.note_leader();
 
         if let Role::Leader(leader) = &mut self.role {
-            leader.transfer.get_or_insert(Transfer { to: None, id: None, told: false });
+            leader.transfer.get_or_insert(Transfer { to: None, id: None, is_timeout_now_sent: false });
             effects.set_timer(TimerKind::Election);
             self.hand_over(effects);
         } else {
@@ -72,7 +72,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let Role::Leader(Leader { next, queue, peers, transfer: Some(transfer), .. }) = &mut self.role else {
             return;
         };
-        if *next > self.chosen || !queue.is_empty() || transfer.told {
+        if *next > self.chosen || !queue.is_empty() || transfer.is_timeout_now_sent {
             return;
         }
         let Some(to) = transfer.to.or(successor) else {
@@ -82,7 +82,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
         transfer.to = Some(to);
         if peers[usize::from(to.0)].holds >= *next {
-            transfer.told = true;
+            transfer.is_timeout_now_sent = true;
             effects.send(to, Message::TimeoutNow { ballot });
         }
     }
@@ -90,7 +90,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Sends `TimeoutNow` again when the resend timer fires, because it may have been lost.
     pub(super) fn hand_over_again(&mut self, effects: &mut Effects<Self>) {
         if let Role::Leader(Leader { transfer: Some(transfer), .. }) = &mut self.role {
-            transfer.told = false;
+            transfer.is_timeout_now_sent = false;
             self.hand_over(effects);
         }
     }
@@ -116,7 +116,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if stopped && leader.next == chosen && leader.queue.is_empty() {
             self.step_down(None, effects);
         } else if stopped {
-            leader.transfer = Some(Transfer { to: None, id: None, told: false });
+            leader.transfer = Some(Transfer { to: None, id: None, is_timeout_now_sent: false });
             effects.set_timer(TimerKind::Election);
         }
     }

@@ -81,24 +81,29 @@ const PING: i32 = -2;
 #[serde(bound = "")]
 pub struct Client<M> {
     config: Config,
-    on: Connection,
+    #[serde(rename = "on")]
+    connection: Connection,
     standing: SessionState,
     session: Option<SessionId>,
     /// The highest zxid that the client has seen.
     seen: Zxid,
-    way: Strategy,
+    #[serde(rename = "way")]
+    strategy: Strategy,
     /// Whether the application wants the lock.
     wants: bool,
     /// Whether the application has released the lock and still awaits a [`Notice::Free`].
-    owes: bool,
+    #[serde(rename = "owes")]
+    owes_free_notice: bool,
     /// The xid of the last request on this connection.
     xid: i32,
     /// The xid of the last request that concerns the lock. Replies to earlier such requests are ignored.
-    asked: i32,
+    #[serde(rename = "asked")]
+    lock_xid: i32,
     /// The application's unanswered requests, by xid.
     calls: BTreeMap<i32, RequestId>,
     /// Whether the last ping is still unanswered.
-    is_unheard: bool,
+    #[serde(rename = "is_unheard")]
+    awaits_pong: bool,
     timeout_ms: u32,
     line: PhantomData<fn() -> M>,
 }
@@ -116,17 +121,17 @@ impl<M: Plain + Ord> Machine for Client<M> {
     fn recover(config: &Config, client: NodeId, (): &()) -> Self {
         Client {
             config: config.clone(),
-            on: Connection { client, number: 0 },
+            connection: Connection { client, number: 0 },
             standing: SessionState::Lost,
             session: None,
             seen: Zxid(0),
-            way: Strategy::new(config.lock.clone()),
+            strategy: Strategy::new(config.lock.clone()),
             wants: false,
-            owes: false,
+            owes_free_notice: false,
             xid: 0,
-            asked: 0,
+            lock_xid: 0,
             calls: BTreeMap::new(),
-            is_unheard: false,
+            awaits_pong: false,
             timeout_ms: config.timeout_ms,
             line: PhantomData,
         }
@@ -137,13 +142,14 @@ impl<M: Plain + Ord> Machine for Client<M> {
             Input::Start => {}
             Input::Timer(Timer::Connect) => self.connect(effects),
             Input::Timer(Timer::Welcome) => {
-                self.send(FrontendMessage::Closed(self.on), effects);
-                self.on = self.on.next();
+                // The handshake has timed out: try the next server after a pause.
+                self.send(FrontendMessage::Closed(self.connection), effects);
+                self.connection = self.connection.next();
                 effects.set_timer(Timer::Connect);
             }
             Input::Timer(Timer::Ping) => self.ping(effects),
             Input::Request { id, request } => self.serve(id, request, effects),
-            Input::Message { message, .. } if message.connection() == Some(self.on) => {
+            Input::Message { message, .. } if message.connection() == Some(self.connection) => {
                 self.on_message(message, effects);
             }
             // The message belongs to a connection that the client has abandoned.
@@ -159,7 +165,7 @@ impl<M> Client<M> {
     /// `InterProcessMutex` can then hold the lock at the same time as this client.
     #[must_use]
     pub fn with_short_names(self) -> Self {
-        Client { way: self.way.without_ranks(), ..self }
+        Client { strategy: self.strategy.without_ranks(), ..self }
     }
 
     /// The client's session, if it has one.
@@ -174,12 +180,12 @@ impl<M> Client<M> {
 
     /// The fencing token, if the client believes that it holds the lock.
     pub fn token(&self) -> Option<Zxid> {
-        self.way.token()
+        self.strategy.token()
     }
 
     /// Whether the client knows that it is waiting in the lock's queue.
     pub fn waits(&self) -> bool {
-        self.way.waits()
+        self.strategy.waits()
     }
 
     /// The session timeout, in milliseconds. [`Timer::Ping`] should fire after a third of it.
@@ -194,50 +200,58 @@ impl<M> Client<M> {
 }
 
 impl<M: Plain + Ord> Client<M> {
+    /// Handles a request of the application.
     fn serve(&mut self, id: RequestId, request: Request, effects: &mut Effects<Self>) {
-        let request = match request {
+        match request {
             Request::Acquire | Request::Release => {
                 effects.reply(id, Response::Noted);
-                return self.want(request == Request::Acquire, effects);
+                self.set_wanted(request == Request::Acquire, effects);
             }
             Request::Connect => {
                 effects.reply(id, Response::Noted);
-                return if self.standing == SessionState::Lost {
-                    self.connect(effects)
-                };
+                if self.standing == SessionState::Lost {
+                    self.connect(effects);
+                }
             }
-            Request::Read(query) => Some(ClientRequest::Read { query, watch: false }),
-            Request::Write(operations) => Some(ClientRequest::Write(operations)),
-            Request::Guarded(operations) => self.way.guard(operations),
-            Request::Sync => Some(ClientRequest::Sync),
-        };
-
-        match request {
-            None => effects.reply(id, Response::NotHeld),
-            Some(_) if self.standing != SessionState::Connected => effects.reply(id, Response::Suspended),
-            Some(request) => {
-                self.call(request, effects);
-                self.calls.insert(self.xid, id);
-            }
+            Request::Read(query) => self.forward(id, ClientRequest::Read { query, watch: false }, effects),
+            Request::Write(operations) => self.forward(id, ClientRequest::Write(operations), effects),
+            Request::Guarded(operations) => match self.strategy.guard(operations) {
+                Some(write) => self.forward(id, write, effects),
+                None => effects.reply(id, Response::NotHeld),
+            },
+            Request::Sync => self.forward(id, ClientRequest::Sync, effects),
         }
     }
 
-    fn want(&mut self, wants: bool, effects: &mut Effects<Self>) {
+    /// Sends a request of the application to the server, if the client is connected.
+    fn forward(&mut self, id: RequestId, request: ClientRequest, effects: &mut Effects<Self>) {
+        if self.standing == SessionState::Connected {
+            self.call(request, effects);
+            self.calls.insert(self.xid, id);
+        } else {
+            effects.reply(id, Response::Suspended);
+        }
+    }
+
+    /// Records whether the application wants the lock, and begins to acquire or release it.
+    fn set_wanted(&mut self, wants: bool, effects: &mut Effects<Self>) {
         self.wants = wants;
-        if !wants && self.way.is_idle() {
-            return effects.publish(Notice::Free);
+        if !wants && self.strategy.is_idle() {
+            effects.publish(Notice::Free);
+            return;
         }
 
         // If the application acquires during a release, report `Free` now, without waiting for the server's reply.
-        if std::mem::replace(&mut self.owes, !wants) && wants {
+        if wants && self.owes_free_notice {
             effects.publish(Notice::Free);
         }
+        self.owes_free_notice = !wants;
 
         match (self.standing, self.session) {
             (SessionState::Lost, _) if wants => self.connect(effects),
             (SessionState::Connected, Some(session)) => {
-                let step = if wants { self.way.acquire(session) } else { self.way.release() };
-                self.take(step, effects);
+                let step = if wants { self.strategy.acquire(session) } else { self.strategy.release() };
+                self.run_step(step, effects);
             }
             _ => {}
         }
@@ -246,20 +260,25 @@ impl<M: Plain + Ord> Client<M> {
     fn connect(&mut self, effects: &mut Effects<Self>) {
         self.standing = SessionState::Connecting;
         self.xid = 0;
-        self.asked = 0;
-        self.is_unheard = false;
+        self.lock_xid = 0;
+        self.awaits_pong = false;
+
         let Config { timeout_ms, password, .. } = self.config;
         let hello = ConnectRequest { session: self.session, password, timeout_ms };
-        self.send(FrontendMessage::Hello(self.on, hello), effects);
+        self.send(FrontendMessage::Hello(self.connection, hello), effects);
         effects.set_timer(Timer::Welcome);
     }
 
     /// Sends a message to the server of the current connection.
     fn send(&self, message: FrontendMessage<M>, effects: &mut Effects<Self>) {
         let servers = &self.config.servers;
-        if let Some(server) = servers.get(self.on.number as usize % servers.len().max(1)) {
-            effects.send(*server, message);
+        if servers.is_empty() {
+            return;
         }
+
+        // Each new connection goes to the next server.
+        let server = servers[self.connection.number as usize % servers.len()];
+        effects.send(server, message);
     }
 
     /// Sends a ping, or drops the connection if the previous ping is unanswered.
@@ -267,19 +286,23 @@ impl<M: Plain + Ord> Client<M> {
         if self.standing != SessionState::Connected {
             return;
         }
-        if self.is_unheard {
-            self.send(FrontendMessage::Closed(self.on), effects);
-            return self.suspend(effects);
+        if self.awaits_pong {
+            self.send(FrontendMessage::Closed(self.connection), effects);
+            self.suspend(effects);
+            return;
         }
 
-        self.is_unheard = true;
-        self.send(FrontendMessage::Call(self.on, Call { xid: PING, wish: ClientRequest::Ping }), effects);
+        self.awaits_pong = true;
+        self.send(
+            FrontendMessage::Call(self.connection, Call { xid: PING, wish: ClientRequest::Ping }),
+            effects,
+        );
         effects.set_timer(Timer::Ping);
     }
 
     /// Handles a lost connection. The first reconnection attempt is immediate; each later one follows a pause.
     fn suspend(&mut self, effects: &mut Effects<Self>) {
-        self.on = self.on.next();
+        self.connection = self.connection.next();
         for id in std::mem::take(&mut self.calls).into_values() {
             effects.reply(id, Response::Unknown);
         }
@@ -297,43 +320,18 @@ impl<M: Plain + Ord> Client<M> {
     fn on_message(&mut self, message: FrontendMessage<M>, effects: &mut Effects<Self>) {
         match message {
             FrontendMessage::Welcome(_, ConnectResponse::Open { session, timeout_ms }) => {
-                self.standing = SessionState::Connected;
-                self.timeout_ms = timeout_ms;
-                effects.cancel_timer(Timer::Welcome);
-                effects.set_timer(Timer::Ping);
-                effects.publish(Notice::Connected);
-                self.session = Some(session);
-                let step = self.way.resume(self.seen, self.wants);
-                self.take(step, effects);
+                self.on_connected(session, timeout_ms, effects);
             }
-            FrontendMessage::Welcome(_, ConnectResponse::Over) => {
-                self.standing = SessionState::Lost;
-                self.session = None;
-                self.wants = false;
-                self.owes = false;
-                self.way.forget();
-                effects.cancel_timer(Timer::Welcome);
-                self.on = self.on.next();
-                effects.publish(Notice::Lost);
-            }
-            FrontendMessage::Reply(_, Reply { xid, zxid, body }) => {
-                self.seen = self.seen.max(zxid);
-                self.is_unheard &= xid != PING;
-                if let Some(id) = self.calls.remove(&xid) {
-                    effects.reply(id, Response::Answer(body));
-                } else if xid == self.asked {
-                    let step = self.way.on_reply(body);
-                    self.take(step, effects);
-                }
-            }
+            FrontendMessage::Welcome(_, ConnectResponse::Over) => self.on_session_lost(effects),
+            FrontendMessage::Reply(_, reply) => self.on_reply(reply, effects),
             FrontendMessage::Event(_, Event::Changed(change)) => {
-                let step = self.way.on_change(&change);
-                self.take(step, effects);
+                let step = self.strategy.on_change(&change);
+                self.run_step(step, effects);
             }
             FrontendMessage::Closed(_) => self.suspend(effects),
             FrontendMessage::Event(_, Event::Settled(settled)) => {
-                let step = self.way.on_wait_outcome(&settled);
-                self.take(step, effects);
+                let step = self.strategy.on_wait_outcome(&settled);
+                self.run_step(step, effects);
             }
             FrontendMessage::Log(_)
             | FrontendMessage::Hello(..)
@@ -342,67 +340,109 @@ impl<M: Plain + Ord> Client<M> {
         }
     }
 
-    fn take(&mut self, step: Step, effects: &mut Effects<Self>) {
+    fn on_connected(&mut self, session: SessionId, timeout_ms: u32, effects: &mut Effects<Self>) {
+        self.standing = SessionState::Connected;
+        self.session = Some(session);
+        self.timeout_ms = timeout_ms;
+
+        effects.cancel_timer(Timer::Welcome);
+        effects.set_timer(Timer::Ping);
+        effects.publish(Notice::Connected);
+
+        let step = self.strategy.resume(self.seen, self.wants);
+        self.run_step(step, effects);
+    }
+
+    fn on_session_lost(&mut self, effects: &mut Effects<Self>) {
+        self.standing = SessionState::Lost;
+        self.session = None;
+        self.wants = false;
+        self.owes_free_notice = false;
+        self.strategy.forget();
+        self.connection = self.connection.next();
+
+        effects.cancel_timer(Timer::Welcome);
+        effects.publish(Notice::Lost);
+    }
+
+    /// Passes a reply to the application or to the lock's state machine, whichever sent the request.
+    fn on_reply(&mut self, reply: Reply, effects: &mut Effects<Self>) {
+        let Reply { xid, zxid, body } = reply;
+        self.seen = self.seen.max(zxid);
+        if xid == PING {
+            self.awaits_pong = false;
+        }
+
+        if let Some(id) = self.calls.remove(&xid) {
+            effects.reply(id, Response::Answer(body));
+        } else if xid == self.lock_xid {
+            let step = self.strategy.on_reply(body);
+            self.run_step(step, effects);
+        }
+    }
+
+    /// Carries out a step of the lock's state machine.
+    fn run_step(&mut self, mut step: Step, effects: &mut Effects<Self>) {
         // The application may have released the lock while a request was in flight.
-        let given_up = if self.wants { Step::Nothing } else { self.way.release() };
-        let call = match if matches!(given_up, Step::Nothing) { step } else { given_up } {
-            Step::Nothing => None,
-            Step::Call(request) => Some(request),
-            Step::Holds(token) => {
-                effects.publish(Notice::Holds(token));
-                None
+        if !self.wants {
+            let release = self.strategy.release();
+            if !matches!(release, Step::Nothing) {
+                step = release;
             }
+        }
+
+        match step {
+            Step::Nothing => {}
+            Step::Holds(token) => effects.publish(Notice::Holds(token)),
             Step::Free => {
-                if std::mem::take(&mut self.owes) {
+                if self.owes_free_notice {
+                    self.owes_free_notice = false;
                     effects.publish(Notice::Free);
                 }
-                None
             }
-            Step::Gone => {
-                self.give_up(Notice::Free, effects);
-                None
-            }
-            Step::Failed => {
-                self.give_up(Notice::Failed, effects);
-                None
+            Step::Gone => self.give_up(Notice::Free, effects),
+            Step::Failed => self.give_up(Notice::Failed, effects),
+            Step::Call(request) => {
+                self.call_for_lock(request, effects);
+                return;
             }
             Step::Abandon(request) => {
                 self.give_up(Notice::Failed, effects);
-                Some(request)
+                self.call_for_lock(request, effects);
+                return;
             }
-        };
+        }
 
-        let again = || Some((self.wants, self.session?)).filter(|(wants, _)| *wants);
-        match (call, again()) {
-            (Some(request), _) => self.call_for_lock(request, effects),
-            (None, Some((_, session))) => {
-                if let Step::Call(request) = self.way.acquire(session) {
-                    self.call_for_lock(request, effects);
-                }
-            }
-            (None, None) => {}
+        // No request was sent. If the state machine is idle but the application wants the lock, begin to acquire it.
+        if self.wants
+            && let Some(session) = self.session
+            && let Step::Call(request) = self.strategy.acquire(session)
+        {
+            self.call_for_lock(request, effects);
         }
     }
 
     /// Stops trying to acquire the lock, and publishes `reason`. Publishes [`Notice::Free`] instead if the
     /// application has already released the lock.
     fn give_up(&mut self, reason: Notice, effects: &mut Effects<Self>) {
-        if std::mem::take(&mut self.owes) {
+        if self.owes_free_notice {
+            self.owes_free_notice = false;
             effects.publish(Notice::Free);
-        } else if std::mem::take(&mut self.wants) {
+        } else if self.wants {
+            self.wants = false;
             effects.publish(reason);
         }
     }
 
     fn call_for_lock(&mut self, request: ClientRequest, effects: &mut Effects<Self>) {
         self.call(request, effects);
-        self.asked = self.xid;
+        self.lock_xid = self.xid;
     }
 
     fn call(&mut self, request: ClientRequest, effects: &mut Effects<Self>) {
         // After an overflow, restart at 1, because negative xids are reserved.
         self.xid = self.xid.checked_add(1).unwrap_or(1);
-        self.send(FrontendMessage::Call(self.on, Call { xid: self.xid, wish: request }), effects);
+        self.send(FrontendMessage::Call(self.connection, Call { xid: self.xid, wish: request }), effects);
     }
 }
 

@@ -112,6 +112,7 @@ impl Recipe {
         if self.phase != Phase::Idle {
             return Step::Nothing;
         }
+
         self.attempts += 1;
         let rank = if is_ranked { format!("{CURATOR}-") } else { String::new() };
         self.phase = Phase::Creating(format!("{rank}{:x}-{}{KAZOO}", session.0, self.attempts));
@@ -135,11 +136,13 @@ impl Recipe {
     pub(super) fn guard(&self, operations: Operations) -> Option<ClientRequest> {
         let Phase::Holding(own) = &self.phase else { return None };
         let check = Operation::Check { path: own.path.clone(), expected: None };
-        let operations = match operations {
-            Operations::One(operation) => vec![operation],
-            Operations::Many(operations) => operations,
-        };
-        Some(ClientRequest::Write(Operations::Many([check].into_iter().chain(operations).collect())))
+
+        let mut guarded = vec![check];
+        match operations {
+            Operations::One(operation) => guarded.push(operation),
+            Operations::Many(operations) => guarded.extend(operations),
+        }
+        Some(ClientRequest::Write(Operations::Many(guarded)))
     }
 
     /// Resets the state after the session has ended. The server has then deleted the client's ephemeral node.
@@ -166,17 +169,19 @@ impl Recipe {
             }
             _ => {}
         }
+
         self.request()
     }
 
     /// The request to send in the current phase.
     fn request(&self) -> Step {
         let read = |query, watch| Step::Call(ClientRequest::Read { query, watch });
+
         match &self.phase {
             Phase::Idle | Phase::Holding(_) => Step::Nothing,
             Phase::Creating(prefix) => {
                 let create = Create {
-                    path: self.below(prefix),
+                    path: self.child_path(prefix),
                     data: self.data.clone(),
                     acl: Grant::open(),
                     lifetime: Lifetime::Ephemeral,
@@ -197,56 +202,91 @@ impl Recipe {
 
     /// Handles the reply to the last request.
     pub(super) fn on_reply(&mut self, body: Body) -> Step {
-        let phase = std::mem::replace(&mut self.phase, Phase::Idle);
-        self.phase = match (phase, body) {
-            (
-                Phase::Creating(_),
-                Body::Said(ServiceOutput::Tree(Output::One(Outcome::Created { path, stat }))),
-            ) => Phase::Looking(Own { path, token: stat.created }),
-            (Phase::Finding(prefix), Body::Answer(Answer::Children(names, _))) => {
-                match names.into_iter().find(|name| name.starts_with(&prefix)) {
-                    Some(name) => Phase::Examining(self.below(&name)),
-                    None => Phase::Creating(prefix),
-                }
-            }
-            (Phase::Examining(path), Body::Answer(Answer::Exists(stat))) => {
-                Phase::Looking(Own { path, token: stat.created })
-            }
-            (Phase::Examining(_), Body::Answer(Answer::Refused(Error::NoNode))) => Phase::Idle,
-            (holding @ Phase::Holding(_), Body::Answer(Answer::Exists(_))) => holding,
-            (Phase::Holding(_), _) => Phase::Idle,
-            (Phase::Looking(own), Body::Answer(Answer::Children(names, _))) => self.look(own, &names),
-            // The predecessor was deleted before the watch could be set.
-            (Phase::Waiting { own, .. }, Body::Answer(Answer::Refused(Error::NoNode))) => Phase::Looking(own),
-            (Phase::Waiting { own, .. }, Body::Answer(Answer::Refused(_))) => return self.abandon(own),
-            (waiting @ Phase::Waiting { .. }, _) => {
-                self.phase = waiting;
-                return Step::Nothing;
-            }
-            (Phase::Releasing(_), Body::Said(output)) if is_deleted(&output) => return Step::Free,
-            (Phase::Requeuing { prefix, .. }, Body::Said(output)) if is_deleted(&output) => {
-                Phase::Creating(prefix)
-            }
-            (Phase::Looking(own), _) => return self.abandon(own),
+        // The client ends up idle unless an arm enters another phase.
+        match std::mem::replace(&mut self.phase, Phase::Idle) {
             // This is the reply to a request that closed the session. It needs no action.
-            (Phase::Idle, _) => return Step::Nothing,
-            (Phase::Finding(_) | Phase::Releasing(_) | Phase::Requeuing { .. }, _) => {
+            Phase::Idle => Step::Nothing,
+            Phase::Creating(_) => self.on_created(body),
+            Phase::Finding(prefix) => self.on_searched(prefix, body),
+            Phase::Examining(path) => self.on_examined(path, body),
+            Phase::Looking(own) => match body {
+                Body::Answer(Answer::Children(names, _)) => self.enter(self.phase_for_queue(own, &names)),
+                _ => self.abandon(own),
+            },
+            Phase::Waiting { own, before } => self.on_watch_set(own, before, &body),
+            Phase::Holding(own) => match body {
+                Body::Answer(Answer::Exists(_)) => self.enter(Phase::Holding(own)),
+                _ => Step::Gone,
+            },
+            Phase::Releasing(_) if is_deleted(&body) => Step::Free,
+            Phase::Requeuing { prefix, .. } if is_deleted(&body) => self.enter(Phase::Creating(prefix)),
+            Phase::Releasing(_) | Phase::Requeuing { .. } => self.end_session(),
+            Phase::Ending => {
                 self.phase = Phase::Ending;
-                return Step::Abandon(ClientRequest::Close);
+                Step::Nothing
             }
-            (Phase::Ending, _) => {
-                self.phase = Phase::Ending;
-                return Step::Nothing;
-            }
-            // The lock cannot be acquired: the queue's parent node is missing, or a server limit is reached.
-            (_, _) => return Step::Failed,
+        }
+    }
+
+    fn on_created(&mut self, body: Body) -> Step {
+        let Body::Said(ServiceOutput::Tree(Output::One(Outcome::Created { path, stat }))) = body else {
+            // The queue's parent node is missing, or a server limit is reached.
+            return Step::Failed;
         };
+
+        let own = Own { path, token: stat.created };
+        self.enter(Phase::Looking(own))
+    }
+
+    /// Handles the listing that shows whether a create with a lost reply took effect.
+    fn on_searched(&mut self, prefix: String, body: Body) -> Step {
+        let Body::Answer(Answer::Children(names, _)) = body else { return self.end_session() };
+
+        match names.iter().find(|name| name.starts_with(&prefix)) {
+            Some(name) => self.enter(Phase::Examining(self.child_path(name))),
+            None => self.enter(Phase::Creating(prefix)),
+        }
+    }
+
+    /// Handles the metadata of the node that the search has found, which has its fencing token.
+    fn on_examined(&mut self, path: String, body: Body) -> Step {
+        match body {
+            Body::Answer(Answer::Exists(stat)) => {
+                self.enter(Phase::Looking(Own { path, token: stat.created }))
+            }
+            Body::Answer(Answer::Refused(Error::NoNode)) => Step::Gone,
+            _ => Step::Failed,
+        }
+    }
+
+    /// Handles the reply to the request that watches the predecessor.
+    fn on_watch_set(&mut self, own: Own, predecessor: String, body: &Body) -> Step {
+        match body {
+            // The predecessor was deleted before the watch could be set.
+            Body::Answer(Answer::Refused(Error::NoNode)) => self.enter(Phase::Looking(own)),
+            Body::Answer(Answer::Refused(_)) => self.abandon(own),
+            _ => {
+                self.phase = Phase::Waiting { own, before: predecessor };
+                Step::Nothing
+            }
+        }
+    }
+
+    /// Enters the phase that follows a reply, and returns its first step.
+    fn enter(&mut self, phase: Phase) -> Step {
+        self.phase = phase;
         match &self.phase {
             Phase::Holding(own) => Step::Holds(own.token),
             // Another client has deleted this client's node.
             Phase::Idle => Step::Gone,
             _ => self.request(),
         }
+    }
+
+    /// Leaves the queue by closing the session, because the client cannot find or delete its node.
+    fn end_session(&mut self) -> Step {
+        self.phase = Phase::Ending;
+        Step::Abandon(ClientRequest::Close)
     }
 
     /// Leaves the queue by deleting the client's node, because the client lacks permission to list the queue.
@@ -273,51 +313,63 @@ impl Recipe {
     }
 
     /// The full path of the queue's node with this name. The queue's parent node may be the root.
-    fn below(&self, name: &str) -> String {
+    fn child_path(&self, name: &str) -> String {
         format!("{}/{name}", self.folder.trim_end_matches('/'))
     }
 
     /// The next phase, given the names of the nodes in the queue. The client holds the lock if its node is
     /// first, and otherwise watches its predecessor.
-    fn look(&self, own: Own, names: &[String]) -> Phase {
-        let mine = own.path.rsplit('/').next().unwrap_or_default();
-        let before = names.iter().filter(|name| number(name).is_some_and(|other| Some(other) < number(mine)));
-        let before = before.max_by_key(|name| number(name));
-        match before {
-            _ if !names.iter().any(|name| name == mine) => Phase::Idle,
-            None => Phase::Holding(own),
-            Some(name) => match later_prefix(mine, names) {
-                Some(prefix) => Phase::Requeuing { own, prefix },
-                None => Phase::Waiting { own, before: self.below(name) },
-            },
+    fn phase_for_queue(&self, own: Own, names: &[String]) -> Phase {
+        let own_name = own.path.rsplit('/').next().unwrap_or_default();
+        if !names.iter().any(|name| name == own_name) {
+            return Phase::Idle;
+        }
+
+        let queued = names.iter().filter(|name| sequence_number(name).is_some());
+        let earlier = queued.filter(|name| sequence_number(name) < sequence_number(own_name));
+        let Some(predecessor) = earlier.max_by_key(|name| sequence_number(name)) else {
+            return Phase::Holding(own);
+        };
+
+        match requeue_prefix(own_name, names) {
+            Some(prefix) => Phase::Requeuing { own, prefix },
+            None => Phase::Waiting { own, before: self.child_path(predecessor) },
         }
     }
 }
 
-/// The prefix with which to queue again, if Curator places the node `mine` ahead of an earlier node of its own.
-fn later_prefix(mine: &str, names: &[String]) -> Option<String> {
-    let own = number(mine)?;
-    let (rank, rest) = mine.strip_prefix(CURATOR)?.strip_suffix(own)?.split_once('-')?;
-    let is_curators =
-        |name: &&String| name.rsplit_once(CURATOR).is_some_and(|(_, end)| end.len() == own.len());
-    let mut numbers = names.iter().filter(is_curators).filter_map(|name| number(name));
-    numbers.any(|other| rank < other && other < own).then(|| format!("{CURATOR}{own}-{rest}"))
+/// The prefix with which to queue again, if Curator places the node `own_name` ahead of an earlier node of its own.
+fn requeue_prefix(own_name: &str, names: &[String]) -> Option<String> {
+    // The name is `lock-<rank>-<rest><number>`.
+    let own_number = sequence_number(own_name)?;
+    let (rank, rest) = own_name.strip_prefix(CURATOR)?.strip_suffix(own_number)?.split_once('-')?;
+
+    for name in names {
+        let Some(other) = sequence_number(name) else { continue };
+
+        // In Curator's own names, only the number follows the marker.
+        let is_curators = name.rsplit_once(CURATOR).is_some_and(|(_, suffix)| suffix == other);
+        if is_curators && rank < other && other < own_number {
+            return Some(format!("{CURATOR}{own_number}-{rest}"));
+        }
+    }
+    None
 }
 
 /// Whether the reply to a delete shows that the node is gone, regardless of who deleted it.
-fn is_deleted(output: &ServiceOutput) -> bool {
+fn is_deleted(body: &Body) -> bool {
+    let Body::Said(ServiceOutput::Tree(output)) = body else { return false };
     matches!(
         output,
-        ServiceOutput::Tree(
-            Output::One(Outcome::Deleted)
-                | Output::Refused(Error::NoNode | Error::SessionExpired | Error::SessionMoved)
-        )
+        Output::One(Outcome::Deleted)
+            | Output::Refused(Error::NoNode | Error::SessionExpired | Error::SessionMoved)
     )
 }
 
 /// The ten-digit sequence number at the end of a node's name. It has a fixed width, so text order is numeric
 /// order. `None` for a name without one: such a node is not part of the queue.
-fn number(name: &str) -> Option<&str> {
-    let digits = name.get(name.len().checked_sub(10)?..)?;
+fn sequence_number(name: &str) -> Option<&str> {
+    let start = name.len().checked_sub(10)?;
+    let digits = name.get(start..)?;
     digits.bytes().all(|byte| byte.is_ascii_digit()).then_some(digits)
 }

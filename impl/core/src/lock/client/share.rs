@@ -142,8 +142,11 @@ impl Share {
 
     /// Handles the end of the session's wait: a grant or a timeout.
     pub(super) fn on_wait_outcome(&mut self, settled: &WaitOutcome) -> Step {
+        if settled.name != self.name {
+            return Step::Nothing;
+        }
+
         match (self.phase, settled.token) {
-            _ if settled.name != self.name => Step::Nothing,
             (Phase::Asking | Phase::Waiting, Some(token)) => self.hold(token),
             (Phase::Waiting, None) => {
                 self.phase = Phase::Idle;

@@ -64,10 +64,10 @@ impl IndexedLock {
         self.listed.0.get_or_init(|| Box::new(self.to_lock()))
     }
 
-    /// Gives access for a change.
+    /// Gives access for a change, and drops the cached lists.
     pub(super) fn edit(&mut self) -> Edit<'_> {
         self.listed.0.take();
-        Edit(self)
+        Edit { lock: self }
     }
 
     pub(super) fn hold(&self, session: SessionId) -> Option<&Hold> {
@@ -106,6 +106,12 @@ impl IndexedLock {
         self.taken + u64::from(share) <= u64::from(self.capacity)
     }
 
+    /// The oldest waiter, if its share is free.
+    fn grantable(&self) -> Option<Wait> {
+        let wait = self.waits().next()?;
+        self.fits(wait.demand.share).then_some(*wait)
+    }
+
     fn add_holder(&mut self, hold: Hold) {
         self.taken += u64::from(hold.share);
         self.holders.push(hold.session, hold);
@@ -118,34 +124,34 @@ impl IndexedLock {
 }
 
 /// A lock whose lists are dropped, so that it may change.
-pub(super) struct Edit<'a>(&'a mut IndexedLock);
+pub(super) struct Edit<'a> {
+    lock: &'a mut IndexedLock,
+}
 
 impl Edit<'_> {
     /// Grants the lock to a new session if it is free, and otherwise queues the session if that may wait.
     pub(super) fn join(self, now: Zxid, session: SessionId, demand: Demand) -> LockReply {
-        let lock = self.0;
+        let lock = self.lock;
         let Demand { share, until_ms, delay_ms, asked_ms, .. } = demand;
         let is_free = lock.queue.is_empty() && lock.fits(share);
-        match (is_free, until_ms) {
-            (true, _) => {
-                lock.add_holder(Hold { session, token: now, share, delay_ms, asked_ms });
-                LockReply::Holds(now)
-            }
-            (false, Some(0)) => LockReply::Free,
-            (false, _) => {
-                lock.queue.push(session, Wait { session, demand });
-                LockReply::Waits
-            }
+        let may_wait = until_ms != Some(0);
+
+        if is_free {
+            lock.add_holder(Hold { session, token: now, share, delay_ms, asked_ms });
+            LockReply::Holds(now)
+        } else if may_wait {
+            lock.queue.push(session, Wait { session, demand });
+            LockReply::Waits
+        } else {
+            LockReply::Free
         }
     }
 
     /// Grants the lock to waiters in order, as long as their shares fit. A smaller share never overtakes a larger one, because
     /// writers would starve.
     pub(super) fn grant(self, now: Zxid, mut notify: impl FnMut(SessionId, Option<Zxid>)) {
-        let lock = self.0;
-        let next =
-            |lock: &IndexedLock| lock.waits().next().filter(|wait| lock.fits(wait.demand.share)).copied();
-        while let Some(Wait { session, demand }) = next(lock)
+        let lock = self.lock;
+        while let Some(Wait { session, demand }) = lock.grantable()
             && lock.queue.remove(session).is_some()
         {
             let Demand { share, delay_ms, asked_ms, .. } = demand;
@@ -156,21 +162,25 @@ impl Edit<'_> {
 
     /// Starts the lock-delay for the share that the session holds.
     pub(super) fn delay(self, session: SessionId, expired_ms: u64) {
-        if let Some(&Hold { share, delay_ms: delay_ms @ 1.., .. }) = self.0.hold(session) {
-            self.0.add_delay(Delay { share, until_ms: expired_ms.saturating_add(delay_ms.into()) });
+        let Some(&Hold { share, delay_ms, .. }) = self.lock.hold(session) else { return };
+        if delay_ms > 0 {
+            self.lock.add_delay(Delay { share, until_ms: expired_ms.saturating_add(delay_ms.into()) });
         }
     }
 
     /// Frees the shares whose lock-delays have run out at `at_ms`.
     pub(super) fn end_delays(self, at_ms: u64) {
-        let ended = self.0.delays.extract_if(.., |delay| delay.is_over(at_ms));
-        self.0.taken -= ended.map(|delay| u64::from(delay.share)).sum::<u64>();
+        for delay in self.lock.delays.extract_if(.., |delay| delay.is_over(at_ms)) {
+            self.lock.taken -= u64::from(delay.share);
+        }
     }
 
     /// Removes the session from the holders and from the queue.
     pub(super) fn forget(self, session: SessionId) {
-        self.0.taken -= self.0.holders.remove(session).map_or(0, |hold| u64::from(hold.share));
-        self.0.queue.remove(session);
+        if let Some(hold) = self.lock.holders.remove(session) {
+            self.lock.taken -= u64::from(hold.share);
+        }
+        self.lock.queue.remove(session);
     }
 }
 

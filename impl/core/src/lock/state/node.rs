@@ -107,7 +107,7 @@ impl Node {
 
 impl Weigh for Node {
     fn weight(&self) -> u64 {
-        const REST: u64 = 144;
-        REST + self.data.weight() + acl_weight(&self.acl)
+        const FIXED: u64 = 144;
+        FIXED + self.data.weight() + acl_weight(&self.acl)
     }
 }

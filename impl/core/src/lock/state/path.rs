@@ -15,9 +15,8 @@ pub struct Path(Arc<str>);
 impl Path {
     /// Whether the text is a valid path, by ZooKeeper's rules.
     pub(crate) fn is_valid(text: &str) -> bool {
-        let is_odd = |c: char| matches!(c, '\0'..='\u{1f}' | '\u{7f}'..='\u{9f}' | '\u{e000}'..='\u{f8ff}' | '\u{fff0}'..='\u{10ffff}');
-        let is_valid = |name: &str| !matches!(name, "" | "." | "..") && !name.contains(is_odd);
-        text.strip_prefix('/').is_some_and(|names| names.is_empty() || names.split('/').all(is_valid))
+        let Some(names) = text.strip_prefix('/') else { return false };
+        names.is_empty() || names.split('/').all(is_valid_name)
     }
 
     /// The path as a string.
@@ -44,7 +43,8 @@ impl Path {
 
     /// The last component; empty for the root.
     pub fn name(&self) -> &str {
-        split(&self.0).1
+        let (_, name) = split(&self.0);
+        name
     }
 
     /// Whether this path is a direct child of `parent`.
@@ -52,6 +52,16 @@ impl Path {
         let (before, name) = split(&self.0);
         before == prefix(parent) && !name.is_empty()
     }
+}
+
+fn is_valid_name(name: &str) -> bool {
+    !matches!(name, "" | "." | "..") && !name.contains(is_forbidden)
+}
+
+/// Whether ZooKeeper forbids the character in a path.
+fn is_forbidden(character: char) -> bool {
+    let is_private_use = ('\u{e000}'..='\u{f8ff}').contains(&character);
+    character.is_control() || is_private_use || character >= '\u{fff0}'
 }
 
 /// The part before the last slash, and the name after it.
@@ -67,9 +77,9 @@ fn prefix(parent: &str) -> &str {
 
 /// The parent of `path`. `path` must contain a slash, but need not be a valid path.
 pub(in crate::lock) fn parent(path: &str) -> &str {
-    match split(path).0 {
-        "" => "/",
-        parent => parent,
+    match split(path) {
+        ("", _) => "/",
+        (parent, _) => parent,
     }
 }
 
