@@ -8,15 +8,15 @@ mod changes;
 mod clocks;
 mod connections;
 mod log;
+pub(crate) mod refine;
 mod verdicts;
 
 pub(crate) use agents::{Agents, Pending};
-pub(crate) use changes::Changes;
 pub(crate) use verdicts::{Mechanism, Rule};
 
 use crate::client::Client;
-use crate::refine::Observed;
 use crate::server::{Notice, Server};
+use changes::Changes;
 use clocks::Clocks;
 use connections::Connections;
 use log::Log;
@@ -26,6 +26,7 @@ use quorate_core::node::Write;
 use quorate_core::paxos::{self, Slot};
 use quorate_flat::Set;
 use quorate_machine::NodeId;
+use refine::Observed;
 use serde::Serialize;
 use verdicts::Verdicts;
 

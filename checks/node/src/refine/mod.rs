@@ -3,15 +3,11 @@
 //! A promise, a vote and the entry into a configuration happen when their record is durable. The abstraction takes a server's
 //! configuration, its promise and its present votes from its disk, so a disk that does not fold as the model's action says is a mismatch.
 
-mod observed;
-
-pub(crate) use observed::Observed;
-
 use crate::PROTOCOL;
 use crate::disk::Disk;
+use crate::history::refine::{Observed, ballot, configuration, entry};
 use crate::history::{History, Party};
 use crate::scopes::Checked;
-use observed::{ballot, configuration, entry};
 use quorate::engine::Limits;
 use quorate::refine::{OnWorld, Refinement, Refines, Waiver, Walk};
 use quorate::registry::{Registry, Search};

@@ -1,7 +1,7 @@
 //! What the servers have executed, promised and voted, in the model's terms. It records each action, whether the model allows it or not.
 
+use super::changes::Changes;
 use crate::disk::voters;
-use crate::history::Changes;
 use crate::server::{Notice, digest};
 use quorate_core::node::{self, Membership, Write};
 use quorate_core::paxos::{self, Ballot, Value};
@@ -11,22 +11,22 @@ use serde::Serialize;
 /// The most servers of a scope.
 const SERVERS: usize = 3;
 
-pub(super) fn configuration(membership: &Membership) -> Configuration {
+pub(crate) fn configuration(membership: &Membership) -> Configuration {
     Configuration::new(membership.number() as usize, voters(membership).map(|(id, disk)| (id.0.into(), disk)))
 }
 
-pub(super) fn entry(value: &Value<node::Entry>) -> Entry {
+pub(crate) fn entry(value: &Value<node::Entry>) -> Entry {
     let stop = if let Value::Command(entry) = value { entry.stop() } else { None };
     stop.map_or_else(|| Entry::Command(digest(value) as u32), |next| Entry::Stop(configuration(next)))
 }
 
 /// The round, the owner and the incarnation as decimal digits. No scope has ten servers or incarnations.
-pub(super) fn ballot(Ballot { round, node, incarnation }: Ballot) -> u64 {
+pub(crate) fn ballot(Ballot { round, node, incarnation }: Ballot) -> u64 {
     100 * round + 10 * u64::from(node.0) + u64::from(incarnation)
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
-pub(crate) struct Observed(pub(super) State);
+pub(crate) struct Observed(pub(crate) State);
 
 impl Observed {
     pub(crate) fn new() -> Observed {
@@ -36,7 +36,7 @@ impl Observed {
     }
 
     /// The model actions for a notice. Replaying an entry after a restart maps to no action.
-    pub(super) fn of_notice(&self, id: usize, notice: &Notice, chosen: &[Value<node::Entry>]) -> Vec<Action> {
+    pub(crate) fn of_notice(&self, id: usize, notice: &Notice, chosen: &[Value<node::Entry>]) -> Vec<Action> {
         let log = &self.0.nodes[id].log;
         let (first, values) = match notice {
             Notice::Chosen(first, values) => (first.0 as usize, &values[..]),
@@ -53,7 +53,7 @@ impl Observed {
     }
 
     /// The actions of a record that has become durable.
-    pub(super) fn of_write(&self, id: usize, write: &Write, changes: &Changes) -> Vec<Action> {
+    pub(crate) fn of_write(&self, id: usize, write: &Write, changes: &Changes) -> Vec<Action> {
         match write {
             Write::Log(paxos::Write::Promise(promised)) => vec![Action::Promise(id, ballot(*promised))],
             Write::Log(paxos::Write::Accept { ballot: at, first, values }) => {
@@ -69,7 +69,7 @@ impl Observed {
         }
     }
 
-    pub(super) fn record(&mut self, action: Action) {
+    pub(crate) fn record(&mut self, action: Action) {
         let State { nodes, acceptors, .. } = &mut self.0;
         let key = |id: usize| (nodes[id].entered, (id, nodes[id].disk));
         match action {
