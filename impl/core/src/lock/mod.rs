@@ -19,7 +19,7 @@
 //!
 //! 1. A client opens a session with [`Command::Open`]. The session id is the zxid of that entry.
 //! 2. The client creates an ephemeral sequential child of the lock's node: [`Operation::Create`] in `write.rs`.
-//! 3. The client lists the children (`Recipe::look` in `client/recipe.rs`). If its child is the first, it
+//! 3. The client lists the children (`Recipe::phase_for_queue` in `client/recipe.rs`). If its child is the first, it
 //!    holds the lock, and the child's [`Stat::created`] is the fencing token: no later holder has a smaller
 //!    one. Otherwise it waits until the preceding child is deleted, and lists the children again.
 //! 4. The client deletes its child, or `session.rs` removes the child when the session ends: by

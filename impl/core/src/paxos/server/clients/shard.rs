@@ -32,13 +32,13 @@ impl<O: Clone> Shard<O> {
         clients.get_mut(index)
     }
 
-    /// The client at index `index`, if it has this id.
+    /// The client at `index`, if it has this id.
     #[inline(always)]
     pub(super) fn get_at(&self, index: usize, id: ClientId) -> Option<&Client<O>> {
         self.deref().get(index).filter(|client| client.id == id)
     }
 
-    /// The client at index `index`, if it has this id.
+    /// The client at `index`, if it has this id.
     #[inline(always)]
     pub(super) fn get_at_mut(&mut self, index: usize, id: ClientId) -> Option<&mut Client<O>> {
         self.make_mut().get_mut(index).filter(|client| client.id == id)
