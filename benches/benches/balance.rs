@@ -1,6 +1,6 @@
 //! The cost of a pick for each policy at 10, 1,000 and 100,000 hosts, with and without in-flight tracking,
-//! compared with `tower`'s power of two choices in the same run. Also the cost of a health check, of a
-//! retryable request, and of the registry.
+//! compared with `tower`'s power of two choices in the same run. Also the cost of a health check and of a
+//! retryable request.
 //!
 //! `cargo bench -p quorate-benches --bench balance -- --summary` prints the tables of `docs/performance.md`.
 //! Without `--summary` criterion runs the benches, and `-- --test` runs each once.
@@ -8,7 +8,6 @@
 mod misses;
 mod overview;
 mod queueing;
-mod services;
 mod threads;
 
 use criterion::{BenchmarkId, Criterion};
@@ -136,7 +135,6 @@ fn summary() {
     misses::summary();
     queueing::summary(&POLICIES);
     queueing::shares();
-    services::summary();
 }
 
 fn picks(criterion: &mut Criterion) {
@@ -159,17 +157,6 @@ fn picks(criterion: &mut Criterion) {
     group.finish();
 }
 
-fn registry(criterion: &mut Criterion) {
-    let mut group = criterion.benchmark_group("balance/registry");
-    for services in [10, 10_000] {
-        let mut change = services::routing(services);
-        let id = BenchmarkId::new("from log entry to pick", services * services::INSTANCES);
-        group.bench_function(id, |bencher| bencher.iter(|| change(1)));
-    }
-    group.bench_function("a new server wakes 10 clients", |bencher| bencher.iter(|| services::wakes(10)));
-    group.finish();
-}
-
 fn main() {
     if misses::run_if_asked() {
         return;
@@ -177,8 +164,5 @@ fn main() {
     if std::env::args().any(|argument| argument == "--summary") {
         return summary();
     }
-    overview::run("balance", |criterion| {
-        picks(criterion);
-        registry(criterion);
-    });
+    overview::run("balance", picks);
 }

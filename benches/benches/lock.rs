@@ -4,7 +4,6 @@
 //! `cargo bench -p quorate-benches --bench lock -- --summary` prints the tables of `docs/performance.md`,
 //! including memory per node. Without `--summary` criterion runs the benches, and `-- --test` runs each once.
 
-mod frontend;
 mod overview;
 
 use criterion::{BenchmarkId, Criterion};
@@ -207,7 +206,6 @@ fn summary() {
             "| clients with a lock each: {clients}, three servers in one thread | {rate:.0} per second |"
         );
     }
-    frontend::summary(10_000);
 }
 
 fn writes(criterion: &mut Criterion) {
@@ -237,7 +235,6 @@ fn locks(criterion: &mut Criterion) {
         bencher.iter(|| cycle_cost(8, 1_000));
     });
     group.bench_function("three servers, 64 clients", |bencher| bencher.iter(|| through_servers(64, 1_000)));
-    group.bench_function("front end, 10 clients, each with a watch", |bencher| bencher.iter(frontend::once));
     group.finish();
 }
 

@@ -1,7 +1,7 @@
 //! The criterion groups of benches, and what each group measures.
 
 /// The name of each group in criterion, and the work that it times.
-pub(super) const GROUPS: [(&str, &str); 8] = [
+pub(super) const GROUPS: [(&str, &str); 7] = [
     ("engine/2pc-7", "A complete search of two-phase commit with 7 managers, on one thread: 296,448 states."),
     (
         "engine/2pc-7-u64",
@@ -16,9 +16,8 @@ pub(super) const GROUPS: [(&str, &str); 8] = [
         "Three replicas in one thread decide 10,000 commands, by the number in flight. Nothing is synced.",
     ),
     ("lock/tree", "One operation on the tree of the lock service, by the number of its nodes."),
-    ("lock/cycles", "1,000 acquire-release cycles; or a server starts and notifies its clients of a change."),
+    ("lock/cycles", "1,000 acquire-release cycles."),
     ("balance/pick", "One pick, including the start and end of its request, by the number of hosts."),
-    ("balance/registry", "A change in a registry, by the number of its instances."),
 ];
 
 /// The name prefixes of benches that measure other projects.

@@ -1,19 +1,15 @@
-//! Checks that the production code of the registry and the load balancer agrees with its models.
+//! Checks that the production code of the catalog and the load balancer agrees with its models.
 //!
 //! | subject | kind | what it is |
 //! |---|---|---|
 //! | `choose` | shared value | `picks`, `handles` and `schedule` in results: the published snapshot, the policies, and the counters of requests; loom checks what threads share, in `checks/tests/balance/threads.rs` |
-//! | `health` | machine | the health check of one instance (`health-check` in results, and `registered` together with the registry); refines the model `health` |
-//! | `keys` | replicated | keys that sessions can lock (`held keys` in results); refines the model `keys` |
-//! | `liveness` | machine | endless runs of the health check and the registry (`probing` in results), under fairness |
-//! | `queries` | machine | a server of the registry and the keys, with the blocking queries of the production client `watch`; refines the model `queries` (`watchers` in results) |
-//! | `store` | replicated | the registry and the keys together: several checks, late removals, several keys, and full pages |
-//! | `registry` | replicated | the instances of all services (`instances` in results), with their health; refines the model `registry` |
+//! | `health` | machine | the health check of one instance (`health-check` in results); refines the model `health` |
 //! | `requests` | machine | the attempts of one request; refines the model `requests` |
+//! | `catalog` | replicated | nodes, services, checks, keys and sessions (`records` in results); refines the model `catalog` |
+//! | `legacy` | both | the superseded registry, keys and blocking queries |
 //!
-//! `refine/` maps the production code to the models `choose`, `health`, `keys`, `queries`, `registry`,
-//! `requests` and `schedule`, and is the only folder that uses both. The package in `checks/models` checks
-//! the models alone.
+//! The folders `refine/` map the production code to the models, and no other folder uses both. The package in
+//! `checks/models` checks the models alone.
 //!
 //! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see
 //! `checks/registry/src/lib.rs`).
@@ -30,18 +26,13 @@
 
 pub mod fleets;
 pub mod health;
-pub mod keys;
-mod liveness;
+mod legacy;
 pub mod outages;
-pub mod queries;
-mod recent;
 pub mod refine;
-pub mod registry;
-pub mod registry_on_paxos;
 mod renamed;
 pub mod requests;
-mod store;
 
+pub use legacy::{keys, queries, registry, registry_on_paxos};
 pub use quorate_model_checks::balance::PROTOCOL;
 
 use quorate::registry::Registry;
@@ -50,18 +41,21 @@ use quorate::registry::Registry;
 #[inline]
 pub fn register(registry: &mut Registry) {
     quorate_model_checks::balance::register(registry);
+    register_shipped(registry);
+    fleets::register_maintenance(registry);
+    legacy::register(registry);
+}
+
+/// Registers only the checks of shipped code: picks, the catalog, health checks and requests.
+#[inline]
+pub fn register_shipped(registry: &mut Registry) {
     refine::choose::register(registry);
     refine::schedule::register(registry);
     refine::catalog::register(registry);
-    fleets::register(registry);
+    fleets::register_shipped(registry);
     outages::register(registry);
-    health::register(registry);
+    health::register_shipped(registry);
     requests::register(registry);
-    registry::register(registry);
-    keys::register(registry);
-    store::register(registry);
-    queries::register(registry);
-    liveness::register(registry);
 }
 
 #[doc(hidden)]

@@ -3,13 +3,11 @@
 //! | subject | kind | what it is |
 //! |---|---|---|
 //! | `tree` | replicated | the data tree (`data tree` in results), access lists and the session table; refines the model `tree` |
-//! | `expiry` | machine | session expiry on the leader's clock; refines the model `clock` |
-//! | `frontend` | machine | a server's session front end, with the production client; refines the model `recipe` |
 //! | `native` | replicated | `locks` in results: locks, read/write locks and semaphores that take one round trip; refines the model `native` |
 //! | `service` | replicated | the tree and the locks together: guarded writes, several locks, lock-delays, access lists, limits and rollbacks |
-//! | `liveness` | machine | endless runs of the front end, and of session expiry (`expiring` in results), under fairness |
+//! | `legacy` | machines | the superseded front end and session expiry, with the production client |
 //!
-//! `refine/` holds the mappings from the production code to the models, and is the only folder that uses both. The package in
+//! The folders `refine/` map the production code to the models, and no other folder uses both. The package in
 //! `checks/models` checks the models alone.
 //!
 //! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see
@@ -26,16 +24,14 @@
 //! * L25, servers confuse the epoch that they have proposed with the one that they have joined, and never
 //!   settle on a leader: `strict-comparison`.
 
-pub mod expiry;
-pub mod frontend;
-mod liveness;
-pub mod lock_on_paxos;
+mod legacy;
 pub mod native;
 pub mod refine;
 mod renamed;
 pub mod service;
 pub mod tree;
 
+pub use legacy::{expiry, frontend, lock_on_paxos};
 pub use quorate_model_checks::lock::PROTOCOL;
 
 use quorate::registry::Registry;
@@ -47,9 +43,16 @@ pub fn register(registry: &mut Registry) {
     tree::register(registry);
     native::register(registry);
     service::register(registry);
-    expiry::register(registry);
-    frontend::register(registry);
-    liveness::register(registry);
+    legacy::register(registry);
+}
+
+/// Registers only the checks of shipped code: the data tree, and the client's lock recipe.
+///
+/// The client is searched against the superseded front end, because it speaks that front end's messages.
+#[inline]
+pub fn register_shipped(registry: &mut Registry) {
+    tree::register(registry);
+    frontend::register_recipe(registry);
 }
 
 #[doc(hidden)]

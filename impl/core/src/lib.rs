@@ -13,11 +13,13 @@
 //! | [`paxos`] | Multi-Paxos: one replicated log |
 //! | [`lock`] | ZooKeeper-style locks and coordination on a replicated log |
 //! | [`balance`] | load balancing: which host serves the next request |
+//! | [`catalog`] | Consul's data model: nodes, services, checks, keys and sessions |
 //! | [`node`] | the machine that `quorated` runs: Paxos, ZooKeeper's data tree and a session front end on one log |
 //! | [`paxos::server`] | a replicated state machine on that log: exactly-once commands, reads, and snapshots |
 //! | [`paxos::server::clients`] | the client table, which deduplicates commands |
 //! | [`paxos::quorum`] | quorum sizes and vote counting |
 //! | [`paxos::log`] | a growing sequence of numbered slots with holes |
+//! | [`legacy`] | superseded modules, which `quorated` does not run |
 //!
 //! The three protocols depend on the first four modules, and not on each other. Only `node` joins them.
 //!
@@ -121,15 +123,21 @@
 //!
 //! The documentation of [`paxos`] follows a command from `submit` to `wait`, step by step.
 
+// The loom build skips the modules that share nothing between threads.
 pub mod balance;
 pub mod batch;
+#[cfg(not(feature = "loom"))]
+pub mod catalog;
 pub mod channel;
+#[cfg(not(feature = "loom"))]
 pub mod incarnation;
-// The lock service shares nothing between threads, so the loom build skips it.
+#[cfg(not(feature = "loom"))]
+pub mod legacy;
 #[cfg(not(feature = "loom"))]
 pub mod lock;
 #[cfg(not(feature = "loom"))]
 pub mod node;
+#[cfg(not(feature = "loom"))]
 pub mod pages;
 pub mod paxos;
 mod renamed;

@@ -1,4 +1,4 @@
-//! Earlier names of public items. Each module here is re-exported, hidden, by the module whose path it spells.
+//! Earlier names and paths of public items. Each module here is re-exported, hidden, by the module whose path it spells.
 
 pub(crate) mod balance {
     pub use crate::balance::InFlight as Running;
@@ -7,6 +7,10 @@ pub(crate) mod balance {
     pub use crate::balance::Schedule as Turns;
     pub use crate::balance::SkipReason as Passed;
     pub use crate::balance::ZonePreference as Near;
+    #[cfg(not(feature = "loom"))]
+    pub use crate::catalog;
+    #[cfg(not(feature = "loom"))]
+    pub use crate::legacy::{Reporter, keys, queries, reaping, registry, store, watch};
 }
 
 pub(crate) mod balance_choose {
@@ -25,19 +29,22 @@ pub(crate) mod balance_health {
     pub use crate::balance::health::ReportReply as Reception;
 }
 
-pub(crate) mod balance_keys {
-    pub use crate::balance::keys::MAX_DELAY_MS as LONGEST_DELAY_MS;
-    pub use crate::balance::keys::Query as Question;
+#[cfg(not(feature = "loom"))]
+pub(crate) mod legacy_keys {
+    pub use crate::legacy::keys::MAX_DELAY_MS as LONGEST_DELAY_MS;
+    pub use crate::legacy::keys::Query as Question;
 }
 
-pub(crate) mod balance_queries {
-    pub use crate::balance::queries::BlockingQuery as Ask;
-    pub use crate::balance::queries::QueryMessage as Line;
-    pub use crate::balance::queries::ServerRequest as Order;
+#[cfg(not(feature = "loom"))]
+pub(crate) mod legacy_queries {
+    pub use crate::legacy::queries::BlockingQuery as Ask;
+    pub use crate::legacy::queries::QueryMessage as Line;
+    pub use crate::legacy::queries::ServerRequest as Order;
 }
 
-pub(crate) mod balance_registry {
-    pub use crate::balance::registry::Query as Question;
+#[cfg(not(feature = "loom"))]
+pub(crate) mod legacy_registry {
+    pub use crate::legacy::registry::Query as Question;
 }
 
 pub(crate) mod balance_requests {
@@ -47,8 +54,9 @@ pub(crate) mod balance_requests {
     pub use crate::balance::requests::ClientInput as Order;
 }
 
-pub(crate) mod balance_store {
-    pub use crate::balance::store::Query as Question;
+#[cfg(not(feature = "loom"))]
+pub(crate) mod legacy_store {
+    pub use crate::legacy::store::Query as Question;
 }
 
 pub(crate) mod channel {
@@ -58,10 +66,16 @@ pub(crate) mod channel {
 
 #[cfg(not(feature = "loom"))]
 pub(crate) mod lock {
+    pub use crate::legacy::expiry::ExpiryMessage as Word;
+    pub use crate::legacy::expiry::ExpiryRequest as Sign;
+    pub use crate::legacy::expiry::ExpiryTimer as Clock;
+    pub use crate::legacy::expiry::SessionStatus as Standing;
+    pub use crate::legacy::expiry::{
+        Event, Expiry, ExpiryConfig, ExpiryMessage, ExpiryRequest, ExpiryTimer, Notice, SessionStatus,
+    };
+    pub use crate::legacy::frontend as door;
+    pub use crate::legacy::frontend;
     pub use crate::lock::EXCLUSIVE as EVERYBODY;
-    pub use crate::lock::ExpiryMessage as Word;
-    pub use crate::lock::ExpiryRequest as Sign;
-    pub use crate::lock::ExpiryTimer as Clock;
     pub use crate::lock::LockReply as Told;
     pub use crate::lock::LockRequest as Ask;
     pub use crate::lock::MAX_DELAY_MS as LONGEST_DELAY_MS;
@@ -69,9 +83,7 @@ pub(crate) mod lock {
     pub use crate::lock::ServiceChunk as Part;
     pub use crate::lock::ServiceEvent as News;
     pub use crate::lock::ServiceOutput as Said;
-    pub use crate::lock::SessionStatus as Standing;
     pub use crate::lock::WaitOutcome as Settled;
-    pub use crate::lock::frontend as door;
 }
 
 #[cfg(not(feature = "loom"))]
@@ -80,15 +92,16 @@ pub(crate) mod lock_client {
 }
 
 #[cfg(not(feature = "loom"))]
-pub(crate) mod lock_frontend {
-    pub use crate::lock::frontend::ClientRequest as Wish;
-    pub use crate::lock::frontend::ConnectRequest as Hello;
-    pub use crate::lock::frontend::ConnectResponse as Welcome;
-    pub use crate::lock::frontend::Frontend as Door;
-    pub use crate::lock::frontend::FrontendMessage as Line;
-    pub use crate::lock::frontend::FrontendRequest as Order;
+pub(crate) mod legacy_frontend {
+    pub use crate::legacy::frontend::ClientRequest as Wish;
+    pub use crate::legacy::frontend::ConnectRequest as Hello;
+    pub use crate::legacy::frontend::ConnectResponse as Welcome;
+    pub use crate::legacy::frontend::Frontend as Door;
+    pub use crate::legacy::frontend::FrontendMessage as Line;
+    pub use crate::legacy::frontend::FrontendRequest as Order;
 }
 
+#[cfg(not(feature = "loom"))]
 pub(crate) mod pages {
     pub use crate::pages::Cursor as Spot;
 }
@@ -112,6 +125,7 @@ pub(crate) mod paxos_server_clients {
 
 pub(crate) mod root {
     pub use crate::channel as desk;
+    #[cfg(not(feature = "loom"))]
     pub use crate::incarnation as lives;
 }
 

@@ -5,7 +5,6 @@
 //! | `machine.rs` | the check and its instance |
 //! | `history.rs` | the history of a run, and what the registry has |
 //! | `property.rs` | the claims on timers, in addition to those of the specification |
-//! | `registered.rs` | the check and the registry together: an instance is readmitted or removed |
 //! | `scopes.rs` | the bounds |
 //! | `planted.rs` | known defects |
 //! | `diagram.rs` | the status of the instance, for the explorer |
@@ -15,8 +14,9 @@ pub mod history;
 pub mod machine;
 pub mod planted;
 pub mod property;
-pub mod registered;
 pub mod scopes;
+
+pub use crate::legacy::registered;
 
 use super::{
     PROTOCOL,
@@ -31,13 +31,18 @@ use quorate::{
     trace::{Form, Mark},
     world::{Event, Scope, World, WorldModel},
 };
-use quorate_core::balance::health::Source;
-use quorate_spec::{Spec, Tier};
-use registered::Registered;
+use quorate_spec::Tier;
 
 /// Registers the exhaustive searches, the random runs and the planted defects of the health check.
 #[inline]
 pub fn register(registry: &mut Registry) {
+    register_shipped(registry);
+    registered::register(registry);
+}
+
+/// Like [`register`], without the searches that include the superseded registry.
+#[inline]
+pub(crate) fn register_shipped(registry: &mut Registry) {
     registry.add(
         search(scopes::probes(), "probes that are answered late, twice or never")
             .kind("refinement")
@@ -50,13 +55,6 @@ pub fn register(registry: &mut Registry) {
         registry.add(reports.waive("deliver", "an instance with a TTL check is not probed"));
     }
     registry.add(random(RANDOM).in_tier(Tier::Full));
-    for (source, name, says) in [
-        (Source::Probes, "probes", "a probing check and the registry, until the instance stays up or down"),
-        (Source::Reports, "reports", "a TTL check and the registry, until the instance stays up or down"),
-    ] {
-        let search = Search::new(PROTOCOL, "registered", Registered(source), Form::serde());
-        registry.add(search.scope(name, says).bound("scope", Registered(source).bounds()));
-    }
     for (defect, name, says, (property, steps)) in planted::ALL {
         let (scope, expect) = (scopes::planted(name, defect), Expect::Violated { steps: Some(steps) });
         if property == "refines" {

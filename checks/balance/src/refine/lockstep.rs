@@ -1,7 +1,9 @@
 //! Refinement checks on runs that proptest generates. They are defined in this crate so that tests reuse the
 //! code that is already compiled for the searches.
 
-use crate::{health, keys, queries, registry, requests};
+pub use crate::legacy::refine::lockstep::{keys, queries, registry};
+
+use crate::{health, requests};
 use quorate::lockstep::{Choices, choice_driven_for};
 
 /// Checks refinement on generated runs of a health check. The runs must trigger the claims in `demanded`.
@@ -20,39 +22,4 @@ pub fn health(choices: Choices, demanded: &[&str]) -> Result<(), String> {
 #[inline]
 pub fn requests(choices: Choices, demanded: &[&str]) -> Result<(), String> {
     choice_driven_for(&super::requests::refining(requests::scopes::wild()), choices, demanded)
-}
-
-/// Checks refinement on generated runs of the registry. The runs must trigger the claims in `demanded`.
-///
-/// # Errors
-/// If a claim is violated or not triggered; see [`choice_driven_for`].
-#[inline]
-pub fn registry(choices: Choices, demanded: &[&str]) -> Result<(), String> {
-    choice_driven_for(
-        &super::registry::refining(2, registry::scopes::requests(2, choices.longest as u64)),
-        choices,
-        demanded,
-    )
-}
-
-/// Checks refinement on generated runs of keys and sessions. The runs must trigger the claims in `demanded`.
-///
-/// # Errors
-/// If a claim is violated or not triggered; see [`choice_driven_for`].
-#[inline]
-pub fn keys(choices: Choices, demanded: &[&str]) -> Result<(), String> {
-    choice_driven_for(
-        &super::keys::refining(keys::scopes::requests(choices.longest as u64)),
-        choices,
-        demanded,
-    )
-}
-
-/// Checks refinement on generated runs of blocking queries. The runs must trigger the claims in `demanded`.
-///
-/// # Errors
-/// If a claim is violated or not triggered; see [`choice_driven_for`].
-#[inline]
-pub fn queries(choices: Choices, demanded: &[&str]) -> Result<(), String> {
-    choice_driven_for(&super::queries::refining(queries::scopes::long()), choices, demanded)
 }

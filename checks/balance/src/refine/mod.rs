@@ -1,5 +1,5 @@
 //! The refinement mappings from the production code to the models, and the harnesses that make that code
-//! searchable. No other folder uses both production code and models.
+//! searchable. Only this folder and `legacy/refine/` use both production code and models.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -11,22 +11,18 @@
 //! | `choose/handles.rs` | the publisher and a picker in every short sequence of calls, with claims of their own |
 //! | `choose/choice.rs` | what each policy promises about one of these picks |
 //! | `health.rs` | the health check refines the model `health` |
-//! | `keys.rs` | keys and their sessions refine the model `keys` |
 //! | `lockstep.rs` | long runs of the refinements, for tests |
-//! | `queries.rs` | servers of the registry and their clients refine the model `queries` |
-//! | `registry.rs` | the registry refines the model `registry` |
 //! | `requests.rs` | the attempts of requests refine the model `requests` |
 //! | `schedule/claim.rs` | the schedule of smooth round robin refines the model `schedule` |
 
 pub(crate) mod catalog;
 pub mod choose;
 pub mod health;
-pub mod keys;
 pub mod lockstep;
-pub mod queries;
-pub mod registry;
 pub mod requests;
 pub mod schedule;
+
+pub use crate::legacy::refine::{keys, queries, registry};
 
 #[doc(hidden)]
 pub use crate::renamed::refine::*;

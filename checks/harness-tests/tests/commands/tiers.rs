@@ -46,6 +46,17 @@ fn a_tier_flag_runs_that_tier_and_the_smaller_ones_and_lists_the_skipped_tiers()
 }
 
 #[test]
+fn a_deep_scope_runs_when_it_is_named() {
+    let folder = tempfile::tempdir().unwrap();
+    let large = Search::new("toy", "deep", Toy { durable: true }, Form::serde()).scope("large", "").deep();
+    let checks = vec![passing(Tier::Quick), large.into()];
+
+    let (code, text) = run_in(folder.path(), checks, &["check", "--scope", "large"]);
+    assert_eq!(code, 0, "{text}");
+    assert_eq!(models_run(&text), ["deep"], "{text}");
+}
+
+#[test]
 fn the_quick_and_deep_flags_cannot_be_combined() {
     let folder = tempfile::tempdir().unwrap();
     let (code, text) = run_in(folder.path(), one_per_tier(), &["check", "--quick", "--deep"]);

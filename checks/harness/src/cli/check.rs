@@ -141,8 +141,12 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check
         let elsewhere = unselected(registry, &format!("the property {property}"), |check| has(&&check));
         return Err(elsewhere.unwrap_or_else(|| nearest(registry.program(), &named, property)));
     }
+
+    // A scope that exists only in the deep tier runs when it is named.
+    let names_deep_scope = args.scope.is_some() && with_property.iter().all(|check| check.is_deep());
+    let tier = if names_deep_scope && !args.quick { Tier::Deep } else { args.tier() };
     let (mut selected, left_out): (Vec<&Check>, _) =
-        with_property.into_iter().partition(|check| check.tier() <= args.tier());
+        with_property.into_iter().partition(|check| check.tier() <= tier);
     if selected.is_empty() {
         let problem = match left_out.iter().all(|check| check.is_deep()) {
             true => "all selected checks are in the deep tier; run them with --deep",

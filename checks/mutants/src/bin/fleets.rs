@@ -15,7 +15,6 @@ fn main() -> ExitCode {
         ("sampling", || checked(scope("sampling"))),
         ("clocks", || checked(scope("clocks"))),
         ("ring", || checked(scope("ring"))),
-        ("maintenance", || checked(scope("maintenance"))),
     ])
 }
 

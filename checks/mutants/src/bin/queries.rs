@@ -1,4 +1,4 @@
-//! Searches the scopes of blocking queries on the registry and the keys.
+//! Searches a picker that follows the superseded registry.
 
 use quorate_checks_balance::{
     queries::scopes::{self, InScope},
@@ -8,15 +8,7 @@ use quorate_mutants as search;
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    search::main(&[
-        ("consistent", || checked(scopes::consistent())),
-        ("cancelled", || checked(scopes::cancelled())),
-        ("jump", || checked(scopes::jump())),
-        ("aged", || checked(scopes::aged())),
-        ("paced", || checked(scopes::paced())),
-        ("routing", || checked(scopes::routing())),
-        ("rerouting", || checked(scopes::rerouting())),
-    ])
+    search::main(&[("routing", || checked(scopes::routing()))])
 }
 
 fn checked(scope: InScope) -> (String, Refining) {

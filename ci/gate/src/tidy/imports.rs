@@ -6,13 +6,18 @@ use std::collections::BTreeMap;
 
 const PROTOCOLS: [&str; 3] = ["paxos", "lock", "balance"];
 
+/// The file with the earlier paths of the core's items.
+const CORE_ALIASES: &str = "impl/core/src/renamed.rs";
+
 /// The crates with a top-level module for each protocol.
 const BY_PROTOCOL: [&str; 5] =
     ["quorate_model", "quorate_core", "quorate_core_loom", "quorate_checks", "quorate_model_checks"];
 
 /// Checks that, within `checks/`, only the `refine` modules use both the model crate and the core crate.
 pub(super) fn model_meets_core(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
-    let is_mapping = |path: &str| path.contains("/src/refine/") || path.ends_with("/src/refine.rs");
+    let is_mapping = |path: &str| {
+        ["/src/refine/", "/src/refine.rs", "/src/legacy/refine/"].iter().any(|part| path.contains(part))
+    };
     for (path, source) in
         workspace.sources.iter().filter(|(path, _)| path.starts_with("checks/") && !is_mapping(path))
     {
@@ -37,6 +42,8 @@ fn may_use(path: &str, protocol: &str) -> bool {
         // Files named `*_on_paxos.rs` check another service on top of Paxos, so they may import Paxos.
         _ if protocol == "paxos" && path.starts_with("checks/") && path.ends_with("_on_paxos.rs") => true,
         own if PROTOCOLS.contains(&own) => own == protocol,
+        "catalog" if *directory == "impl/core/src/" => protocol == "balance",
+        "legacy" if *directory == "impl/core/src/" => protocol != "paxos",
         // The module `node` combines the protocols. The other shared modules of the model and the core may
         // not import any protocol.
         module => directory.starts_with("checks/") || ["lib", "node", "renamed"].contains(&module),
@@ -55,6 +62,8 @@ pub(super) fn protocols(workspace: &Workspace, findings: &mut Findings) -> Resul
                     }
                     (None, segments) => segments[0].strip_prefix("quorate_checks_").map(String::from),
                 };
+                // The core's catalog is a part of the protocol `balance`.
+                let used = used.map(|used| if used == "catalog" { "balance".to_owned() } else { used });
                 if let Some(used) =
                     used.filter(|used| PROTOCOLS.contains(&used.as_str()) && !may_use(path, used))
                 {
@@ -68,6 +77,52 @@ pub(super) fn protocols(workspace: &Workspace, findings: &mut Findings) -> Resul
         }
     }
     Ok(())
+}
+
+/// Checks that no library or program in `impl/` imports a superseded module of the core, by any of its paths.
+pub(super) fn legacy(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    let forbidden = legacy_paths(workspace);
+
+    for krate in workspace.crates() {
+        for (module, (path, source)) in krate.modules.iter().filter(|(_, (path, _))| is_shipped(path)) {
+            for reference in source.references.iter().filter(|reference| !reference.at.is_test(path)) {
+                let in_core = match &reference.segments[..] {
+                    [first, rest @ ..] if first == "quorate_core" => Some(rest.to_vec()),
+                    _ if path.starts_with("impl/core/") => krate.absolute(module, reference),
+                    _ => None,
+                };
+                let Some(used) = in_core else { continue };
+
+                if forbidden.iter().any(|prefix| used.starts_with(prefix)) {
+                    findings.add(
+                        path,
+                        reference.at.line,
+                        format!("uses {}, which is superseded", used.join("::")),
+                    );
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+fn is_shipped(path: &str) -> bool {
+    let is_exempt =
+        ["impl/core/src/legacy/", CORE_ALIASES, "impl/core-tests/"].iter().any(|it| path.starts_with(it));
+    path.starts_with("impl/") && path.contains("/src/") && !is_exempt
+}
+
+/// The paths within the core that lead to superseded code: `legacy` itself, and its re-exports.
+fn legacy_paths(workspace: &Workspace) -> Vec<Vec<String>> {
+    let mut paths = vec![vec!["legacy".to_owned()]];
+    let Some(aliases) = workspace.sources.get(CORE_ALIASES) else { return paths };
+
+    for reference in &aliases.references {
+        if reference.segments.get(1).is_some_and(|module| module == "legacy") {
+            paths.push(reference.at.modules.iter().chain(&reference.binding).cloned().collect());
+        }
+    }
+    paths
 }
 
 /// Maps each pair (importing module, imported module) in a crate to the line of the first such import.
@@ -155,9 +210,9 @@ pub(super) fn synchronisation(workspace: &Workspace, findings: &mut Findings) ->
             }
         }
         for attribute in source.attributes.iter().filter(|attribute| attribute.text.contains("feature=")) {
-            // These two files may test a feature. They use it to exclude the lock service, which shares
-            // nothing between threads, from the loom build.
-            if !["impl/core/src/lib.rs", "impl/core/src/renamed.rs"].contains(&path.as_str()) {
+            // These two files may test a feature. They use it to exclude the modules that share
+            // nothing between threads from the loom build.
+            if !["impl/core/src/lib.rs", CORE_ALIASES].contains(&path.as_str()) {
                 findings.add(
                     path,
                     attribute.line,

@@ -27,6 +27,7 @@ const RULES: &[Rule] = &[
     units::optimised_dependencies,
     imports::model_meets_core,
     imports::protocols,
+    imports::legacy,
     imports::mutual,
     imports::layers,
     imports::synchronisation,

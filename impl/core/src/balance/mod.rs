@@ -64,14 +64,7 @@
 //! | `policy.rs`, `reason.rs` | choosing a host, and the reason for the choice |
 //! | `health/` | the health check of one instance |
 //! | `requests/` | the attempts of one request |
-//! | `registry/` | the instances of all services, on a replicated log |
-//! | `reporter.rs` | connects a health check to the registry |
 //! | `filter/` | filter expressions that select instances |
-//! | `keys/` | a key-value store with session locks |
-//! | `tombstones.rs` | deletion indices for the registry and the keys |
-//! | `store.rs` | the registry and the keys on one log |
-//! | `reaping.rs` | the store with conditional removals |
-//! | `queries/`, `watch.rs` | a server for blocking queries, and a client that follows one query |
 //! | `choose/` | what threads share: the published snapshot, the pickers, the counters |
 //!
 //! Everything except `choose/` consists of plain values and pure functions. Randomness and time are
@@ -82,29 +75,20 @@
 //! Power of Two Choices in Randomized Load Balancing* (2001); Mirrokni et al., *Consistent Hashing with
 //! Bounded Loads* (SODA'18).
 
-pub mod catalog;
 pub mod choose;
 mod error;
 pub mod filter;
 pub mod health;
-pub mod keys;
 mod latency;
 mod message;
 mod policy;
-pub mod queries;
-pub mod reaping;
 mod reason;
-pub mod registry;
-mod reporter;
 pub mod requests;
 mod ring;
 mod schedule;
 mod snapshot;
 mod state;
 mod step;
-pub mod store;
-mod tombstones;
-pub mod watch;
 
 pub use choose::{
     Assignment, Dispatcher, Ending, InFlight, Load, Pick, PickRequest, Picker, Publisher, open,
@@ -114,7 +98,6 @@ pub use latency::{Decay, Latency};
 pub use message::{Change, Config, Ejection, Host, HostId, Outcome, Panic, Policy, Retries, ZonePreference};
 pub use policy::{Decision, Draw, decide, decide_again};
 pub use reason::PickReason;
-pub use reporter::Reporter;
 pub use ring::Ring;
 pub use schedule::{Schedule, Shares, below};
 pub use snapshot::{Candidate, Method, Snapshot};

@@ -38,7 +38,7 @@ impl Authority for Caller {
 }
 
 /// Checks that the access list grants `needed` to a caller with these identities.
-pub(super) fn permit(acl: &Acl, identities: &[String], needed: Permissions) -> Result<(), Error> {
+pub(crate) fn permit(acl: &Acl, identities: &[String], needed: Permissions) -> Result<(), Error> {
     let is_caller = |holder: &Holder| match holder {
         Holder::Anyone => true,
         Holder::Digest(id) => identities.contains(id),

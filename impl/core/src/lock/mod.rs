@@ -40,9 +40,8 @@
 //! | `step.rs` | what each command does to the tree |
 //! | `native.rs` | native locks |
 //! | `service.rs` | the tree and the locks on one log |
-//! | `expiry.rs` | heartbeats and session timeouts |
 //! | `watches.rs` | watches |
-//! | `frontend/` | the part of a server that serves its connected clients |
+//! | `protocol.rs` | the messages between a client and a server |
 //! | `client/` | a client: its session, and the lock recipe |
 //!
 //! # Differences from ZooKeeper
@@ -62,11 +61,10 @@
 mod access;
 pub mod client;
 mod error;
-mod expiry;
-pub mod frontend;
 mod host;
 mod message;
 mod native;
+pub(crate) mod protocol;
 mod read;
 mod service;
 mod session;
@@ -76,11 +74,8 @@ mod step;
 pub mod watches;
 mod write;
 
-pub(crate) use access::{Authority, expand_acl};
+pub(crate) use access::{Authority, expand_acl, permit};
 pub use error::Error;
-pub use expiry::{
-    Event, Expiry, ExpiryConfig, ExpiryMessage, ExpiryRequest, ExpiryTimer, Notice, SessionStatus,
-};
 pub use message::{
     Acl, Answer, Caller, Change, Command, Create, Data, Grant, Holder, Lifetime, Limits, Operation,
     Operations, Outcome, Output, Password, Permissions, Query, ReadRequest, SessionId, Stat, Zxid,

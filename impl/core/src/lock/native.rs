@@ -68,7 +68,7 @@ pub struct Demand {
     /// disables it. At most [`MAX_DELAY_MS`].
     pub delay_ms: u32,
     /// The time of the request in milliseconds since 1970, which shows how long a session has waited. The
-    /// [`Frontend`](super::frontend::Frontend) fills it in from its own clock.
+    /// [`Frontend`](crate::legacy::frontend::Frontend) fills it in from its own clock.
     pub asked_ms: u64,
 }
 
@@ -192,7 +192,7 @@ impl Locks {
     }
 
     /// How the session's wait for the lock ended; `None` while it is still waiting.
-    pub(super) fn settled(&self, session: SessionId, name: &str) -> Option<WaitOutcome> {
+    pub(crate) fn settled(&self, session: SessionId, name: &str) -> Option<WaitOutcome> {
         let token = match self.status(session, name) {
             LockReply::Holds(token) => Some(token),
             LockReply::Waits => return None,

@@ -2,7 +2,6 @@
 
 use super::{
     error::Error,
-    expiry::Event,
     message::{Acl, Answer, Caller, Change, Command, Operations, Output, ReadRequest, SessionId, Zxid},
     native::{Lock, LockReply, LockRequest, Locks, WaitOutcome},
     snapshot::Chunk,
@@ -143,22 +142,9 @@ impl Service {
     }
 }
 
-impl Entry {
-    /// The event that this entry causes for the session timers, if any. Like [`Event::of`], but for all kinds of entry.
-    pub fn event(&self, output: &ServiceOutput, tree: &Tree) -> Option<Event> {
-        match (self, output) {
-            (Entry::Tree(command), ServiceOutput::Tree(output)) => Event::of(command, output, tree),
-            (Entry::Lock { caller, .. } | Entry::Guarded { caller, .. }, _) => {
-                Event::wrote(caller.session, tree)
-            }
-            _ => None,
-        }
-    }
-}
-
 impl Service {
     /// Whether the session is open and owned by the connection with this number.
-    pub(super) fn has(&self, (session, connection): (SessionId, u32)) -> bool {
+    pub(crate) fn has(&self, (session, connection): (SessionId, u32)) -> bool {
         self.tree.session(session).is_some_and(|now| now.connection == connection)
     }
 }

@@ -114,7 +114,7 @@ impl Tree {
     }
 
     /// Whether a lock name or a watched path is within `Limits::path_bytes`.
-    pub(super) fn name_fits(&self, name: &str) -> bool {
+    pub(crate) fn name_fits(&self, name: &str) -> bool {
         name.len() <= self.limits.path_bytes as usize
     }
 

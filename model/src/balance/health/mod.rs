@@ -38,7 +38,7 @@
 //! | RB-R2, RB-R3, RB-R5 | [`property`] | |
 //!
 //! [`super::liveness::recovery`] checks RB-L1 and RB-L4 in endless runs. For the production check and registry,
-//! `checks/balance/src/liveness` does the same, and `checks/balance/src/health/registered.rs` checks finite runs.
+//! `checks/balance/src/legacy/liveness` does the same, and `checks/balance/src/legacy/registered.rs` checks finite runs.
 
 pub mod action;
 mod diagram;

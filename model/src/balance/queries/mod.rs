@@ -25,7 +25,7 @@
 //!
 //! # What refines it
 //!
-//! `quorate_core::balance::queries` with the client `watch`. `checks/balance/src/refine/queries.rs` maps their steps to actions.
+//! `quorate_core::balance::queries` with the client `watch`. `checks/balance/src/legacy/refine/queries.rs` maps their steps to actions.
 //!
 //! # Properties
 //!

@@ -26,7 +26,7 @@
 //! # What refines it
 //!
 //! `quorate_core::lock::Expiry`, in a world of two servers on an agreed log.
-//! `checks/lock/src/refine/expiry.rs` maps its steps to actions.
+//! `checks/lock/src/legacy/refine/expiry.rs` maps its steps to actions.
 //!
 //! # Properties
 //!

@@ -28,7 +28,7 @@
 //! # What refines it
 //!
 //! `quorate_core::lock::client::Client`, connected to a `quorate_core::lock::frontend::Frontend`.
-//! `checks/lock/src/refine/frontend.rs` maps their steps to actions. `Recipe` in
+//! `checks/lock/src/legacy/refine/frontend.rs` maps their steps to actions. `Recipe` in
 //! `impl/core/src/lock/client/recipe.rs` decides whether a client holds the lock.
 //!
 //! # What the model shows

@@ -1,6 +1,6 @@
 //! Consul's filter expressions for registry instances: `Service.Meta.env == prod and v2 in Service.Tags`.
 //!
-//! A [`Filter`] is plain data. A client sends it in a [query](super::registry::Query::Filtered), and a server
+//! A [`Filter`] is plain data. A client sends it in a [query](crate::legacy::registry::Query::Filtered), and a server
 //! evaluates it. The crate `quorate-filter` parses one from text, and `to_string` prints it. To build a
 //! filter by hand, list its parts in postfix order:
 //!

@@ -2,9 +2,9 @@
 
 use super::{Step, recipe::Recipe, share::Share};
 use crate::lock::{
-    frontend::{Body, ClientRequest},
     message::{Change, Data, Operations, SessionId, Zxid},
     native::{Demand, EXCLUSIVE, WaitOutcome},
+    protocol::{Body, ClientRequest},
 };
 use serde::{Deserialize, Serialize};
 

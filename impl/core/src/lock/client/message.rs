@@ -2,8 +2,8 @@
 
 use super::lock::Lock;
 use crate::lock::{
-    frontend::Body,
     message::{Operations, Password, Query, Zxid},
+    protocol::Body,
 };
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};

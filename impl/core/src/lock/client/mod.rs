@@ -41,8 +41,8 @@ pub use lock::Lock;
 pub use message::{Config, Notice, Request, Response, Timer};
 
 use super::{
-    frontend::{Call, ClientRequest, ConnectRequest, ConnectResponse, Event, FrontendMessage, Reply},
     message::{SessionId, Zxid},
+    protocol::{Call, ClientRequest, ConnectRequest, ConnectResponse, Event, FrontendMessage, Reply},
 };
 use lock::Strategy;
 use quorate_machine::{Connection, Effects, Input, Machine, NodeId, Plain, RequestId};

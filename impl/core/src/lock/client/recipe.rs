@@ -23,11 +23,11 @@
 use super::Step;
 use crate::lock::{
     error::Error,
-    frontend::{Body, ClientRequest},
     message::{
         Answer, Change, Create, Data, Grant, Lifetime, Operation, Operations, Outcome, Output, Query,
         SessionId, Zxid,
     },
+    protocol::{Body, ClientRequest},
     service::ServiceOutput,
     watches::Interest,
 };

@@ -5,9 +5,9 @@
 
 use super::Step;
 use crate::lock::{
-    frontend::{Body, ClientRequest},
     message::{Operations, Zxid},
     native::{Demand, LockReply, LockRequest, WaitOutcome},
+    protocol::{Body, ClientRequest},
     service::ServiceOutput,
 };
 use serde::{Deserialize, Serialize};

@@ -1,0 +1,23 @@
+//! Checks of the superseded front end and session expiry. The package in `checks/node` checks their successor.
+//!
+//! | subject | kind | what it is |
+//! |---|---|---|
+//! | `expiry` | machine | session expiry on the leader's clock; refines the model `clock` |
+//! | `frontend` | machine | a server's session front end, with the production client; refines the model `recipe` |
+//! | `liveness` | machine | endless runs of the front end, and of session expiry (`expiring` in results), under fairness |
+
+pub mod expiry;
+pub mod frontend;
+mod liveness;
+pub mod lock_on_paxos;
+pub(crate) mod refine;
+
+use quorate::registry::Registry;
+
+/// Registers the checks of the superseded modules.
+#[inline]
+pub(crate) fn register(registry: &mut Registry) {
+    expiry::register(registry);
+    frontend::register(registry);
+    liveness::register(registry);
+}
