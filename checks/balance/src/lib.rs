@@ -17,7 +17,7 @@
 //! No model has request limits, zones or the dispatcher. `fleets` and `outages` state their claims directly on
 //! the code, and loom races two threads for a host's last permit. No model has reloads either:
 //! `handles` searches reloads of the policy and the limit, loom races a reload with a request, and
-//! `impl/core-tests/tests/balance/reload.rs` tests the other settings.
+//! `impl/core-tests/tests/core/balance/reload.rs` tests the other settings.
 //!
 //! # Which known defects are planted where
 //!

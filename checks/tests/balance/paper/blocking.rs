@@ -1,5 +1,5 @@
 //! Statements of Consul's documentation of blocking queries and consistency modes, tested on the production server and client.
-//! `impl/core-tests/tests/balance/queries.rs` has further tests, on Paxos.
+//! `impl/library-tests/tests/library/balance/queries.rs` has further tests, on Paxos.
 
 use quorate::world::sequencer;
 use quorate_checks::balance::queries::planted::Core;

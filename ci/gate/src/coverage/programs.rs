@@ -22,7 +22,8 @@ esac
 
 /// The packages whose tests count. The core evaluates filters, but their tests are with the parser. The tests of the
 /// checks are left out, because they run planted defects.
-const TEST_PACKAGES: &str = "-p quorate-core -p quorate-core-tests -p quorate-filter";
+const TEST_PACKAGES: &str =
+    "-p quorate-core -p quorate-core-tests -p quorate-library-tests -p quorate-filter";
 
 /// The programs of one measurement.
 #[derive(Serialize, Deserialize)]

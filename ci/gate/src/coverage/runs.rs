@@ -56,7 +56,7 @@ impl Plan {
         baseline.run(job, tools)?;
         let (scopes, notes) = scopes(&fs::read_to_string(job.root.join(baseline.output()))?, is_quick)?;
         ensure!(!scopes.is_empty(), "found no check in {}", baseline.output());
-        let mut runs: Vec<Run> = programs.tests.iter().map(Run::of_test).collect();
+        let mut runs: Vec<Run> = programs.tests.iter().flat_map(Run::of_test).collect();
         for Scope { protocol, name, evidence, needs_quick } in scopes {
             let tier = if needs_quick { "--quick" } else { "" };
             // The counters are atomic, so the threads of one process would contend for them.
@@ -93,15 +93,19 @@ impl Plan {
 }
 
 impl Run {
-    fn of_test(test: &Program) -> Run {
-        let is_property_test = test.package == "impl/core-tests" && test.name.ends_with("_properties");
-        Run {
-            name: format!("test-{}-{}", test.package, test.name),
-            evidence: if is_property_test { Evidence::PropertyTest } else { Evidence::OtherTest },
+    /// One run for the program's property tests, and one for its other tests.
+    fn of_test(test: &Program) -> [Run; 2] {
+        let run = |part: &str, evidence, filter: &str| Run {
+            name: format!("test-{}-{}-{part}", test.package, test.name),
+            evidence,
             program: test.path.clone(),
             directory: test.package.clone(),
-            arguments: "--test-threads 1".to_owned(),
-        }
+            arguments: format!("--test-threads 1 {filter}"),
+        };
+        [
+            run("properties", Evidence::PropertyTest, "_properties::"),
+            run("others", Evidence::OtherTest, "--skip _properties::"),
+        ]
     }
 
     /// The part of the step `coverage` that has this run: its protocol, or `test`.

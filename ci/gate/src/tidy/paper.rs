@@ -13,8 +13,7 @@ use syn::{Expr, Item};
 
 pub(super) fn obligations(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     for krate in workspace.crates().iter().filter(|krate| krate.target.is_test()) {
-        let modules =
-            || krate.modules.iter().filter(|(module, _)| module.first().is_some_and(|name| name == "paper"));
+        let modules = || krate.modules.iter().filter(|(module, _)| module.iter().any(|name| name == "paper"));
         let mut unmatched: BTreeMap<&[String], _> = modules()
             .filter_map(|(module, (_, source))| Some((&module[..], rows(source, "OBLIGATIONS")?)))
             .collect();

@@ -39,7 +39,6 @@ impl Catalog {
     }
 
     /// Forgets a server that was removed from the cluster. An unused catalog stays unused.
-    #[allow(dead_code, reason = "only `node` uses it, and the build for loom omits that module")]
     pub(crate) fn remove_server(
         &mut self,
         now: u64,

@@ -47,7 +47,6 @@ pub use query::{Found, Instance, Query};
 pub use record::{Check, Definition, Entry, Indexes, Name, Node, Pairs, Record, Service, Session, Target};
 pub use row::Countdown;
 pub use services::SERVER_CHECK;
-#[allow(unused_imports, reason = "only `node` uses it, and the build for loom omits that module")]
 pub(crate) use {row::Key, row::Topic, writer::Change};
 
 use crate::pages::{Page, Pages};

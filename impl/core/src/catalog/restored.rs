@@ -12,7 +12,6 @@ const SERVER_INSTANCE: &str = "consul";
 
 impl Catalog {
     /// This catalog at the index `now`, without its sessions and servers. An unused catalog stays unused.
-    #[allow(dead_code, reason = "only `node` uses it, and the build for loom omits that module")]
     pub(crate) fn restored(&self, now: u64) -> Catalog {
         let mut catalog = self.clone();
         if self.is_used() {

@@ -101,7 +101,6 @@ impl Topic {
     }
 
     /// The inverse of [`Topic::verbatim`]; `None` for a key of another topic.
-    #[allow(dead_code, reason = "only `node` uses it, and the build for loom omits that module")]
     pub(crate) fn text_of(self, key: &Key) -> Option<&str> {
         key.0.strip_prefix(char::from(self as u8))
     }

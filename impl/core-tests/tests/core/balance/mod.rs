@@ -1,0 +1,5 @@
+//! The balancer and the health checks of the core.
+
+mod choose;
+mod health;
+mod reload;

@@ -1,0 +1,16 @@
+//! Tests of the core's libraries, which `quorated` does not run, and of its superseded modules.
+//!
+//! A module whose name ends in `_properties` holds property tests. `QUORATE_SEED` repeats their run, and
+//! `PROPTEST_CASES` sets their number of cases.
+
+mod allocations;
+mod balance;
+mod balance_properties;
+mod channel_properties;
+mod forwarder_properties;
+mod lock;
+mod lock_properties;
+mod paxos;
+
+/// The local type that lets `kinds!` implement a foreign trait for the core's types.
+struct Test;
