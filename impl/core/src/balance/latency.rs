@@ -26,8 +26,11 @@ pub struct Decay(NonZeroU64);
 impl Decay {
     /// The decay with this half-life in milliseconds. `None` for 0.
     pub fn new(half_life_ms: u32) -> Option<Decay> {
-        let each = (1_u64 << 59).checked_div(half_life_ms.into())?;
-        NonZeroU64::new(each + u64::from(!half_life_ms.is_power_of_two())).map(Decay)
+        if half_life_ms == 0 {
+            return None;
+        }
+        let rate = (1_u64 << 59).div_ceil(half_life_ms.into());
+        NonZeroU64::new(rate).map(Decay)
     }
 
     /// The decay rate configured in a [`Policy::PeakEwma`]; `None` for any other policy.
@@ -51,24 +54,34 @@ impl Decay {
 impl Latency {
     /// The estimate after an answer that took `us` microseconds.
     pub fn after(self, us: u32, now_ms: u32, decay: Decay) -> Latency {
-        let above = Latency { us: self.us.saturating_sub(us), ..self }.at(now_ms, decay);
         let is_peak = us >= self.at(now_ms, decay);
-        Latency { us: if is_peak { us } else { us + above }, at_ms: now_ms }
+        if is_peak {
+            return Latency { us, at_ms: now_ms };
+        }
+
+        // The estimate approaches a faster answer gradually: only its excess over that answer decays.
+        let excess = Latency { us: self.us.saturating_sub(us), ..self };
+        Latency { us: us + excess.at(now_ms, decay), at_ms: now_ms }
     }
 
     /// The latency estimate at `now_ms`, which halves with each half-life. So an idle host is eventually
     /// picked again, even if its last request failed.
     #[inline]
-    pub fn at(self, now_ms: u32, Decay(each): Decay) -> u32 {
+    pub fn at(self, now_ms: u32, Decay(rate): Decay) -> u32 {
         // The upper five bits of the product are the number of whole half-lives. After 32, the estimate is 0.
-        let Some(halves) = u64::from(self.age_ms(now_ms)).checked_mul(each.get()) else {
+        let Some(half_lives) = u64::from(self.age_ms(now_ms)).checked_mul(rate.get()) else {
             cold_path();
             return 0;
         };
-        let (whole, part) = (halves >> 59, halves << 5 >> 33);
+
+        // Within a half-life the estimate falls linearly, from 1 to 1/2. Both fractions are in units of 2^-32.
+        let whole = half_lives >> 59;
+        let fraction = half_lives << 5 >> 32;
+        let remaining = (1 << 32) - fraction / 2;
+
         // Round the estimate down. Otherwise, under frequent updates, each decay of less than 1 µs would be
         // rounded away, and the estimate would never fall.
-        ((u64::from(self.us) * ((1 << 32) - part)) >> (32 + whole)) as u32
+        ((u64::from(self.us) * remaining) >> (32 + whole)) as u32
     }
 
     /// Packs the estimate into a `u64`.

@@ -179,7 +179,10 @@ impl Retries {
     /// ```
     pub fn take(self, left: u64, requests: u64) -> (u64, bool) {
         let left = self.earn(left, requests);
-        left.checked_sub(100).map_or((left, false), |left| (left, true))
+        match left.checked_sub(100) {
+            Some(rest) => (rest, true),
+            None => (left, false),
+        }
     }
 }
 
@@ -265,6 +268,7 @@ impl Config {
         if self.slow_start > Config::MAX_SLOW_START {
             return Err(Invalid::SlowStart { ticks: self.slow_start, most: Config::MAX_SLOW_START });
         }
+
         match (self.policy, self.ejection) {
             (Policy::Hash { points, .. }, _) if !(1..=Policy::MAX_POINTS).contains(&points) => {
                 Err(Invalid::Points { points, most: Policy::MAX_POINTS })

@@ -63,9 +63,9 @@ pub fn decide<L>(
     draw: &Draw,
     cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> Option<Decision> {
-    let (index, number) = choose(snapshot, draw.random, DrawInputs(draw, cost));
+    let Scored { index, score } = choose(snapshot, draw.random, DrawInputs { draw, cost });
     let host = snapshot.hosts.get(index)?;
-    Some(Decision { index, why: LazyReason::new(snapshot.why, number, host.factor).why() })
+    Some(Decision { index, why: LazyReason::new(snapshot.why, score, host.factor).why() })
 }
 
 /// The inputs for picking a host, other than the snapshot and the random number. Each policy reads only the
@@ -73,8 +73,10 @@ pub fn decide<L>(
 pub(super) trait Inputs<L> {
     /// See [`Draw::turn`].
     fn turn(self, snapshot: &Snapshot<L>) -> u64;
-    /// [`Draw::key`] and [`Draw::all`].
-    fn key(&self) -> (u64, u64);
+    /// See [`Draw::key`].
+    fn key(&self) -> u64;
+    /// See [`Draw::all`].
+    fn total_requests(&self) -> u64;
     /// A function that reads a host's number of requests in flight.
     fn requests(self) -> impl FnMut(&Candidate<L>) -> u64;
     /// A function that reads a host's requests and latency.
@@ -91,45 +93,67 @@ pub(super) struct Timing {
 }
 
 impl Timing {
+    /// The load of a host whose latency is not measured.
     fn of_requests(cost: u64) -> Timing {
         Timing { requests: cost.min(i64::MAX as u64), latency: 1, cost }
     }
 }
 
 /// The inputs of [`decide`].
-struct DrawInputs<'a, C>(&'a Draw, C);
+struct DrawInputs<'a, C> {
+    draw: &'a Draw,
+    cost: C,
+}
 
 impl<L, C: FnMut(&Candidate<L>) -> u64> Inputs<L> for DrawInputs<'_, C> {
     fn turn(self, _: &Snapshot<L>) -> u64 {
-        self.0.turn
+        self.draw.turn
     }
 
-    fn key(&self) -> (u64, u64) {
-        (self.0.key, self.0.all)
+    fn key(&self) -> u64 {
+        self.draw.key
+    }
+
+    fn total_requests(&self) -> u64 {
+        self.draw.all
     }
 
     fn requests(self) -> impl FnMut(&Candidate<L>) -> u64 {
-        self.1
+        self.cost
     }
 
     fn latencies(mut self, _: Decay) -> impl FnMut(&Candidate<L>) -> Timing {
-        move |host| Timing::of_requests(self.1(host))
+        move |host| Timing::of_requests((self.cost)(host))
     }
 }
 
-/// Picks a host. Returns its index, and the cost or count that its [`LazyReason`] reports. If there are no
-/// hosts, the index is out of range.
+/// A host with the number by which it is compared. Each function says which number that is.
 ///
 /// Two integers are returned in registers. A [`Decision`] would go through memory, which can cost more than
 /// the choice.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Scored {
+    /// The host's index in [`Snapshot::hosts`].
+    pub(super) index: usize,
+    pub(super) score: u64,
+}
+
+/// A host's index in [`Snapshot::hosts`], with its requests and latency.
+struct Timed {
+    index: usize,
+    load: Timing,
+}
+
+/// Picks a host. The score is the cost or count that its [`LazyReason`] reports. If there are no hosts, the
+/// index is out of range.
 #[inline(always)]
-pub(super) fn choose<L>(snapshot: &Snapshot<L>, random: u64, inputs: impl Inputs<L>) -> (usize, u64) {
+pub(super) fn choose<L>(snapshot: &Snapshot<L>, random: u64, inputs: impl Inputs<L>) -> Scored {
     let hosts = &snapshot.hosts;
     match &snapshot.method {
-        Method::Only => (0, 0),
-        Method::Chance(shares) => (shares.draw(random), 0),
-        Method::Round => (inputs.turn(snapshot) as usize, 0),
-        Method::Turns(schedule) => (schedule.host(inputs.turn(snapshot)), 0),
+        Method::Only => Scored { index: 0, score: 0 },
+        Method::Chance(shares) => Scored { index: shares.draw(random), score: 0 },
+        Method::Round => Scored { index: inputs.turn(snapshot) as usize, score: 0 },
+        Method::Turns(schedule) => Scored { index: schedule.host(inputs.turn(snapshot)), score: 0 },
         Method::Two(rule) => least::<2, L>(hosts, rule, random, inputs.requests()),
         Method::Sample(rule) => least::<{ Policy::SAMPLE }, L>(hosts, rule, random, inputs.requests()),
         Method::All(rule) => least_of_all(hosts, rule, random, inputs.requests()),
@@ -137,7 +161,7 @@ pub(super) fn choose<L>(snapshot: &Snapshot<L>, random: u64, inputs: impl Inputs
         Method::Timed(rule, decay) | Method::ByWeights(rule, Some(decay)) => {
             faster(hosts, rule, random, inputs.latencies(*decay))
         }
-        Method::Ring(ring) => on_ring(hosts, ring, inputs.key(), inputs.requests()),
+        Method::Ring(ring) => on_ring(hosts, ring, inputs.key(), inputs.total_requests(), inputs.requests()),
     }
 }
 
@@ -147,11 +171,13 @@ pub(super) fn choose<L>(snapshot: &Snapshot<L>, random: u64, inputs: impl Inputs
 fn on_ring<L>(
     hosts: &[Candidate<L>],
     ring: &Ring,
-    (key, all): (u64, u64),
+    key: u64,
+    total_requests: u64,
     mut cost: impl FnMut(&Candidate<L>) -> u64,
-) -> (usize, u64) {
-    let (index, passed) = ring.host(key, all, move |host| (cost(&hosts[host]), hosts[host].weight));
-    (index, passed.into())
+) -> Scored {
+    let requests_and_weight = move |index: usize| (cost(&hosts[index]), hosts[index].weight);
+    let (index, skipped) = ring.host(key, total_requests, requests_and_weight);
+    Scored { index, score: skipped.into() }
 }
 
 /// Picks a host that is not in `tried`, for a retry. If the policy picks a tried host, the least loaded of up
@@ -163,15 +189,21 @@ pub fn decide_again<L>(
     mut cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> Option<Decision> {
     let hosts = &snapshot.hosts;
-    let is_new = |index: &usize| !tried.contains(&hosts[*index].id);
-    let first = decide(snapshot, draw, &mut cost).filter(|decision| is_new(&decision.index));
-    first.or_else(|| {
-        let others = rotated(draw.random, hosts.len()).filter(is_new).take(Policy::OTHERS);
-        let mut of = 0;
-        let (index, cost) =
-            cheapest(hosts, others.inspect(|_| of += 1).map(|index| (index, cost(&hosts[index]))))?;
-        Some(Decision { index, why: PickReason::Sampled { of, cost: clamp_cost(cost) } })
-    })
+    let is_untried = |index: &usize| !tried.contains(&hosts[*index].id);
+    if let Some(decision) = decide(snapshot, draw, &mut cost)
+        && is_untried(&decision.index)
+    {
+        return Some(decision);
+    }
+
+    let others = rotated(draw.random, hosts.len()).filter(is_untried).take(Policy::OTHERS);
+    let mut compared = 0;
+    let costs = others.map(|index| {
+        compared += 1;
+        Scored { index, score: cost(&hosts[index]) }
+    });
+    let Scored { index, score } = cheapest(hosts, costs)?;
+    Some(Decision { index, why: PickReason::Sampled { of: compared, cost: clamp_cost(score) } })
 }
 
 /// All indices below `count`, starting at a random one and wrapping around. `random` is rehashed, so that the
@@ -193,14 +225,17 @@ impl Comparison {
         }
     }
 
-    /// The indices of the hosts to compare: `of` distinct ones out of `count`, evenly spaced with a random start
-    /// and stride. If `of` is 2, every pair of hosts is possible. If all hosts are compared, the stride is 1.
+    /// The indices of the hosts to compare: `compared` distinct ones out of `count`, evenly spaced with a random start
+    /// and stride. If `compared` is 2, every pair of hosts is possible. If all hosts are compared, the stride is 1.
     #[inline(always)]
-    fn indices(&self, random: u64, of: usize, count: usize) -> impl Iterator<Item = usize> {
+    fn indices(&self, random: u64, compared: usize, count: usize) -> impl Iterator<Item = usize> {
         let mut next = self.start(random, count);
+        // The high 32 bits of `random` are scaled to a stride in `1..=self.distances`.
         let distance = 1 + (((random >> 32) * u64::from(self.distances)) >> 32) as usize;
-        (0..of).map(move |_| {
+
+        (0..compared).map(move |_| {
             let index = next;
+            // This is `(next + distance) % count`, without a division or a branch.
             let (wrapped, is_within) = next.overflowing_sub(count - distance);
             next = select_unpredictable(is_within, next + distance, wrapped);
             index
@@ -210,7 +245,7 @@ impl Comparison {
 
 /// Converts through `i64`, which takes one instruction. `number` is below 2^63.
 #[inline(always)]
-fn real(number: u64) -> f64 {
+fn to_f64(number: u64) -> f64 {
     number as i64 as f64
 }
 
@@ -220,53 +255,76 @@ fn chance(random: u64) -> u64 {
     random >> 32 & 0xFFFF
 }
 
-/// Chooses between the first host and its rival, each given as an index and a rank. Returns the winner's index,
-/// and its cost times its factor.
+/// Chooses between the first host and its rival, each scored by its [rank](Candidate::rank). The winner's score
+/// is its cost times its factor.
 ///
 /// The rival wins with the probability `difference × lighter² / weight of the first`, where `difference` is that
 /// of their requests per weight, and `lighter` is the lower weight. With equal weights, that is 0 or at least 1.
 #[inline(always)]
-fn contest<L>(hosts: &[Candidate<L>], first: (usize, u64), rival: (usize, u64), random: u64) -> (usize, u64) {
-    let (own, other) = (u64::from(hosts[first.0].factor), u64::from(hosts[rival.0].factor));
-    let (first, rival) = ((first.0, first.1 - own), (rival.0, rival.1 - other));
-    let lead = u128::from(first.1.saturating_sub(rival.1)) * u128::from(own << 16);
-    select_unpredictable(lead > u128::from(chance(random)) * u128::from(own.max(other).pow(2)), rival, first)
+fn contest<L>(hosts: &[Candidate<L>], mut first: Scored, mut rival: Scored, random: u64) -> Scored {
+    let first_factor = u64::from(hosts[first.index].factor);
+    let rival_factor = u64::from(hosts[rival.index].factor);
+
+    // A rank includes the new request, but the contest compares the current loads.
+    first.score -= first_factor;
+    rival.score -= rival_factor;
+    let difference = first.score.saturating_sub(rival.score);
+
+    // This is `probability > chance / 2^16`, multiplied out. A factor is inversely proportional to its weight.
+    let lighter_factor = first_factor.max(rival_factor);
+    let lead = u128::from(difference) * u128::from(first_factor << 16);
+    let threshold = u128::from(chance(random)) * u128::from(lighter_factor.pow(2));
+    select_unpredictable(lead > threshold, rival, first)
 }
 
-/// Like [`contest`], for any weights and latencies. Returns the winner's index and cost.
+/// Like [`contest`], for any weights and latencies. The winner's score is its cost.
+///
+/// A host's expected latency is `latency × (1 + requests × lighter weight / weight)`: a host of twice the weight
+/// counts as two hosts that share its requests. The rival wins if its expected latency is lower by a margin,
+/// which is random if the weights differ, and otherwise 0.
 #[inline(always)]
-fn timed_contest<L>(
-    hosts: &[Candidate<L>],
-    (first, here): (usize, Timing),
-    (rival, there): (usize, Timing),
-    random: u64,
-) -> (usize, u64) {
-    let (own, other) = (hosts[first].weight, hosts[rival].weight);
-    let margin = real(select_unpredictable(own == other, 0, chance(random)) * there.latency) / 65_536.0;
-    let (lighter, own, other) = (real(own.min(other)), real(own), real(other));
-    // A host of twice the weight counts as two hosts that share its requests.
-    let (near, far) = (real(here.latency), real(there.latency));
-    let queued = real(here.requests) * near * other - real(there.requests) * far * own;
-    let lead = (queued * lighter + (near - far) * (own * other)) * lighter;
-    select_unpredictable(lead > margin * own * (own * other), (rival, there.cost), (first, here.cost))
+fn timed_contest<L>(hosts: &[Candidate<L>], first: Timed, rival: Timed, random: u64) -> Scored {
+    let first_weight = hosts[first.index].weight;
+    let rival_weight = hosts[rival.index].weight;
+    let margin_chance = select_unpredictable(first_weight == rival_weight, 0, chance(random));
+    let margin = to_f64(margin_chance * rival.load.latency) / 65_536.0;
+
+    let lighter_weight = to_f64(first_weight.min(rival_weight));
+    let first_weight = to_f64(first_weight);
+    let rival_weight = to_f64(rival_weight);
+    let first_latency = to_f64(first.load.latency);
+    let rival_latency = to_f64(rival.load.latency);
+
+    // Every term is multiplied by both weights, to avoid divisions.
+    let both_weights = first_weight * rival_weight;
+    let first_queue = to_f64(first.load.requests) * first_latency * rival_weight;
+    let rival_queue = to_f64(rival.load.requests) * rival_latency * first_weight;
+    let lead = (first_queue - rival_queue) * lighter_weight + (first_latency - rival_latency) * both_weights;
+
+    select_unpredictable(
+        lead * lighter_weight > margin * first_weight * both_weights,
+        Scored { index: rival.index, score: rival.load.cost },
+        Scored { index: first.index, score: first.load.cost },
+    )
 }
 
-/// Compares `OF` distinct hosts. The first one's rival is the other host that would have the fewest requests per
+/// Compares `COMPARED` distinct hosts. The first one's rival is the other host that would have the fewest requests per
 /// weight, including the new request.
 ///
 /// No branch depends on the loads or the random number, because half of them would be mispredicted.
 #[inline(never)]
-fn least<const OF: usize, L>(
+fn least<const COMPARED: usize, L>(
     hosts: &[Candidate<L>],
     comparison: &Comparison,
     random: u64,
     mut cost: impl FnMut(&Candidate<L>) -> u64,
-) -> (usize, u64) {
-    let indices = comparison.indices(random, OF, hosts.len());
-    let mut ranks = indices.map(|index| (index, hosts[index].rank(cost(&hosts[index]))));
+) -> Scored {
+    let indices = comparison.indices(random, COMPARED, hosts.len());
+    let mut ranks = indices.map(|index| Scored { index, score: hosts[index].rank(cost(&hosts[index])) });
+
     let first = ranks.next().unwrap_or_default();
-    let least = ranks.reduce(|best, next| select_unpredictable(next.1 < best.1, next, best));
-    contest(hosts, first, least.unwrap_or(first), random)
+    let rival = ranks.reduce(|best, next| select_unpredictable(next.score < best.score, next, best));
+    contest(hosts, first, rival.unwrap_or(first), random)
 }
 
 /// Compares the expected latencies of two hosts. With equal latencies it decides like [`contest`].
@@ -276,12 +334,17 @@ fn faster<L>(
     comparison: &Comparison,
     random: u64,
     mut timing: impl FnMut(&Candidate<L>) -> Timing,
-) -> (usize, u64) {
+) -> Scored {
     let mut indices = comparison.indices(random, 2, hosts.len());
-    let (first, rival) = (indices.next().unwrap_or(0), indices.next().unwrap_or(0));
-    let (first, rival) = ((first, timing(&hosts[first])), (rival, timing(&hosts[rival])));
-    let (index, cost) = timed_contest(hosts, first, rival, random);
-    (index, cost.saturating_mul(hosts[index].factor.max(1).into()))
+    let first_index = indices.next().unwrap_or(0);
+    let rival_index = indices.next().unwrap_or(0);
+
+    let first = Timed { index: first_index, load: timing(&hosts[first_index]) };
+    let rival = Timed { index: rival_index, load: timing(&hosts[rival_index]) };
+    let Scored { index, score: cost } = timed_contest(hosts, first, rival, random);
+
+    // `LazyReason` divides the score by the factor.
+    Scored { index, score: cost.saturating_mul(hosts[index].factor.max(1).into()) }
 }
 
 /// Like [`least`], for weights whose least common multiple is too large to precompute a factor for each host.
@@ -291,20 +354,22 @@ fn least_by_weights<L>(
     comparison: &Comparison,
     random: u64,
     mut cost: impl FnMut(&Candidate<L>) -> u64,
-) -> (usize, u64) {
-    let mut costs =
-        comparison.indices(random, comparison.of, hosts.len()).map(|index| (index, cost(&hosts[index])));
+) -> Scored {
+    let indices = comparison.indices(random, comparison.of, hosts.len());
+    let mut costs = indices.map(|index| Scored { index, score: cost(&hosts[index]) });
     let first = costs.next().unwrap_or_default();
     let rival = cheapest(hosts, costs).unwrap_or(first);
-    let [first, rival] = [first, rival].map(|(index, cost)| (index, Timing::of_requests(cost)));
-    timed_contest(hosts, first, rival, random)
+
+    let timed = |host: Scored| Timed { index: host.index, load: Timing::of_requests(host.score) };
+    timed_contest(hosts, timed(first), timed(rival), random)
 }
 
 /// The first of these hosts with the lowest cost relative to its weight, including the new request.
-fn cheapest<L>(hosts: &[Candidate<L>], costs: impl Iterator<Item = (usize, u64)>) -> Option<(usize, u64)> {
+fn cheapest<L>(hosts: &[Candidate<L>], costs: impl Iterator<Item = Scored>) -> Option<Scored> {
     // Compare cost / weight by cross-multiplying.
-    let times = |cost: u64, other: usize| (u128::from(cost) + 1) * u128::from(hosts[other].weight);
-    costs.min_by(|a, b| times(a.1, b.0).cmp(&times(b.1, a.0)))
+    let product =
+        |host: &Scored, other: &Scored| (u128::from(host.score) + 1) * u128::from(hosts[other.index].weight);
+    costs.min_by(|a, b| product(a, b).cmp(&product(b, a)))
 }
 
 impl<L> Candidate<L> {
@@ -327,18 +392,29 @@ fn least_of_all<L>(
     comparison: &Comparison,
     random: u64,
     mut cost: impl FnMut(&Candidate<L>) -> u64,
-) -> (usize, u64) {
+) -> Scored {
     const { assert!(Policy::EXACT.is_power_of_two(), "a distance must fill whole bits") };
     let first = comparison.start(random, hosts.len());
-    let (mut own, mut least) = (0, u64::MAX);
+    let mut greatest = 0;
+    let mut least = u64::MAX;
+
     for (host, distance) in hosts.iter().zip(&DISTANCES[Policy::EXACT - first..]) {
         // `factor` is a multiple of `EXACT`, so the low bits of a rank can hold the host's distance from `first`.
         let packed = host.rank(cost(host)) | distance;
-        (own, least) = (own.max(packed), least.min(packed));
+        greatest = greatest.max(packed);
+        least = least.min(packed);
     }
+
     let distance = least % Policy::EXACT as u64;
     let rival = (first + distance as usize) % Policy::EXACT;
-    contest(hosts, (first, own - FIRST), (rival, least - distance), random)
+    let rival_rank = least - distance;
+    let first_rank = greatest - FIRST;
+    contest(
+        hosts,
+        Scored { index: first, score: first_rank },
+        Scored { index: rival, score: rival_rank },
+        random,
+    )
 }
 
 /// Marks the first host of [`least_of_all`], so that it has the maximum and is not its own rival.
@@ -346,9 +422,11 @@ const FIRST: u64 = 1 << 63;
 
 /// Each index modulo [`Policy::EXACT`], with [`FIRST`] in place of 0.
 static DISTANCES: [u64; 2 * Policy::EXACT] = {
-    let (mut all, mut index) = ([FIRST; 2 * Policy::EXACT], 1);
+    let mut all = [FIRST; 2 * Policy::EXACT];
+    let mut index = 1;
     while index < Policy::EXACT {
-        (all[index], all[Policy::EXACT + index]) = (index as u64, index as u64);
+        all[index] = index as u64;
+        all[Policy::EXACT + index] = index as u64;
         index += 1;
     }
     all

@@ -41,25 +41,34 @@ pub struct Ring {
 impl Ring {
     /// A ring with `each` points per host. Points of one host that collide are merged.
     pub fn new(hosts: impl Iterator<Item = (HostId, u64)>, each: u32, bound: u32) -> Ring {
-        let (mut points, mut weights, mut total) = (Vec::new(), Vec::new(), 0);
+        let mut points = Vec::new();
+        let mut weights = Vec::new();
+        let mut total = 0;
         for (index, (host, weight)) in (0..).zip(hosts) {
             total = weight.saturating_mul(100).saturating_add(total);
             weights.push(weight);
             points.extend((0..u64::from(each)).map(|nth| (position(scatter(host.0) ^ nth), index)));
         }
+
         points.sort_unstable();
         points.dedup();
         if weights.iter().any(|weight| *weight != weights[0]) {
             points.extend(takeovers(&points, &weights));
             points.sort_unstable();
         }
+
         let parts = BUCKETS_PER_POINT * points.len();
         let mut slots = Vec::with_capacity(parts + 2 * WINDOW);
-        for point in &points {
-            slots.resize(bucket(point.0, parts).max(slots.len()) + 1, *point);
+        for &(position, host) in &points {
+            // The point takes its bucket's slot or the next free one, and fills the empty slots before it.
+            let slot = bucket(position, parts).max(slots.len());
+            slots.resize(slot + 1, (position, host));
         }
-        let (used, end) = (slots.len(), (u32::MAX, points.first().map_or(0, |(_, host)| *host)));
-        slots.resize(used.max(parts) + WINDOW, end);
+
+        // The positions after the last point wrap around to the first host.
+        let used = slots.len();
+        let padding = (u32::MAX, points.first().map_or(0, |(_, host)| *host));
+        slots.resize(used.max(parts) + WINDOW, padding);
         Ring { slots, parts, used, total, bound }
     }
 
@@ -68,51 +77,56 @@ impl Ring {
     #[inline]
     pub fn host(&self, key: u64, all: u64, mut load: impl FnMut(usize) -> (u64, u64)) -> (usize, u32) {
         let (first, host) = self.next_point(position(key));
+
         // Count the new request too. With it, a host may have at most its share of all requests, rounded up.
         let share = all.saturating_add(1).saturating_mul(self.bound.into());
         let mut has_room = move |host: usize| {
-            let (own, weight) = load(host);
-            u128::from(own) * u128::from(self.total) < u128::from(share) * u128::from(weight)
+            let (requests, weight) = load(host);
+            u128::from(requests) * u128::from(self.total) < u128::from(share) * u128::from(weight)
         };
         if has_room(host) {
             return (host, 0);
         }
+
         // Other threads change the loads during the scan, so every host may seem full. Then keep the first host.
-        self.pass_on(first, has_room).unwrap_or((host, 0))
+        self.next_with_room(first, has_room).unwrap_or((host, 0))
     }
 
     /// Finds the first ring point at or after `position`, and returns its index in `slots` and its host. Each
     /// group of `WINDOW` entries is searched without branching, because the branches would be unpredictable.
     #[inline]
     fn next_point(&self, position: u32) -> (usize, usize) {
-        let mut at = bucket(position, self.parts);
+        let mut start = bucket(position, self.parts);
         loop {
-            let window = &self.slots[at..][..WINDOW];
-            let (last, others) = (window[WINDOW - 1], &window[..WINDOW - 1]);
-            if position <= last.0 {
-                let before = others.iter().filter(|(point, _)| *point < position).count();
-                return (at + before, window[before % WINDOW].1 as usize);
+            let window = &self.slots[start..][..WINDOW];
+            let (last_position, _) = window[WINDOW - 1];
+            if position <= last_position {
+                let offset = window[..WINDOW - 1].iter().filter(|(point, _)| *point < position).count();
+                // The remainder changes nothing, but saves a bounds check.
+                let (_, host) = window[offset % WINDOW];
+                return (start + offset, host as usize);
             }
-            at += WINDOW;
+            start += WINDOW;
         }
     }
 
     /// The host of each ring point, going once around the ring from index `first` of `slots`.
     fn walk(&self, first: usize) -> impl Iterator<Item = usize> {
         let (before, after) = self.slots[..self.used].split_at(first.min(self.used));
+
         // The entries just before `first` may be padding that repeats the point at `first`. Skip them.
-        let before = &before
-            [..before.len() - before.iter().rev().take_while(|slot| after.first() == Some(slot)).count()];
-        [after, before]
-            .into_iter()
-            .flat_map(|slots| slots.chunk_by(PartialEq::eq))
-            .map(|slots| slots[0].1 as usize)
+        let padding = before.iter().rev().take_while(|slot| after.first() == Some(slot)).count();
+        let before = &before[..before.len() - padding];
+
+        // A run of equal slots is one point.
+        let runs = [after, before].into_iter().flat_map(|slots| slots.chunk_by(PartialEq::eq));
+        runs.map(|run| run[0]).map(|(_, host)| host as usize)
     }
 
     /// Walks the ring from index `first` of `slots`, and returns the next host that is below its load bound,
     /// with the number of points skipped.
     #[inline(never)]
-    fn pass_on(&self, first: usize, mut has_room: impl FnMut(usize) -> bool) -> Option<(usize, u32)> {
+    fn next_with_room(&self, first: usize, mut has_room: impl FnMut(usize) -> bool) -> Option<(usize, u32)> {
         self.walk(first).zip(0..).skip(1).find(|(host, _)| has_room(*host))
     }
 }
@@ -121,7 +135,7 @@ impl Ring {
 #[derive(Clone, Copy)]
 struct Swept {
     /// The distance from the start of the sweep.
-    at: u64,
+    offset: u64,
     weight: u64,
     host: u32,
 }
@@ -129,26 +143,41 @@ struct Swept {
 impl Swept {
     /// Where this point's weighted distance falls below that of a lighter point, which was swept later.
     fn overtakes(self, lighter: Swept) -> u128 {
-        let lead = u128::from(lighter.at - self.at) * u128::from(lighter.weight);
-        u128::from(lighter.at) + lead / u128::from(self.weight - lighter.weight) + 1
+        // Solves `(x - self.offset) / self.weight < (x - lighter.offset) / lighter.weight` for the least `x`.
+        let lead = u128::from(lighter.offset - self.offset) * u128::from(lighter.weight);
+        u128::from(lighter.offset) + lead / u128::from(self.weight - lighter.weight) + 1
     }
 }
 
 /// Additional points, with which the next point is always the one of least weighted distance. Each marks where a
 /// heavier host takes over the keys before a lighter one's point. There is at most one for each of `points`.
 fn takeovers(points: &[(u32, u32)], weights: &[u64]) -> Vec<(u32, u32)> {
-    // The stack holds the points that may still own keys, heaviest first. The first lap only fills it.
-    let (mut stack, mut found) = (Vec::<Swept>::new(), Vec::new());
+    // The stack holds the points that may still own keys, heaviest first. Lap 0 only fills it, lap 1 finds the
+    // takeovers, and one point of lap 2 closes the ring.
+    let mut stack = Vec::<Swept>::new();
+    let mut found = Vec::new();
     let laps = (0..3_u64).flat_map(|lap| points.iter().rev().map(move |point| (lap, *point)));
+
     for (lap, (position, host)) in laps.take(2 * points.len() + 1) {
-        let new = Swept { at: lap << u32::BITS | u64::from(!position), weight: weights[host as usize], host };
-        while let [.., heavier, owner] = stack[..]
-            && let at = heavier.overtakes(owner)
-            && at < new.at.into()
-        {
+        let offset = lap << u32::BITS | u64::from(u32::MAX - position);
+        let new = Swept { offset, weight: weights[host as usize], host };
+
+        // Record the takeovers between the previous point and this one.
+        while let [.., heavier, owner] = stack[..] {
+            let takeover = heavier.overtakes(owner);
+            if takeover >= u128::from(offset) {
+                break;
+            }
+
             stack.pop();
-            found.extend((at >> u32::BITS == 1).then_some((!(at as u32), heavier.host)));
+            let takeover_lap = takeover >> u32::BITS;
+            if takeover_lap == 1 {
+                found.push((u32::MAX - takeover as u32, heavier.host));
+            }
         }
+
+        // Drop the points that can own no further key: those that are no heavier than the new one, and those
+        // that are overtaken before they overtake it.
         while stack.pop_if(|last| last.weight <= new.weight).is_some() {}
         while let [.., heavier, last] = stack[..]
             && heavier.overtakes(last) <= last.overtakes(new)

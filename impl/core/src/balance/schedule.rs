@@ -19,22 +19,28 @@ pub struct Shares {
 impl Shares {
     /// The intervals for these weights, which must not be 0.
     pub fn new(weights: &[u64]) -> Shares {
-        let mut end = 0;
-        let ends = reduced(weights).into_iter().map(|weight| {
-            end += weight;
-            end
-        });
-        let ends: Vec<u64> = ends.collect();
-        let most = 4 * ends.len() as u64;
-        let shift = (0..u64::BITS).find(|shift| end >> shift <= most).unwrap_or(0);
+        let mut total = 0;
+        let mut ends = Vec::with_capacity(weights.len());
+        for weight in reduced(weights) {
+            total += weight;
+            ends.push(total);
+        }
+
+        // Take the smallest buckets of which there are about four per host at most.
+        let max_buckets = 4 * ends.len() as u64;
+        let shift = (0..u64::BITS).find(|shift| total >> shift <= max_buckets).unwrap_or(0);
+        let buckets = total.div_ceil(1 << shift);
+
+        let mut parts = Vec::with_capacity(buckets as usize);
         let mut host = 0;
-        let parts = (0..end.div_ceil(1 << shift)).map(|part| {
-            while ends[host] <= part << shift {
+        for bucket in 0..buckets {
+            let first_position = bucket << shift;
+            while ends[host] <= first_position {
                 host += 1;
             }
-            host as u32
-        });
-        Shares { parts: parts.collect(), ends, shift }
+            parts.push(host as u32);
+        }
+        Shares { ends, parts, shift }
     }
 
     /// The total length of all intervals.
@@ -100,18 +106,23 @@ impl Schedule {
     pub fn new(weights: &[u64]) -> Schedule {
         let weights = reduced(weights);
         let shares = Shares::new(&weights);
-        let (total, hosts) = (shares.total(), weights.len() as u64);
+        let total = shares.total();
+        let hosts = weights.len() as u64;
         if total == hosts {
+            // All weights are equal.
             return Schedule::Listed((0..hosts as u32).collect());
         }
-        let different = weights.iter().collect::<BTreeSet<_>>().len() as u64;
-        if total.saturating_mul(hosts) <= Schedule::WORK
-            || total.saturating_mul(different) <= Schedule::WORK_EACH * hosts
-        {
+
+        let distinct_weights = weights.iter().collect::<BTreeSet<_>>().len() as u64;
+        let is_small = total.saturating_mul(hosts) <= Schedule::WORK;
+        let is_linear = total.saturating_mul(distinct_weights) <= Schedule::WORK_EACH * hosts;
+        if is_small || is_linear {
             return Schedule::Listed(smooth(&weights, total));
         }
+
+        // The constant is 2^64 divided by the golden ratio.
         let golden = ((u128::from(total) * 0x9E37_79B9_7F4A_7C15) >> 64) as u64;
-        let step = (golden.max(1)..total).find(|step| divisor(*step, total) == 1).unwrap_or(1);
+        let step = (golden.max(1)..total).find(|step| gcd(*step, total) == 1).unwrap_or(1);
         Schedule::Strided { shares, step }
     }
 
@@ -128,7 +139,8 @@ impl Schedule {
     #[inline]
     pub fn after(&self, turn: u64) -> u64 {
         let step = if let Schedule::Strided { step, .. } = self { *step } else { 1 };
-        let (next, cycle) = (turn + step, self.cycle());
+        let next = turn + step;
+        let cycle = self.cycle();
         if next >= cycle { next - cycle } else { next }
     }
 
@@ -159,36 +171,48 @@ struct WeightGroup {
 /// group is enough.
 fn smooth(weights: &[u64], total: u64) -> Vec<u32> {
     let mut by_weight = BTreeMap::<u64, Vec<u32>>::new();
-    (0..).zip(weights).for_each(|(host, weight)| by_weight.entry(*weight).or_default().push(host));
+    for (host, weight) in (0..).zip(weights) {
+        by_weight.entry(*weight).or_default().push(host);
+    }
+
     let group = |(weight, hosts)| WeightGroup { weight: weight as i64, hosts, next: 0, credit: 0 };
     let mut groups: Vec<WeightGroup> = by_weight.into_iter().map(group).collect();
-    let turn = |_| {
-        let mut best = (0, i64::MIN, u32::MAX);
-        for (at, group) in groups.iter_mut().enumerate() {
-            group.credit += group.weight;
-            if group.credit > best.1 || (group.credit == best.1 && group.hosts[group.next] < best.2) {
-                best = (at, group.credit, group.hosts[group.next]);
-            }
+    (0..total).map(|_| next_turn(&mut groups, total)).collect()
+}
+
+/// Takes one turn of [`smooth`], and returns its host.
+fn next_turn(groups: &mut [WeightGroup], total: u64) -> u32 {
+    let mut best_group = 0;
+    let mut best_credit = i64::MIN;
+    let mut best_host = u32::MAX;
+    for (index, group) in groups.iter_mut().enumerate() {
+        group.credit += group.weight;
+        let wins_tie = group.credit == best_credit && group.hosts[group.next] < best_host;
+        if group.credit > best_credit || wins_tie {
+            best_group = index;
+            best_credit = group.credit;
+            best_host = group.hosts[group.next];
         }
-        let (at, _, host) = best;
-        let group = &mut groups[at];
-        group.next += 1;
-        if group.next == group.hosts.len() {
-            (group.next, group.credit) = (0, group.credit - total as i64);
-        }
-        host
-    };
-    (0..total).map(turn).collect()
+    }
+
+    // The group's credit falls only when each of its hosts has had a turn.
+    let group = &mut groups[best_group];
+    group.next += 1;
+    if group.next == group.hosts.len() {
+        group.next = 0;
+        group.credit -= total as i64;
+    }
+    best_host
 }
 
 /// The weights divided by their greatest common divisor.
 fn reduced(weights: &[u64]) -> Vec<u64> {
-    let common = weights.iter().fold(0, |common, weight| divisor(common, *weight)).max(1);
+    let common = weights.iter().fold(0, |common, weight| gcd(common, *weight)).max(1);
     weights.iter().map(|weight| weight / common).collect()
 }
 
 /// The greatest common divisor.
-pub(super) fn divisor(mut one: u64, mut other: u64) -> u64 {
+pub(super) fn gcd(mut one: u64, mut other: u64) -> u64 {
     while other > 0 {
         (one, other) = (other, one % other);
     }

@@ -5,7 +5,7 @@ use super::latency::Decay;
 use super::message::{HostId, Panic, Policy};
 use super::reason::PickReason;
 use super::ring::Ring;
-use super::schedule::{Schedule, Shares, divisor};
+use super::schedule::{Schedule, Shares, gcd};
 use super::state::{Member, Members};
 use serde::{Deserialize, Serialize};
 
@@ -110,14 +110,20 @@ impl<L> Snapshot<L> {
 
     /// Like [`Snapshot::of`], with `exact` in place of [`Policy::EXACT`].
     pub(super) fn sampling_above(exact: usize, members: &Members, mut load: impl FnMut(HostId) -> L) -> Self {
-        let (config, is_panic, near) = (members.config(), members.is_panic(), members.near());
-        let (mut hosts, mut distant, mut passed) = (Vec::new(), Vec::new(), Vec::new());
+        let config = members.config();
+        let is_panic = members.is_panic();
+        let near = members.near();
+        let mut hosts = Vec::new();
+        let mut distant = Vec::new();
+        let mut passed = Vec::new();
+
         for (id, member) in members.iter() {
             // Panic mode uses the configured weights. Hosts that are down have no slow-start progress, but
             // must take their full share of the load.
             let weight = if is_panic { member.weight.into() } else { member.share() };
             let candidate = |load| Candidate { id, weight, factor: 0, load };
-            match reason(member, is_panic.then_some(config.panic)) {
+
+            match skip_reason(member, is_panic.then_some(config.panic)) {
                 Some(reason) => passed.push((id, reason)),
                 None if near.is_some_and(|zone| zone != member.zone) => {
                     passed.push((id, SkipReason::Far));
@@ -126,6 +132,7 @@ impl<L> Snapshot<L> {
                 None => hosts.push(candidate(load(id))),
             }
         }
+
         let far = (!distant.is_empty()).then(|| {
             let method = prepare(members, exact, &mut distant);
             let why = method.why(distant.len());
@@ -140,25 +147,30 @@ impl<L> Snapshot<L> {
     /// # Errors
     /// If the host gets no new requests. The error gives the reason.
     pub fn explain(&self, host: HostId) -> Result<&Candidate<L>, SkipReason> {
-        if let Ok(at) = self.hosts.binary_search_by_key(&host, |candidate| candidate.id) {
-            return Ok(&self.hosts[at]);
+        if let Ok(index) = self.hosts.binary_search_by_key(&host, |candidate| candidate.id) {
+            return Ok(&self.hosts[index]);
         }
-        let at = self.passed.binary_search_by_key(&host, |(id, _)| *id);
-        Err(at.map_or(SkipReason::Unknown, |at| self.passed[at].1))
+
+        let Ok(index) = self.passed.binary_search_by_key(&host, |(id, _)| *id) else {
+            return Err(SkipReason::Unknown);
+        };
+        let (_, skipped) = self.passed[index];
+        Err(skipped)
     }
 
     /// Why requests get no host; `None` if there is an eligible host.
     pub fn refusal(&self) -> Option<Refused> {
-        let takes = |(_, passed): &&(HostId, SkipReason)| {
-            !matches!(passed, SkipReason::Weightless | SkipReason::Draining)
-        };
-        match (self.hosts.is_empty(), self.passed.iter().find(takes)) {
-            (false, _) => None,
-            (true, None) => Some(Refused::NoHosts),
-            (true, Some(_)) if self.passed.iter().any(|(_, passed)| *passed == SkipReason::Panic) => {
-                Some(Refused::Panic)
-            }
-            (true, Some(_)) => Some(Refused::AllDown),
+        if !self.hosts.is_empty() {
+            return None;
+        }
+
+        let reasons = || self.passed.iter().map(|(_, reason)| *reason);
+        if reasons().all(|reason| matches!(reason, SkipReason::Weightless | SkipReason::Draining)) {
+            Some(Refused::NoHosts)
+        } else if reasons().any(|reason| reason == SkipReason::Panic) {
+            Some(Refused::Panic)
+        } else {
+            Some(Refused::AllDown)
         }
     }
 
@@ -182,8 +194,8 @@ impl<L> Snapshot<L> {
     }
 }
 
-/// Why a host gets no new requests; `None` if the host is eligible.
-fn reason(member: &Member, panic: Option<Panic>) -> Option<SkipReason> {
+/// Why a host gets no new requests; `None` if the host is eligible. `panic` is set only in panic mode.
+fn skip_reason(member: &Member, panic: Option<Panic>) -> Option<SkipReason> {
     match (member, panic) {
         (Member { weight: 0, .. }, _) => Some(SkipReason::Weightless),
         (Member { is_draining: true, .. }, _) => Some(SkipReason::Draining),
@@ -197,6 +209,7 @@ fn reason(member: &Member, panic: Option<Panic>) -> Option<SkipReason> {
 
 /// Plain round robin. It ignores the configured weights, but a host in slow start skips turns.
 fn rotation<L>(members: &Members, hosts: &[Candidate<L>]) -> Method {
+    // The effective weight is the configured weight times the slow-start step.
     let step = |host: &Candidate<L>| host.weight / u64::from(members.hosts[&host.id].weight);
     let steps: Vec<u64> = hosts.iter().map(step).collect();
     if steps.iter().all(|step| *step == steps[0]) {
@@ -206,8 +219,10 @@ fn rotation<L>(members: &Members, hosts: &[Candidate<L>]) -> Method {
     }
 }
 
+/// Precomputes the selection method of the configured policy. Least requests compares up to `exact` hosts in full.
 fn prepare<L>(members: &Members, exact: usize, hosts: &mut [Candidate<L>]) -> Method {
-    let (policy, count) = (members.config().policy, hosts.len());
+    let policy = members.config().policy;
+    let count = hosts.len();
     let weights = || hosts.iter().map(|host| host.weight).collect::<Vec<u64>>();
     match policy {
         _ if count < 2 => Method::Only,
@@ -223,26 +238,41 @@ fn prepare<L>(members: &Members, exact: usize, hosts: &mut [Candidate<L>]) -> Me
     }
 }
 
-/// Precomputes the selection method for a policy that compares the loads of `of` hosts per pick.
-fn compare<L>(of: usize, policy: Policy, hosts: &mut [Candidate<L>]) -> Method {
-    let multiple = hosts.iter().try_fold(1_u64, |multiple, host| {
-        let multiple = (host.weight / divisor(host.weight, multiple)).checked_mul(multiple);
-        multiple.filter(|multiple| *multiple <= MAX_COMMON_MULTIPLE)
-    });
+/// The least common multiple of the weights; `None` if it exceeds [`MAX_COMMON_MULTIPLE`].
+fn common_multiple(weights: &[u64]) -> Option<u64> {
+    let mut multiple = 1;
+    for &weight in weights {
+        multiple = (weight / gcd(weight, multiple)).checked_mul(multiple)?;
+        if multiple > MAX_COMMON_MULTIPLE {
+            return None;
+        }
+    }
+    Some(multiple)
+}
+
+/// Precomputes the selection method for a policy that compares the loads of `compared` hosts per pick.
+fn compare<L>(compared: usize, policy: Policy, hosts: &mut [Candidate<L>]) -> Method {
+    let weights: Vec<u64> = hosts.iter().map(|host| host.weight).collect();
+    let multiple = common_multiple(&weights);
+
     // Scale the factors, so that the low bits of cost times factor are 0. `least_of_all` stores a host's
     // position in those bits.
-    let scale = if of > 2 { Policy::EXACT as u64 } else { 1 };
+    let scale = if compared > 2 { Policy::EXACT as u64 } else { 1 };
     for host in hosts.iter_mut() {
         host.factor = multiple.map_or(0, |multiple| (multiple / host.weight * scale) as u32);
     }
-    let weights: Vec<u64> = hosts.iter().map(|host| host.weight).collect();
-    let first = weights.iter().any(|weight| *weight != weights[0]).then(|| Shares::new(&weights));
-    let comparison = Comparison { of, distances: ((hosts.len() - 1) / (of - 1)) as u32, first };
+
+    let weights_differ = weights.iter().any(|weight| *weight != weights[0]);
+    let first = weights_differ.then(|| Shares::new(&weights));
+    // A longer stride would wrap around to the first host.
+    let max_stride = (hosts.len() - 1) / (compared - 1);
+    let comparison = Comparison { of: compared, distances: max_stride as u32, first };
+
     match (multiple, Decay::of(policy)) {
         (None, decay) => Method::ByWeights(comparison, decay),
         (_, Some(decay)) => Method::Timed(comparison, decay),
-        _ if of == 2 => Method::Two(comparison),
-        _ if of == hosts.len() => Method::All(comparison),
+        _ if compared == 2 => Method::Two(comparison),
+        _ if compared == hosts.len() => Method::All(comparison),
         _ => Method::Sample(comparison),
     }
 }

@@ -91,13 +91,24 @@ impl Members {
 
     /// The preferred zone, if enough of its hosts are up for requests to stay in it.
     pub fn near(&self) -> Option<u32> {
-        let near = self.config.near.filter(|_| !self.is_panic())?;
-        let there = self.hosts.values().filter(|member| member.zone == near.zone && member.takes_requests());
+        let near = self.config.near?;
+        if self.is_panic() {
+            return None;
+        }
+
         // A host in slow start counts as up only once its progress is at least half of the highest progress
         // of any host. Otherwise it could get all of its zone's requests right after it recovers.
         let warmest = self.hosts.values().map(|member| member.warmth).max().unwrap_or(0);
-        let is_up = |member: &Member| member.is_up() && member.warmth >= warmest.div_ceil(2);
-        let (all, up) = there.fold((0, 0), |(all, up), member| (all + 1, up + usize::from(is_up(member))));
+        let mut all = 0;
+        let mut up = 0;
+        for member in self.hosts.values().filter(|member| member.zone == near.zone && member.takes_requests())
+        {
+            all += 1;
+            if member.is_up() && member.warmth >= warmest.div_ceil(2) {
+                up += 1;
+            }
+        }
+
         (up > 0 && up * 100 >= all * near.threshold as usize).then_some(near.zone)
     }
 
@@ -117,17 +128,20 @@ impl Members {
     /// # Errors
     /// A description of the first inconsistency.
     pub fn consistent(&self) -> Result<(), String> {
-        let (ejected, most, (_, up)) = (self.ejected(), self.most_ejected(), self.available());
-        if ejected > most {
-            return Err(format!("{ejected} hosts are ejected, but the maximum is {most}"));
+        let ejected = self.ejected();
+        let max = self.most_ejected();
+        let (_, up) = self.available();
+        if ejected > max {
+            return Err(format!("{ejected} hosts are ejected, but the maximum is {max}"));
         }
         if ejected > 0 && up == 0 {
             return Err(format!("{ejected} hosts are ejected, and no other is up"));
         }
+
         for (HostId(id), member @ Member { warmth, .. }) in &self.hosts {
-            let most = if member.is_up() { self.config.slow_start } else { 0 };
-            if *warmth > most {
-                return Err(format!("host {id} is at slow-start step {warmth}, but the maximum is {most}"));
+            let max = if member.is_up() { self.config.slow_start } else { 0 };
+            if *warmth > max {
+                return Err(format!("host {id} is at slow-start step {warmth}, but the maximum is {max}"));
             }
         }
         Ok(())

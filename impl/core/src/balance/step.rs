@@ -7,19 +7,20 @@ use super::state::{Member, Members};
 impl Members {
     /// Applies a change. Returns whether anything changed, in which case a new snapshot is needed.
     pub fn apply(&mut self, change: &Change) -> bool {
-        let is_new = self.note(change);
-        self.settle() || is_new
+        let changed = self.apply_unsettled(change);
+        self.settle() || changed
     }
 
     /// Like [`Members::apply`], but does not readmit ejected hosts when too many are ejected or no host is
     /// up. Call [`Members::settle`] to do that after a batch of changes.
-    pub(super) fn note(&mut self, change: &Change) -> bool {
+    pub(super) fn apply_unsettled(&mut self, change: &Change) -> bool {
         match change {
             Change::Hosts(hosts) => self.configure(hosts),
             Change::Health { host, is_healthy } => self.alter(*host, |member| {
                 // A host that recovers goes through slow start again.
                 if member.is_healthy != *is_healthy {
-                    (member.is_healthy, member.warmth) = (*is_healthy, 0);
+                    member.is_healthy = *is_healthy;
+                    member.warmth = 0;
                 }
             }),
             Change::Drain { host, is_draining } => {
@@ -46,22 +47,26 @@ impl Members {
     pub fn reload(&mut self, config: Config) -> Result<bool, Invalid> {
         config.validate()?;
         let before = std::mem::replace(&mut self.config, config);
-        let longest = config.ejection.map_or(0, |ejection| ejection.ticks);
+        let ejection_ticks = config.ejection.map_or(0, |ejection| ejection.ticks);
+        let shortens_ejections = before.ejection.is_some_and(|ejection| ejection_ticks < ejection.ticks);
+
         for member in self.hosts.values_mut() {
             if member.is_up() {
-                let steps = u64::from(member.warmth) * u64::from(config.slow_start);
-                member.warmth = steps
-                    .checked_div(before.slow_start.into())
-                    .map_or(config.slow_start, |steps| steps as u32);
+                member.warmth = match u64::from(before.slow_start) {
+                    0 => config.slow_start,
+                    old_steps => (u64::from(member.warmth) * u64::from(config.slow_start) / old_steps) as u32,
+                };
             }
-            if before.ejection.is_some_and(|ejection| longest < ejection.ticks) {
-                member.ejected = member.ejected.min(longest);
+            if shortens_ejections {
+                member.ejected = member.ejected.min(ejection_ticks);
             }
         }
+
         self.settle();
         Ok(config != before)
     }
 
+    /// Edits a host, if it exists. Returns whether it changed.
     pub(super) fn alter(&mut self, host: HostId, change: impl FnOnce(&mut Member)) -> bool {
         let Some(member) = self.hosts.get_mut(&host) else { return false };
         let before = *member;
@@ -69,13 +74,14 @@ impl Members {
         *member != before
     }
 
+    /// Replaces the set of hosts. Those that stay keep their state. Returns whether anything changed.
     fn configure(&mut self, hosts: &[Host]) -> bool {
-        let known = |host: &Host| {
+        let to_member = |host: &Host| {
             let Host { id, weight, zone } = *host;
             let new = Member { weight, zone, is_healthy: true, is_draining: false, ejected: 0, warmth: 0 };
             (id, Member { weight, zone, ..self.hosts.get(&id).copied().unwrap_or(new) })
         };
-        let configured = hosts.iter().map(known).collect();
+        let configured = hosts.iter().map(to_member).collect();
         let before = std::mem::replace(&mut self.hosts, configured);
         self.hosts != before
     }
@@ -83,7 +89,7 @@ impl Members {
     /// Advances every host's slow start or ejection by one tick.
     fn age(&mut self) -> bool {
         let slow_start = self.config.slow_start;
-        let mut is_new = false;
+        let mut changed = false;
         for member in self.hosts.values_mut() {
             let before = *member;
             if member.is_up() {
@@ -91,35 +97,44 @@ impl Members {
             } else {
                 member.ejected = member.ejected.saturating_sub(1);
             }
-            is_new |= *member != before;
+            changed |= *member != before;
         }
-        is_new
+        changed
     }
 
     /// Ejects failing hosts, up to the maximum number of ejected hosts. Never ejects the last host that is up.
     pub(super) fn eject(&mut self, failing: &[HostId]) -> bool {
         let Some(ejection) = self.config.ejection else { return false };
-        let (mut room, (_, mut up)) = (self.most_ejected().saturating_sub(self.ejected()), self.available());
-        let mut is_new = false;
+        let mut room = self.most_ejected().saturating_sub(self.ejected());
+        let (_, mut up) = self.available();
+        let mut changed = false;
+
         for host in failing {
             let Some(member) = self.hosts.get_mut(host).filter(|member| member.is_up()) else { continue };
-            let others = up - usize::from(member.takes_requests());
-            if room > 0 && others > 0 && ejection.ticks > 0 {
-                (member.ejected, member.warmth) = (ejection.ticks, 0);
-                (room, up, is_new) = (room - 1, others, true);
+            let others_up = up - usize::from(member.takes_requests());
+            if room > 0 && others_up > 0 && ejection.ticks > 0 {
+                member.ejected = ejection.ticks;
+                member.warmth = 0;
+                room -= 1;
+                up = others_up;
+                changed = true;
             }
         }
-        is_new
+        changed
     }
 
     /// Readmits ejected hosts early. If no host is up, all are readmitted. If more hosts are ejected than the
     /// limit now allows, those with the lowest ids are readmitted.
     pub(super) fn settle(&mut self) -> bool {
         let ejected = self.ejected();
-        let most = if self.available().1 > 0 { self.most_ejected() } else { 0 };
-        let returning = ejected.saturating_sub(most);
+        let (_, up) = self.available();
+        let max_ejected = if up > 0 { self.most_ejected() } else { 0 };
+        let returning = ejected.saturating_sub(max_ejected);
+
         let members = self.hosts.values_mut().filter(|member| member.ejected > 0);
-        members.take(returning).for_each(|member| member.ejected = 0);
+        for member in members.take(returning) {
+            member.ejected = 0;
+        }
         returning > 0
     }
 }

@@ -16,15 +16,19 @@ impl Catalog {
         changes: &mut Vec<Change>,
     ) -> Outcome {
         self.head.is_used = true;
+        // A refused operation changes nothing, so a single one needs no copy for a rollback.
         let before = (transaction.operations.len() > 1).then(|| self.clone());
-        let (mut records, mut refusals) = (Vec::new(), Vec::new());
+        let mut records = Vec::new();
+        let mut refusals = Vec::new();
         let mut writer = Writer { catalog: self, now, changes };
-        for (at, operation) in (0..).zip(&transaction.operations) {
+
+        for (position, operation) in (0..).zip(&transaction.operations) {
             match writer.perform(operation) {
-                Ok(found) => records.extend(found.into_iter().map(|record| (at, record))),
-                Err(refusal) => refusals.push((at, refusal)),
+                Ok(found) => records.extend(found.into_iter().map(|record| (position, record))),
+                Err(refusal) => refusals.push((position, refusal)),
             }
         }
+
         if !refusals.is_empty() {
             if let Some(before) = before {
                 *self = before;
@@ -32,8 +36,11 @@ impl Catalog {
             changes.clear();
             return Err(refusals);
         }
+
+        // Bound the memory of tombstones and change indexes. `Catalog::index` describes the effect.
         if self.topics.len() > self.head.max_topics as usize {
-            (self.topics, self.head.floor) = (Pages::default(), now);
+            self.topics = Pages::default();
+            self.head.floor = now;
         }
         Ok(records)
     }
@@ -50,6 +57,7 @@ impl Catalog {
 }
 
 impl Writer<'_> {
+    /// Executes one operation, and returns the records of its result.
     fn perform(&mut self, operation: &Operation) -> Result<Vec<Record>, Refusal> {
         match operation {
             Operation::Put(record, condition) => return Ok(vec![self.put(record, *condition)?]),
@@ -64,7 +72,7 @@ impl Writer<'_> {
             Operation::Define(check) => self.define(check)?,
             Operation::RetainChecks { node, service, checks } => self.retain_checks(node, service, checks),
             Operation::Report { node, check, defined, status, output } => {
-                self.report((node, check), *defined, *status, output)?
+                self.report(node, check, *defined, *status, output)?
             }
             Operation::Join(server, member) => self.join(*server, member)?,
             Operation::Elapse(timer, since) => self.elapse(timer, *since),
@@ -93,15 +101,19 @@ impl Writer<'_> {
         }
     }
 
+    /// Removes a record. With `expected`, it must have been last modified at that index.
     fn delete(&mut self, target: &Target, expected: Option<u64>) -> Result<(), Refusal> {
-        match self.get(target.clone()) {
-            Ok(old) if expected.is_some_and(|index| index != old.indexes().modified) => {
-                return Err(Refusal::Index(old.indexes().modified));
-            }
-            Ok(old) => self.remove(&old),
-            Err(_) if expected.is_none() || matches!(target, Target::Entry(_)) => {}
-            Err(_) => return Err(Refusal::Index(0)),
+        let Ok(old) = self.get(target.clone()) else {
+            // A conditional delete of a missing record succeeds only for a key.
+            let may_be_missing = expected.is_none() || matches!(target, Target::Entry(_));
+            return if may_be_missing { Ok(()) } else { Err(Refusal::Index(0)) };
+        };
+
+        let modified = old.indexes().modified;
+        if expected.is_some_and(|index| index != modified) {
+            return Err(Refusal::Index(modified));
         }
+        self.remove(&old);
         Ok(())
     }
 
@@ -111,9 +123,12 @@ impl Writer<'_> {
             Record::Node(node) => {
                 self.remove_all(Table::Service.key(&[&node.name]));
                 self.remove_all(Table::Check.key(&[&node.name]));
+                // Every session of the node is listed under the empty check id.
                 self.remove_all(Table::SessionByCheck.key(&[&node.name, ""]));
             }
-            Record::Service(it) => self.remove_all(Table::CheckByService.key(&[&it.node, &it.id])),
+            Record::Service(service) => {
+                self.remove_all(Table::CheckByService.key(&[&service.node, &service.id]))
+            }
             Record::Check(check) => {
                 self.stop_timers(check);
                 self.remove_all(Table::SessionByCheck.key(&[&check.node, &check.id]));
@@ -125,13 +140,17 @@ impl Writer<'_> {
     }
 
     pub(super) fn remove_all(&mut self, prefix: Key) {
-        self.list(prefix).iter().for_each(|record| self.remove(record));
+        for record in &self.list(prefix) {
+            self.remove(record);
+        }
     }
 
+    /// Fires a timer, unless it was restarted or stopped after the index `since`.
     fn elapse(&mut self, timer: &Timer, since: u64) {
         let running = self.catalog.countdown(timer).filter(|countdown| countdown.since == since);
         let Some(timer) = running.map(|countdown| countdown.timer.clone()) else { return };
-        self.set_timer(timer.clone(), 0);
+        self.stop_timer(timer.clone());
+
         match timer {
             Timer::Session(id) => self.remove_all(Table::Session.key(&[&id])),
             Timer::LockDelay(_) => {}

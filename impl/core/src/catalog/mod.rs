@@ -149,6 +149,7 @@ impl Catalog {
         prefix.scan(&self.rows).filter_map(|row| self.resolve(row))
     }
 
+    /// The record that a row holds or links to.
     fn resolve<'c>(&'c self, row: &'c Row) -> Option<&'c Record> {
         let row = if let Row::Link(key) = row { self.rows.get(key)? } else { row };
         if let Row::Record(record) = row { Some(record) } else { None }
@@ -181,14 +182,22 @@ impl Replicated for Catalog {
         (1 + view.rows.pages() + view.topics.pages()) as u32
     }
 
-    fn chunk(view: &Catalog, at: u32) -> Chunk {
-        let topics = || view.topics.page(at as usize - view.rows.pages()).map(Part::Topics);
-        Chunk(view.rows.page(at as usize).map(Part::Rows).or_else(topics).unwrap_or(Part::Head(view.head)))
+    /// The pages of the rows come first, then those of the topics, and last the head.
+    fn chunk(view: &Catalog, index: u32) -> Chunk {
+        let index = index as usize;
+        if let Some(page) = view.rows.page(index) {
+            Chunk(Part::Rows(page))
+        } else if let Some(page) = view.topics.page(index - view.rows.pages()) {
+            Chunk(Part::Topics(page))
+        } else {
+            Chunk(Part::Head(view.head))
+        }
     }
 
     fn restore(chunks: &[Chunk]) -> Option<Catalog> {
         let (Chunk(Part::Head(head)), pages) = chunks.split_last()? else { return None };
-        let (mut rows, mut topics) = (Vec::new(), Vec::new());
+        let mut rows = Vec::new();
+        let mut topics = Vec::new();
         for Chunk(part) in pages {
             match part {
                 Part::Head(_) => return None,

@@ -167,9 +167,9 @@ impl Operation {
 impl Transaction {
     /// Whether no operation can change anything.
     pub fn is_read_only(&self) -> bool {
-        let reads =
-            |it: &Operation| matches!(it, Operation::Get(_) | Operation::GetTree(_) | Operation::Require(..));
-        self.operations.iter().all(reads)
+        self.operations.iter().all(|operation| {
+            matches!(operation, Operation::Get(_) | Operation::GetTree(_) | Operation::Require(..))
+        })
     }
 }
 

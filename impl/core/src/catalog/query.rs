@@ -87,7 +87,7 @@ impl Instance {
 
     /// Whether it has this tag, in any case.
     pub fn has_tag(&self, tag: &str) -> bool {
-        self.service.tags.iter().any(|own| own.eq_ignore_ascii_case(tag))
+        self.service.tags.iter().any(|candidate| candidate.eq_ignore_ascii_case(tag))
     }
 }
 
@@ -131,6 +131,7 @@ impl Catalog {
         }
     }
 
+    /// Answers a query, by scanning the rows with one prefix.
     pub(super) fn find(&self, query: &Query) -> Found {
         let mut found = Found::default();
         let prefix = match query {
@@ -152,12 +153,17 @@ impl Catalog {
             Query::Sessions => Table::Session.key(&[]),
             Query::Session(id) => Table::Session.key(&[id]),
         };
+
         let has_checks = matches!(query, Query::Health(_) | Query::Instance(..));
         for record in self.scan(prefix).cloned() {
             match record {
                 Record::Node(node) => found.nodes.push(node),
                 Record::Service(service) => found.instances.extend(self.instance(service, has_checks)),
-                Record::Check(check) => found.checks.extend(self.node(&check.node).cloned().zip(Some(check))),
+                Record::Check(check) => {
+                    if let Some(node) = self.node(&check.node) {
+                        found.checks.push((Arc::clone(node), check));
+                    }
+                }
                 Record::Entry(entry) => found.entries.push(entry),
                 Record::Session(session) => found.sessions.push(session),
             }
@@ -166,9 +172,14 @@ impl Catalog {
     }
 
     fn instance(&self, service: Arc<Service>, has_checks: bool) -> Option<Instance> {
-        let owners = ["", &service.id].into_iter().filter(|_| has_checks);
-        let checks = owners.flat_map(|id| self.scan(Table::CheckByService.key(&[&service.node, id])));
-        let checks = checks.filter_map(Record::as_check).cloned().collect();
+        let mut checks = Vec::new();
+        if has_checks {
+            // The node's own checks are listed under the empty instance id.
+            for id in ["", &service.id] {
+                let records = self.scan(Table::CheckByService.key(&[&service.node, id]));
+                checks.extend(records.filter_map(Record::as_check).cloned());
+            }
+        }
         Some(Instance { node: Arc::clone(self.node(&service.node)?), service, checks })
     }
 }

@@ -235,8 +235,14 @@ impl Node {
 impl Service {
     /// An instance with the weight 1.
     pub fn new(node: &str, id: &str, name: &str) -> Service {
-        let (node, id, name) = (node.into(), id.into(), name.into());
-        Service { node, id, name, passing_weight: 1, warning_weight: 1, ..Service::default() }
+        Service {
+            node: node.into(),
+            id: id.into(),
+            name: name.into(),
+            passing_weight: 1,
+            warning_weight: 1,
+            ..Service::default()
+        }
     }
 }
 
@@ -280,6 +286,7 @@ impl Session {
     }
 }
 
+/// Implements `From`, a getter and the access to the indexes for each variant of [`Record`].
 macro_rules! kinds {
     ($($kind:ident $getter:ident),*) => {
         $(impl From<$kind> for Record {
@@ -329,24 +336,35 @@ impl Weigh for Record {
     fn weight(&self) -> u64 {
         let pairs = |pairs: &Pairs| weigh(pairs.iter().flat_map(|(name, text)| [name, text]));
         match self {
-            Record::Node(it) => {
-                weigh([&it.name, &it.id, &it.address]) + pairs(&it.tagged_addresses) + pairs(&it.meta)
+            Record::Node(node) => {
+                weigh([&node.name, &node.id, &node.address])
+                    + pairs(&node.tagged_addresses)
+                    + pairs(&node.meta)
             }
-            Record::Service(it) => {
-                let addresses = it.tagged_addresses.iter().flat_map(|(tag, address, _)| [tag, address]);
-                weigh([&it.node, &it.id, &it.name, &it.address])
-                    + weigh(addresses.chain(&it.tags))
-                    + pairs(&it.meta)
+            Record::Service(service) => {
+                let addresses = service.tagged_addresses.iter().flat_map(|(tag, address, _)| [tag, address]);
+                weigh([&service.node, &service.id, &service.name, &service.address])
+                    + weigh(addresses.chain(&service.tags))
+                    + pairs(&service.meta)
             }
-            Record::Check(it) => {
-                let Definition { http, method, headers, body, tcp, grpc, tls_name, .. } = &*it.definition;
-                weigh([&it.node, &it.id, &it.name, &it.notes, &it.output, &it.service, &it.service_name])
-                    + weigh([&it.kind, http, method, body, tcp, grpc, tls_name])
-                    + weigh(&it.service_tags)
+            Record::Check(check) => {
+                let Definition { http, method, headers, body, tcp, grpc, tls_name, .. } = &*check.definition;
+                weigh([
+                    &check.node,
+                    &check.id,
+                    &check.name,
+                    &check.notes,
+                    &check.output,
+                    &check.service,
+                    &check.service_name,
+                ]) + weigh([&check.kind, http, method, body, tcp, grpc, tls_name])
+                    + weigh(&check.service_tags)
                     + pairs(headers)
             }
-            Record::Entry(it) => weigh([&it.key, &it.session]) + it.value.weight(),
-            Record::Session(it) => weigh([&it.id, &it.name, &it.node, &it.ttl]) + weigh(it.all_checks()),
+            Record::Entry(entry) => weigh([&entry.key, &entry.session]) + entry.value.weight(),
+            Record::Session(session) => {
+                weigh([&session.id, &session.name, &session.node, &session.ttl]) + weigh(session.all_checks())
+            }
         }
     }
 }

@@ -14,16 +14,22 @@ impl Catalog {
     /// This catalog at the index `now`, without its sessions and servers. An unused catalog stays unused.
     pub(crate) fn restored(&self, now: u64) -> Catalog {
         let mut catalog = self.clone();
-        if self.is_used() {
-            let mut writer = Writer { catalog: &mut catalog, now, changes: &mut Vec::new() };
-            writer.remove_all(Table::Session.key(&[]));
-            for countdown in self.countdowns().filter(|it| matches!(it.timer, Timer::Server(_))) {
-                writer.set_timer(countdown.timer.clone(), 0);
-            }
-            writer.forget_servers();
-            // A client may have seen indexes after the backup, and its blocking query must return.
-            (catalog.topics, catalog.head.floor) = (Pages::default(), now);
+        if !self.is_used() {
+            return catalog;
         }
+
+        let mut writer = Writer { catalog: &mut catalog, now, changes: &mut Vec::new() };
+        writer.remove_all(Table::Session.key(&[]));
+        for countdown in self.countdowns() {
+            if matches!(countdown.timer, Timer::Server(_)) {
+                writer.stop_timer(countdown.timer.clone());
+            }
+        }
+        writer.forget_servers();
+
+        // A client may have seen indexes after the backup, and its blocking query must return.
+        catalog.topics = Pages::default();
+        catalog.head.floor = now;
         catalog
     }
 }
@@ -35,13 +41,22 @@ impl Writer<'_> {
         for node in self.list(servers.clone()).iter().filter_map(Record::as_node) {
             self.remove_all(Table::Service.key(&[&node.name, SERVER_INSTANCE]));
             self.fail_node(&node.name);
-            if [Table::Service, Table::Check].map(|it| self.list(it.key(&[&node.name])).len()) == [0, 1] {
+
+            let services = self.list(Table::Service.key(&[&node.name]));
+            let checks = self.list(Table::Check.key(&[&node.name]));
+            let has_only_server_check = services.is_empty() && checks.len() == 1;
+            if has_only_server_check {
                 self.remove_all(Table::Node.key(&[&node.name]));
             }
         }
+
+        // Removing a node leaves the link from its server, so remove all those links here.
         let rows = &mut self.catalog.rows;
         let count = servers.clone().scan(rows).count();
-        let links: Vec<Key> = rows.from(|key| key.cmp(&servers)).take(count).map(|it| it.0.clone()).collect();
-        links.iter().for_each(|link| drop(rows.remove(link)));
+        let links: Vec<Key> =
+            rows.from(|key| key.cmp(&servers)).take(count).map(|(key, _)| key.clone()).collect();
+        for link in &links {
+            rows.remove(link);
+        }
     }
 }

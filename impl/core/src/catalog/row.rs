@@ -82,10 +82,12 @@ pub(crate) enum Topic {
 }
 
 impl Table {
+    /// The key with these names, which is also the prefix of the keys with further names.
     pub(super) fn key(self, names: &[&str]) -> Key {
         self.verbatim(names, "")
     }
 
+    /// Like [`Table::key`], followed by `last` with its case unchanged.
     pub(super) fn verbatim(self, names: &[&str], last: &str) -> Key {
         Key::new(self as u8, names, last)
     }
@@ -96,6 +98,7 @@ impl Topic {
         Key::new(self as u8, names, "")
     }
 
+    /// The topic of a key or prefix of the key-value store, with its case unchanged.
     pub(crate) fn verbatim(self, key: &str) -> Key {
         Key::new(self as u8, &[], key)
     }
@@ -112,6 +115,7 @@ impl Key {
         text.push(letter.into());
         for name in names {
             for character in name.chars() {
+                // A zero byte ends a name, so it is escaped, and so is the escape byte.
                 match character {
                     '\0' => text.push_str("\x01\x01"),
                     '\x01' => text.push_str("\x01\x02"),
@@ -120,6 +124,7 @@ impl Key {
             }
             text.push('\0');
         }
+
         text.push_str(last);
         Key(text.finish())
     }
@@ -189,15 +194,20 @@ impl Record {
     /// The record's keys in the secondary indexes.
     pub(super) fn links(&self) -> Vec<Key> {
         match self {
-            Record::Node(it) if !it.id.is_empty() => vec![Table::NodeById.key(&[&it.id])],
-            Record::Service(it) => vec![Table::ServiceByName.key(&[&it.name, &it.node, &it.id])],
-            Record::Check(it) => vec![Table::CheckByService.key(&[&it.node, &it.service, &it.id])],
-            Record::Entry(it) if !it.session.is_empty() => {
-                vec![Table::EntryByHolder.verbatim(&[&it.session], &it.key)]
+            Record::Node(node) if !node.id.is_empty() => vec![Table::NodeById.key(&[&node.id])],
+            Record::Service(service) => {
+                vec![Table::ServiceByName.key(&[&service.name, &service.node, &service.id])]
             }
-            Record::Session(it) => {
-                let checks = it.all_checks().map(Name::as_str).chain([""]);
-                checks.map(|check| Table::SessionByCheck.key(&[&it.node, check, &it.id])).collect()
+            Record::Check(check) => {
+                vec![Table::CheckByService.key(&[&check.node, &check.service, &check.id])]
+            }
+            Record::Entry(entry) if !entry.session.is_empty() => {
+                vec![Table::EntryByHolder.verbatim(&[&entry.session], &entry.key)]
+            }
+            Record::Session(session) => {
+                // The empty check id lists the session under its node.
+                let checks = session.all_checks().map(Name::as_str).chain([""]);
+                checks.map(|check| Table::SessionByCheck.key(&[&session.node, check, &session.id])).collect()
             }
             Record::Node(_) | Record::Entry(_) => Vec::new(),
         }

@@ -14,6 +14,7 @@ pub const SERVER_CHECK: &str = "serfHealth";
 
 const TTL_EXPIRED: &str = "TTL expired";
 
+/// The timer of this kind for a check.
 fn timer(kind: fn(Name, Name) -> Timer, check: &Check) -> Timer {
     kind(check.node.to_ascii_lowercase_smolstr(), check.id.to_ascii_lowercase_smolstr())
 }
@@ -35,18 +36,23 @@ impl Writer<'_> {
         if node.name.is_empty() {
             return Err(Refusal::Unnamed);
         }
-        if let Some(old) = self.catalog.node(&node.name)
-            && !(node.id.is_empty() || old.id.is_empty() || old.id.eq_ignore_ascii_case(&node.id))
-            && self
-                .catalog
-                .check(&node.name, SERVER_CHECK)
-                .is_some_and(|check| check.status != Status::Critical)
-        {
-            return Err(Refusal::Reserved(Arc::clone(old)));
+
+        // The name of a live server cannot be taken over by a node with another id.
+        if let Some(old) = self.catalog.node(&node.name) {
+            let ids_differ =
+                !node.id.is_empty() && !old.id.is_empty() && !old.id.eq_ignore_ascii_case(&node.id);
+            if ids_differ && self.is_live_server(&node.name) {
+                return Err(Refusal::Reserved(Arc::clone(old)));
+            }
         }
         Ok(self.store_node(node))
     }
 
+    fn is_live_server(&self, node: &str) -> bool {
+        self.catalog.check(node, SERVER_CHECK).is_some_and(|check| check.status != Status::Critical)
+    }
+
+    /// Stores a node. If its id belongs to a node of another name, that node is removed.
     fn store_node(&mut self, node: &Arc<Node>) -> Record {
         let by_id = Table::NodeById.key(&[&node.id]);
         let old = self.catalog.record(&by_id).and_then(Record::as_node);
@@ -74,24 +80,35 @@ impl Writer<'_> {
         stored
     }
 
+    /// Stores a check that no server runs.
     pub(super) fn put_check(&mut self, check: &Check) -> Result<Record, Refusal> {
-        self.admit_check(check)?;
+        self.validate_check(check)?;
         self.stop_timers(check);
         Ok(self.store_check(Check { defined: None, ..check.clone() }))
     }
 
+    /// Stores a check that a server runs. An existing check keeps its status and output.
     pub(super) fn define(&mut self, check: &Check) -> Result<(), Refusal> {
-        self.admit_check(check)?;
-        let old = self.catalog.check(&check.node, &check.id);
-        let unchanged = old.filter(|old| old.definition == check.definition).and_then(|old| old.defined);
-        let Check { status, output, .. } = old.map_or(check, |old| old).clone();
+        self.validate_check(check)?;
+
+        let mut new = Check { defined: Some(self.now), ..check.clone() };
+        if let Some(old) = self.catalog.check(&check.node, &check.id) {
+            new.status = old.status;
+            new.output = old.output.clone();
+            // Probes in flight stay valid while the definition is the same.
+            if old.defined.is_some() && old.definition == check.definition {
+                new.defined = old.defined;
+            }
+        }
+
         self.stop_timers(check);
         self.set_timer(timer(Timer::Ttl, check), check.definition.ttl_ms);
-        self.store_check(Check { status, output, defined: unchanged.or(Some(self.now)), ..check.clone() });
+        self.store_check(new);
         Ok(())
     }
 
-    fn admit_check(&self, check: &Check) -> Result<(), Refusal> {
+    /// Requires that the check has an id, and that its node and instance exist.
+    fn validate_check(&self, check: &Check) -> Result<(), Refusal> {
         self.get(Target::Node(check.node.clone()))?;
         if !check.service.is_empty() {
             self.get(Target::Service(check.node.clone(), check.service.clone()))?;
@@ -103,8 +120,9 @@ impl Writer<'_> {
     fn store_check(&mut self, mut check: Check) -> Record {
         let service = self.catalog.service(&check.node, &check.service);
         let may_deregister = service.is_some() && check.defined.is_some();
-        (check.service_name, check.service_tags) =
-            service.map(|it| (it.name.clone(), it.tags.clone())).unwrap_or_default();
+        check.service_name = service.map(|service| service.name.clone()).unwrap_or_default();
+        check.service_tags = service.map(|service| service.tags.clone()).unwrap_or_default();
+
         let critical = timer(Timer::Critical, &check);
         if check.status == Status::Critical {
             self.remove_all(Table::SessionByCheck.key(&[&check.node, &check.id]));
@@ -112,16 +130,17 @@ impl Writer<'_> {
                 self.set_timer(critical, check.definition.deregister_ms);
             }
         } else {
-            self.set_timer(critical, 0);
+            self.stop_timer(critical);
         }
         self.store(check.into())
     }
 
     pub(super) fn stop_timers(&mut self, check: &Check) {
-        self.set_timer(timer(Timer::Ttl, check), 0);
-        self.set_timer(timer(Timer::Critical, check), 0);
+        self.stop_timer(timer(Timer::Ttl, check));
+        self.stop_timer(timer(Timer::Critical, check));
     }
 
+    /// Removes the checks of an instance whose ids are not in `kept`.
     pub(super) fn retain_checks(&mut self, node: &str, service: &str, kept: &[Name]) {
         let is_kept = |check: &Arc<Check>| kept.iter().any(|id| id.eq_ignore_ascii_case(&check.id));
         for record in self.list(Table::CheckByService.key(&[node, service])) {
@@ -131,24 +150,31 @@ impl Writer<'_> {
         }
     }
 
+    /// Records a result: of a probe under the definition with the index `defined`, or else of a TTL check.
     pub(super) fn report(
         &mut self,
-        (node, id): (&str, &str),
+        node: &str,
+        id: &str,
         defined: Option<u64>,
         status: Status,
         output: &Name,
     ) -> Result<(), Refusal> {
-        let is_expected = |check: &&Arc<Check>| match defined {
+        let check = self.catalog.check(node, id).ok_or(Refusal::Unexpected)?;
+        let is_expected = match defined {
             Some(_) => check.defined == defined,
             None => check.defined.is_some() && check.definition.ttl_ms > 0,
         };
-        let check =
-            Check::clone(self.catalog.check(node, id).filter(is_expected).ok_or(Refusal::Unexpected)?);
+        if !is_expected {
+            return Err(Refusal::Unexpected);
+        }
+
+        let check = Check::clone(check);
         self.set_timer(timer(Timer::Ttl, &check), check.definition.ttl_ms);
         self.store_check(Check { status, output: output.clone(), ..check });
         Ok(())
     }
 
+    /// Makes a check critical because its TTL has expired.
     pub(super) fn miss_report(&mut self, node: &str, id: &str) {
         let Some(check) = self.catalog.check(node, id) else { return };
         let output = match check.output.as_str() {
@@ -165,17 +191,20 @@ impl Writer<'_> {
         self.remove_all(Table::Service.key(&[node, &check.service]));
     }
 
+    /// Registers a server's node, instance and passing check, and restarts its failure timer.
     pub(super) fn join(&mut self, server: NodeId, member: &Member) -> Result<(), Refusal> {
         let name = &member.node.name;
         if name.is_empty() || member.service.id.is_empty() {
             return Err(Refusal::Unnamed);
         }
+
         let link = Row::Link(Table::Node.key(&[name]));
         self.store_node(&member.node);
         // Nobody runs the checks of the node that the server was before it got another name.
         if self.catalog.rows.get(&server_key(server)) != Some(&link) {
             self.fail_server(server);
         }
+
         self.catalog.rows.insert(server_key(server), link);
         self.store_service(&Service { node: name.clone(), ..Service::clone(&member.service) }.into());
         self.store_server_check(server_check(name, Status::Passing, "Agent alive and reachable"));
@@ -190,9 +219,10 @@ impl Writer<'_> {
             self.remove(&node);
         }
         self.catalog.rows.remove(&key);
-        self.set_timer(Timer::Server(server), 0);
+        self.stop_timer(Timer::Server(server));
     }
 
+    /// Makes the [`SERVER_CHECK`] of a server's node critical.
     pub(super) fn fail_server(&mut self, server: NodeId) {
         let Some(node) = self.catalog.record(&server_key(server)).and_then(Record::as_node) else { return };
         self.fail_node(&node.name.clone());

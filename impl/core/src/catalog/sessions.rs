@@ -18,10 +18,21 @@ fn expiry(session: &Session) -> Timer {
     Timer::Session(session.id.to_ascii_lowercase_smolstr())
 }
 
+/// The lock of a key.
+#[derive(Default)]
+struct Lock {
+    /// The session that holds it; empty if it is free.
+    holder: Name,
+    /// See [`Entry::lock_index`].
+    index: u64,
+}
+
 impl Writer<'_> {
-    /// The holder of a key and its lock index; nobody and 0 if the key is missing.
-    fn lock_of(&self, key: &str) -> (Name, u64) {
-        self.catalog.entry(key).map(|entry| (entry.session.clone(), entry.lock_index)).unwrap_or_default()
+    fn lock_of(&self, key: &str) -> Lock {
+        match self.catalog.entry(key) {
+            Some(entry) => Lock { holder: entry.session.clone(), index: entry.lock_index },
+            None => Lock::default(),
+        }
     }
 
     fn store_entry(&mut self, entry: &Entry, session: Name, lock_index: u64) -> Result<Record, Refusal> {
@@ -33,29 +44,36 @@ impl Writer<'_> {
 
     /// Locks are advisory, so anybody may write a held key. As in Consul, that resets its lock index.
     pub(super) fn put_entry(&mut self, entry: &Entry) -> Result<Record, Refusal> {
-        self.store_entry(entry, self.lock_of(&entry.key).0, 0)
+        self.store_entry(entry, self.lock_of(&entry.key).holder, 0)
     }
 
+    /// Writes a key and locks it for the session `id`.
     pub(super) fn acquire(&mut self, entry: &Entry, id: &Name) -> Result<Record, Refusal> {
         if self.catalog.countdown(&Timer::LockDelay(entry.key.clone())).is_some() {
             return Err(Refusal::Delayed);
         }
-        let id = self.open_session(id)?.id.clone();
-        match self.lock_of(&entry.key) {
-            (holder, count) if holder.is_empty() => self.store_entry(entry, id, count.saturating_add(1)),
-            (holder, count) if holder == id => self.store_entry(entry, id, count),
-            (holder, _) => Err(Refusal::Holder(holder)),
+
+        let id = self.existing_session(id)?.id.clone();
+        let lock = self.lock_of(&entry.key);
+        if lock.holder.is_empty() {
+            self.store_entry(entry, id, lock.index.saturating_add(1))
+        } else if lock.holder == id {
+            self.store_entry(entry, id, lock.index)
+        } else {
+            Err(Refusal::Holder(lock.holder))
         }
     }
 
+    /// Writes a key and unlocks it, if the session `id` holds it.
     pub(super) fn release(&mut self, entry: &Entry, id: &str) -> Result<Record, Refusal> {
-        let (holder, count) = self.lock_of(&entry.key);
+        let Lock { holder, index } = self.lock_of(&entry.key);
         if holder.is_empty() || !holder.eq_ignore_ascii_case(id) {
             return Err(Refusal::Holder(holder));
         }
-        self.store_entry(entry, Name::default(), count)
+        self.store_entry(entry, Name::default(), index)
     }
 
+    /// Tests a requirement on a key, and returns the entry if there is one.
     pub(super) fn require(&self, key: &Name, requirement: &Requirement) -> Result<Vec<Record>, Refusal> {
         match (requirement, self.catalog.entry(key)) {
             (Requirement::Missing, None) => Ok(Vec::new()),
@@ -71,6 +89,7 @@ impl Writer<'_> {
         }
     }
 
+    /// Creates a session. Its node and its checks must exist, and no check may be critical.
     pub(super) fn open(&mut self, session: &Arc<Session>) -> Result<Record, Refusal> {
         if session.id.is_empty() {
             return Err(Refusal::Unnamed);
@@ -78,6 +97,7 @@ impl Writer<'_> {
         if self.catalog.session(&session.id).is_some() {
             return Err(Refusal::Exists);
         }
+
         self.get(Target::Node(session.node.clone()))?;
         for id in session.all_checks() {
             let check = self.get(Target::Check(session.node.clone(), id.clone()))?;
@@ -85,24 +105,26 @@ impl Writer<'_> {
                 return Err(Refusal::Critical(id.clone()));
             }
         }
+
         self.store(Record::Session(Arc::clone(session)));
         self.renew(&session.id)
     }
 
+    /// Restarts a session's TTL.
     pub(super) fn renew(&mut self, id: &Name) -> Result<Record, Refusal> {
-        let session = self.open_session(id)?;
+        let session = self.existing_session(id)?;
         let grace_ms = session.ttl_ms.saturating_sub(EXPIRY_MARGIN_MS);
         self.set_timer(expiry(&session), session.ttl_ms.saturating_add(grace_ms));
         Ok(Record::Session(session))
     }
 
-    fn open_session(&self, id: &Name) -> Result<Arc<Session>, Refusal> {
+    fn existing_session(&self, id: &Name) -> Result<Arc<Session>, Refusal> {
         self.catalog.session(id).cloned().ok_or_else(|| Refusal::Missing(Target::Session(id.clone())))
     }
 
     /// Takes the keys from a session that ends, and starts their lock-delays.
     pub(super) fn invalidate(&mut self, session: &Session) {
-        self.set_timer(expiry(session), 0);
+        self.stop_timer(expiry(session));
         let delay_ms = session.lock_delay_ns.div_ceil(1_000_000).min(MAX_LOCK_DELAY_MS);
         let held = self.list(Table::EntryByHolder.key(&[&session.id]));
         for entry in held.iter().filter_map(Record::as_entry) {

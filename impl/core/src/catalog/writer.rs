@@ -29,6 +29,7 @@ impl Writer<'_> {
         let key = record.target().key();
         let mut indexes = Indexes { created: self.now, modified: self.now };
         if let Some(old) = self.catalog.record(&key).cloned() {
+            // With equal indexes, the comparison sees only the contents.
             *record.indexes_mut() = old.indexes();
             if record == old {
                 return old;
@@ -36,10 +37,12 @@ impl Writer<'_> {
             indexes.created = old.indexes().created;
             self.unlink(&old);
         }
+
         *record.indexes_mut() = indexes;
         for link in record.links() {
             self.catalog.rows.insert(link, Row::Link(key.clone()));
         }
+
         self.catalog.rows.insert(key, Row::Record(record.clone()));
         self.announce(&record);
         record
@@ -49,6 +52,8 @@ impl Writer<'_> {
     pub(super) fn erase(&mut self, record: &Record) {
         self.unlink(record);
         self.catalog.rows.remove(&record.target().key());
+
+        // A deleted key leaves a tombstone, so that the indexes of its queries do not fall.
         if let Record::Entry(entry) = record {
             self.touch(Topic::Entry.verbatim(&entry.key));
         }
@@ -61,15 +66,24 @@ impl Writer<'_> {
 
     /// Starts a timer anew, or stops it if `ms` is 0.
     pub(super) fn set_timer(&mut self, timer: Timer, ms: u64) {
-        if ms > 0 {
-            let countdown = Countdown { timer: timer.clone(), since: self.now, ms };
-            self.catalog.rows.insert(timer.key(), Row::Countdown(Box::new(countdown)));
-        } else if self.catalog.rows.remove(&timer.key()).is_none() {
+        if ms == 0 {
+            self.stop_timer(timer);
             return;
         }
+
+        let countdown = Countdown { timer: timer.clone(), since: self.now, ms };
+        self.catalog.rows.insert(timer.key(), Row::Countdown(Box::new(countdown)));
         self.changes.push(Change::Timer(timer));
     }
 
+    pub(super) fn stop_timer(&mut self, timer: Timer) {
+        let was_running = self.catalog.rows.remove(&timer.key()).is_some();
+        if was_running {
+            self.changes.push(Change::Timer(timer));
+        }
+    }
+
+    /// Takes a record out of the secondary indexes, and notifies the queries that contained it.
     fn unlink(&mut self, record: &Record) {
         for link in record.links() {
             self.catalog.rows.remove(&link);
@@ -83,9 +97,9 @@ impl Writer<'_> {
             Record::Node(node) => {
                 self.touch(Topic::Nodes.key(&[]));
                 self.touch(Topic::Node.key(&[&node.name]));
-                self.list(Table::Service.key(&[&node.name]))
-                    .iter()
-                    .for_each(|service| self.announce(service));
+                for service in &self.list(Table::Service.key(&[&node.name])) {
+                    self.announce(service);
+                }
                 if self.catalog.scan(Table::Check.key(&[&node.name])).next().is_some() {
                     self.touch_checks(&node.name);
                 }
@@ -99,10 +113,14 @@ impl Writer<'_> {
             Record::Check(check) => {
                 self.changes.push(Change::Check(check.node.clone(), check.id.clone()));
                 self.touch_checks(&check.node);
+
+                // A node's check affects all instances on that node.
                 let names: &[&str] =
                     if check.service.is_empty() { &[&check.node] } else { &[&check.node, &check.service] };
                 let services = self.list(Table::Service.key(names));
-                services.iter().filter_map(Record::as_service).for_each(|service| self.touch_health(service));
+                for service in services.iter().filter_map(Record::as_service) {
+                    self.touch_health(service);
+                }
             }
             // An existing key carries its own index.
             Record::Entry(entry) => self.changes.push(Change::Topic(Topic::Entry.verbatim(&entry.key))),
@@ -123,8 +141,10 @@ impl Writer<'_> {
         self.touch(Topic::Instance.key(&[&service.node, &service.id]));
     }
 
+    /// Raises a topic's index, and reports that once in a transaction.
     fn touch(&mut self, topic: Key) {
-        if self.catalog.topics.insert(topic.clone(), self.now) != Some(self.now) {
+        let previous = self.catalog.topics.insert(topic.clone(), self.now);
+        if previous != Some(self.now) {
             self.changes.push(Change::Topic(topic));
         }
     }

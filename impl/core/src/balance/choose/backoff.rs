@@ -28,7 +28,8 @@ impl Backoff {
     ) -> bool {
         let up: Vec<_> =
             failing.iter().filter(|host| members.get(**host).is_some_and(Member::is_up)).collect();
-        let is_new = eject(members);
+        let changed = eject(members);
+
         for host in up {
             if let Some(member) = members.hosts.get_mut(host).filter(|member| member.ejected > 0) {
                 let history = self.0.entry(*host).or_default();
@@ -36,14 +37,16 @@ impl Backoff {
                 member.ejected = member.ejected.saturating_mul(history.ejections);
             }
         }
-        is_new
+        changed
     }
 
     /// Forgets the hosts that have been up for long enough.
     pub(super) fn tick(&mut self, members: &Members) {
         let ticks = members.config().ejection.map_or(0, |ejection| ejection.ticks);
         self.0.retain(|host, history| {
-            history.ticks_up += u32::from(members.get(*host).is_some_and(Member::is_up));
+            if members.get(*host).is_some_and(Member::is_up) {
+                history.ticks_up += 1;
+            }
             history.ticks_up < ticks.saturating_mul(MAX_MULTIPLE)
         });
     }

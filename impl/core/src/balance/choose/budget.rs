@@ -57,18 +57,22 @@ impl<D: Discipline> RetryBudget<D> {
     /// Spends one retry. Returns whether the budget allowed it.
     pub(super) fn take(&self) -> bool {
         let retries = self.retries();
-        let after = |left| retries.take(left, 0);
-        let before = if D::IS_ATOMIC {
-            let next = |left| Some(after(left).0);
-            let (Ok(before) | Err(before)) =
-                self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next);
-            before
-        } else {
-            let before = self.left.load(Ordering::Relaxed);
-            self.left.store(after(before).0, Ordering::Relaxed);
-            before
+        let mut is_allowed = false;
+        let mut spend = |left| {
+            let (rest, has_retry) = retries.take(left, 0);
+            is_allowed = has_retry;
+            rest
         };
-        after(before).1
+
+        if D::IS_ATOMIC {
+            // This cannot fail, because the closure always returns `Some`.
+            let _ = self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| Some(spend(left)));
+        } else {
+            // A planted defect: another thread can write between the load and the store.
+            let before = self.left.load(Ordering::Relaxed);
+            self.left.store(spend(before), Ordering::Relaxed);
+        }
+        is_allowed
     }
 }
 

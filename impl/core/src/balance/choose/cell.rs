@@ -30,12 +30,15 @@ impl<T, D: Discipline> SnapshotCell<T, D> {
     pub(super) fn publish(&self, value: T) {
         let announce = || self.version.fetch_add(1, Ordering::Release);
         if !D::SWAPS_FIRST {
+            // A planted defect: readers can see the new version with the old value.
             announce();
         }
+
         let old = std::mem::replace(&mut *self.slot.lock().expect(UNPOISONED), Arc::new(value));
         if D::SWAPS_FIRST {
             announce();
         }
+
         // The old value is dropped outside the lock, because freeing a large snapshot takes time.
         drop(old);
     }

@@ -82,6 +82,14 @@ impl Assignment {
     }
 }
 
+/// The hosts for a request that has tried every eligible one, best first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Fallback {
+    Disconnected,
+    Untried,
+    DisconnectedAndSuspect,
+}
+
 type IsReady<'a> = &'a mut dyn FnMut(HostId) -> bool;
 
 impl Dispatcher {
@@ -113,12 +121,16 @@ impl Dispatcher {
         mut is_ready: impl FnMut(HostId) -> bool,
     ) -> Result<Assignment, Refused> {
         self.attempts += 1;
-        let Some(&(last, ending)) = failed.last() else { return self.first(request, &mut is_ready) };
+        let Some(&(last, ending)) = failed.last() else { return self.first_attempt(request, &mut is_ready) };
+
+        // A server error from a sound host may be the request's own fault, so it justifies no last resort.
         let is_outage = ending != Ending::ServerError || self.is_suspect(last);
         let next = match self.untried(request, failed, &mut is_ready) {
             Err(Refused::Tried) if is_outage => self.last_resort(failed, &mut is_ready),
             found => found,
         }?;
+
+        // A retry uses no budget if it adds no load, or if it moves load away from a suspect host.
         let is_rescue = self.is_suspect(last) && !self.is_suspect(next.host);
         let is_free = ending == Ending::Unreached || is_rescue;
         if is_free || self.picker.budget.take() { Ok(next) } else { Err(Refused::Spent) }
@@ -126,16 +138,18 @@ impl Dispatcher {
 
     /// Records how an attempt ended. Skip this call if the attempt says nothing about its host.
     pub fn report(&mut self, attempt: &Assignment, ending: Ending) {
-        let load = &attempt.guard.0;
+        let InFlight(load) = &attempt.guard;
         let newest = load.newest_answered.load(Ordering::Relaxed);
         if matches!(ending, Ending::Answered | Ending::ServerError) {
             load.newest_answered.store(newest.max(attempt.number), Ordering::Relaxed);
         }
+
         match ending {
             Ending::Answered => load.forgive(),
             Ending::TimedOut if newest < attempt.number => load.add_failures(SILENCE),
             _ => load.add_failures(1),
         }
+
         if ending == Ending::Answered && attempt.is_last_resort {
             self.publisher.readmit(attempt.host);
         }
@@ -146,7 +160,8 @@ impl Dispatcher {
 
     /// Whether a new request would have to wait: hosts are eligible, but each is unready or at its limit.
     pub fn is_full(&mut self, mut is_ready: impl FnMut(HostId) -> bool) -> bool {
-        let (limit, snapshot) = (self.publisher.members().config().limit, self.picker.snapshot());
+        let limit = self.publisher.members().config().limit;
+        let snapshot = self.picker.snapshot();
         let has_room = |(host, requests)| (limit == 0 || requests < u64::from(limit)) && is_ready(host);
         !snapshot.hosts.is_empty() && !eligible(snapshot).any(has_room)
     }
@@ -160,14 +175,20 @@ impl Dispatcher {
         Assignment { host, guard, number: self.attempts, is_last_resort: false }
     }
 
+    /// Assigns the attempt to this host, if it is ready and below its limit.
     fn begin(&self, host: HostId, is_ready: IsReady<'_>) -> Option<Assignment> {
         let guard = self.publisher.load(host)?.begin()?;
         is_ready(host).then(|| self.assignment(host, guard))
     }
 
-    fn first(&mut self, request: PickRequest, is_ready: IsReady<'_>) -> Result<Assignment, Refused> {
+    /// Assigns the host that the policy picks, or another one if that is busy. The request adds to the retry budget.
+    fn first_attempt(&mut self, request: PickRequest, is_ready: IsReady<'_>) -> Result<Assignment, Refused> {
         let host = self.picker.peek(request)?;
-        let found = self.begin(host, is_ready).map_or_else(|| self.untried(request, &[], is_ready), Ok)?;
+        let found = match self.begin(host, is_ready) {
+            Some(found) => found,
+            None => self.untried(request, &[], is_ready)?,
+        };
+
         if self.picker.budget.can_earn() {
             self.picker.budget.earn();
         }
@@ -182,14 +203,19 @@ impl Dispatcher {
         is_ready: IsReady<'_>,
     ) -> Result<Assignment, Refused> {
         let mut excluded: Vec<HostId> = failed.iter().map(|(host, _)| *host).collect();
-        let (mut suspects, mut may_wait) = (Vec::new(), false);
+        let mut suspects = Vec::new();
+        let mut may_wait = false;
+
         loop {
             let found = match self.picker.redirect(request, &excluded) {
                 Ok(pick) => self.assignment(pick.host(), pick.into_guard()),
                 Err(why) => {
-                    return suspects.into_iter().next().ok_or(if may_wait { Refused::Full } else { why });
+                    // No sound host is left, so a suspect one has to do.
+                    let refusal = if may_wait { Refused::Full } else { why };
+                    return suspects.into_iter().next().ok_or(refusal);
                 }
             };
+
             excluded.push(found.host);
             if !is_ready(found.host) {
                 // Exclude all unready hosts at once, because each pick scans the list.
@@ -207,17 +233,27 @@ impl Dispatcher {
     /// A host for a request that has tried every eligible one. A host that dropped the connection may only have
     /// closed an idle one, and an ejected host may have recovered.
     fn last_resort(&self, failed: &[(HostId, Ending)], is_ready: IsReady<'_>) -> Result<Assignment, Refused> {
-        let usable =
-            self.publisher.members().iter().filter(|(_, host)| host.is_healthy && host.takes_requests());
-        let ranked = |(host, _)| match failed.iter().rfind(|(tried, _)| *tried == host) {
-            Some((_, Ending::Disconnected)) => Some((if self.is_suspect(host) { 2 } else { 0 }, host)),
-            Some(_) => None,
-            None => Some((1, host)),
-        };
-        let mut hosts: Vec<(u8, HostId)> = usable.filter_map(ranked).collect();
+        let mut hosts = Vec::new();
+        for (host, member) in self.publisher.members().iter() {
+            if !member.is_healthy || !member.takes_requests() {
+                continue;
+            }
+
+            let last_attempt = failed.iter().rfind(|(tried, _)| *tried == host);
+            let fallback = match last_attempt {
+                Some((_, Ending::Disconnected)) if self.is_suspect(host) => Fallback::DisconnectedAndSuspect,
+                Some((_, Ending::Disconnected)) => Fallback::Disconnected,
+                Some(_) => continue,
+                None => Fallback::Untried,
+            };
+            hosts.push((fallback, host));
+        }
+        if hosts.is_empty() {
+            return Err(Refused::Tried);
+        }
+
         hosts.sort_unstable();
-        let refusal = if hosts.is_empty() { Refused::Tried } else { Refused::Full };
-        let found = hosts.iter().find_map(|(_, host)| self.begin(*host, is_ready)).ok_or(refusal)?;
+        let found = hosts.iter().find_map(|(_, host)| self.begin(*host, is_ready)).ok_or(Refused::Full)?;
         Ok(Assignment { is_last_resort: true, ..found })
     }
 }

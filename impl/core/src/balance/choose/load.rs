@@ -70,7 +70,8 @@ impl<D: Discipline> Load<D> {
     /// request count share one atomic, so a request that starts or ends concurrently is counted exactly once.
     pub(super) fn join_total(&self) {
         let before = self.in_flight.fetch_or(IN_TOTAL, Ordering::Relaxed);
-        if before < IN_TOTAL {
+        let was_counted = before >= IN_TOTAL;
+        if !was_counted {
             self.all.fetch_add(before, Ordering::Relaxed);
         }
     }
@@ -78,7 +79,9 @@ impl<D: Discipline> Load<D> {
     /// Stops counting this host's requests in the total over all hosts.
     pub(super) fn leave_total(&self) {
         let before = self.in_flight.fetch_and(!IN_TOTAL, Ordering::Relaxed);
-        self.all.fetch_sub(before.saturating_sub(IN_TOTAL), Ordering::Relaxed);
+        // This is the request count if the flag was set, and otherwise 0.
+        let counted = before.saturating_sub(IN_TOTAL);
+        self.all.fetch_sub(counted, Ordering::Relaxed);
     }
 
     #[inline(always)]
@@ -104,7 +107,10 @@ impl<D: Discipline> Load<D> {
     /// plus one, times the estimated latency.
     #[inline(always)]
     pub fn cost(&self, now_ms: u32) -> u64 {
-        self.decay().map_or_else(|| self.in_flight(), |decay| self.timing(now_ms, decay).cost)
+        match self.decay() {
+            Some(decay) => self.timing(now_ms, decay).cost,
+            None => self.in_flight(),
+        }
     }
 
     /// The requests and the latency estimate, with the expected latency of the next request.
@@ -112,6 +118,7 @@ impl<D: Discipline> Load<D> {
     pub(super) fn timing(&self, now_ms: u32, decay: Decay) -> Timing {
         let requests = self.in_flight();
         let estimate = Latency::from_word(self.latency.load(Ordering::Relaxed));
+
         // A host that has never answered may be hanging, so it should get one request at a time.
         let latency = if estimate.us == 0 {
             cold_path();
@@ -158,6 +165,7 @@ pub(super) fn needs_total(config: &Config) -> bool {
     matches!(config.policy, Policy::Hash { .. })
 }
 
+/// The value of the field `Load::decay` for this configuration.
 fn decay(config: &Config) -> u64 {
     Decay::of(config.policy).map_or(0, Decay::to_word)
 }
@@ -168,6 +176,8 @@ fn try_increment<D: Discipline>(counter: &AtomicU64, limit: u64) -> Option<u64> 
     if D::IS_ATOMIC {
         return counter.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).ok();
     }
+
+    // A planted defect: another thread can write between the load and the store.
     let before = counter.load(Ordering::Relaxed);
     counter.store(next(before)?, Ordering::Relaxed);
     Some(before)
@@ -197,6 +207,7 @@ impl<D: Discipline> InFlight<D> {
     #[cold]
     pub(super) fn abandon(self) {
         if !D::ENDS_WHEN_DROPPED {
+            // A planted defect: the request stays counted.
             std::mem::forget(self);
         } else if std::thread::panicking() {
             self.end(Outcome::Cancelled);
@@ -218,8 +229,10 @@ impl<D: Discipline> InFlight<D> {
 impl<D: Discipline> Drop for InFlight<D> {
     #[inline]
     fn drop(&mut self) {
-        let (in_flight, all) = (&self.0.in_flight, &*self.0.all);
-        if in_flight.fetch_sub(D::RETURNS, Ordering::Relaxed) >= IN_TOTAL {
+        let in_flight = &self.0.in_flight;
+        let all = &*self.0.all;
+        let before = in_flight.fetch_sub(D::RETURNS, Ordering::Relaxed);
+        if before >= IN_TOTAL {
             all.fetch_sub(1, Ordering::Relaxed);
         }
     }

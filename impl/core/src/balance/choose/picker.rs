@@ -7,7 +7,7 @@ use super::{Discipline, InFlight, Load, Sound};
 use crate::balance::error::Refused;
 use crate::balance::latency::Decay;
 use crate::balance::message::{HostId, Outcome};
-use crate::balance::policy::{Decision, Draw, Inputs, Timing, choose, decide_again, rotated};
+use crate::balance::policy::{Decision, Draw, Inputs, Scored, Timing, choose, decide_again, rotated};
 use crate::balance::reason::{LazyReason, PickReason};
 use crate::balance::schedule::below;
 use crate::balance::snapshot::Candidate;
@@ -62,13 +62,15 @@ impl<D: Discipline> Picker<D> {
     #[inline(always)]
     pub fn pick(&mut self, request: impl Into<PickRequest>) -> Result<Pick<D>, Refused> {
         let request = request.into();
-        let (index, number) = self.choose(request);
-        let from = &*self.held.value;
-        let Some(host) = from.hosts.get(index) else { return Err(self.refusal()) };
+        let Scored { index, score } = self.choose(request);
+        let snapshot = &*self.held.value;
+        let Some(host) = snapshot.hosts.get(index) else { return Err(self.refusal()) };
+
         // Do all reads before counting the request: on some processors a read waits for an earlier atomic
         // write.
-        let (id, reason, can_earn) =
-            (host.id, LazyReason::new(from.why, number, host.factor), self.budget.can_earn());
+        let id = host.id;
+        let reason = LazyReason::new(snapshot.why, score, host.factor);
+        let can_earn = self.budget.can_earn();
         let earn = || {
             if can_earn {
                 self.budget.earn();
@@ -77,6 +79,7 @@ impl<D: Discipline> Picker<D> {
         let Some(running) = host.load.begin() else {
             return self.find_capacity(request.random, &[]).inspect(|_| earn());
         };
+
         earn();
         Ok(Pick { host: id, reason, running: Some(running) })
     }
@@ -109,29 +112,35 @@ impl<D: Discipline> Picker<D> {
         let request = request.into();
         self.refresh();
         let snapshot = &*self.held.value;
+
         // A retry does not advance the round-robin schedule. Otherwise the host after a failing one would get
         // all of the failing host's requests, or would lose its own turn.
-        let (turn, all) = (below(request.random, snapshot.cycle()), self.all.load(Ordering::Relaxed));
+        let turn = below(request.random, snapshot.cycle());
+        let all = self.all.load(Ordering::Relaxed);
         let draw = Draw { random: request.random, turn, key: request.key, all };
         let cost = |host: &Candidate<Arc<Load<D>>>| host.load.cost(request.now_ms);
-        let mut found = decide_again(snapshot, &draw, tried, cost).map(|decision| (snapshot, decision));
-        if let (None, Some(far)) = (&found, snapshot.far.as_deref()) {
-            let draw = Draw { turn: below(request.random, far.cycle()), ..draw };
-            found = decide_again(far, &draw, tried, cost).map(|decision| (far, decision));
+        if let Some(decision) = decide_again(snapshot, &draw, tried, cost) {
+            return self.begin(snapshot, decision, request.random, tried);
         }
-        let (from, decision) = found.ok_or_else(|| snapshot.refusal().unwrap_or(Refused::Tried))?;
-        self.begin(from, decision, request.random, tried)
+
+        if let Some(far) = snapshot.far.as_deref() {
+            let draw = Draw { turn: below(request.random, far.cycle()), ..draw };
+            if let Some(decision) = decide_again(far, &draw, tried, cost) {
+                return self.begin(far, decision, request.random, tried);
+            }
+        }
+        Err(snapshot.refusal().unwrap_or(Refused::Tried))
     }
 
     /// Adds the request to the load of the chosen host, or of another host if the chosen one is at its request limit.
     fn begin(
         &self,
-        from: &LiveSnapshot<D>,
+        snapshot: &LiveSnapshot<D>,
         Decision { index, why }: Decision,
         random: u64,
         tried: &[HostId],
     ) -> Result<Pick<D>, Refused> {
-        let host = &from.hosts[index];
+        let host = &snapshot.hosts[index];
         let Some(running) = host.load.begin() else { return self.find_capacity(random, tried) };
         Ok(Pick { host: host.id, reason: why.into(), running: Some(running) })
     }
@@ -140,19 +149,24 @@ impl<D: Discipline> Picker<D> {
     #[cold]
     fn find_capacity(&self, random: u64, tried: &[HostId]) -> Result<Pick<D>, Refused> {
         let near = &*self.held.value;
-        let hosts = [Some(near), near.far.as_deref()]
-            .into_iter()
-            .flatten()
-            .flat_map(|from| rotated(random, from.hosts.len()).map(move |index| &from.hosts[index]));
-        let mut others = hosts.filter(|host| !tried.contains(&host.id));
-        let begin = |host: &Candidate<Arc<Load<D>>>| {
-            host.load.begin().map(|running| Pick {
-                host: host.id,
-                reason: PickReason::Room.into(),
-                running: Some(running),
-            })
-        };
-        others.find_map(begin).ok_or(Refused::Full)
+        let zones = [Some(near), near.far.as_deref()];
+
+        for zone in zones.into_iter().flatten() {
+            for index in rotated(random, zone.hosts.len()) {
+                let host = &zone.hosts[index];
+                if tried.contains(&host.id) {
+                    continue;
+                }
+                if let Some(running) = host.load.begin() {
+                    return Ok(Pick {
+                        host: host.id,
+                        reason: PickReason::Room.into(),
+                        running: Some(running),
+                    });
+                }
+            }
+        }
+        Err(Refused::Full)
     }
 
     /// Returns the host that a request would get, without adding the request to that host's load.
@@ -161,7 +175,7 @@ impl<D: Discipline> Picker<D> {
     /// If no host takes new requests.
     #[inline(always)]
     pub fn peek(&mut self, request: impl Into<PickRequest>) -> Result<HostId, Refused> {
-        let (index, _) = self.choose(request.into());
+        let index = self.choose(request.into()).index;
         let host = self.held.value.hosts.get(index);
         host.map(|host| host.id).ok_or_else(|| self.refusal())
     }
@@ -182,7 +196,7 @@ impl<D: Discipline> Picker<D> {
 
     /// Refreshes the snapshot, and picks a host from it with [`choose`].
     #[inline(always)]
-    fn choose(&mut self, request: PickRequest) -> (usize, u64) {
+    fn choose(&mut self, request: PickRequest) -> Scored {
         self.refresh();
         choose(&self.held.value, request.random, Live { request, turn: &mut self.turn, all: &self.all })
     }
@@ -204,13 +218,22 @@ struct Live<'a> {
 impl<D: Discipline> Inputs<Arc<Load<D>>> for Live<'_> {
     #[inline(always)]
     fn turn(self, snapshot: &LiveSnapshot<D>) -> u64 {
-        let first = || below(self.request.random, snapshot.cycle());
-        *self.turn.insert(self.turn.map_or_else(first, |turn| snapshot.after(turn)))
+        let turn = match *self.turn {
+            Some(previous) => snapshot.after(previous),
+            None => below(self.request.random, snapshot.cycle()),
+        };
+        *self.turn = Some(turn);
+        turn
     }
 
     #[inline(always)]
-    fn key(&self) -> (u64, u64) {
-        (self.request.key, self.all.load(Ordering::Relaxed))
+    fn key(&self) -> u64 {
+        self.request.key
+    }
+
+    #[inline(always)]
+    fn total_requests(&self) -> u64 {
+        self.all.load(Ordering::Relaxed)
     }
 
     #[inline(always)]
@@ -229,8 +252,13 @@ impl<D: Discipline> Inputs<Arc<Load<D>>> for Live<'_> {
 impl<D: Discipline> Clone for Picker<D> {
     /// A picker for another thread, with its own position in the round-robin schedule.
     fn clone(&self) -> Self {
-        let (cell, held, budget) = (Arc::clone(&self.cell), self.held.clone(), Arc::clone(&self.budget));
-        Picker { cell, held, turn: None, all: Arc::clone(&self.all), budget }
+        Picker {
+            cell: Arc::clone(&self.cell),
+            held: self.held.clone(),
+            turn: None,
+            all: Arc::clone(&self.all),
+            budget: Arc::clone(&self.budget),
+        }
     }
 }
 

@@ -30,40 +30,55 @@ impl<D: Discipline> Publisher<D> {
     pub(super) fn new(config: Config) -> Self {
         let members = Members::new(config);
         let empty = Snapshot::of(&members, |_| Arc::default());
-        let (cell, budget) = (Arc::new(SnapshotCell::new(empty)), Arc::new(RetryBudget::new(config.retries)));
-        let (backoff, exact) = (Backoff::default(), Policy::EXACT);
-        Publisher { members, loads: BTreeMap::new(), all: Arc::default(), cell, budget, backoff, exact }
+        Publisher {
+            members,
+            loads: BTreeMap::new(),
+            all: Arc::default(),
+            cell: Arc::new(SnapshotCell::new(empty)),
+            budget: Arc::new(RetryBudget::new(config.retries)),
+            backoff: Backoff::default(),
+            exact: Policy::EXACT,
+        }
     }
 
     /// Applies the changes and publishes them in one snapshot. Returns whether anything changed.
     ///
     /// A pick that starts after this call uses the new snapshot. A concurrent pick may still use the old one.
     pub fn publish(&mut self, changes: &[Change]) -> bool {
-        let mut is_new = false;
+        let mut changed = false;
         self.reset_failures_of_down_hosts();
         for change in changes {
-            is_new |= match change {
-                Change::Tick { failing } => {
-                    self.backoff.tick(&self.members);
-                    self.backoff.lengthen(&mut self.members, failing, |members| members.note(change))
-                }
-                _ => self.members.note(change),
-            };
-            match change {
-                Change::Hosts(_) => self.count_hosts(),
-                Change::Tick { .. } => self.reset_failures_of_down_hosts(),
-                // Reset only this host's failure count. A scan of all hosts per change is quadratic when a site fails.
-                Change::Health { host, is_healthy: false } => {
-                    self.loads.get(host).into_iter().for_each(|load| load.forgive());
-                }
-                Change::Health { .. } | Change::Drain { .. } => {}
-            }
+            changed |= self.update_members(change);
+            self.update_loads(change);
         }
-        is_new |= self.members.settle();
-        if is_new {
+
+        changed |= self.members.settle();
+        if changed {
             self.publish_snapshot();
         }
-        is_new
+        changed
+    }
+
+    /// Applies a change to the hosts, with longer ejections for those that fail repeatedly. Returns whether any changed.
+    fn update_members(&mut self, change: &Change) -> bool {
+        let Change::Tick { failing } = change else { return self.members.apply_unsettled(change) };
+        self.backoff.tick(&self.members);
+        self.backoff.lengthen(&mut self.members, failing, |members| members.apply_unsettled(change))
+    }
+
+    /// Brings the hosts' counters in line with a change that was just applied.
+    fn update_loads(&mut self, change: &Change) {
+        match change {
+            Change::Hosts(_) => self.sync_loads(),
+            Change::Tick { .. } => self.reset_failures_of_down_hosts(),
+            // Reset only this host's failure count. A scan of all hosts per change is quadratic when a site fails.
+            Change::Health { host, is_healthy: false } => {
+                if let Some(load) = self.loads.get(host) {
+                    load.forgive();
+                }
+            }
+            Change::Health { .. } | Change::Drain { .. } => {}
+        }
     }
 
     /// Replaces the configuration for all pickers. Hosts keep their health, latency and counters, and the
@@ -89,15 +104,22 @@ impl<D: Discipline> Publisher<D> {
         // The reload may readmit an ejected host, which must not keep its old failure count.
         self.reset_failures_of_down_hosts();
         if self.members.reload(config)? {
-            self.loads.values().for_each(|load| load.reload(&config));
+            for load in self.loads.values() {
+                load.reload(&config);
+            }
             self.budget.reload(config.retries);
+
             // The hash ring needs the total of requests in flight for as long as pickers can see the ring.
             if needs_total(&config) {
-                self.loads.values().for_each(|load| load.join_total());
+                for load in self.loads.values() {
+                    load.join_total();
+                }
                 self.publish_snapshot();
             } else {
                 self.publish_snapshot();
-                self.loads.values().for_each(|load| load.leave_total());
+                for load in self.loads.values() {
+                    load.leave_total();
+                }
             }
         }
         Ok(())
@@ -113,12 +135,12 @@ impl<D: Discipline> Publisher<D> {
     /// ejected. A [`Dispatcher`](super::Dispatcher) calls this at the failure that crosses the threshold.
     pub fn eject_failing(&mut self) -> bool {
         let failing = self.failing();
-        let is_new = self.backoff.lengthen(&mut self.members, &failing, |members| members.eject(&failing));
-        if is_new {
+        let changed = self.backoff.lengthen(&mut self.members, &failing, |members| members.eject(&failing));
+        if changed {
             self.reset_failures_of_down_hosts();
             self.publish_snapshot();
         }
-        is_new
+        changed
     }
 
     /// Ends a host's ejection early.
@@ -173,11 +195,13 @@ impl<D: Discipline> Publisher<D> {
     /// Resets the failure counts of hosts that are down, so that old failures do not eject a host once it recovers.
     fn reset_failures_of_down_hosts(&self) {
         let down = self.members.iter().filter(|(_, member)| !member.is_up());
-        down.filter_map(|(host, _)| self.loads.get(&host)).for_each(|load| load.forgive());
+        for load in down.filter_map(|(host, _)| self.loads.get(&host)) {
+            load.forgive();
+        }
     }
 
     /// Creates counters for new hosts. The counters of a removed host are freed when its last request ends.
-    fn count_hosts(&mut self) {
+    fn sync_loads(&mut self) {
         let members = &self.members;
         self.backoff.retain(members);
         self.loads.retain(|host, _| members.get(*host).is_some());

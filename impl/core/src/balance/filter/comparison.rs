@@ -91,7 +91,7 @@ impl Comparison {
         use Operator::{Contains, Equals, IsEmpty};
         let Comparison { selector, operator, .. } = self;
         let is_number = matches!(selector, Selector::Port | Selector::Weight);
-        let (has_it, operators) = match selector {
+        let (is_supported, operators) = match selector {
             Selector::Port | Selector::Weight => (matches!(operator, Equals(_)), "== and !="),
             Selector::Tags | Selector::Meta => {
                 (matches!(operator, Contains(_) | IsEmpty), "in, contains and is empty")
@@ -104,11 +104,12 @@ impl Comparison {
             | Selector::CheckId
             | Selector::CheckStatus => (*operator != IsEmpty, "==, !=, in, contains and matches"),
         };
-        let key = if let Selector::Fact(key) = selector { key.len() } else { 0 };
+
+        let key_bytes = if let Selector::Fact(key) = selector { key.len() } else { 0 };
         let value = operator.value();
-        if !has_it {
+        if !is_supported {
             Err(Invalid::Operator(selector.clone(), operators))
-        } else if key.max(value.len()) > MAX_VALUE_BYTES {
+        } else if key_bytes.max(value.len()) > MAX_VALUE_BYTES {
             Err(Invalid::Long)
         } else if is_number && value.parse::<i64>().is_err() {
             Err(Invalid::Number(selector.clone(), value.to_owned()))

@@ -97,9 +97,11 @@ impl Filter {
     /// If the parts do not form one expression, there are more than 64 comparisons, or a comparison is invalid.
     pub fn new(parts: impl IntoIterator<Item = Part>) -> Result<Filter, Invalid> {
         let mut kept = Vec::new();
-        let (mut comparisons, mut operands) = (0, 0_usize);
+        let mut comparisons = 0;
+        let mut operands = 0_usize;
+
         for part in parts {
-            let taken = match &part {
+            let arity = match &part {
                 Part::Test(comparison) => {
                     comparison.validate()?;
                     comparisons += 1;
@@ -111,7 +113,9 @@ impl Filter {
             if comparisons > MAX_COMPARISONS {
                 return Err(Invalid::Many);
             }
-            operands = operands.checked_sub(taken).ok_or(Invalid::Operands)? + 1;
+
+            // Each part pops its operands from the evaluation stack, and pushes one result.
+            operands = operands.checked_sub(arity).ok_or(Invalid::Operands)? + 1;
             if part == Part::Not && kept.last() == Some(&Part::Not) {
                 kept.pop();
             } else {

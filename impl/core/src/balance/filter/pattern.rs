@@ -38,14 +38,22 @@ impl Pattern {
 
     /// Whether the expression matches a substring of `text`.
     pub fn is_match(&self, text: &str) -> bool {
-        let after = |state: u16, byte: Option<u8>| {
-            let Some(row) = state.checked_sub(FIRST) else { return state };
-            let next = self.rows.get(usize::from(row)).and_then(|row| match byte {
-                Some(byte) => row.get(usize::from(*self.columns.get(usize::from(byte))?)),
-                None => row.last(),
-            });
-            next.copied().unwrap_or(NONE)
-        };
-        text.bytes().map(Some).chain([None]).fold(FIRST, after) == MATCH
+        let mut state = FIRST;
+        for byte in text.bytes() {
+            state = self.next_state(state, Some(byte)).unwrap_or(NONE);
+        }
+        self.next_state(state, None) == Some(MATCH)
+    }
+
+    /// The state after a byte, or after the end of the text if there is no byte. `None` if the table has no entry.
+    fn next_state(&self, state: u16, byte: Option<u8>) -> Option<u16> {
+        if state == NONE || state == MATCH {
+            return Some(state);
+        }
+
+        let row = self.rows.get(usize::from(state - FIRST))?;
+        let Some(byte) = byte else { return row.last().copied() };
+        let column = *self.columns.get(usize::from(byte))?;
+        row.get(usize::from(column)).copied()
     }
 }

@@ -71,38 +71,66 @@ impl Display for Comparison {
 
 /// The precedence of an expression's outermost operator.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Binding {
+enum Precedence {
     Or,
     And,
     Not,
-    Nothing,
+    Comparison,
 }
 
-/// The text of an expression, in parentheses if the expression's precedence is below `least`.
-fn enclosed((text, binding): (String, Binding), least: Binding) -> String {
-    if binding < least { format!("({text})") } else { text }
+/// A printed part of a filter.
+struct Expression {
+    text: String,
+    precedence: Precedence,
+}
+
+impl Expression {
+    /// The text, in parentheses if the precedence is below `required`.
+    fn enclosed(self, required: Precedence) -> String {
+        if self.precedence < required { format!("({})", self.text) } else { self.text }
+    }
+
+    /// Prints `part` with its operands, which it pops from `stack`.
+    fn of(part: &Part, stack: &mut Vec<Expression>) -> Expression {
+        let mut pop = |required| {
+            let operand = stack.pop().expect("`Filter::new` checks that every operator has its operands");
+            operand.enclosed(required)
+        };
+
+        // Binary operators are left-associative, so a right operand needs the next higher precedence.
+        match part {
+            Part::Test(comparison) => {
+                Expression { text: comparison.to_string(), precedence: Precedence::Comparison }
+            }
+            Part::Not => {
+                let operand = pop(Precedence::Not);
+                Expression { text: format!("not {operand}"), precedence: Precedence::Not }
+            }
+            Part::And => {
+                let right = pop(Precedence::Not);
+                let left = pop(Precedence::And);
+                Expression { text: format!("{left} and {right}"), precedence: Precedence::And }
+            }
+            Part::Or => {
+                let right = pop(Precedence::And);
+                let left = pop(Precedence::Or);
+                Expression { text: format!("{left} or {right}"), precedence: Precedence::Or }
+            }
+        }
+    }
 }
 
 impl Display for Filter {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let mut texts: Vec<(String, Binding)> = Vec::new();
+        let mut stack = Vec::new();
         for part in self.parts() {
-            let last = if let Part::Test(_) = part { None } else { texts.pop() };
-            let both = |own, closer, word, first: Option<_>, last| {
-                // Binary operators are left-associative.
-                let first = first.map(|first| enclosed(first, own)).unwrap_or_default();
-                (format!("{first} {word} {}", enclosed(last, closer)), own)
-            };
-            let text = match (part, last) {
-                (Part::Test(comparison), _) => (comparison.to_string(), Binding::Nothing),
-                (Part::Not, Some(last)) => (format!("not {}", enclosed(last, Binding::Not)), Binding::Not),
-                (Part::And, Some(last)) => both(Binding::And, Binding::Not, "and", texts.pop(), last),
-                (Part::Or, Some(last)) => both(Binding::Or, Binding::And, "or", texts.pop(), last),
-                // Cannot happen: `Filter::new` has checked that every operator has its operands.
-                (_, None) => continue,
-            };
-            texts.push(text);
+            let expression = Expression::of(part, &mut stack);
+            stack.push(expression);
         }
-        texts.iter().try_for_each(|(text, _)| f.write_str(text))
+
+        match stack.pop() {
+            Some(whole) => f.write_str(&whole.text),
+            None => Ok(()),
+        }
     }
 }

@@ -97,9 +97,10 @@ impl Health {
         match timer {
             Timer::Next if self.is_new => random % interval,
             Timer::Next => {
-                let beyond = self.failed.saturating_sub(self.config.failures.max(1));
-                let rarer = interval << beyond.min(2);
-                rarer - rarer / 8 + random % (rarer / 4 + 1)
+                let failures_while_critical = self.failed.saturating_sub(self.config.failures.max(1));
+                let backed_off = interval << failures_while_critical.min(2);
+                let jitter = random % (backed_off / 4 + 1);
+                backed_off - backed_off / 8 + jitter
             }
             Timer::Deadline => self.config.timeout_ms.into(),
             Timer::Calm => self.config.calm_ms.into(),
@@ -107,6 +108,7 @@ impl Health {
         }
     }
 
+    /// Takes the registry's view of the instance. A new incarnation restarts the check.
     fn register(
         &mut self,
         incarnation: Incarnation,
@@ -115,22 +117,27 @@ impl Health {
         effects: &mut Effects<Self>,
     ) {
         if incarnation <= self.incarnation {
-            let own = self.status.filter(|own| incarnation == self.incarnation && *own != status);
-            if let Some(status) = own {
-                effects.publish(Notice::Became { incarnation, status });
+            // If the registry has another status for this incarnation, it has missed a notice. Repeat that.
+            if incarnation == self.incarnation
+                && let Some(current) = self.status
+                && current != status
+            {
+                effects.publish(Notice::Became { incarnation, status: current });
             }
             return;
         }
+
         self.stop(effects);
         let probe = Probe(self.probe.0.max(probe));
         *self =
             Health { incarnation, status: Some(status), probe, is_new: true, ..Health::new(&self.config) };
+
         effects.set_timer(match self.config.source {
             Source::Probes => Timer::Next,
             Source::Reports => Timer::Deadline,
         });
         if status == Status::Critical {
-            self.begin_to_reap(effects);
+            self.arm_reap_timer(effects);
         }
     }
 
@@ -150,13 +157,14 @@ impl Health {
     }
 
     fn stop(&mut self, effects: &mut Effects<Self>) {
-        (self.status, self.is_awaited) = (None, false);
-        [Timer::Next, Timer::Deadline, Timer::Calm, Timer::Reap]
-            .into_iter()
-            .for_each(|timer| effects.cancel_timer(timer));
+        self.status = None;
+        self.is_awaited = false;
+        for timer in [Timer::Next, Timer::Deadline, Timer::Calm, Timer::Reap] {
+            effects.cancel_timer(timer);
+        }
     }
 
-    fn begin_to_reap(&self, effects: &mut Effects<Self>) {
+    fn arm_reap_timer(&self, effects: &mut Effects<Self>) {
         if self.config.reap_ms > 0 {
             effects.set_timer(Timer::Reap);
         }
@@ -165,7 +173,8 @@ impl Health {
     fn probe(&mut self, effects: &mut Effects<Self>) {
         if self.status.is_some() && !self.is_awaited {
             self.probe.0 += 1;
-            (self.is_awaited, self.is_new) = (true, false);
+            self.is_awaited = true;
+            self.is_new = false;
             effects.send(INSTANCE, ProbeMessage::Probe(self.probe));
             effects.set_timer(Timer::Deadline);
         }
@@ -175,31 +184,43 @@ impl Health {
     fn count(&mut self, result: Option<Status>, effects: &mut Effects<Self>) {
         let Some(before) = self.status else { return };
         effects.publish(Notice::Counted(result));
+
         let result = result.unwrap_or(Status::Critical);
         let has_failed = result == Status::Critical;
-        (self.good, self.failed) =
-            if has_failed { (0, self.failed.saturating_add(1)) } else { (self.good.saturating_add(1), 0) };
-        let status = self.judge(before, result);
+        if has_failed {
+            self.good = 0;
+            self.failed = self.failed.saturating_add(1);
+        } else {
+            self.good = self.good.saturating_add(1);
+            self.failed = 0;
+        }
+
+        let status = self.next_status(before, result);
         if status != before {
             self.status = Some(status);
             effects.publish(Notice::Became { incarnation: self.incarnation, status });
             if status == Status::Critical {
                 self.falls = self.falls.saturating_add(1);
-                self.begin_to_reap(effects);
+                self.arm_reap_timer(effects);
             } else if before == Status::Critical {
                 effects.cancel_timer(Timer::Reap);
             }
         }
-        if (has_failed || self.is_restless) && self.falls > 0 && self.config.falls > 0 {
+
+        // The flap count is reset only after a whole period without failures.
+        let counts_flaps = self.falls > 0 && self.config.falls > 0;
+        if counts_flaps && (has_failed || self.is_restless) {
             self.is_restless = false;
             effects.set_timer(Timer::Calm);
         }
     }
 
     /// The instance's new status, given its previous status and a result that is already in the counters.
-    fn judge(&self, before: Status, result: Status) -> Status {
+    fn next_status(&self, before: Status, result: Status) -> Status {
         let Config { source, failures, warnings, successes, .. } = self.config;
+        // An instance's own report takes effect at once.
         let threshold = |threshold: u8| if source == Source::Reports { 1 } else { threshold.max(1) };
+
         if self.failed >= threshold(failures) {
             Status::Critical
         } else if self.failed >= threshold(warnings) && before == Status::Passing {
@@ -213,8 +234,11 @@ impl Health {
 
     /// Whether the instance has had enough consecutive successes to recover. Flap damping may still keep it critical.
     fn has_recovered(&self) -> bool {
-        let reports = self.config.source == Source::Reports;
-        self.good >= if reports { 1 } else { self.config.successes.max(1) }
+        let needed = match self.config.source {
+            Source::Reports => 1,
+            Source::Probes => self.config.successes.max(1),
+        };
+        self.good >= needed
     }
 
     fn end_probe(&mut self, effects: &mut Effects<Self>) {
@@ -222,7 +246,7 @@ impl Health {
         effects.cancel_timer(Timer::Deadline);
     }
 
-    fn take(&mut self, timer: Timer, effects: &mut Effects<Self>) {
+    fn on_timer(&mut self, timer: Timer, effects: &mut Effects<Self>) {
         match timer {
             Timer::Next => self.probe(effects),
             Timer::Deadline => {
@@ -245,7 +269,7 @@ impl Health {
                 if !self.has_recovered() {
                     effects.publish(Notice::Reap(self.incarnation));
                 }
-                self.begin_to_reap(effects);
+                self.arm_reap_timer(effects);
             }
             Timer::Reap => {}
         }
@@ -294,7 +318,7 @@ impl Machine for Health {
                     effects.set_timer(Timer::Next);
                 }
             }
-            Input::Timer(timer) => self.take(timer, effects),
+            Input::Timer(timer) => self.on_timer(timer, effects),
             // A `Probe` message is addressed to the instance, so the check ignores it.
             Input::Start | Input::Message { message: ProbeMessage::Probe(_), .. } => {}
         }

@@ -78,6 +78,7 @@ impl Attempts {
         self.client.is_some()
     }
 
+    /// Starts the request, unless it has been started before.
     fn begin(&mut self, id: RequestId, repeat: Repeat, effects: &mut Effects<Self>) {
         if self.number == 0 {
             self.client = Some((id, repeat));
@@ -97,7 +98,7 @@ impl Attempts {
 
     /// Records the host of the current attempt, and returns whether this is the first message to name it.
     /// Both `Sent` and `Failed` name the host, and either may arrive first.
-    fn note(&mut self, host: HostId) -> bool {
+    fn record_host(&mut self, host: HostId) -> bool {
         let is_new = self.tried.len() < usize::from(self.number);
         if is_new {
             self.tried.push(host);
@@ -108,13 +109,17 @@ impl Attempts {
     /// The current attempt, if its host is known.
     fn running(&self) -> Option<Attempt> {
         let is_known = self.is_running && self.tried.len() == usize::from(self.number);
-        let host = self.tried.last().filter(|_| is_known)?;
+        if !is_known {
+            return None;
+        }
+        let host = self.tried.last()?;
         Some(Attempt { number: self.number, host: *host })
     }
 
     /// Ends the current attempt.
     fn end(&mut self, outcome: Outcome, effects: &mut Effects<Self>) {
-        if std::mem::take(&mut self.is_running) {
+        if self.is_running {
+            self.is_running = false;
             effects.cancel_timer(Timer::Try);
             effects.send(BALANCER, AttemptMessage::Over { number: self.number, outcome });
         }
@@ -126,9 +131,12 @@ impl Attempts {
         self.last = Some((running, failure));
         let outcome = if failure == Failure::Late { Outcome::Late } else { Outcome::Failed };
         self.end(outcome, effects);
+
+        // An attempt that did not reach its host does not count towards the limit.
         if failure == Failure::Unreached {
             self.config.tries = self.config.tries.max(1).saturating_add(1);
         }
+
         let is_unsafe = self.client.is_some_and(|(_, repeat)| repeat == Repeat::Unsafe);
         if is_unsafe && failure != Failure::Unreached {
             self.give_up(Stop::Unsafe, effects);
@@ -162,9 +170,10 @@ impl Attempts {
         if !self.is_running || *number != self.number {
             return;
         }
+
         match *message {
             AttemptMessage::Sent(Attempt { host, .. }) => {
-                if self.note(host) {
+                if self.record_host(host) {
                     effects.set_timer(Timer::Try);
                 }
             }
@@ -177,7 +186,7 @@ impl Attempts {
                 self.reply(Reply::Served(answered), effects);
             }
             AttemptMessage::Failed(Attempt { host, .. }, failure) => {
-                self.note(host);
+                self.record_host(host);
                 self.fail(failure, effects);
             }
             AttemptMessage::Try { .. } | AttemptMessage::Over { .. } => {}
@@ -196,8 +205,14 @@ impl Machine for Attempts {
     type TimerKind = Timer;
 
     fn recover(config: &Config, _: NodeId, (): &()) -> Self {
-        let (tried, client, last) = (Vec::new(), None, None);
-        Attempts { config: *config, client, number: 0, is_running: false, tried, last }
+        Attempts {
+            config: *config,
+            client: None,
+            number: 0,
+            is_running: false,
+            tried: Vec::new(),
+            last: None,
+        }
     }
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
@@ -212,7 +227,9 @@ impl Machine for Attempts {
             Input::Message { message, .. } => self.on_message(&message, effects),
             Input::Timer(Timer::Try) => self.fail(Failure::Late, effects),
             Input::Timer(Timer::Total) => {
-                self.last = self.running().map(|running| (running, Failure::Late)).or(self.last);
+                if let Some(running) = self.running() {
+                    self.last = Some((running, Failure::Late));
+                }
                 self.end(Outcome::Late, effects);
                 self.give_up(Stop::Time, effects);
             }
