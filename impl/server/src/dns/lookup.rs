@@ -21,35 +21,45 @@ pub(super) enum Lookup<'n> {
     Foreign,
 }
 
-/// The labels before the last one, and that.
-fn split(name: &str) -> (&str, &str) {
+/// Splits a name into the labels before the last one, and the last label.
+fn split_last_label(name: &str) -> (&str, &str) {
     name.rsplit_once('.').unwrap_or(("", name))
+}
+
+fn parse_hex_ip(hex: &str) -> Option<IpAddr> {
+    let bits = u128::from_str_radix(hex, 16).ok()?;
+    match hex.len() {
+        8 => Some(IpAddr::V4((bits as u32).into())),
+        32 => Some(IpAddr::V6(bits.into())),
+        _ => None,
+    }
 }
 
 impl<'n> Lookup<'n> {
     /// `name` is in lower case, and has no final dot.
-    pub(super) fn of(name: &'n str, datacenter: &str) -> Lookup<'n> {
-        let (rest, DOMAIN) = split(name) else { return Lookup::Foreign };
-        let rest = if split(rest).1 == datacenter { split(rest).0 } else { rest };
-        match split(rest) {
+    pub(super) fn parse(name: &'n str, datacenter: &str) -> Lookup<'n> {
+        let (rest, DOMAIN) = split_last_label(name) else { return Lookup::Foreign };
+        let (before_last, last) = split_last_label(rest);
+        let rest = if last == datacenter { before_last } else { rest };
+
+        match split_last_label(rest) {
             ("", "" | "service" | "node" | "addr") => Lookup::Parent,
-            (rest, "service") => Lookup::underscored(rest).unwrap_or_else(|| {
-                let (tag, name) = split(rest);
-                Lookup::Service { name, tag: Some(tag).filter(|tag| !tag.is_empty()) }
-            }),
+            (labels, "service") => Lookup::underscored(labels).unwrap_or_else(|| Lookup::tagged(labels)),
             (name, "node") => Lookup::Node(name),
-            (hex, "addr") => match (hex.len(), u128::from_str_radix(hex, 16)) {
-                (8, Ok(bits)) => Lookup::Address((bits as u32).to_be_bytes().into()),
-                (32, Ok(bits)) => Lookup::Address(bits.to_be_bytes().into()),
-                _ => Lookup::Unknown,
-            },
+            (hex, "addr") => parse_hex_ip(hex).map_or(Lookup::Unknown, Lookup::Address),
             _ => Lookup::underscored(rest).unwrap_or(Lookup::Unknown),
         }
     }
 
-    /// The form of RFC 2782.
+    /// Parses `[TAG.]NAME`.
+    fn tagged(labels: &'n str) -> Lookup<'n> {
+        let (tag, name) = split_last_label(labels);
+        Lookup::Service { name, tag: (!tag.is_empty()).then_some(tag) }
+    }
+
+    /// Parses `_NAME._TAG`, the form of RFC 2782.
     fn underscored(labels: &'n str) -> Option<Lookup<'n>> {
         let (name, tag) = labels.strip_prefix('_')?.split_once("._")?;
-        Some(Lookup::Service { name, tag: Some(tag).filter(|tag| *tag != "tcp") })
+        Some(Lookup::Service { name, tag: (tag != "tcp").then_some(tag) })
     }
 }

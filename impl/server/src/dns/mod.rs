@@ -3,6 +3,7 @@
 mod lookup;
 mod records;
 mod resolver;
+mod response;
 
 use crate::{address::Address, engine::Handle, files::Files};
 use resolver::Resolver;
@@ -25,35 +26,40 @@ const TCP_TIMEOUT: Duration = Duration::from_secs(10);
 /// The longest query. Real ones have a few hundred bytes at most.
 const QUERY_BYTES: usize = 1232;
 
-pub(crate) struct Sockets(TcpListener, UdpSocket);
+/// The two sockets of one port.
+pub(crate) struct Sockets {
+    tcp: TcpListener,
+    udp: UdpSocket,
+}
 
 impl Sockets {
     pub(crate) async fn open(address: &Address) -> io::Result<Sockets> {
-        let mut attempts = 0..10;
+        let mut retries_left = 10;
         loop {
             let tcp = address.listen().await?;
             match UdpSocket::bind(tcp.local_addr()?).await {
-                // A port that is free for TCP may be taken for UDP.
-                Err(_) if address.port == 0 && attempts.next().is_some() => {}
-                udp => return Ok(Sockets(tcp, udp?)),
+                Ok(udp) => return Ok(Sockets { tcp, udp }),
+                // A port that the system has chosen for TCP may be taken for UDP.
+                Err(_) if address.port == 0 && retries_left > 0 => retries_left -= 1,
+                Err(error) => return Err(error),
             }
         }
     }
 
     pub(crate) fn local_addr(&self) -> io::Result<SocketAddr> {
-        self.0.local_addr()
+        self.tcp.local_addr()
     }
 }
 
-pub(crate) async fn serve(Sockets(tcp, udp): Sockets, datacenter: String, engine: Handle, files: Files) {
+pub(crate) async fn serve(sockets: Sockets, datacenter: String, engine: Handle, files: Files) {
     let resolver = Arc::new(Resolver::new(datacenter, engine));
-    tokio::join!(serve_udp(udp.into(), &resolver), serve_tcp(tcp, &resolver, files));
+    tokio::join!(serve_udp(sockets.udp.into(), &resolver), serve_tcp(sockets.tcp, &resolver, files));
 }
 
 async fn serve_udp(socket: Arc<UdpSocket>, resolver: &Arc<Resolver>) {
-    let room = Arc::new(Semaphore::new(MAX_QUERIES));
+    let permits = Arc::new(Semaphore::new(MAX_QUERIES));
     let mut buffer = [0; QUERY_BYTES];
-    while let Ok(permit) = Arc::clone(&room).acquire_owned().await {
+    while let Ok(permit) = Arc::clone(&permits).acquire_owned().await {
         let Ok((length, client)) = socket.recv_from(&mut buffer).await else { continue };
         let query = buffer[..length].to_vec();
         let socket = Arc::clone(&socket);
@@ -71,26 +77,42 @@ async fn serve_udp(socket: Arc<UdpSocket>, resolver: &Arc<Resolver>) {
 async fn serve_tcp(mut listener: TcpListener, resolver: &Arc<Resolver>, files: Files) {
     let mut open: VecDeque<JoinHandle<()>> = VecDeque::new();
     loop {
-        let (mut stream, _) = axum::serve::Listener::accept(&mut listener).await;
+        // Unlike tokio's `accept`, axum's retries after an error.
+        let (stream, _) = axum::serve::Listener::accept(&mut listener).await;
         open.retain(|connection| !connection.is_finished());
-        if open.len() == MAX_CONNECTIONS {
-            open.pop_front().inspect(JoinHandle::abort);
+        if open.len() == MAX_CONNECTIONS
+            && let Some(oldest) = open.pop_front()
+        {
+            oldest.abort();
         }
 
-        let (Some(file), resolver) = (files.take(), Arc::clone(resolver)) else { continue };
+        let Some(file) = files.take() else { continue };
+        let resolver = Arc::clone(resolver);
         open.push_back(tokio::spawn(async move {
-            while let Ok(Some(())) = tokio::time::timeout(TCP_TIMEOUT, exchange(&mut stream, &resolver)).await
-            {
-            }
+            serve_connection(stream, &resolver).await;
             drop(file);
         }));
     }
 }
 
+/// Answers queries until one fails or times out.
+async fn serve_connection(mut stream: TcpStream, resolver: &Resolver) {
+    loop {
+        let result = tokio::time::timeout(TCP_TIMEOUT, exchange(&mut stream, resolver)).await;
+        if result != Ok(Some(())) {
+            return;
+        }
+    }
+}
+
+/// Reads one query and writes its answer, each with its length in front. `None` ends the connection.
 async fn exchange(stream: &mut TcpStream, resolver: &Resolver) -> Option<()> {
     let mut buffer = [0; QUERY_BYTES];
-    let query = buffer.get_mut(..stream.read_u16().await.ok()?.into())?;
+    let length = stream.read_u16().await.ok()?;
+    let query = buffer.get_mut(..usize::from(length))?;
     stream.read_exact(query).await.ok()?;
+
     let answer = resolver.answer(query, true).await?;
-    stream.write_all(&[&(answer.len() as u16).to_be_bytes(), &answer[..]].concat()).await.ok()
+    let prefix = (answer.len() as u16).to_be_bytes();
+    stream.write_all(&[&prefix[..], &answer].concat()).await.ok()
 }

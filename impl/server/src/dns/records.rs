@@ -19,12 +19,13 @@ pub(super) struct Endpoint {
     /// `None` for a node.
     pub(super) instance: Option<Instance>,
     /// The name that an SRV record gives.
-    target: String,
+    pub(super) target: String,
 }
 
 fn is_host_name(name: &str) -> bool {
-    let is_label = |it: &str| {
-        (1..=63).contains(&it.len()) && it.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
+    let is_label = |label: &str| {
+        (1..=63).contains(&label.len())
+            && label.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
     };
     name.len() <= 253 && name.split('.').all(is_label)
 }
@@ -34,28 +35,35 @@ pub(super) fn record<'r>(name: Name<'r>, data: RData<'r>) -> ResourceRecord<'r> 
 }
 
 pub(super) fn soa() -> ResourceRecord<'static> {
-    let [zone, mname, rname] =
-        [DOMAIN, "consul.service.consul", "hostmaster.consul"].map(Name::new_unchecked);
-    record(
-        zone,
-        RData::SOA(SOA { mname, rname, serial: 1, refresh: 3600, retry: 600, expire: 86_400, minimum: 0 }),
-    )
+    let soa = SOA {
+        mname: Name::new_unchecked("consul.service.consul"),
+        rname: Name::new_unchecked("hostmaster.consul"),
+        serial: 1,
+        refresh: 3600,
+        retry: 600,
+        expire: 86_400,
+        minimum: 0,
+    };
+    record(Name::new_unchecked(DOMAIN), RData::SOA(soa))
 }
 
 impl Endpoint {
     /// `None` if the address is neither an IP address nor a host name.
-    pub(super) fn at(address: &str) -> Option<Endpoint> {
+    pub(super) fn from_address(address: &str) -> Option<Endpoint> {
         let name = address.trim_end_matches('.');
-        let host = address
-            .parse()
-            .ok()
-            .map(Host::Ip)
-            .or_else(|| is_host_name(name).then(|| Host::Named(name.to_owned())))?;
+        let host = match address.parse() {
+            Ok(ip) => Host::Ip(ip),
+            Err(_) if is_host_name(name) => Host::Named(name.to_owned()),
+            Err(_) => return None,
+        };
         Some(Endpoint { host, instance: None, target: String::new() })
     }
 
-    pub(super) fn of(instance: &Instance, datacenter: &str) -> Option<Endpoint> {
-        let host = instance.weight().and(Endpoint::at(instance.address()))?.host;
+    pub(super) fn from_instance(instance: &Instance, datacenter: &str) -> Option<Endpoint> {
+        // An instance without a weight must get no traffic.
+        instance.weight()?;
+
+        let host = Endpoint::from_address(instance.address())?.host;
         let node = format!("{}.node.{datacenter}.{DOMAIN}", instance.node.name);
         let target = match &host {
             Host::Named(name) => name.clone(),

@@ -33,58 +33,87 @@ struct Inbound {
     inbox: Inbox,
 }
 
-pub(super) async fn run(listener: TcpListener, links: Links, events: Sender<Event>) {
-    let mut handshakes: JoinSet<(IpAddr, Result<Inbound, LinkError>)> = JoinSet::new();
-    let mut unfinished: VecDeque<AbortHandle> = VecDeque::new();
-    let mut readers: BTreeMap<(NodeId, Lane), AbortHandle> = BTreeMap::new();
-    let mut throttle = Throttle::default();
+/// The tasks of all incoming connections.
+#[derive(Default)]
+struct Connections {
+    handshakes: JoinSet<(IpAddr, Result<Inbound, LinkError>)>,
+    /// The handshakes that may still be running, oldest first.
+    unfinished: VecDeque<AbortHandle>,
+    readers: BTreeMap<(NodeId, Lane), AbortHandle>,
+    throttle: Throttle,
+}
 
+pub(super) async fn run(listener: TcpListener, links: Links, events: Sender<Event>) {
+    let mut connections = Connections::default();
     loop {
-        let problem = tokio::select! {
+        tokio::select! {
             accepted = listener.accept() => match accepted {
-                Ok((stream, address)) => {
-                    let handshake = admit(stream, links.clone());
-                    unfinished.retain(|handshake| !handshake.is_finished());
-                    unfinished.push_back(handshakes.spawn(async move { (address.ip(), handshake.await) }));
-                    let excess = unfinished.len().saturating_sub(MAX_HANDSHAKES);
-                    unfinished.drain(..excess).for_each(|oldest| oldest.abort());
-                    continue;
-                }
+                Ok((stream, address)) => connections.start_handshake(stream, address.ip(), links.clone()),
                 Err(error) => {
                     tokio::time::sleep(ACCEPT_PAUSE).await;
-                    format!("cannot accept the connection of a peer: {error}")
+                    connections.warn(&format!("cannot accept the connection of a peer: {error}"));
                 }
             },
-            Some(finished) = handshakes.join_next() => match finished {
-                Ok((_, Ok(inbound))) => {
-                    let (from, lane) = (inbound.from, inbound.lane);
-                    let reader = tokio::spawn(inbound.read(events.clone())).abort_handle();
-                    // A peer dials again only after it has given its last connection up.
-                    readers.insert((from, lane), reader).inspect(AbortHandle::abort);
-                    continue;
-                }
-                // A connection that ends without a handshake, such as a port check, is not logged.
-                Ok((_, Err(LinkError::Closed))) | Err(_) => continue,
-                Ok((_, Err(LinkError::Io(error)))) if error.kind() != ErrorKind::InvalidData => continue,
-                Ok((ip, Err(error))) => format!("rejected a connection from {ip} on the peer port: {error}"),
+            Some(finished) = connections.handshakes.join_next() => match finished {
+                Ok((_, Ok(inbound))) => connections.start_reader(inbound, events.clone()),
+                Ok((ip, Err(error))) => connections.log_rejection(ip, error),
+                Err(_aborted) => {}
             },
-        };
-        if throttle.admits(&problem) {
+        }
+    }
+}
+
+impl Connections {
+    fn start_handshake(&mut self, stream: TcpStream, ip: IpAddr, links: Links) {
+        let handshake = self.handshakes.spawn(async move { (ip, admit(stream, links).await) });
+        self.unfinished.retain(|earlier| !earlier.is_finished());
+        self.unfinished.push_back(handshake);
+
+        if self.unfinished.len() > MAX_HANDSHAKES
+            && let Some(oldest) = self.unfinished.pop_front()
+        {
+            oldest.abort();
+        }
+    }
+
+    fn start_reader(&mut self, inbound: Inbound, events: Sender<Event>) {
+        let key = (inbound.from, inbound.lane);
+        let reader = tokio::spawn(inbound.read(events)).abort_handle();
+
+        // A peer dials again only after it has given its last connection up.
+        if let Some(previous) = self.readers.insert(key, reader) {
+            previous.abort();
+        }
+    }
+
+    fn log_rejection(&mut self, ip: IpAddr, error: LinkError) {
+        match error {
+            // A connection that ends without a handshake, such as a port check, is not logged.
+            LinkError::Closed => {}
+            LinkError::Io(error) if error.kind() != ErrorKind::InvalidData => {}
+            error => self.warn(&format!("rejected a connection from {ip} on the peer port: {error}")),
+        }
+    }
+
+    fn warn(&mut self, problem: &str) {
+        if self.throttle.admits(problem) {
             warn!("{problem}");
         }
     }
 }
 
+/// Makes the handshake, and identifies the peer.
 async fn admit(stream: TcpStream, links: Links) -> Result<Inbound, LinkError> {
     let settings = links.settings();
     let mut stream = settings.tls.accept(stream).await?;
     let (hello, inbox) =
         handshake::accept(&mut stream, settings.secret.as_ref(), links.hello(0, Lane::Control)).await?;
     if hello.is_joining() {
+        // A joining server only wanted this server's hello.
         return Err(LinkError::Closed);
     }
 
-    let link = links.meet(&hello).map_err(LinkError::Refused)?;
+    let link = links.register_peer(&hello)?;
     link.outbox(hello.lane).redial.notify_one();
     Ok(Inbound { from: link.node, id: link.id, lane: hello.lane, stream, inbox })
 }

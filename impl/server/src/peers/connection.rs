@@ -34,17 +34,30 @@ pub(super) enum LinkError {
     #[error("the other side does not speak quorated's peer protocol")]
     Foreign,
     #[error("handshake refused: {0}")]
-    Refused(String),
+    Refused(Refusal),
 }
+
+impl LinkError {
+    pub(super) fn refused(reason: impl Into<String>) -> LinkError {
+        LinkError::Refused(Refusal(reason.into()))
+    }
+}
+
+/// The reason why two servers must not exchange messages.
+#[derive(PartialEq, Eq, Debug, thiserror::Error)]
+#[error("{0}")]
+pub(super) struct Refusal(pub(super) String);
 
 /// The bytes that were received and not yet decoded. It grows with the bytes that arrive, whatever length a frame claims.
 #[derive(Default)]
-pub(super) struct Inbox(Vec<u8>);
+pub(super) struct Inbox {
+    bytes: Vec<u8>,
+}
 
 impl Inbox {
     async fn fill(&mut self, stream: &mut (impl AsyncRead + Unpin), room: usize) -> Result<(), LinkError> {
-        self.0.reserve(room);
-        if stream.read_buf(&mut self.0).await? == 0 { Err(LinkError::Closed) } else { Ok(()) }
+        self.bytes.reserve(room);
+        if stream.read_buf(&mut self.bytes).await? == 0 { Err(LinkError::Closed) } else { Ok(()) }
     }
 
     /// Reads the payload of one frame of the handshake.
@@ -53,10 +66,10 @@ impl Inbox {
         stream: &mut (impl AsyncRead + Unpin),
     ) -> Result<Vec<u8>, LinkError> {
         loop {
-            let split = frame::split(&self.0, HANDSHAKE_FRAME_BYTES).map_err(|_| LinkError::Foreign)?;
+            let split = frame::split(&self.bytes, HANDSHAKE_FRAME_BYTES).map_err(|_| LinkError::Foreign)?;
             if let Some((payload, rest)) = split {
                 let payload = payload.to_vec();
-                self.0 = rest.to_vec();
+                self.bytes = rest.to_vec();
                 return Ok(payload);
             }
             self.fill(stream, HANDSHAKE_READ_BYTES).await?;
@@ -70,10 +83,11 @@ impl Inbox {
         silence: &Silence,
     ) -> Result<Vec<Message>, LinkError> {
         loop {
-            let (messages, used) = frame::decode(&self.0)?;
-            self.0.drain(..used);
-            if used > 0 && self.0.len() < READ_BYTES {
-                self.0.shrink_to(KEPT_BYTES);
+            let (messages, used) = frame::decode(&self.bytes)?;
+            self.bytes.drain(..used);
+            // Give back the memory of a large frame, unless another one is arriving.
+            if used > 0 && self.bytes.len() < READ_BYTES {
+                self.bytes.shrink_to(KEPT_BYTES);
             }
 
             if !messages.is_empty() {
@@ -89,25 +103,27 @@ impl Inbox {
 
 /// The periods that may still pass without a byte. Counting them, instead of measuring time, keeps a pause of this process from looking
 /// like the death of its peers.
-pub(super) struct Silence(AtomicU32);
+pub(super) struct Silence {
+    beats_left: AtomicU32,
+}
 
 impl Silence {
     pub(super) fn new() -> Silence {
-        Silence(AtomicU32::new(SILENT_BEATS))
+        Silence { beats_left: AtomicU32::new(SILENT_BEATS) }
     }
 
     fn restart(&self) {
-        self.0.store(SILENT_BEATS, Ordering::Relaxed);
+        self.beats_left.store(SILENT_BEATS, Ordering::Relaxed);
     }
 
     /// Stops counting silence until the next read, because this server is not reading the socket meanwhile.
     fn suspend(&self) {
-        self.0.store(u32::MAX, Ordering::Relaxed);
+        self.beats_left.store(u32::MAX, Ordering::Relaxed);
     }
 
     /// Waits until the next keepalive is due. Fails if the peer has been silent for too long.
     pub(super) async fn beat(&self) -> Result<(), LinkError> {
         tokio::time::sleep(BEAT).await;
-        if self.0.fetch_sub(1, Ordering::Relaxed) == 0 { Err(LinkError::Silent) } else { Ok(()) }
+        if self.beats_left.fetch_sub(1, Ordering::Relaxed) == 0 { Err(LinkError::Silent) } else { Ok(()) }
     }
 }

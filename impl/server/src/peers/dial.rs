@@ -37,10 +37,9 @@ pub(super) async fn run(links: Links, events: Sender<Event>) {
 
         for link in fresh {
             for lane in [Lane::Control, Lane::Bulk] {
-                dialers.spawn(
-                    Dialer { link: Arc::clone(&link), lane, links: links.clone(), events: events.clone() }
-                        .run(),
-                );
+                let dialer =
+                    Dialer { link: Arc::clone(&link), lane, links: links.clone(), events: events.clone() };
+                dialers.spawn(dialer.run());
             }
         }
     }
@@ -60,78 +59,102 @@ pub(super) struct Outbound {
     pub(super) theirs: Hello,
 }
 
+/// Why there is no connection at one of a peer's addresses.
+struct Failure {
+    address: Address,
+    error: LinkError,
+}
+
 impl Dialer {
-    /// Only the control connection is logged and reported to the engine: the other one fails for the same reasons.
+    /// Connects, sends until the connection fails, and dials again after a backoff.
     async fn run(self) {
         let outbox = self.link.outbox(self.lane);
-        let is_control = self.lane == Lane::Control;
-        let Link { node, id, .. } = *self.link;
         let mut backoff = FIRST_BACKOFF;
         let mut throttle = Throttle::default();
 
         loop {
-            let problems = match self.connect().await {
-                Ok((address, Outbound { stream, inbox, theirs })) => {
+            let failures = match self.connect().await {
+                Ok((address, outbound)) => {
                     let opened = Instant::now();
-                    outbox.open(theirs.version());
-                    if is_control {
-                        info!(peer = id, %address, protocol = theirs.version(), "connected to a peer");
-                        let has_catalog = theirs.terms.has_catalog();
-                        let _ = self.events.send(Event::Connected { peer: node, has_catalog }).await;
-                    }
+                    self.report_connected(&address, &outbound.theirs).await;
+                    let Err(error) = pump(outbound.stream, outbound.inbox, outbox).await;
 
-                    let Err(error) = pump(stream, inbox, outbox).await;
+                    // A connection that fails at once counts as another failed attempt.
                     if opened.elapsed() > MAX_BACKOFF {
                         backoff = FIRST_BACKOFF;
                         throttle = Throttle::default();
                     }
-                    vec![(address, error)]
+                    vec![Failure { address, error }]
                 }
-                Err(problems) => problems,
+                Err(failures) => failures,
             };
 
             let is_needed = self.links.needs(&self.link);
-            let texts: Vec<String> =
-                problems.iter().map(|(address, error)| format!("{address}: {error}")).collect();
-            for ((address, error), text) in problems.iter().zip(&texts) {
-                if is_control && is_needed && throttle.admits(text) {
-                    warn!(peer = id, %address, "no connection to a peer: {error}");
-                }
-            }
+            self.report_lost(&failures, is_needed, &mut throttle).await;
 
-            outbox.close(if texts.is_empty() {
-                "its address is unknown".to_owned()
-            } else {
-                texts.join("; ")
-            });
-            if is_control {
-                let _ = self.events.send(Event::Lost(node)).await;
-            }
-
-            let _ = timeout(if is_needed { backoff } else { Duration::MAX }, outbox.redial.notified()).await;
+            // A removed peer is dialed again only after it has connected to this server.
+            let pause = if is_needed { backoff } else { Duration::MAX };
+            let _ = timeout(pause, outbox.redial.notified()).await;
             backoff = MAX_BACKOFF.min(backoff * 2);
         }
     }
 
+    /// Only the control connection is logged and reported to the engine: the other one fails for the same reasons.
+    fn is_reported(&self) -> bool {
+        self.lane == Lane::Control
+    }
+
+    /// Opens the outbox, and tells the engine.
+    async fn report_connected(&self, address: &Address, theirs: &Hello) {
+        self.link.outbox(self.lane).open(theirs.version());
+        if self.is_reported() {
+            info!(peer = self.link.id, %address, protocol = theirs.version(), "connected to a peer");
+            let has_catalog = theirs.terms.has_catalog();
+            let _ = self.events.send(Event::Connected { peer: self.link.node, has_catalog }).await;
+        }
+    }
+
+    /// Logs the failures if the peer is needed, closes the outbox, and tells the engine.
+    async fn report_lost(&self, failures: &[Failure], is_needed: bool, throttle: &mut Throttle) {
+        let mut reasons = Vec::new();
+        for Failure { address, error } in failures {
+            let reason = format!("{address}: {error}");
+            if self.is_reported() && is_needed && throttle.admits(&reason) {
+                warn!(peer = self.link.id, %address, "no connection to a peer: {error}");
+            }
+            reasons.push(reason);
+        }
+        if reasons.is_empty() {
+            reasons.push("its address is unknown".to_owned());
+        }
+
+        self.link.outbox(self.lane).close(reasons.join("; "));
+        if self.is_reported() {
+            let _ = self.events.send(Event::Lost(self.link.node)).await;
+        }
+    }
+
     /// Tries the peer's addresses in turn.
-    async fn connect(&self) -> Result<(Address, Outbound), Vec<(Address, LinkError)>> {
-        let mut problems = Vec::new();
+    async fn connect(&self) -> Result<(Address, Outbound), Vec<Failure>> {
+        let mut failures = Vec::new();
         for address in self.links.addresses(&self.link) {
             match self.connect_at(&address).await {
                 Ok(outbound) => return Ok((address, outbound)),
-                Err(error) => problems.push((address, error)),
+                Err(error) => failures.push(Failure { address, error }),
             }
         }
-        Err(problems)
+        Err(failures)
     }
 
     async fn connect_at(&self, address: &Address) -> Result<Outbound, LinkError> {
-        let outbound =
-            open(address, self.links.settings(), &self.links.hello(self.link.id, self.lane)).await?;
-        if self.links.meet(&outbound.theirs).map_err(LinkError::Refused)?.node != self.link.node {
+        let ours = self.links.hello(self.link.id, self.lane);
+        let outbound = open(address, self.links.settings(), &ours).await?;
+
+        let reached = self.links.register_peer(&outbound.theirs)?;
+        if reached.node != self.link.node {
             let reason = "it has the data directory of another member with the same id. A server that is added again must begin \
                           with an empty directory and --join";
-            return Err(LinkError::Refused(reason.to_owned()));
+            return Err(LinkError::refused(reason));
         }
         Ok(outbound)
     }
@@ -184,7 +207,10 @@ async fn pump(mut stream: Stream, mut inbox: Inbox, outbox: &Outbox) -> Result<I
         biased;
         result = write => result,
         // Only keepalives travel in this direction.
-        result = inbox.messages(&mut reader, &silence) => result.and(Err(FrameError::Malformed.into())),
+        result = inbox.messages(&mut reader, &silence) => {
+            result?;
+            Err(FrameError::Malformed.into())
+        }
         result = keep_alive => result,
     }
 }

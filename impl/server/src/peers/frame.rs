@@ -64,21 +64,19 @@ type Split<'a> = (&'a [u8], &'a [u8]);
 
 /// Splits the first frame off; `None` if it is incomplete.
 pub(super) fn split(bytes: &[u8], limit: u32) -> Result<Option<Split<'_>>, FrameError> {
-    let Some((&[a, b, c, d, ref checksum @ ..], rest)) = bytes.split_first_chunk::<HEADER_BYTES>() else {
-        return Ok(None);
-    };
+    let Some((length, rest)) = bytes.split_first_chunk() else { return Ok(None) };
+    let Some((checksum, rest)) = rest.split_first_chunk() else { return Ok(None) };
 
-    let length = u32::from_le_bytes([a, b, c, d]);
+    let length = u32::from_le_bytes(*length);
     if length > limit {
         return Err(FrameError::TooLong { length, limit });
     }
 
-    match rest.split_at_checked(length as usize) {
-        Some((payload, _)) if crc32fast::hash(payload).to_le_bytes() != *checksum => {
-            Err(FrameError::Checksum)
-        }
-        split => Ok(split),
+    let Some((payload, rest)) = rest.split_at_checked(length as usize) else { return Ok(None) };
+    if crc32fast::hash(payload) != u32::from_le_bytes(*checksum) {
+        return Err(FrameError::Checksum);
     }
+    Ok(Some((payload, rest)))
 }
 
 #[cfg(test)]

@@ -57,6 +57,7 @@ where
     within_deadline(async {
         let mut session = Session::greet(stream, secret, Side::Dialer).await?;
         send(stream, &Some(session.prove(Side::Dialer, ours))).await?;
+
         let proof = parse(&session.inbox.handshake_frame(stream).await?)?;
         let theirs = session.verify(Side::Acceptor, proof)?;
         ours.agree(&theirs).map_err(LinkError::Refused)?;
@@ -79,12 +80,17 @@ where
         let proof = parse(&session.inbox.handshake_frame(stream).await?)?;
         let theirs = match session.verify(Side::Dialer, proof) {
             Ok(hello) => hello,
-            Err(error) => return send(stream, &None::<Proof>).await.and(Err(error)),
+            Err(error) => {
+                send(stream, &None::<Proof>).await?;
+                return Err(error);
+            }
         };
+
+        // The hello is sent even if the two disagree, so that the dialer can name the mismatch too.
         let ours = Hello { to: theirs.from, lane: theirs.lane, ..ours };
         send(stream, &Some(session.prove(Side::Acceptor, &ours))).await?;
         ours.agree(&theirs)
-            .map_err(|reason| LinkError::Refused(format!("server {}: {reason}", theirs.from)))?;
+            .map_err(|reason| LinkError::refused(format!("server {}: {reason}", theirs.from)))?;
         Ok((theirs, session.inbox))
     })
     .await
@@ -124,11 +130,12 @@ impl Session {
         send(stream, &ours).await?;
 
         let mut inbox = Inbox::default();
-        let mut sent = Vec::new();
         let received = inbox.handshake_frame(stream).await?;
         let version = ours.agree(&parse(&received)?)?;
-        quorate_wire::encode(&ours, &mut sent);
 
+        // Both sides hash the dialer's greeting first.
+        let mut sent = Vec::new();
+        quorate_wire::encode(&ours, &mut sent);
         let mut transcript = blake3::Hasher::new_keyed(secret.map_or(&[0; 32], |secret| &secret.0));
         let greetings = match side {
             Side::Dialer => [sent, received],
@@ -140,6 +147,7 @@ impl Session {
         Ok(Session { inbox, version, transcript })
     }
 
+    /// The keyed hash that authenticates one side's encoded hello.
     fn tag(&self, side: Side, hello: &[u8]) -> blake3::Hash {
         self.transcript.clone().update(&[side as u8]).update(hello).finalize()
     }
@@ -147,7 +155,9 @@ impl Session {
     fn prove(&self, side: Side, hello: &Hello) -> Proof {
         let mut bytes = Vec::new();
         quorate_wire::encode(hello, &mut bytes);
-        if let Some(place) = hello.place.as_ref().filter(|_| self.version >= 2) {
+        if self.version >= 2
+            && let Some(place) = &hello.place
+        {
             quorate_wire::encode(place, &mut bytes);
         }
         Proof { tag: self.tag(side, &bytes).into(), hello: bytes }
@@ -155,32 +165,38 @@ impl Session {
 
     /// Checks the other side's proof, in constant time, and returns its hello.
     fn verify(&self, side: Side, proof: Option<Proof>) -> Result<Hello, LinkError> {
-        let proof = proof.filter(|proof| self.tag(side, &proof.hello) == proof.tag);
-        let bytes = proof.ok_or_else(|| LinkError::Refused(WRONG_SECRET.to_owned()))?.hello;
-        let (hello, rest) = postcard::take_from_bytes(&bytes).map_err(|_| LinkError::Foreign)?;
-        Ok(Hello { place: (self.version >= 2).then(|| parse(rest)).transpose()?, ..hello })
+        let proof = match proof {
+            Some(proof) if self.tag(side, &proof.hello) == proof.tag => proof,
+            _ => return Err(LinkError::refused(WRONG_SECRET)),
+        };
+
+        let (hello, rest) = postcard::take_from_bytes(&proof.hello).map_err(|_| LinkError::Foreign)?;
+        let place = if self.version >= 2 { Some(parse(rest)?) } else { None };
+        Ok(Hello { place, ..hello })
     }
 }
 
 impl Greeting {
     /// Returns the version of the connection.
     fn agree(&self, theirs: &Greeting) -> Result<u16, LinkError> {
+        if theirs.magic != self.magic {
+            return Err(LinkError::Foreign);
+        }
+
         let (oldest, newest) = self.versions;
         let (their_oldest, their_newest) = theirs.versions;
-        let reason = if theirs.magic != self.magic {
-            return Err(LinkError::Foreign);
-        } else if oldest.max(their_oldest) > newest.min(their_newest) {
-            format!(
+        let version = newest.min(their_newest);
+        if version < oldest.max(their_oldest) {
+            return Err(LinkError::refused(format!(
                 "the protocol versions are {oldest} to {newest} here, but {their_oldest} to {their_newest} there"
-            )
-        } else if self.has_secret && !theirs.has_secret {
-            "a peer secret is set here, but none there".to_owned()
-        } else if !self.has_secret && theirs.has_secret {
-            "a peer secret is set there, but none here".to_owned()
-        } else {
-            return Ok(newest.min(their_newest));
-        };
-        Err(LinkError::Refused(reason))
+            )));
+        }
+
+        match (self.has_secret, theirs.has_secret) {
+            (true, false) => Err(LinkError::refused("a peer secret is set here, but none there")),
+            (false, true) => Err(LinkError::refused("a peer secret is set there, but none here")),
+            _ => Ok(version),
+        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! What two servers must agree on before they exchange messages.
 
+use super::connection::Refusal;
 use crate::storage::Identity;
 use quorate_core::node::{self, Member, Membership};
 use quorate_machine::NodeId;
@@ -8,6 +9,9 @@ use std::sync::Arc;
 
 /// The setting by which a release shows that it can read the log entries of the catalog.
 const CATALOG: &str = "catalog";
+
+const OTHER_CLUSTER: &str =
+    "the data directories belong to different clusters. A new server must begin with an empty one and --join";
 
 /// Each server opens two connections to each peer, so that snapshots do not delay heartbeats.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -74,21 +78,31 @@ impl Terms {
         self.settings.iter().any(|(name, _)| name == CATALOG)
     }
 
+    fn is_same_cluster(&self, theirs: &Terms) -> bool {
+        self.cluster == theirs.cluster && self.voters == theirs.voters && self.observers == theirs.observers
+    }
+
+    /// One sentence for each term on which the two sides differ.
     fn differences(&self, theirs: &Terms) -> Vec<String> {
         let members =
             |terms: &Terms| format!("voters {:?} and observers {:?}", terms.voters, terms.observers);
         let cluster = |terms: &Terms| format!("{:032x}", u128::from_be_bytes(terms.cluster));
-        let mut pairs = vec![
-            ("the cluster id", cluster(self), cluster(theirs)),
-            ("the membership", members(self), members(theirs)),
-        ];
-        for (name, ours) in &self.settings {
-            let other = theirs.settings.iter().find(|(other, _)| other == name);
-            pairs.extend(other.map(|(_, theirs)| (name.as_str(), ours.to_string(), theirs.to_string())));
-        }
 
-        let different = pairs.into_iter().filter(|(_, ours, theirs)| ours != theirs);
-        different.map(|(name, ours, theirs)| format!("{name} is {ours} here, but {theirs} there")).collect()
+        let mut differences = Vec::new();
+        let mut compare = |name: &str, here: String, there: String| {
+            if here != there {
+                differences.push(format!("{name} is {here} here, but {there} there"));
+            }
+        };
+
+        compare("the cluster id", cluster(self), cluster(theirs));
+        compare("the membership", members(self), members(theirs));
+        for (name, here) in &self.settings {
+            if let Some((_, there)) = theirs.settings.iter().find(|(other, _)| other == name) {
+                compare(name, here.to_string(), there.to_string());
+            }
+        }
+        differences
     }
 }
 
@@ -103,7 +117,7 @@ impl Hello {
     }
 
     /// Compares the hellos of both sides, and fails with all mismatches. Both sides come to the same verdict.
-    pub(super) fn agree(&self, theirs: &Hello) -> Result<(), String> {
+    pub(super) fn agree(&self, theirs: &Hello) -> Result<(), Refusal> {
         let mut reasons = Vec::new();
         if theirs.to != self.from {
             reasons.push(format!(
@@ -111,35 +125,31 @@ impl Hello {
                 theirs.to, self.from
             ));
         }
-
         if theirs.from != self.to {
             reasons.push(format!(
                 "expected server {} at its address, but found server {}",
                 self.to, theirs.from
             ));
         }
-
         if theirs.from == self.from {
             reasons.push(format!("both sides are server {}", self.from));
         }
-        let is_changed = self.terms.configuration.max(theirs.terms.configuration) > 0;
-        if theirs.place.is_none() && (is_changed || self.is_joining()) {
+
+        let is_reconfigured = self.terms.configuration > 0 || theirs.terms.configuration > 0;
+        if theirs.version() == 1 && (is_reconfigured || self.is_joining()) {
             reasons.push("it runs a release without membership changes; upgrade it".to_owned());
         }
 
-        let here = &self.terms;
-        let there = &theirs.terms;
-        let is_inquiry = self.is_joining() || theirs.is_joining();
-        if !is_inquiry
-            && is_changed
-            && (here.cluster, &here.voters, &here.observers)
-                != (there.cluster, &there.voters, &there.observers)
-        {
-            reasons.push("the data directories belong to different clusters. A new server must begin with an empty one and --join".to_owned());
-        } else if !is_inquiry {
-            reasons.extend(here.differences(there));
+        // A joining server has no terms yet.
+        if !self.is_joining() && !theirs.is_joining() {
+            if is_reconfigured && !self.terms.is_same_cluster(&theirs.terms) {
+                reasons.push(OTHER_CLUSTER.to_owned());
+            } else {
+                reasons.extend(self.terms.differences(&theirs.terms));
+            }
         }
-        if reasons.is_empty() { Ok(()) } else { Err(reasons.join("; ")) }
+
+        if reasons.is_empty() { Ok(()) } else { Err(Refusal(reasons.join("; "))) }
     }
 }
 

@@ -3,6 +3,7 @@
 //! A server that has missed a change of the membership must reach members that its node does not know yet. So the transport also keeps
 //! the newest membership of any handshake. That only decides whom it dials.
 
+use super::connection::LinkError;
 use super::hello::{Hello, Lane, Place, Terms};
 use super::outbox::Outbox;
 use super::settings::Settings;
@@ -58,7 +59,9 @@ impl Link {
 
 /// The links to all peers.
 #[derive(Clone)]
-pub(crate) struct Links(Arc<Shared>);
+pub(crate) struct Links {
+    shared: Arc<Shared>,
+}
 
 struct Shared {
     settings: Settings,
@@ -66,46 +69,51 @@ struct Shared {
     terms: Terms,
     table: Mutex<Table>,
     /// Signalled when a link is added.
-    grown: Notify,
+    link_added: Notify,
 }
 
 struct Table {
     /// The configuration of this server's node, and the newest one that is known.
-    own: Arc<Membership>,
+    current: Arc<Membership>,
     newest: Arc<Membership>,
-    /// Each link with its peer's last known address.
-    links: BTreeMap<NodeId, (Arc<Link>, String)>,
+    peers: BTreeMap<NodeId, Peer>,
     /// The links that have no dialers yet.
     fresh: Vec<Arc<Link>>,
 }
 
+struct Peer {
+    link: Arc<Link>,
+    /// The last known address; empty if there is none.
+    address: String,
+}
+
 impl Links {
     /// The links of the node with this id and this configuration.
-    pub(crate) fn new(settings: Settings, terms: Terms, node: NodeId, own: &Arc<Membership>) -> Links {
+    pub(crate) fn new(settings: Settings, terms: Terms, node: NodeId, current: &Arc<Membership>) -> Links {
         let table = Table {
-            own: Arc::clone(own),
-            newest: Arc::clone(own),
-            links: BTreeMap::new(),
+            current: Arc::clone(current),
+            newest: Arc::clone(current),
+            peers: BTreeMap::new(),
             fresh: Vec::new(),
         };
+        let shared = Shared { settings, node, terms, table: Mutex::new(table), link_added: Notify::new() };
 
-        let links =
-            Links(Arc::new(Shared { settings, node, terms, table: Mutex::new(table), grown: Notify::new() }));
-        links.add_members(own);
+        let links = Links { shared: Arc::new(shared) };
+        links.add_members(current);
         links
     }
 
     fn table(&self) -> MutexGuard<'_, Table> {
-        self.0.table.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.table.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn settings(&self) -> &Settings {
-        &self.0.settings
+        &self.shared.settings
     }
 
     /// The id of this server's node.
     pub(crate) fn node(&self) -> NodeId {
-        self.0.node
+        self.shared.node
     }
 
     /// The newest membership that is known.
@@ -115,19 +123,20 @@ impl Links {
 
     /// The server id of a node.
     pub(crate) fn id_of(&self, node: NodeId) -> Option<u64> {
-        if node == self.0.node {
+        if node == self.shared.node {
             Some(self.settings().own_id())
         } else {
-            Some(self.table().links.get(&node)?.0.id)
+            self.table().peers.get(&node).map(|peer| peer.link.id)
         }
     }
 
     /// The node has entered this configuration.
     pub(crate) fn enter(&self, membership: &Arc<Membership>) {
-        self.table().own = Arc::clone(membership);
+        self.table().current = Arc::clone(membership);
         self.learn(membership);
     }
 
+    /// Adopts a membership if it is newer than any known one.
     fn learn(&self, membership: &Arc<Membership>) {
         if membership.number() > self.membership().number() {
             self.table().newest = Arc::clone(membership);
@@ -135,85 +144,96 @@ impl Links {
         }
     }
 
+    /// Stores the address of each other member, and has it dialed at once.
     fn add_members(&self, membership: &Membership) {
-        for member in membership.members().iter().filter(|member| member.node != self.0.node) {
-            let link = self.link(member.node, member.server.id, "");
-            for outbox in link.outboxes.iter() {
+        for member in membership.members().iter().filter(|member| member.node != self.shared.node) {
+            let link = self.get_or_add_link(member.node, member.server.id, "");
+            for outbox in &link.outboxes {
                 outbox.redial.notify_one();
             }
-            self.table().links.insert(member.node, (link, member.server.peer_addr.clone()));
+            self.table().peers.insert(member.node, Peer { link, address: member.server.peer_addr.clone() });
         }
     }
 
     /// The link to a node. If it is new, it gets this server id and address.
-    fn link(&self, node: NodeId, id: u64, address: &str) -> Arc<Link> {
-        let Table { links, fresh, .. } = &mut *self.table();
-        let (link, _) = links.entry(node).or_insert_with(|| {
-            let link = Arc::new(Link { node, id, outboxes: Default::default() });
-            fresh.push(Arc::clone(&link));
-            self.0.grown.notify_one();
-            (link, address.to_owned())
-        });
-        Arc::clone(link)
+    fn get_or_add_link(&self, node: NodeId, id: u64, address: &str) -> Arc<Link> {
+        let mut table = self.table();
+        if let Some(peer) = table.peers.get(&node) {
+            return Arc::clone(&peer.link);
+        }
+
+        let link = Arc::new(Link { node, id, outboxes: Default::default() });
+        table.peers.insert(node, Peer { link: Arc::clone(&link), address: address.to_owned() });
+        table.fresh.push(Arc::clone(&link));
+        self.shared.link_added.notify_one();
+        link
     }
 
     /// Waits for the links that need dialers.
     pub(super) async fn take_fresh(&self) -> Vec<Arc<Link>> {
-        self.0.grown.notified().await;
+        self.shared.link_added.notified().await;
         std::mem::take(&mut self.table().fresh)
     }
 
     pub(super) fn hello(&self, to: u64, lane: Lane) -> Hello {
         let settings = self.settings();
         let membership = self.membership();
-        let terms = self.0.terms.in_configuration(membership.number());
-        let place = Place::Member { node: self.0.node, address: settings.advertised.to_string(), membership };
+        let terms = self.shared.terms.in_configuration(membership.number());
+        let place =
+            Place::Member { node: self.shared.node, address: settings.advertised.to_string(), membership };
         Hello { from: settings.own_id(), to, lane, terms, place: Some(place) }
     }
 
     /// Learns from the hello of a finished handshake, and returns the link to its sender.
-    pub(super) fn meet(&self, theirs: &Hello) -> Result<Arc<Link>, String> {
+    pub(super) fn register_peer(&self, theirs: &Hello) -> Result<Arc<Link>, LinkError> {
         let link = match &theirs.place {
             Some(Place::Member { node, address, membership })
-                if *node != self.0.node && node.0 < Membership::MAX_NODES =>
+                if *node != self.shared.node && node.0 < Membership::MAX_NODES =>
             {
                 self.learn(membership);
-                Some(self.link(*node, theirs.from, address))
+                Some(self.get_or_add_link(*node, theirs.from, address))
             }
             Some(_) => None,
-            // In version 1, observers connect only to voters.
-            None => {
-                let members = self.membership();
-                let votes = members.by_node(self.0.node).is_some_and(|own| own.server.is_voter);
-                let peer = members.by_id(theirs.from).filter(|peer| peer.server.is_voter || votes);
-                peer.map(|peer| self.link(peer.node, theirs.from, ""))
-            }
+            None => self.version_1_link(theirs.from),
         };
-        let link = link.filter(|link| link.id == theirs.from);
-        link.ok_or_else(|| format!("server {} is not a peer of this server", theirs.from))
+
+        match link {
+            Some(link) if link.id == theirs.from => Ok(link),
+            _ => Err(LinkError::refused(format!("server {} is not a peer of this server", theirs.from))),
+        }
+    }
+
+    /// The link to a member that speaks version 1, in which observers connect only to voters.
+    fn version_1_link(&self, id: u64) -> Option<Arc<Link>> {
+        let membership = self.membership();
+        let peer = membership.by_id(id)?;
+        let is_voter = membership.by_node(self.shared.node).is_some_and(|member| member.server.is_voter);
+        if is_voter || peer.server.is_voter { Some(self.get_or_add_link(peer.node, id, "")) } else { None }
     }
 
     /// Whether the peer is worth dialing before it has connected to this server.
     pub(super) fn needs(&self, link: &Link) -> bool {
         let table = self.table();
-        link.id != self.settings().own_id()
-            && table.newest.by_node(link.node).or(table.own.by_node(link.node)).is_some()
+        let is_member =
+            table.newest.by_node(link.node).is_some() || table.current.by_node(link.node).is_some();
+        is_member && link.id != self.settings().own_id()
     }
 
     /// The addresses to try: the one that the cluster has stored, and then the one in this server's configuration.
     pub(super) fn addresses(&self, link: &Link) -> Vec<Address> {
-        let stored = self.table().links.get(&link.node).and_then(|(_, address)| address.parse().ok());
+        let stored = self.table().peers.get(&link.node).and_then(|peer| peer.address.parse().ok());
         let configured = self.settings().member(link.id).map(|member| member.address.clone());
         let mut all: Vec<Address> =
-            stored.into_iter().chain(configured).filter(|it| !it.is_wildcard()).collect();
+            stored.into_iter().chain(configured).filter(|address| !address.is_wildcard()).collect();
         all.dedup();
         all
     }
 
     /// Queues a message, or drops it.
     pub(crate) fn send(&self, to: NodeId, message: Message) {
-        if let Some((link, _)) = self.table().links.get(&to) {
-            link.outbox(if message.is_bulk() { Lane::Bulk } else { Lane::Control }).push(message);
+        if let Some(peer) = self.table().peers.get(&to) {
+            let lane = if message.is_bulk() { Lane::Bulk } else { Lane::Control };
+            peer.link.outbox(lane).push(message);
         }
     }
 
@@ -221,13 +241,15 @@ impl Links {
     pub(crate) fn status(&self) -> Vec<PeerStatus> {
         let table = self.table();
         let statuses = table.newest.members().iter().filter_map(|member| {
-            let [control, bulk] = table.links.get(&member.node)?.0.outboxes.each_ref().map(Outbox::usage);
+            let link = &table.peers.get(&member.node)?.link;
+            let control = link.outbox(Lane::Control).usage();
+            let bulk = link.outbox(Lane::Bulk).usage();
             Some(PeerStatus {
                 node: member.node,
                 id: member.server.id,
                 is_voter: member.server.is_voter,
-                version: control.version.as_ref().ok().copied(),
-                problem: control.version.err(),
+                version: control.version,
+                problem: control.problem,
                 sent_bytes: control.sent_bytes + bulk.sent_bytes,
                 queued_bytes: control.queued_bytes + bulk.queued_bytes,
                 dropped: control.dropped + bulk.dropped,

@@ -13,8 +13,10 @@ pub(super) const KEPT_BYTES: usize = 256 << 10;
 
 /// The state of an outbox.
 pub(super) struct Usage {
-    /// The connection's version of the protocol, or the reason why there is no connection.
-    pub(super) version: Result<u16, String>,
+    /// The connection's version of the protocol; `None` while there is no connection.
+    pub(super) version: Option<u16>,
+    /// The reason why there is no connection; `None` while there is one.
+    pub(super) problem: Option<String>,
     pub(super) sent_bytes: u64,
     pub(super) queued_bytes: u64,
     pub(super) dropped: u64,
@@ -52,8 +54,14 @@ impl Outbox {
 
     pub(super) fn usage(&self) -> Usage {
         let queue = self.lock();
+        let problem = match queue.version {
+            Some(_) => None,
+            None => Some(queue.problem.as_deref().unwrap_or("connecting").to_owned()),
+        };
+
         Usage {
-            version: queue.version.ok_or_else(|| queue.problem.as_deref().unwrap_or("connecting").to_owned()),
+            version: queue.version,
+            problem,
             sent_bytes: queue.sent_bytes,
             queued_bytes: (queue.frames.len() + queue.taken) as u64,
             dropped: queue.dropped,
@@ -100,12 +108,13 @@ impl Outbox {
         }
     }
 
-    fn exchange(&self, empty: &mut Vec<u8>) -> bool {
+    /// Swaps the queued frames into the empty `buffer`. Returns whether there were any.
+    fn exchange(&self, buffer: &mut Vec<u8>) -> bool {
         let mut queue = self.lock();
-        std::mem::swap(&mut queue.frames, empty);
+        std::mem::swap(&mut queue.frames, buffer);
         queue.sent_bytes += queue.taken as u64;
-        queue.taken = empty.len();
-        !empty.is_empty()
+        queue.taken = buffer.len();
+        !buffer.is_empty()
     }
 }
 

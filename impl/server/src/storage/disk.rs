@@ -78,6 +78,7 @@ impl Disk {
         StorageError::new(&self.path(name), problem)
     }
 
+    /// Adds the file and the action to an I/O error.
     fn check<T>(
         &self,
         name: impl Display,
@@ -104,6 +105,7 @@ impl Disk {
         let name = Name::Temporary(header.kind);
         let bytes = header.encode();
         let file = self.check(name, "create the file", self.directory.create(&name.to_string()))?;
+
         let next_batch = header.first_batch;
         let end = bytes.len() as u64;
         let mut file = Appender { file, name, header, next_batch, end, synced: 0, allocated: end };
@@ -154,7 +156,9 @@ impl Disk {
     ) -> Result<(), StorageError> {
         let bytes = batch.finish(file.header.salt, file.next_batch);
         self.write_at(file, file.end, bytes)?;
-        (file.end, file.next_batch) = (file.end + bytes.len() as u64, file.next_batch + 1);
+
+        file.end += bytes.len() as u64;
+        file.next_batch += 1;
         batch.clear();
         Ok(())
     }
@@ -166,8 +170,10 @@ impl Disk {
         }
 
         file.allocated = file.end;
-        while file.allocated < file.end + bytes {
-            let length = (PAGE as u64 - file.allocated % PAGE as u64).min(file.end + bytes - file.allocated);
+        let target = file.end + bytes;
+        while file.allocated < target {
+            let rest_of_page = PAGE as u64 - file.allocated % PAGE as u64;
+            let length = rest_of_page.min(target - file.allocated);
             self.write_at(file, file.allocated, &[0; PAGE][..length as usize])?;
             file.allocated += length;
         }
@@ -200,9 +206,7 @@ impl Disk {
         self.check(name, "delete the file", self.directory.remove(&name.to_string()))
     }
 
-    pub(super) fn remove_later(&mut self, names: impl Iterator<Item = Name>) {
-        for name in names {
-            self.directory.remove_later(name.to_string());
-        }
+    pub(super) fn remove_later(&mut self, name: Name) {
+        self.directory.remove_later(name.to_string());
     }
 }

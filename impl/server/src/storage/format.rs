@@ -33,6 +33,7 @@
 use super::error::Problem;
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
+use std::ops::Range;
 use std::{fmt, mem};
 
 const MAGIC: [u8; 8] = *b"quorated";
@@ -75,6 +76,7 @@ pub(super) enum Name {
 impl Name {
     pub(super) const MANIFEST: Name = Name::Final(Kind::Manifest, 0);
 
+    /// Accepts exactly the texts that `Display` writes, by comparing with each candidate.
     pub(super) fn parse(text: &str) -> Option<Name> {
         let number = text.split_once('-').and_then(|(_, number)| number.parse().ok()).unwrap_or(0);
         let mut names =
@@ -130,6 +132,7 @@ impl Header {
         let Header { owner, kind, number, salt, first_batch, base, snapshot } = *self;
         let mut bytes = [&MAGIC[..], &VERSION.to_le_bytes()].concat();
         bytes.extend(crc32fast::hash(&bytes).to_le_bytes());
+
         bytes.extend((kind as u16).to_le_bytes());
         bytes.extend(owner.node.0.to_le_bytes());
         bytes.extend(owner.cluster);
@@ -147,36 +150,53 @@ impl Header {
             return Err(Problem::Foreign);
         }
 
-        let checked = |from: usize, to: usize| {
-            let (fields, checksum) = bytes.get(from..to)?.split_last_chunk()?;
-            (crc32fast::hash(fields) == u32::from_le_bytes(*checksum)).then_some(())
-        };
-        let damaged = || Problem::damaged(0, "its header is incomplete or fails its checksum");
-        checked(0, PREAMBLE).ok_or_else(damaged)?;
-
+        check_header_part(bytes, 0..PREAMBLE)?;
         let found = u32::from_le_bytes(field(bytes, 8));
         if found != VERSION {
             return Err(Problem::Version { found, known: VERSION });
         }
 
-        checked(PREAMBLE, FILE_HEADER).ok_or_else(damaged)?;
-        let [kind, node] = [16, 18].map(|at| u16::from_le_bytes(field(bytes, at)));
-        let kind = Kind::ALL.into_iter().find(|known| *known as u16 == kind).ok_or(Problem::Foreign)?;
-        let [configuration, directory, number, salt, first_batch, base, snapshot] =
-            [36, 44, 52, 60, 68, 76, 84].map(|at| u64::from_le_bytes(field(bytes, at)));
+        check_header_part(bytes, PREAMBLE..FILE_HEADER)?;
+        let u16_at = |offset| u16::from_le_bytes(field(bytes, offset));
+        let u64_at = |offset| u64::from_le_bytes(field(bytes, offset));
+
+        let kind = Kind::ALL.into_iter().find(|kind| *kind as u16 == u16_at(16)).ok_or(Problem::Foreign)?;
+        let number = u64_at(52);
+        let base = u64_at(76);
         if kind == Kind::Segment && !(1..=number).contains(&base) {
             return Err(Problem::damaged(0, format!("segment {number} cannot continue segment {base}")));
         }
 
-        let owner = Owner { cluster: field(bytes, 20), node: NodeId(node), configuration, directory };
-        Ok(Header { owner, kind, number, salt, first_batch, base, snapshot })
+        let owner = Owner {
+            node: NodeId(u16_at(18)),
+            cluster: field(bytes, 20),
+            configuration: u64_at(36),
+            directory: u64_at(44),
+        };
+        Ok(Header {
+            owner,
+            kind,
+            number,
+            salt: u64_at(60),
+            first_batch: u64_at(68),
+            base,
+            snapshot: u64_at(84),
+        })
     }
 }
 
-/// The bytes from `at` on, which must exist.
-fn field<const N: usize>(bytes: &[u8], at: usize) -> [u8; N] {
+/// Checks that this part of a file header exists, and ends in its checksum.
+fn check_header_part(bytes: &[u8], part: Range<usize>) -> Result<(), Problem> {
+    match bytes.get(part).and_then(|part| part.split_last_chunk()) {
+        Some((fields, checksum)) if crc32fast::hash(fields) == u32::from_le_bytes(*checksum) => Ok(()),
+        _ => Err(Problem::damaged(0, "its header is incomplete or fails its checksum")),
+    }
+}
+
+/// The bytes from `offset` on, which must exist.
+fn field<const N: usize>(bytes: &[u8], offset: usize) -> [u8; N] {
     let mut field = [0; N];
-    field.copy_from_slice(&bytes[at..at + N]);
+    field.copy_from_slice(&bytes[offset..offset + N]);
     field
 }
 
@@ -218,7 +238,11 @@ impl BatchHeader {
     pub(super) fn decode(salt: u64, bytes: &[u8]) -> Option<BatchHeader> {
         // Half of the salt is stored unchanged, so a search rarely computes a checksum.
         let check = u32::try_from(u64::from_le_bytes(field(bytes, 20)) ^ salt).ok()?;
-        (check == crc32fast::hash(&bytes[..20])).then(|| BatchHeader {
+        if check != crc32fast::hash(&bytes[..20]) {
+            return None;
+        }
+
+        Some(BatchHeader {
             number: u64::from_le_bytes(field(bytes, 0)),
             length: u64::from_le_bytes(field(bytes, 8)),
             checksum: u32::from_le_bytes(field(bytes, 16)),
@@ -256,9 +280,12 @@ impl BatchBuffer {
         self.bytes.len() == BATCH_HEADER
     }
 
+    /// Appends a record with its length in front.
     pub(super) fn push(&mut self, record: &impl Serialize) {
         let start = self.bytes.len();
         self.encode(record);
+
+        // The size of the length is not known in advance, so it is appended and then rotated to the front.
         let length = self.bytes.len() - start;
         self.encode(&(length as u64));
         let prefix = self.bytes.len() - start - length;

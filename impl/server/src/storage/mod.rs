@@ -69,8 +69,10 @@ pub(crate) struct Identity {
 }
 
 impl Identity {
+    /// The id by which users know the server. The node id stands in if the member list lacks it.
     fn server_id(&self) -> u64 {
-        self.joined.or(self.members.get(usize::from(self.node.0)).copied()).unwrap_or(self.node.0.into())
+        let listed = self.members.get(usize::from(self.node.0)).copied();
+        self.joined.or(listed).unwrap_or(self.node.0.into())
     }
 }
 
@@ -116,9 +118,22 @@ pub(crate) struct Storage {
 struct PartialSnapshot {
     file: Appender,
     upto: Slot,
-    /// The index of its next chunk, and the number of all.
-    next: u32,
-    of: u32,
+    next_chunk: u32,
+    chunk_count: u32,
+}
+
+impl PartialSnapshot {
+    /// Whether this chunk belongs to the snapshot, and is its next one.
+    fn expects(&self, upto: Slot, index: u32, chunk_count: u32) -> bool {
+        self.upto == upto
+            && self.chunk_count == chunk_count
+            && self.next_chunk == index
+            && index < chunk_count
+    }
+
+    fn is_completed_by(&self, checkpoint: &Checkpoint) -> bool {
+        self.upto == checkpoint.upto() && self.next_chunk == self.chunk_count
+    }
 }
 
 impl Storage {
@@ -163,6 +178,7 @@ impl Storage {
             Some(tail) => resume(&mut disk, tail)?,
             None => create(&mut disk, identity, owner, &mut durable)?,
         };
+
         let identity = Identity { cluster: segment.header().owner.cluster, ..identity.clone() };
         let batch = BatchBuffer::default();
         let mut storage =
@@ -187,7 +203,7 @@ impl Storage {
     /// Any failure of the disk. Every later call fails too.
     pub(crate) fn append(&mut self, writes: &[Write]) -> Result<(), StorageError> {
         self.unless_failed(|storage| {
-            for write in writes.iter() {
+            for write in writes {
                 storage.add(write)?;
             }
             storage.commit()
@@ -202,13 +218,17 @@ impl Storage {
         self.unless_failed(Storage::seal)
     }
 
+    /// Runs `work`, unless an earlier call has failed.
     fn unless_failed(
         &mut self,
         work: impl FnOnce(&mut Storage) -> Result<(), StorageError>,
     ) -> Result<(), StorageError> {
-        if std::mem::replace(&mut self.has_failed, true) {
+        if self.has_failed {
             return Err(self.disk.error("", Problem::Poisoned));
         }
+
+        // The flag stays set after an error or a panic.
+        self.has_failed = true;
         work(self)?;
         self.has_failed = false;
         Ok(())
@@ -231,32 +251,39 @@ impl Storage {
         self.disk.error("", Problem::Misuse(what))
     }
 
-    fn add_chunk(&mut self, write: &Write, upto: Slot, at: u32, of: u32) -> Result<(), StorageError> {
-        if at == 0 {
+    /// Appends a chunk to the snapshot file. Chunk 0 begins a new file, and abandons an unfinished one.
+    fn add_chunk(
+        &mut self,
+        write: &Write,
+        upto: Slot,
+        index: u32,
+        chunk_count: u32,
+    ) -> Result<(), StorageError> {
+        if index == 0 {
             let Header { owner, snapshot, .. } = *self.segment.header();
             let header = Header::new(owner, Kind::Snapshot, snapshot + 1, self.disk.random()?);
-            self.snapshot = Some(PartialSnapshot { file: self.disk.create(header)?, upto, next: 0, of });
+            let file = self.disk.create(header)?;
+            self.snapshot = Some(PartialSnapshot { file, upto, next_chunk: 0, chunk_count });
         }
 
-        let is_next =
-            |partial: &&mut PartialSnapshot| (partial.upto, partial.next, partial.of) == (upto, at, of);
-        let Some(partial) = self.snapshot.as_mut().filter(is_next).filter(|_| at < of) else {
-            return Err(self.misuse("a snapshot chunk out of order"));
+        let partial = match &mut self.snapshot {
+            Some(partial) if partial.expects(upto, index, chunk_count) => partial,
+            _ => return Err(self.misuse("a snapshot chunk out of order")),
         };
 
         self.disk.append(&mut partial.file, &mut BatchBuffer::of(write))?;
-        partial.next += 1;
+        partial.next_chunk += 1;
         if partial.file.unsynced() >= self.tuning.snapshot_step {
             self.disk.sync(&mut partial.file)?;
         }
         Ok(())
     }
 
+    /// Publishes the snapshot, begins a segment with the checkpoint, and deletes the files that those replace.
     fn add_checkpoint(&mut self, write: &Write, checkpoint: &Checkpoint) -> Result<(), StorageError> {
-        let is_whole =
-            |partial: &PartialSnapshot| (partial.upto, partial.next) == (checkpoint.upto(), partial.of);
-        let Some(mut partial) = self.snapshot.take().filter(is_whole).filter(|_| write.is_plausible()) else {
-            return Err(self.misuse("a checkpoint that does not complete its snapshot"));
+        let mut partial = match self.snapshot.take() {
+            Some(partial) if partial.is_completed_by(checkpoint) && write.is_plausible() => partial,
+            _ => return Err(self.misuse("a checkpoint that does not complete its snapshot")),
         };
 
         self.disk.publish(&mut partial.file)?;
@@ -265,9 +292,13 @@ impl Storage {
 
         let old = *self.segment.header();
         self.begin_segment(old.number + 1, partial.file.header().number)?;
-        let segments = (old.base..=old.number).map(|number| Name::Final(Kind::Segment, number));
-        let snapshot = (old.snapshot > 0).then_some(Name::Final(Kind::Snapshot, old.snapshot));
-        self.disk.remove_later(segments.chain(snapshot));
+
+        for number in old.base..=old.number {
+            self.disk.remove_later(Name::Final(Kind::Segment, number));
+        }
+        if old.snapshot > 0 {
+            self.disk.remove_later(Name::Final(Kind::Snapshot, old.snapshot));
+        }
         Ok(())
     }
 
@@ -319,7 +350,9 @@ fn write_manifest(
     if let Some(id) = identity.joined {
         batch.push(&Supplement::Joined(id));
     }
-    disk.create_with(header, &mut batch).map(drop)
+
+    disk.create_with(header, &mut batch)?;
+    Ok(())
 }
 
 /// Begins the log of a new directory. `owner` is known if an earlier attempt got as far as the manifest.
@@ -332,6 +365,8 @@ fn create(
     let Identity { cluster, node, .. } = *identity;
     let owner = owner.unwrap_or(Owner { cluster, node, configuration: 0, directory: disk.random()? });
     write_manifest(disk, identity, owner, 0, 0)?;
+
+    // Epoch 0 would mean that the log has none.
     let epoch = Write::Log(paxos::Write::Epoch(disk.random()?.max(1)));
     Node::persist(durable, &epoch);
     let header = Header { base: 1, ..Header::new(owner, Kind::Segment, 1, disk.random()?) };

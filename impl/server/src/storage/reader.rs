@@ -42,9 +42,13 @@ impl<R: Read + Seek> Reader<R> {
     /// Reads the file header.
     pub(super) fn new(mut source: R) -> Result<Reader<R>, Problem> {
         let length = source.seek(SeekFrom::End(0)).map_err(unreadable)?;
-        let bytes = &mut [0; FILE_HEADER][..length.min(FILE_HEADER as u64) as usize];
-        source.rewind().and_then(|()| source.read_exact(bytes)).map_err(unreadable)?;
+        source.rewind().map_err(unreadable)?;
+
+        let mut buffer = [0; FILE_HEADER];
+        let bytes = &mut buffer[..length.min(FILE_HEADER as u64) as usize];
+        source.read_exact(bytes).map_err(unreadable)?;
         let header = Header::decode(bytes)?;
+
         let source = BufReader::with_capacity(length.min(BLOCK as u64) as usize, source);
         Ok(Reader { source, length, header, offset: FILE_HEADER as u64, next_batch: header.first_batch })
     }
@@ -92,8 +96,11 @@ impl<R: Read + Seek> Reader<R> {
     pub(super) fn finish(mut self, sealed: u64) -> Result<End, Problem> {
         let offset = self.offset;
         let next_batch = self.next_batch;
-        let damaged = |why: &str| {
-            Problem::damaged(offset, format!("batch {next_batch} is incomplete or fails its checksum, {why}"))
+        let damaged = |reason: &str| {
+            Problem::damaged(
+                offset,
+                format!("batch {next_batch} is incomplete or fails its checksum, {reason}"),
+            )
         };
         if next_batch < sealed {
             return Err(damaged("although it was durable"));
@@ -101,24 +108,30 @@ impl<R: Read + Seek> Reader<R> {
 
         self.source.seek(SeekFrom::Start(offset)).map_err(unreadable)?;
         let mut window = Vec::new();
-        let mut start = offset;
+        let mut window_offset = offset;
         let mut torn = 0;
 
-        while self.source.by_ref().take(BLOCK as u64).read_to_end(&mut window).map_err(unreadable)? > 0 {
-            if let Some(last) = window.iter().rposition(|byte| *byte != 0) {
-                torn = start + last as u64 + 1 - offset;
-                if let Some(at) = window.windows(BATCH_HEADER).position(|bytes| self.is_later_batch(bytes)) {
-                    return Err(damaged(&format!(
-                        "and a later batch follows at offset {}",
-                        start + at as u64
-                    )));
+        loop {
+            let count =
+                self.source.by_ref().take(BLOCK as u64).read_to_end(&mut window).map_err(unreadable)?;
+            if count == 0 {
+                break;
+            }
+
+            // Zeros are preallocated space, and need no search.
+            if let Some(last_nonzero) = window.iter().rposition(|byte| *byte != 0) {
+                torn = window_offset + last_nonzero as u64 + 1 - offset;
+                if let Some(index) = window.windows(BATCH_HEADER).position(|bytes| self.is_later_batch(bytes))
+                {
+                    let later_offset = window_offset + index as u64;
+                    return Err(damaged(&format!("and a later batch follows at offset {later_offset}")));
                 }
             }
 
             // A header may begin in this block and end in the next.
             let searched = window.len().saturating_sub(BATCH_HEADER - 1);
             window.drain(..searched);
-            start += searched as u64;
+            window_offset += searched as u64;
         }
         Ok(End { offset, next_batch, torn })
     }
@@ -133,22 +146,22 @@ impl Batch {
     /// Decodes each record, and passes it on with its offset in the file.
     pub(super) fn for_each<T: DeserializeOwned>(
         &self,
-        mut each: impl FnMut(u64, T) -> Result<(), Problem>,
+        mut visit: impl FnMut(u64, T) -> Result<(), Problem>,
     ) -> Result<(), Problem> {
-        self.for_each_encoded(|offset, record| each(offset, decode(offset, record)?))
+        self.for_each_encoded(|offset, record| visit(offset, decode(offset, record)?))
     }
 
     pub(super) fn for_each_encoded(
         &self,
-        mut each: impl FnMut(u64, &[u8]) -> Result<(), Problem>,
+        mut visit: impl FnMut(u64, &[u8]) -> Result<(), Problem>,
     ) -> Result<(), Problem> {
         let mut rest = &self.bytes[BATCH_HEADER..];
         while !rest.is_empty() {
             let offset = self.offset + (self.bytes.len() - rest.len()) as u64;
-            let record: &[u8];
-            (record, rest) = postcard::take_from_bytes(rest)
+            let (record, after) = postcard::take_from_bytes::<&[u8]>(rest)
                 .map_err(|_| Problem::damaged(offset, "a record is longer than its batch"))?;
-            each(offset, record)?;
+            visit(offset, record)?;
+            rest = after;
         }
         Ok(())
     }

@@ -53,16 +53,20 @@ pub(super) fn read(
         with_file(disk, Name::MANIFEST, |reader| read_manifest(reader, identity, cluster))?;
     let mut headers = BTreeMap::new();
     for name in names.iter().filter(|name| matches!(name, Name::Final(..))) {
-        headers.insert(*name, with_file(disk, *name, |reader| check_owner(reader.header(), &owner))?);
+        let header = with_file(disk, *name, |reader| check_owner(reader.header(), &owner))?;
+        headers.insert(*name, header);
     }
 
     let newest = headers.values().rfind(|header| header.kind == Kind::Segment);
-    let number = newest.map_or(0, |header| header.number);
-    if number < manifest.segment || (newest.is_none() && headers.len() > 1) {
+    let newest_number = newest.map_or(0, |header| header.number);
+    let has_snapshot = headers.values().any(|header| header.kind == Kind::Snapshot);
+    if newest_number < manifest.segment || (newest.is_none() && has_snapshot) {
         let missing = Name::Final(Kind::Segment, manifest.segment.max(1));
         return Err(disk.error(missing, Problem::Missing("the log had reached it".to_owned())));
     }
+
     let Some(newest) = newest else {
+        // The creation of the directory was interrupted after the manifest.
         let obsolete = names.into_iter().filter(|name| *name != Name::MANIFEST).collect();
         check_members(disk, identity, &stored)?;
         return Ok(Recovered { owner: Some(owner), stored: Some(stored), obsolete, ..Recovered::default() });
@@ -73,14 +77,18 @@ pub(super) fn read(
         check_members(disk, identity, &stored)?;
     }
 
-    let is_obsolete = |name: &Name| match *name {
+    let obsolete = names.into_iter().filter(|name| is_obsolete(*name, newest)).collect();
+    Ok(Recovered { owner: Some(owner), stored: Some(stored), durable, tail: Some(tail), obsolete })
+}
+
+/// Whether a log that ends in the segment `newest` does not need this file.
+fn is_obsolete(name: Name, newest: &Header) -> bool {
+    match name {
         Name::Final(Kind::Manifest, _) => false,
         Name::Final(Kind::Segment, number) => number < newest.base,
         Name::Final(Kind::Snapshot, number) => number != newest.snapshot,
         Name::Temporary(_) => true,
-    };
-    let obsolete = names.into_iter().filter(is_obsolete).collect();
-    Ok(Recovered { owner: Some(owner), stored: Some(stored), durable, tail: Some(tail), obsolete })
+    }
 }
 
 /// Checks that a directory without a manifest has never held data, and is not another program's.
@@ -107,19 +115,19 @@ fn is_tolerated(name: &str) -> bool {
         || [".cfg", ".toml", ".pid", ".log"].iter().any(|ending| name.ends_with(ending))
 }
 
+/// Opens a file, checks that its header has its name, and calls `read`. An error names the file.
 fn with_file<T>(
     disk: &Disk,
     name: Name,
     read: impl FnOnce(Reader<Box<dyn Source>>) -> Result<T, Problem>,
 ) -> Result<T, StorageError> {
-    let checked = Reader::new(disk.read(name)?).and_then(|reader| {
-        expect("file name", name.to_string(), reader.header().name().to_string())?;
-        read(reader)
-    });
-    checked.map_err(|problem| disk.error(name, problem))
+    let in_file = |problem| disk.error(name, problem);
+    let reader = Reader::new(disk.read(name)?).map_err(in_file)?;
+    check_equal("file name", name.to_string(), reader.header().name().to_string()).map_err(in_file)?;
+    read(reader).map_err(in_file)
 }
 
-fn expect<T: PartialEq + ToString>(what: &'static str, expected: T, found: T) -> Result<(), Problem> {
+fn check_equal<T: PartialEq + ToString>(what: &'static str, expected: T, found: T) -> Result<(), Problem> {
     if expected == found {
         return Ok(());
     }
@@ -128,13 +136,14 @@ fn expect<T: PartialEq + ToString>(what: &'static str, expected: T, found: T) ->
 
 fn check_owner(header: Header, owner: &Owner) -> Result<Header, Problem> {
     let hex = |cluster: [u8; 16]| format!("{:032x}", u128::from_be_bytes(cluster));
-    expect("cluster", hex(owner.cluster), hex(header.owner.cluster))?;
-    expect("node index", owner.node, header.owner.node)?;
-    expect("configuration", owner.configuration, header.owner.configuration)?;
-    expect("data directory", owner.directory, header.owner.directory)?;
+    check_equal("cluster", hex(owner.cluster), hex(header.owner.cluster))?;
+    check_equal("node index", owner.node, header.owner.node)?;
+    check_equal("configuration", owner.configuration, header.owner.configuration)?;
+    check_equal("data directory", owner.directory, header.owner.directory)?;
     Ok(header)
 }
 
+/// Reads the manifest, and checks that it belongs to this server. Returns the stored identity with it.
 fn read_manifest(
     mut reader: Reader<impl Read + Seek>,
     identity: &Identity,
@@ -169,25 +178,34 @@ fn read_manifest(
         joined: supplement.map(|Supplement::Joined(id)| id),
     };
 
-    expect("server id", identity.server_id(), stored.server_id())?;
-    let cluster = cluster.filter(|id| !header.owner.cluster.starts_with(&id[..CONFIGURED_ID_BYTES]));
-    let owner = Owner { cluster: cluster.unwrap_or(header.owner.cluster), configuration: 0, ..header.owner };
+    check_equal("server id", identity.server_id(), stored.server_id())?;
+
+    // A restore or an import replaces the rest of the cluster id, so only its configured part must match.
+    let expected_cluster = match cluster {
+        Some(configured) if !stored.cluster.starts_with(&configured[..CONFIGURED_ID_BYTES]) => configured,
+        _ => stored.cluster,
+    };
+    let owner = Owner { cluster: expected_cluster, configuration: 0, ..header.owner };
     check_owner(header, &owner)?;
     Ok((owner, stored, manifest))
 }
 
 /// In configuration 0, a member list that differs from the stored one is a mistake, unless the server is told to join.
 fn check_members(disk: &Disk, configured: &Identity, stored: &Identity) -> Result<(), StorageError> {
-    let [expected, found] = [configured, stored].map(|Identity { members, voters, .. }| {
-        let (voters, observers) = members.split_at(members.len().min(usize::from(*voters)));
-        format!("voters {voters:?} and observers {observers:?}")
-    });
-    if expected == found || configured.joined.or(stored.joined).is_some() {
+    let expected = describe_members(configured);
+    let found = describe_members(stored);
+    if expected == found || configured.joined.is_some() || stored.joined.is_some() {
         return Ok(());
     }
 
     let found = found + ". Only `quorated member` changes the members; with --join, the stored ones count";
     Err(disk.error(Name::MANIFEST, Problem::Mismatch { what: "member list", expected, found }))
+}
+
+fn describe_members(identity: &Identity) -> String {
+    let voter_count = identity.members.len().min(identity.voters.into());
+    let (voters, observers) = identity.members.split_at(voter_count);
+    format!("voters {voters:?} and observers {observers:?}")
 }
 
 /// Folds the snapshot and the segments that the newest segment needs. Every batch before `sealed` must be whole.
@@ -214,8 +232,11 @@ fn replay(
         let next = needed(Kind::Segment, number + 1)?;
         let tail =
             with_file(disk, header.name(), |reader| read_segment(reader, next.first_batch, &mut durable))?;
-        if (tail.end.next_batch, header.base, header.snapshot) != (next.first_batch, next.base, next.snapshot)
-        {
+
+        let is_continued = next.first_batch == tail.end.next_batch
+            && next.base == header.base
+            && next.snapshot == header.snapshot;
+        if !is_continued {
             let what = format!("it does not continue {}", header.name());
             return Err(disk.error(next.name(), Problem::damaged(0, what)));
         }
@@ -229,6 +250,7 @@ fn misplaced(offset: u64) -> Problem {
     Problem::damaged(offset, "a record of this kind is not allowed at this position")
 }
 
+/// Folds the chunks of a snapshot, which must be complete and in order.
 fn read_snapshot(mut reader: Reader<impl Read + Seek>, durable: &mut Durable) -> Result<(), Problem> {
     while let Some(batch) = reader.next()? {
         batch.for_each(|offset, write: Write| {
@@ -236,8 +258,11 @@ fn read_snapshot(mut reader: Reader<impl Read + Seek>, durable: &mut Durable) ->
                 return Err(misplaced(offset));
             };
 
-            let partial = durable.log().partial.as_ref();
-            if !partial.map_or(at == 0, |partial| partial.expects(upto, at, of)) {
+            let is_next = match &durable.log().partial {
+                Some(partial) => partial.expects(upto, at, of),
+                None => at == 0,
+            };
+            if !is_next {
                 return Err(misplaced(offset));
             }
 
@@ -247,14 +272,12 @@ fn read_snapshot(mut reader: Reader<impl Read + Seek>, durable: &mut Durable) ->
     }
 
     let end = reader.finish(0)?;
-    let (next, of) = durable.log().partial.as_ref().map_or((0, 1), |partial| (partial.next(), partial.of));
-    if next != of {
-        return Err(Problem::damaged(
-            end.offset,
-            format!("chunk {next} is incomplete or fails its checksum"),
-        ));
-    }
-    Ok(())
+    let missing = match &durable.log().partial {
+        Some(partial) if partial.next() == partial.of => return Ok(()),
+        Some(partial) => partial.next(),
+        None => 0,
+    };
+    Err(Problem::damaged(end.offset, format!("chunk {missing} is incomplete or fails its checksum")))
 }
 
 /// Folds a segment whose batches before `sealed` were durable. Its first batch always was.
@@ -307,6 +330,7 @@ pub fn replay_untrusted(bytes: &[u8]) -> usize {
     let _ = file().and_then(|reader| read_manifest(reader, &identity, None));
     let _ = file().and_then(|reader| read_snapshot(reader, &mut Durable::default()));
     let _ = file().and_then(|reader| read_segment(reader, 0, &mut Durable::default()));
+
     let batch = Batch { number: 1, offset: 0, bytes: [&[0; BATCH_HEADER], bytes].concat() };
     let mut durable = Durable::default();
     let mut records = 0;

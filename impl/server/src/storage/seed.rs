@@ -10,6 +10,8 @@ use quorate_core::node::Seed;
 use std::path::Path;
 
 impl Storage {
+    /// Writes a new data directory that holds the seed's state.
+    ///
     /// # Errors
     /// A directory that is locked or not new is left as it was. After a failed write, the new files are removed if possible.
     pub(crate) fn seed(dir: &Path, identity: &Identity, seed: &Seed) -> Result<(), StorageError> {
@@ -20,28 +22,41 @@ impl Storage {
         if let Some(name) = own_files(&disk)?.first() {
             return Err(disk.error(name, Problem::NotEmpty));
         }
+        // This refuses the files of other programs.
         recover::read(&disk, identity, None)?;
-        write(&mut disk, identity, seed).inspect_err(|_| {
-            let _ =
-                own_files(&disk).and_then(|names| names.into_iter().try_for_each(|name| disk.remove(name)));
-        })
+
+        let result = write(&mut disk, identity, seed);
+        if result.is_err() {
+            let _ = remove_own_files(&mut disk);
+        }
+        result
     }
+}
+
+fn remove_own_files(disk: &mut Disk) -> Result<(), StorageError> {
+    for name in own_files(disk)? {
+        disk.remove(name)?;
+    }
+    Ok(())
 }
 
 fn own_files(disk: &Disk) -> Result<Vec<Name>, StorageError> {
     Ok(disk.list()?.iter().filter_map(|name| Name::parse(name)).collect())
 }
 
+/// Writes the snapshot, a segment with its checkpoint, and the manifest.
 fn write(disk: &mut Disk, identity: &Identity, seed: &Seed) -> Result<(), StorageError> {
     let Identity { cluster, node, .. } = *identity;
     let owner = Owner { cluster, node, configuration: 0, directory: disk.random()? };
-    let (chunks, checkpoint) = seed.records(disk.random()?.max(1));
+    let epoch = disk.random()?.max(1);
+    let (chunks, checkpoint) = seed.records(epoch);
+
     let mut snapshot = disk.create(Header::new(owner, Kind::Snapshot, 1, disk.random()?))?;
-    for chunk in chunks.iter() {
+    for chunk in &chunks {
         disk.append(&mut snapshot, &mut BatchBuffer::of(chunk))?;
     }
-
     disk.publish(&mut snapshot)?;
+
     let header = Header { base: 1, snapshot: 1, ..Header::new(owner, Kind::Segment, 1, disk.random()?) };
     let segment = disk.create_with(header, &mut BatchBuffer::of(&checkpoint))?;
     write_manifest(disk, identity, owner, 1, segment.next_batch())

@@ -5,7 +5,6 @@ use super::table::{Fault, Row};
 use super::{Port, request, session, words};
 use crate::tls::{Acceptor, Stream};
 use quorate_core::lock::Password;
-use quorate_core::node::ConnectRequest;
 use std::io::ErrorKind;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -22,8 +21,7 @@ const MAX_HANDSHAKE_BYTES: u32 = 1024;
 const LINGER: Duration = Duration::from_secs(2);
 
 enum Opening {
-    /// A handshake, and whether it has the read-only flag.
-    Session(ConnectRequest, bool),
+    Session(request::ClientHandshake),
     Word(&'static str),
 }
 
@@ -32,24 +30,27 @@ pub(super) async fn run(stream: TcpStream, acceptor: Acceptor, row: Row, port: A
         Ok(stream) => stream,
         // A port check is no fault.
         Err(error) if matches!(error.kind(), ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset) => return,
-        Err(error) => return row.report(Fault::Tls, format_args!("refused a client: {error}")),
+        Err(error) => {
+            row.report(Fault::Tls, format_args!("refused a client: {error}"));
+            return;
+        }
     };
 
     let mut inbox = Inbox::default();
-    let patience = port.settings.frame_timeout;
-    match timeout(patience, read_opening(&mut stream, &mut inbox, &row)).await {
-        Ok(Some(Opening::Session(request, has_flag))) => {
-            session::serve(&mut stream, inbox, (request, has_flag), &row, &port).await;
+    let frame_timeout = port.settings.frame_timeout;
+    match timeout(frame_timeout, read_opening(&mut stream, &mut inbox, &row)).await {
+        Ok(Some(Opening::Session(handshake))) => {
+            session::serve(&mut stream, inbox, handshake, &row, &port).await
         }
         Ok(Some(Opening::Word(word))) => {
-            let _ = timeout(patience, stream.write_all(words::answer(word, &port).as_bytes())).await;
+            let answer = words::answer(word, &port);
+            let _ = timeout(frame_timeout, stream.write_all(answer.as_bytes())).await;
         }
         Ok(None) => return,
         Err(_) => {
-            return row.report(
-                Fault::Timeout,
-                format_args!("closing a connection without a handshake after {patience:?}"),
-            );
+            let message = format_args!("closing a connection without a handshake after {frame_timeout:?}");
+            row.report(Fault::Timeout, message);
+            return;
         }
     }
 
@@ -59,6 +60,7 @@ pub(super) async fn run(stream: TcpStream, acceptor: Acceptor, row: Row, port: A
     }
 }
 
+/// Reads the first frame. Returns `None` if it is invalid, or if the connection ends first.
 async fn read_opening(stream: &mut Stream, inbox: &mut Inbox, row: &Row) -> Option<Opening> {
     while inbox.fill(stream).await {
         if let Some(word) = inbox.prefix().and_then(words::known) {
@@ -88,9 +90,10 @@ async fn read_opening(stream: &mut Stream, inbox: &mut Inbox, row: &Row) -> Opti
 
 fn handshake(frame: &[u8], row: &Row) -> Option<Opening> {
     let mut password = Password::default();
-    getrandom::fill(&mut password)
-        .inspect_err(|error| error!("cannot draw a session password: {error}"))
-        .ok()?;
+    if let Err(error) = getrandom::fill(&mut password) {
+        error!("cannot draw a session password: {error}");
+        return None;
+    }
 
     let ip = match row.peer.ip() {
         IpAddr::V4(ip) => Some(ip.octets()),
@@ -98,7 +101,7 @@ fn handshake(frame: &[u8], row: &Row) -> Option<Opening> {
     };
 
     match request::handshake(frame, password, ip) {
-        Ok((request, has_flag)) => Some(Opening::Session(request, has_flag)),
+        Ok(handshake) => Some(Opening::Session(handshake)),
         Err(error) => {
             row.report(
                 Fault::Malformed,

@@ -20,13 +20,16 @@ impl Inbox {
     /// Reads once. Returns false at the end of the stream, or after an error. Cancel-safe.
     pub(super) async fn fill(&mut self, socket: &mut (impl AsyncRead + Unpin)) -> bool {
         let capacity = self.bytes.capacity();
-        let room =
-            if self.bytes.len() == capacity { (2 * capacity).clamp(MIN_READ, MAX_READ) } else { MIN_READ };
-        self.bytes.drain(..std::mem::take(&mut self.start));
+        let was_filled = self.bytes.len() == capacity;
+        let room = if was_filled { (2 * capacity).clamp(MIN_READ, MAX_READ) } else { MIN_READ };
+
+        self.bytes.drain(..self.start);
+        self.start = 0;
         if self.bytes.is_empty() {
             self.bytes.shrink_to(MAX_READ);
         }
 
+        // A frame that is larger than `room` needs at least one more byte, for which the vector doubles.
         self.bytes.reserve(room.saturating_sub(self.bytes.len()).max(1));
         socket.read_buf(&mut self.bytes).await.is_ok_and(|count| count > 0)
     }
@@ -44,8 +47,10 @@ impl Inbox {
     pub(super) fn frame(&self, limit: u32) -> Result<Option<&[u8]>, i32> {
         let Some(prefix) = self.prefix() else { return Ok(None) };
         let claimed = i32::from_be_bytes(prefix);
-        let length = u32::try_from(claimed).ok().filter(|length| *length <= limit).ok_or(claimed)?;
-        Ok(self.bytes[self.start + 4..].get(..length as usize))
+        match u32::try_from(claimed) {
+            Ok(length) if length <= limit => Ok(self.bytes[self.start + 4..].get(..length as usize)),
+            _ => Err(claimed),
+        }
     }
 
     /// Drops the first frame, which has this length.

@@ -47,8 +47,9 @@ struct Port {
     settings: Settings,
     engine: engine::Handle,
     table: Table,
-    /// The ports without and with TLS; -1 for none.
-    numbers: [i32; 2],
+    /// The port numbers without and with TLS.
+    plain_number: Option<u16>,
+    secure_number: Option<u16>,
     started: Instant,
 }
 
@@ -61,11 +62,24 @@ pub(crate) async fn serve(
     files: Files,
 ) {
     settings.max_connections = connection_limit(settings.max_connections, files.total());
-    let number = |listener: &Option<TcpListener>| Some(listener.as_ref()?.local_addr().ok()?.port().into());
-    let numbers = listeners.each_ref().map(|(listener, _)| number(listener).unwrap_or(-1));
-    let port = Arc::new(Port { settings, engine, table, numbers, started: Instant::now() });
-    let [plain, secure] = listeners.map(|(listener, acceptor)| accept(listener, acceptor, &port, &files));
-    tokio::join!(plain, secure);
+
+    let [(plain, plain_acceptor), (secure, secure_acceptor)] = listeners;
+    let port = Arc::new(Port {
+        settings,
+        engine,
+        table,
+        plain_number: plain.as_ref().and_then(port_number),
+        secure_number: secure.as_ref().and_then(port_number),
+        started: Instant::now(),
+    });
+    tokio::join!(
+        accept(plain, plain_acceptor, &port, &files),
+        accept(secure, secure_acceptor, &port, &files)
+    );
+}
+
+fn port_number(listener: &TcpListener) -> Option<u16> {
+    listener.local_addr().ok().map(|address| address.port())
 }
 
 async fn accept(listener: Option<TcpListener>, acceptor: Acceptor, port: &Arc<Port>, files: &Files) {
@@ -75,8 +89,8 @@ async fn accept(listener: Option<TcpListener>, acceptor: Acceptor, port: &Arc<Po
             Ok((stream, peer)) => {
                 let Some(row) = port.table.admit(peer, &port.settings) else { continue };
                 let Some(file) = files.take() else {
-                    let why = format_args!("refused a client: the limit on open files is reached");
-                    port.table.report(Fault::ConnectionLimit, Some(peer), why);
+                    let message = format_args!("refused a client: the limit on open files is reached");
+                    port.table.report(Fault::ConnectionLimit, Some(peer), message);
                     continue;
                 };
 
@@ -105,7 +119,8 @@ fn connection_limit(configured: u32, possible: u32) -> u32 {
 
 /// Decodes and translates any bytes as a handshake and as a request. For fuzzers.
 pub fn decode_client_frame(frame: &[u8]) -> (Option<ConnectRequest>, Option<ClientRequest>) {
-    let handshake = request::handshake(frame, [0; 16], None).map(|(request, _)| request);
+    let handshake = request::handshake(frame, [0; 16], None).map(|handshake| handshake.request);
+
     let peers = peers::Settings { listen: Some(Address::loopback(1)), ..peers::Settings::alone(1) };
     let settings = Settings {
         super_digest: Some("super:digest".to_owned()),

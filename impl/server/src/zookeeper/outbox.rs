@@ -58,8 +58,10 @@ impl Unsent {
 
 #[derive(Default)]
 pub(super) struct Outbox {
-    /// What the reply to the handshake needs: the password, and whether it has the read-only flag.
-    handshake: (Password, bool),
+    /// The password for the reply to the handshake.
+    password: Password,
+    /// Whether that reply has the read-only flag, which old clients do not know.
+    has_read_only_flag: bool,
     unanswered: VecDeque<Unanswered>,
     unsent: VecDeque<Unsent>,
     /// The requests and pings whose replies are not encoded, and the bytes of `unanswered` and `unsent`.
@@ -72,16 +74,18 @@ pub(super) struct Outbox {
 }
 
 impl Outbox {
-    pub(super) fn new(password: Password, has_flag: bool) -> Outbox {
-        let mut outbox = Outbox { handshake: (password, has_flag), ..Outbox::default() };
+    pub(super) fn new(password: Password, has_read_only_flag: bool) -> Outbox {
+        let mut outbox = Outbox { password, has_read_only_flag, ..Outbox::default() };
+        // The handshake was the first frame.
         outbox.activity.traffic.received = 1;
         outbox
     }
 
     /// Takes note of a request with a frame of this length. Returns it with its xid for the node.
-    pub(super) fn expect(&mut self, call: Call, length: usize, now: Instant) -> (i32, ClientRequest) {
+    pub(super) fn track_request(&mut self, call: Call, length: usize, now: Instant) -> (i32, ClientRequest) {
         self.activity.traffic.received += 1;
         self.load.requests += 1;
+
         let reserved = match call.request {
             ClientRequest::Ping => return (xid::PING, call.request),
             ClientRequest::Read {
@@ -101,7 +105,10 @@ impl Outbox {
     /// Queues a message of the node.
     pub(super) fn push(&mut self, message: Message) {
         let unsent = match message {
-            Message::Connected(_, response) => return self.connect(response),
+            Message::Connected(_, response) => {
+                self.connect(response);
+                return;
+            }
             Message::Reply { xid: xid::ORDERED, zxid, body, .. } => Unsent::Reply(zxid, body),
             Message::Reply { xid: xid::PING, zxid, .. } => Unsent::Ping(zxid),
             Message::Event(_, change) => Unsent::Event(change),
@@ -124,7 +131,7 @@ impl Outbox {
             self.activity.session = Some((session.0, timeout_ms));
         }
         self.activity.traffic.sent += 1;
-        reply::connected(response, self.handshake.0, self.handshake.1, &mut self.encoded);
+        reply::connected(response, self.password, self.has_read_only_flag, &mut self.encoded);
     }
 
     /// Encodes the next messages, if the socket has taken the earlier ones.
@@ -135,6 +142,7 @@ impl Outbox {
             let bytes = unsent.bytes();
             self.load.bytes -= bytes;
             self.activity.traffic.sent += 1;
+
             match unsent {
                 Unsent::Reply(zxid, body) => self.answer(zxid, &body, now),
                 Unsent::Ping(zxid) => {
@@ -150,6 +158,7 @@ impl Outbox {
         }
     }
 
+    /// Encodes the reply to the oldest unanswered request, and records its latency.
     fn answer(&mut self, zxid: Zxid, body: &Body, now: Instant) {
         let Unanswered { header, echo, bytes, since } =
             self.unanswered.pop_front().expect("the node answers each request once");
@@ -160,7 +169,7 @@ impl Outbox {
         let latency = now.duration_since(since);
         self.activity.traffic.record(latency);
         self.activity.last =
-            Some(LastReply { opcode: header.code, xid: header.xid, zxid: zxid.0, at: now, latency });
+            Some(LastReply { opcode: header.code, xid: header.xid, zxid: zxid.0, sent_at: now, latency });
     }
 
     /// The bytes for the socket.

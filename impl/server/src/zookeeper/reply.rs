@@ -6,6 +6,7 @@ use quorate_core::node::{AclEntry, Body, ConnectResponse, Error, Identity};
 use quorate_wire::zookeeper::{
     Access, Connected, Event, Handshake, Header, Reply, Response, Stat, append_frame, opcode,
 };
+use std::cmp::Ordering;
 use std::net::Ipv4Addr;
 
 /// The xid of a watch event.
@@ -14,10 +15,19 @@ const EVENT_XID: i32 = -1;
 /// The state in a watch event: ZooKeeper's `SyncConnected`.
 const CONNECTED: i32 = 3;
 
+/// The error of the operations before the one at which a multi failed: ZooKeeper's `Ok`.
+const ROLLED_BACK: i32 = 0;
+
 /// The error of the operations behind the one at which a multi failed: ZooKeeper's `RuntimeInconsistency`.
 const NOT_ATTEMPTED: i32 = -2;
 
-pub(super) fn connected(response: ConnectResponse, password: Password, has_flag: bool, out: &mut Vec<u8>) {
+/// Appends the reply to a handshake. A reply of zeros tells the client that its session has expired.
+pub(super) fn connected(
+    response: ConnectResponse,
+    password: Password,
+    has_read_only_flag: bool,
+    out: &mut Vec<u8>,
+) {
     let (session, timeout_ms, password) = match response {
         ConnectResponse::Open { session, timeout_ms, .. }
         | ConnectResponse::ReadOnly { session, timeout_ms, .. } => {
@@ -25,11 +35,13 @@ pub(super) fn connected(response: ConnectResponse, password: Password, has_flag:
         }
         _ => (0, 0, Password::default()),
     };
+
     let read_only = matches!(response, ConnectResponse::ReadOnly { .. });
     let connected = Connected { timeout_ms, session, password: password.to_vec(), read_only };
-    append_frame(&Handshake::new(connected, has_flag), out);
+    append_frame(&Handshake::new(connected, has_read_only_flag), out);
 }
 
+/// Appends a watch event. The kinds are the numbers of ZooKeeper's `EventType`.
 pub(super) fn event(change: Change, out: &mut Vec<u8>) {
     let (kind, path) = match change {
         Change::Created(path) => (1, path),
@@ -38,21 +50,22 @@ pub(super) fn event(change: Change, out: &mut Vec<u8>) {
         Change::Children(path) => (4, path),
     };
 
-    append_frame(
-        &(Reply { xid: EVENT_XID, zxid: -1, error: 0 }, Event { kind, state: CONNECTED, path }),
-        out,
-    );
+    let header = Reply { xid: EVENT_XID, zxid: -1, error: 0 };
+    append_frame(&(header, Event { kind, state: CONNECTED, path }), out);
 }
 
+/// Appends the reply to a request.
 pub(super) fn reply(request: Header, echo: &Echo, zxid: Zxid, body: &Body, out: &mut Vec<u8>) {
     let error = if let Body::Refused(error) = body { Some(*error) } else { None };
+    // ZooKeeper sends fixed zxids with the replies that bypass its request pipeline.
     let zxid = match (request.code, error) {
         (opcode::AUTH | opcode::SASL, _) => 0,
         (_, Some(Error::Unimplemented)) => -1,
         _ => zxid.0 as i64,
     };
-
     let header = Reply { xid: request.xid, zxid, error: error.map_or(0, Error::code) };
+
+    // This is declared here because the response borrows from it.
     let names: Vec<(&str, String)>;
     let response = match (request.code, body, echo) {
         // The Java client reads a token whatever the error is.
@@ -60,7 +73,7 @@ pub(super) fn reply(request: Header, echo: &Echo, zxid: Zxid, body: &Body, out: 
         (opcode::AUTH, ..) | (_, Body::Refused(_), _) => Response::Empty,
         (opcode::ADD_WATCH, ..) => Response::Number(0),
         (_, _, Echo::Path(path)) => Response::Path(path),
-        (_, _, Echo::Opcodes(opcodes)) => Response::Multi(results(opcodes, body)),
+        (_, _, Echo::Opcodes(opcodes)) => Response::Multi(write_results(opcodes, body)),
         (_, Body::Identities(identities), _) => {
             names = identities.iter().flat_map(names_of).collect();
             Response::Identities(names.iter().map(|(scheme, user)| (*scheme, user.as_str())).collect())
@@ -75,20 +88,21 @@ fn response(code: i32, body: &Body) -> Response<'_> {
         names.iter().map(String::as_str).collect()
     }
     match body {
-        Body::Written(outcome) => written(code, outcome),
-        Body::Stat(of) => Response::Stat(stat(of)),
-        Body::Data(data, of) => Response::Data(data.as_deref(), stat(of)),
-        Body::Children(names, of) if code == opcode::GET_CHILDREN2 => {
-            Response::Children(texts(names), stat(of))
+        Body::Written(outcome) => write_response(code, outcome),
+        Body::Stat(stat) => Response::Stat(wire_stat(stat)),
+        Body::Data(data, stat) => Response::Data(data.as_deref(), wire_stat(stat)),
+        Body::Children(names, stat) if code == opcode::GET_CHILDREN2 => {
+            Response::Children(texts(names), wire_stat(stat))
         }
         Body::Children(names, _) | Body::Paths(names) => Response::Names(texts(names)),
-        Body::Acl(acl, of) => Response::Acl(acl.iter().map(access).collect(), stat(of)),
+        Body::Acl(acl, stat) => Response::Acl(acl.iter().map(access).collect(), wire_stat(stat)),
         Body::Count(count) => Response::Number(i32::try_from(*count).unwrap_or(i32::MAX)),
         Body::MultiRead(bodies) => Response::Multi(bodies.iter().map(read_result).collect()),
         _ => Response::Empty,
     }
 }
 
+/// The result of one read of a multi: its opcode and response, or an error code.
 fn read_result(body: &Body) -> Result<(i32, Response<'_>), i32> {
     let code = match body {
         Body::Refused(error) => return Err(error.code()),
@@ -98,24 +112,31 @@ fn read_result(body: &Body) -> Result<(i32, Response<'_>), i32> {
     Ok((code, response(code, body)))
 }
 
-fn results<'a>(opcodes: &[i32], body: &'a Body) -> Vec<Result<(i32, Response<'a>), i32>> {
+/// The result of each write of a multi: its opcode and response, or an error code.
+fn write_results<'a>(opcodes: &[i32], body: &'a Body) -> Vec<Result<(i32, Response<'a>), i32>> {
     match body {
-        Body::Multi(outcomes) => {
-            opcodes.iter().zip(outcomes).map(|(code, outcome)| Ok((*code, written(*code, outcome)))).collect()
-        }
-        Body::MultiFailed(at, error) => {
-            let errors = std::iter::repeat_n(0, *at as usize).chain([error.code()]);
-            errors.chain(std::iter::repeat(NOT_ATTEMPTED)).take(opcodes.len()).map(Err).collect()
+        Body::Multi(outcomes) => opcodes
+            .iter()
+            .zip(outcomes)
+            .map(|(code, outcome)| Ok((*code, write_response(*code, outcome))))
+            .collect(),
+        Body::MultiFailed(failed, error) => {
+            let error_code = |index: usize| match index.cmp(&(*failed as usize)) {
+                Ordering::Less => ROLLED_BACK,
+                Ordering::Equal => error.code(),
+                Ordering::Greater => NOT_ATTEMPTED,
+            };
+            (0..opcodes.len()).map(|index| Err(error_code(index))).collect()
         }
         _ => Vec::new(),
     }
 }
 
-fn written(code: i32, outcome: &Outcome) -> Response<'_> {
+fn write_response(code: i32, outcome: &Outcome) -> Response<'_> {
     match outcome {
         Outcome::Created { path, .. } if code == opcode::CREATE => Response::Path(path),
-        Outcome::Created { path, stat: of } => Response::Created(path, stat(of)),
-        Outcome::Set(of) => Response::Stat(stat(of)),
+        Outcome::Created { path, stat } => Response::Created(path, wire_stat(stat)),
+        Outcome::Set(stat) => Response::Stat(wire_stat(stat)),
         Outcome::Deleted | Outcome::Checked => Response::Empty,
     }
 }
@@ -135,7 +156,7 @@ fn access(entry: &AclEntry) -> Access {
     Access { permissions: entry.permissions.0.into(), scheme: entry.scheme.clone(), id: entry.id.clone() }
 }
 
-fn stat(stat: &lock::Stat) -> Stat {
+fn wire_stat(stat: &lock::Stat) -> Stat {
     Stat {
         czxid: stat.created.0 as i64,
         mzxid: stat.changed.0 as i64,

@@ -11,22 +11,44 @@ use quorate_wire::zookeeper::{Access, Connect, Handshake, Header, Malformed, Ope
 /// ZooKeeper's answer to a request that it cannot read.
 const MALFORMED: ClientRequest = ClientRequest::Refuse(Error::Tree(lock::Error::MarshallingError));
 
-/// Translates the first frame. Returns whether it has the read-only flag.
+/// The numbers of ZooKeeper's `CreateMode`.
+mod mode {
+    pub(super) const PERSISTENT: i32 = 0;
+    pub(super) const EPHEMERAL: i32 = 1;
+    pub(super) const PERSISTENT_SEQUENTIAL: i32 = 2;
+    pub(super) const EPHEMERAL_SEQUENTIAL: i32 = 3;
+    pub(super) const CONTAINER: i32 = 4;
+    pub(super) const TTL: i32 = 5;
+    pub(super) const TTL_SEQUENTIAL: i32 = 6;
+}
+
+/// A translated handshake.
+pub(super) struct ClientHandshake {
+    pub(super) request: ConnectRequest,
+    /// Whether the frame has the read-only flag, set or not. The reply must then have it too.
+    pub(super) has_read_only_flag: bool,
+}
+
+/// Translates the first frame.
 ///
 /// `fresh` is a random password. A new session gets it, and it replaces a password of the wrong length, which then matches no session.
 pub(super) fn handshake(
     frame: &[u8],
     fresh: Password,
     ip: Option<[u8; 4]>,
-) -> Result<(ConnectRequest, bool), Malformed> {
+) -> Result<ClientHandshake, Malformed> {
     let (Handshake { record, has_flag, .. }, _) = open::<Handshake<Connect>>(frame)?;
     let session = (record.session != 0).then_some(SessionId(record.session as u64));
-    let password = session.and(record.password.try_into().ok()).unwrap_or(fresh);
+    let password = match session {
+        Some(_) => record.password.try_into().unwrap_or(fresh),
+        None => fresh,
+    };
+
     let mut request = ConnectRequest::new(session, password, record.timeout_ms.try_into().unwrap_or(0));
     request.seen = zxid(record.last_zxid);
     request.ip = ip;
     request.read_only = record.read_only;
-    Ok((request, has_flag))
+    Ok(ClientHandshake { request, has_read_only_flag: has_flag })
 }
 
 /// A translated request.
@@ -96,8 +118,15 @@ impl Call {
                 ClientRequest::RemoveWatches(path.into(), watch_kind(kind)?)
             }
             Operation::SetWatches { seen, data, exist, children, persistent } => {
-                let [lasting, below] = persistent.unwrap_or_default();
-                set_watches(seen, [data, exist, children, lasting, below])
+                let [persistent, recursive] = persistent.unwrap_or_default();
+                let lists = [
+                    (Interest::Data, data),
+                    (Interest::Birth, exist),
+                    (Interest::Children, children),
+                    (Interest::Lasting, persistent),
+                    (Interest::Below, recursive),
+                ];
+                set_watches(seen, lists)
             }
             Operation::Auth { scheme, credentials } => {
                 self.authenticate(scheme, credentials, settings.super_digest.as_deref())
@@ -105,21 +134,11 @@ impl Call {
             Operation::WhoAmI => ClientRequest::WhoAmI,
             Operation::Ping => ClientRequest::Ping,
             Operation::CloseSession => ClientRequest::Close,
-            Operation::Reconfig { joining, leaving, members, version } => {
-                match settings
-                    .reconfig
-                    .as_ref()
-                    .map(|peers| reconfig::edits(joining, leaving, members, version, peers))
-                {
-                    None => ClientRequest::Refuse(Error::ReconfigDisabled),
-                    Some(Ok(edits)) => ClientRequest::Reconfig(edits),
-                    Some(Err(why)) => self.refuse(
-                        lock::Error::BadArguments.into(),
-                        Fault::Malformed,
-                        format!("refused a reconfig: {why:.400}"),
-                    ),
-                }
-            }
+            Operation::Reconfig { joining, leaving, members, version } => match &settings.reconfig {
+                Some(peers) => reconfig::edits(joining, leaving, members, version, peers)
+                    .map_or_else(|error| self.refuse_reconfig(&error), ClientRequest::Reconfig),
+                None => ClientRequest::Refuse(Error::ReconfigDisabled),
+            },
             Operation::Sasl(_) => {
                 let message = "refused a SASL exchange: quorated supports only digest authentication; \
                                a Java client needs -Dzookeeper.sasl.client=false";
@@ -135,6 +154,16 @@ impl Call {
     fn refuse(&mut self, error: Error, fault: Fault, message: String) -> ClientRequest {
         self.fault = Some((fault, message));
         ClientRequest::Refuse(error)
+    }
+
+    fn refuse_reconfig(&mut self, error: &anyhow::Error) -> ClientRequest {
+        // The reason quotes the client's text, so its length is limited.
+        let reason = format!("{error:#}");
+        self.refuse(
+            lock::Error::BadArguments.into(),
+            Fault::Malformed,
+            format!("refused a reconfig: {reason:.400}"),
+        )
     }
 
     fn authenticate(
@@ -163,8 +192,8 @@ impl Call {
         for operation in &mut operations {
             if let Operation::Create { opcode: code, mode, .. } = operation {
                 *code = match (*code, *mode) {
-                    (_, 4) => opcode::CREATE_CONTAINER,
-                    (opcode::CREATE_TTL, 5 | 6) => opcode::CREATE_TTL,
+                    (_, mode::CONTAINER) => opcode::CREATE_CONTAINER,
+                    (opcode::CREATE_TTL, mode::TTL | mode::TTL_SEQUENTIAL) => opcode::CREATE_TTL,
                     _ => opcode::CREATE,
                 };
             }
@@ -179,13 +208,18 @@ impl Call {
     }
 }
 
+/// Translates a write. A version of -1 matches every version.
 fn write(operation: Operation<'_>) -> node::Operation {
     let shared = |data: Option<&[u8]>| data.map(|data| data.iter().copied().collect::<Data>());
     let expected = |version| (version != -1).then_some(version);
+
     match operation {
         Operation::Create { opcode, path, data, acl, mode, ttl_ms } => {
             let Some(lifetime) = lifetime(opcode, mode, ttl_ms) else { return node::Operation::invalid() };
-            let sequential = matches!(mode, 2 | 3 | 6);
+            let sequential = matches!(
+                mode,
+                mode::PERSISTENT_SEQUENTIAL | mode::EPHEMERAL_SEQUENTIAL | mode::TTL_SEQUENTIAL
+            );
             node::Operation::create(path.into(), shared(data), &entries(acl), lifetime, sequential)
         }
         Operation::Delete { path, version } => node::Operation::delete(path.into(), expected(version)),
@@ -203,11 +237,11 @@ fn write(operation: Operation<'_>) -> node::Operation {
 /// As in ZooKeeper, the opcode makes a container, and the container mode with another opcode makes a persistent node.
 fn lifetime(code: i32, mode: i32, ttl_ms: i64) -> Option<Lifetime> {
     match (code, mode) {
-        (opcode::CREATE_TTL, 5 | 6) => ttl_ms.try_into().ok().map(Lifetime::Ttl),
+        (opcode::CREATE_TTL, mode::TTL | mode::TTL_SEQUENTIAL) => ttl_ms.try_into().ok().map(Lifetime::Ttl),
         (opcode::CREATE_TTL, _) => None,
-        (opcode::CREATE_CONTAINER, 0..=4) => Some(Lifetime::Container),
-        (_, 0 | 2 | 4) => Some(Lifetime::Persistent),
-        (_, 1 | 3) => Some(Lifetime::Ephemeral),
+        (opcode::CREATE_CONTAINER, mode::PERSISTENT..=mode::CONTAINER) => Some(Lifetime::Container),
+        (_, mode::PERSISTENT | mode::PERSISTENT_SEQUENTIAL | mode::CONTAINER) => Some(Lifetime::Persistent),
+        (_, mode::EPHEMERAL | mode::EPHEMERAL_SEQUENTIAL) => Some(Lifetime::Ephemeral),
         _ => None,
     }
 }
@@ -228,14 +262,17 @@ fn read_in_multi(operation: &Operation<'_>) -> Option<(Read, String)> {
     }
 }
 
-fn set_watches(seen: i64, lists: [Vec<&str>; 5]) -> ClientRequest {
-    let interests = [Interest::Data, Interest::Birth, Interest::Children, Interest::Lasting, Interest::Below];
-    let watches = lists.into_iter().zip(interests);
-    let watches =
-        watches.flat_map(|(paths, interest)| paths.into_iter().map(move |path| (path.into(), interest)));
-    ClientRequest::SetWatches(zxid(seen), watches.collect())
+fn set_watches(seen: i64, lists: [(Interest, Vec<&str>); 5]) -> ClientRequest {
+    let mut watches = Vec::new();
+    for (interest, paths) in lists {
+        for path in paths {
+            watches.push((path.into(), interest));
+        }
+    }
+    ClientRequest::SetWatches(zxid(seen), watches)
 }
 
+/// Translates ZooKeeper's `AddWatchMode`: persistent, or persistent and recursive.
 fn persistence(mode: i32) -> Option<Interest> {
     match mode {
         0 => Some(Interest::Lasting),
@@ -244,6 +281,7 @@ fn persistence(mode: i32) -> Option<Interest> {
     }
 }
 
+/// Translates ZooKeeper's `WatcherType`.
 fn watch_kind(kind: i32) -> Option<WatchKind> {
     match kind {
         1 => Some(WatchKind::Children),

@@ -5,10 +5,11 @@
 
 use super::inbox::Inbox;
 use super::outbox::{Outbox, xid};
+use super::request::ClientHandshake;
 use super::table::{Activity, Fault, Load, Row};
 use super::{Port, request};
 use crate::tls::Stream;
-use quorate_core::node::{ClientRequest, ConnectRequest, Message};
+use quorate_core::node::{ClientRequest, Message};
 use quorate_machine::Connection;
 use std::fmt;
 use std::time::Instant;
@@ -35,12 +36,12 @@ enum Phase {
 struct Session<'a> {
     port: &'a Port,
     row: &'a Row,
-    on: Connection,
+    connection: Connection,
     phase: Phase,
     inbox: Inbox,
     outbox: Outbox,
     /// The load of all other connections.
-    others: Load,
+    other_load: Load,
     /// When the incomplete frame began; once the connection is closed, when the socket last took bytes.
     waiting_since: Option<Instant>,
     /// Whether the client has closed its side. The inbox may still hold frames.
@@ -51,29 +52,40 @@ struct Session<'a> {
 pub(super) async fn serve(
     stream: &mut Stream,
     inbox: Inbox,
-    (request, has_flag): (ConnectRequest, bool),
+    handshake: ClientHandshake,
     row: &Row,
     port: &Port,
 ) {
-    let (on, mut messages) = port.engine.open();
-    let outbox = Outbox::new(request.password, has_flag);
-    let others = Load::default();
-    let phase = Phase::Open;
-    let waiting_since = None;
-    let is_at_end = false;
-    let mut session = Session { port, row, on, phase, inbox, outbox, others, waiting_since, is_at_end };
-    port.engine.send(Message::Connect(on, request));
+    let (connection, mut messages) = port.engine.open();
+    let mut session = Session {
+        port,
+        row,
+        connection,
+        phase: Phase::Open,
+        inbox,
+        outbox: Outbox::new(handshake.request.password, handshake.has_read_only_flag),
+        other_load: Load::default(),
+        waiting_since: None,
+        is_at_end: false,
+    };
+    port.engine.send(Message::Connect(connection, handshake.request));
 
     let (mut reader, mut writer) = stream.split();
     let mut batch = Vec::new();
     while session.advance() {
         let deadline = session.waiting_since.map(|since| since + port.settings.frame_timeout);
         let may_read = !session.is_at_end && session.phase != Phase::Paused;
+
         tokio::select! {
             biased;
             count = messages.recv_many(&mut batch, BATCH), if session.phase != Phase::Closed => {
-                let rest = std::iter::from_fn(|| messages.try_recv().ok());
-                batch.drain(..).chain(rest).for_each(|message| session.receive(message));
+                for message in batch.drain(..) {
+                    session.receive(message);
+                }
+                while let Ok(message) = messages.try_recv() {
+                    session.receive(message);
+                }
+                // No message at all means that the engine has stopped.
                 if count == 0 {
                     session.close();
                 }
@@ -83,9 +95,10 @@ pub(super) async fn serve(
             }
             is_open = session.inbox.fill(&mut reader), if may_read => session.is_at_end = !is_open,
             () = sleep_until(deadline) => {
-                if !session.time_out() {
+                if session.phase == Phase::Closed {
                     return;
                 }
+                session.refuse_slow_frame();
             }
         }
     }
@@ -102,11 +115,12 @@ impl Session<'_> {
     /// Does what needs no waiting. Returns false when the connection is finished.
     fn advance(&mut self) -> bool {
         let now = Instant::now();
-        self.others = self.row.others();
+        self.other_load = self.row.other_load();
         self.outbox.encode(now);
         if matches!(self.phase, Phase::Open | Phase::Paused) {
             self.deliver(now);
         }
+
         // The handshake of a client that has given up must not wait: it could take the session from a later connection.
         if self.phase == Phase::Draining && (self.outbox.load().requests == 0 || !self.outbox.has_session()) {
             self.close();
@@ -116,7 +130,10 @@ impl Session<'_> {
         }
 
         self.row.update(Activity { is_paused: self.phase == Phase::Paused, ..self.outbox.activity() });
-        !self.has_too_many_events() && (self.phase != Phase::Closed || !self.outbox.bytes().is_empty())
+        if self.has_too_many_events() {
+            return false;
+        }
+        self.phase != Phase::Closed || !self.outbox.bytes().is_empty()
     }
 
     /// Hands complete frames to the node, as far as there is room.
@@ -126,15 +143,15 @@ impl Session<'_> {
         loop {
             let frame = match self.inbox.frame(settings.max_frame_bytes) {
                 Ok(Some(frame)) => frame,
-                Ok(None) if self.is_at_end => return self.drain(),
                 Ok(None) => {
-                    self.waiting_since = (!self.inbox.is_empty()).then(|| self.waiting_since.unwrap_or(now));
+                    self.await_frame(now);
                     return;
                 }
                 Err(length) => {
                     let limit = settings.max_frame_bytes;
                     let what = format_args!("a frame of {length} bytes; max_frame_bytes is {limit}");
-                    return self.refuse(Fault::Oversized, what);
+                    self.refuse(Fault::Oversized, what);
+                    return;
                 }
             };
 
@@ -146,10 +163,8 @@ impl Session<'_> {
 
             let length = frame.len();
             let Ok(call) = request::translate(frame, settings) else {
-                return self.refuse(
-                    Fault::Malformed,
-                    format_args!("a frame of {length} bytes, which has no header"),
-                );
+                self.refuse(Fault::Malformed, format_args!("a frame of {length} bytes, which has no header"));
+                return;
             };
 
             self.inbox.consume(length);
@@ -157,34 +172,53 @@ impl Session<'_> {
                 self.row.report(*fault, format_args!("{message}"));
             }
 
-            let (xid, request) = self.outbox.expect(call, length, now);
-            self.port.engine.send(Message::Call { on: self.on, xid, request });
+            let (xid, request) = self.outbox.track_request(call, length, now);
+            self.port.engine.send(Message::Call { on: self.connection, xid, request });
         }
     }
 
+    /// Handles an inbox without a complete frame. The timeout runs from a frame's first byte.
+    fn await_frame(&mut self, now: Instant) {
+        if self.is_at_end {
+            self.drain();
+        } else if self.inbox.is_empty() {
+            self.waiting_since = None;
+        } else {
+            self.waiting_since.get_or_insert(now);
+        }
+    }
+
+    /// Whether the limits allow another request.
     fn has_room(&self) -> bool {
-        let own = self.outbox.load();
+        let load = self.outbox.load();
+        if load.requests == 0 {
+            return true;
+        }
+
         let settings = &self.port.settings;
-        own.requests == 0
-            || own.requests < settings.max_outstanding.into()
-                && own.bytes < settings.max_buffered_bytes
-                && own.requests + self.others.requests < settings.max_total_outstanding.into()
-                && own.bytes + self.others.bytes < settings.max_total_buffered_bytes
+        let connection_has_room =
+            load.requests < settings.max_outstanding.into() && load.bytes < settings.max_buffered_bytes;
+        let server_has_room = load.requests + self.other_load.requests
+            < settings.max_total_outstanding.into()
+            && load.bytes + self.other_load.bytes < settings.max_total_buffered_bytes;
+        connection_has_room && server_has_room
     }
 
     /// Whether the client's unread watch events exceed the limit. The client is then disconnected, and keeps its session.
     fn has_too_many_events(&self) -> bool {
         let bytes = self.outbox.event_bytes();
         let settings = &self.port.settings;
-        let is_server_full = self.outbox.load().bytes + self.others.bytes > settings.max_total_buffered_bytes;
-        let limit = settings.max_event_bytes / if is_server_full { EVENT_SHARE } else { 1 };
-
-        if bytes > limit {
-            let message =
-                format_args!("closing a connection that has not read {bytes} bytes of watch events");
-            self.row.report(Fault::EventBacklog, message);
+        let is_server_full =
+            self.outbox.load().bytes + self.other_load.bytes > settings.max_total_buffered_bytes;
+        let limit =
+            if is_server_full { settings.max_event_bytes / EVENT_SHARE } else { settings.max_event_bytes };
+        if bytes <= limit {
+            return false;
         }
-        bytes > limit
+
+        let message = format_args!("closing a connection that has not read {bytes} bytes of watch events");
+        self.row.report(Fault::EventBacklog, message);
+        true
     }
 
     fn receive(&mut self, message: Message) {
@@ -202,7 +236,7 @@ impl Session<'_> {
             // The client's pings wait behind its unread requests. It takes its replies, so it is alive.
             Phase::Paused if count.is_some() => {
                 self.port.engine.send(Message::Call {
-                    on: self.on,
+                    on: self.connection,
                     xid: xid::KEEP_ALIVE,
                     request: ClientRequest::Ping,
                 });
@@ -211,14 +245,9 @@ impl Session<'_> {
         }
     }
 
-    /// Returns false if the connection is to be dropped at once.
-    fn time_out(&mut self) -> bool {
-        let patience = self.port.settings.frame_timeout;
-        if self.phase == Phase::Closed {
-            return false;
-        }
-        self.refuse(Fault::Timeout, format_args!("only a part of a frame in {patience:?}"));
-        true
+    fn refuse_slow_frame(&mut self) {
+        let timeout = self.port.settings.frame_timeout;
+        self.refuse(Fault::Timeout, format_args!("only a part of a frame in {timeout:?}"));
     }
 
     fn refuse(&mut self, fault: Fault, what: fmt::Arguments<'_>) {
@@ -233,7 +262,7 @@ impl Session<'_> {
 
     fn close(&mut self) {
         if self.phase != Phase::Closed {
-            self.port.engine.send(Message::Closed(self.on));
+            self.port.engine.send(Message::Closed(self.connection));
             self.set_closed();
         }
     }

@@ -91,7 +91,7 @@ pub(super) struct LastReply {
     pub(super) opcode: i32,
     pub(super) xid: i32,
     pub(super) zxid: u64,
-    pub(super) at: Instant,
+    pub(super) sent_at: Instant,
     pub(super) latency: Duration,
 }
 
@@ -127,11 +127,31 @@ struct Rows {
     load: Load,
     /// The sum over the closed connections.
     closed: Traffic,
-    /// For each kind of fault: its count, and when it was last logged.
-    faults: [(u64, Option<Instant>); LABELS.len()],
+    /// Indexed by [`Fault`].
+    faults: [FaultCounter; LABELS.len()],
+}
+
+#[derive(Clone, Copy, Default)]
+struct FaultCounter {
+    count: u64,
+    last_logged: Option<Instant>,
 }
 
 impl Rows {
+    /// The name and value of a setting that forbids another connection from this address.
+    fn reached_limit(&self, ip: IpAddr, settings: &Settings) -> Option<(&'static str, u32)> {
+        let is_reached = |limit: u32, count: u32| limit != 0 && count >= limit;
+        let from_ip = self.per_ip.get(&ip).copied().unwrap_or(0);
+
+        if is_reached(settings.max_connections, self.open.len() as u32) {
+            Some(("max_connections", settings.max_connections))
+        } else if is_reached(settings.max_connections_per_ip, from_ip) {
+            Some(("max_connections_per_ip", settings.max_connections_per_ip))
+        } else {
+            None
+        }
+    }
+
     fn replace_load(&mut self, old: Load, new: Load) {
         self.load.requests = self.load.requests - old.requests + new.requests;
         self.load.bytes = self.load.bytes - old.bytes + new.bytes;
@@ -147,17 +167,8 @@ impl Table {
     pub(super) fn admit(&self, peer: SocketAddr, settings: &Settings) -> Option<Row> {
         let peer = SocketAddr::new(peer.ip().to_canonical(), peer.port());
         let mut rows = self.rows();
-        let limits = [
-            ("max_connections", settings.max_connections, rows.open.len() as u32),
-            (
-                "max_connections_per_ip",
-                settings.max_connections_per_ip,
-                *rows.per_ip.get(&peer.ip()).unwrap_or(&0),
-            ),
-        ];
-        if let Some((name, limit, _)) =
-            limits.into_iter().find(|(_, limit, open)| (1..=*open).contains(limit))
-        {
+        if let Some((name, limit)) = rows.reached_limit(peer.ip(), settings) {
+            // Reporting takes the lock again.
             drop(rows);
             self.report(
                 Fault::ConnectionLimit,
@@ -176,11 +187,13 @@ impl Table {
 
     /// Counts a fault, and logs it. A text of the client must be escaped.
     pub(super) fn report(&self, fault: Fault, client: Option<SocketAddr>, message: fmt::Arguments<'_>) {
-        let (count, logged) = &mut self.rows().faults[fault as usize];
-        *count += 1;
-        if logged.is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {
-            *logged = Some(Instant::now());
-            warn!(client = client.map(tracing::field::display), count = *count, "{message}");
+        let mut rows = self.rows();
+        let counter = &mut rows.faults[fault as usize];
+        counter.count += 1;
+
+        if counter.last_logged.is_none_or(|time| time.elapsed() >= LOG_INTERVAL) {
+            counter.last_logged = Some(Instant::now());
+            warn!(client = client.map(tracing::field::display), count = counter.count, "{message}");
         }
     }
 
@@ -200,7 +213,7 @@ impl Table {
 
     /// The count of each kind of fault, by its label.
     pub(crate) fn faults(&self) -> impl Iterator<Item = (&'static str, u64)> + use<> {
-        LABELS.into_iter().zip(self.rows().faults.map(|(count, _)| count))
+        LABELS.into_iter().zip(self.rows().faults.map(|counter| counter.count))
     }
 
     /// The bytes of unanswered requests and of unsent replies and events.
@@ -230,7 +243,7 @@ impl Row {
     }
 
     /// The load of all other connections.
-    pub(super) fn others(&self) -> Load {
+    pub(super) fn other_load(&self) -> Load {
         let rows = self.table.rows();
         let own = rows.open.get(&self.id).map(|entry| entry.activity.load).unwrap_or_default();
         Load { requests: rows.load.requests - own.requests, bytes: rows.load.bytes - own.bytes }
@@ -247,9 +260,12 @@ impl Drop for Row {
         let Some(entry) = rows.open.remove(&self.id) else { return };
         rows.replace_load(entry.activity.load, Load::default());
         rows.closed.add(&entry.activity.traffic);
+
         match rows.per_ip.get_mut(&self.peer.ip()) {
             Some(count) if *count > 1 => *count -= 1,
-            _ => drop(rows.per_ip.remove(&self.peer.ip())),
+            _ => {
+                rows.per_ip.remove(&self.peer.ip());
+            }
         }
     }
 }

@@ -34,7 +34,8 @@ pub(super) fn answer(word: &str, port: &Port) -> String {
         }
         "ruok" => "imok".to_owned(),
         "isro" if status.is_read_only => "ro".to_owned(),
-        "isro" => if status.is_ready { "rw" } else { "null" }.to_owned(),
+        "isro" if status.is_ready => "rw".to_owned(),
+        "isro" => "null".to_owned(),
         "envi" => environment(),
         _ if !status.is_ready => "This ZooKeeper instance is not currently serving requests\n".to_owned(),
         "srvr" => format!("Zookeeper version: {VERSION}\n{}", summary(port, &status)),
@@ -57,6 +58,7 @@ fn mode(status: &Status) -> &'static str {
     }
 }
 
+/// The statistics in `srvr` and `stat`.
 fn summary(port: &Port, status: &Status) -> String {
     let traffic = port.table.traffic();
     let connections = port.table.entries().len();
@@ -71,6 +73,7 @@ fn summary(port: &Port, status: &Status) -> String {
     )
 }
 
+/// The answer to `mntr`.
 fn monitor(port: &Port, status: &Status) -> String {
     let traffic = port.table.traffic();
     let (min, mean, max) = traffic.latencies_ms();
@@ -89,10 +92,13 @@ fn monitor(port: &Port, status: &Status) -> String {
         ("uptime", port.started.elapsed().as_millis() as u64),
     ];
 
-    numbers.extend(
-        std::fs::read_dir("/dev/fd").map(|files| ("open_file_descriptor_count", files.count() as u64)),
-    );
-    numbers.extend(getrlimit(Resource::Nofile).current.map(|files| ("max_file_descriptor_count", files)));
+    if let Ok(files) = std::fs::read_dir("/dev/fd") {
+        numbers.push(("open_file_descriptor_count", files.count() as u64));
+    }
+    if let Some(limit) = getrlimit(Resource::Nofile).current {
+        numbers.push(("max_file_descriptor_count", limit));
+    }
+
     if mode(status) == Role::Leader.name() {
         let peers = port.engine.peers();
         let connected = peers.iter().filter(|peer| peer.problem.is_none());
@@ -101,19 +107,33 @@ fn monitor(port: &Port, status: &Status) -> String {
         numbers.push(("synced_followers", voters.saturating_sub(status.unadmitted_peers)));
     }
 
-    let numbers: String = numbers.iter().map(|(name, value)| format!("zk_{name}\t{value}\n")).collect();
-    format!("zk_version\t{VERSION}\nzk_server_state\t{}\nzk_avg_latency\t{mean:.4}\n{numbers}", mode(status))
+    let lines: String = numbers.iter().map(|(name, value)| format!("zk_{name}\t{value}\n")).collect();
+    format!("zk_version\t{VERSION}\nzk_server_state\t{}\nzk_avg_latency\t{mean:.4}\n{lines}", mode(status))
 }
 
+/// The answer to `conf`.
 fn configuration(port: &Port, status: &Status) -> String {
-    let [plain, secure] = port.numbers;
+    let plain = port.plain_number.map_or(-1, i32::from);
+    let secure = port.secure_number.map_or(-1, i32::from);
     let per_ip = port.settings.max_connections_per_ip;
     let id = status.id;
-    let stored =
-        Some(port.engine.links().membership()).filter(|it| it.number() > 0).map(|it| it.text() + "\n");
-    let shown = port.settings.shown.iter().filter(|(key, _)| stored.is_none() || !key.starts_with("server."));
-    let shown: String = shown.map(|(key, value)| line(key, value)).chain(stored.clone()).collect();
-    format!("clientPort={plain}\nsecureClientPort={secure}\nmaxClientCnxns={per_ip}\nserverId={id}\n{shown}")
+    let mut text =
+        format!("clientPort={plain}\nsecureClientPort={secure}\nmaxClientCnxns={per_ip}\nserverId={id}\n");
+
+    // After a change of the membership, the stored members replace the configured ones.
+    let membership = port.engine.links().membership();
+    let is_reconfigured = membership.number() > 0;
+    for (key, value) in &port.settings.shown {
+        let is_replaced = is_reconfigured && key.starts_with("server.");
+        if !is_replaced {
+            text += &line(key, value);
+        }
+    }
+    if is_reconfigured {
+        text += &membership.text();
+        text.push('\n');
+    }
+    text
 }
 
 fn environment() -> String {
@@ -134,31 +154,39 @@ fn line(key: &str, value: &str) -> String {
 
 /// One line for each connection, and an empty one.
 fn clients(port: &Port, is_detailed: bool) -> String {
-    let describe = |entry: &Entry| {
+    let mut text = String::new();
+    for entry in &port.table.entries() {
         let Activity { load, traffic, is_paused, .. } = entry.activity;
         let details = if is_detailed { session(entry, port).unwrap_or_default() } else { String::new() };
-        // The number in brackets is 1 while the server reads from the socket.
         let peer = entry.peer;
-        let reads = u8::from(!is_paused);
         let queued = load.requests;
-        format!(
-            " /{peer}[{reads}](queued={queued},recved={},sent={}{details})\n",
+        // The number in brackets is 1 while the server reads from the socket.
+        let is_reading = u8::from(!is_paused);
+
+        text += &format!(
+            " /{peer}[{is_reading}](queued={queued},recved={},sent={}{details})\n",
             traffic.received, traffic.sent
-        )
-    };
-    port.table.entries().iter().map(describe).chain(["\n".to_owned()]).collect()
+        );
+    }
+    text + "\n"
 }
 
+/// The details that `cons` adds for a connection with a session.
 fn session(entry: &Entry, port: &Port) -> Option<String> {
     let (id, timeout_ms) = entry.activity.session?;
     let established = entry.established.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
-    let (name, xid, zxid, at, latency) = entry.activity.last.map_or(("SESS", 0, u64::MAX, 0, 0), |last| {
-        let at = last.at.duration_since(port.started).as_millis();
-        (abbreviation(last.opcode), last.xid, last.zxid, at, last.latency.as_millis())
-    });
     let (min, mean, max) = entry.activity.traffic.latencies_ms();
+
+    // Before the first reply, the last operation is the creation of the session.
+    let last = entry.activity.last;
+    let name = last.map_or("SESS", |reply| abbreviation(reply.opcode));
+    let xid = last.map_or(0, |reply| reply.xid);
+    let zxid = last.map_or(u64::MAX, |reply| reply.zxid);
+    let sent_at = last.map_or(0, |reply| reply.sent_at.duration_since(port.started).as_millis());
+    let latency = last.map_or(0, |reply| reply.latency.as_millis());
+
     Some(format!(
-        ",sid={id:#x},lop={name},est={established},to={timeout_ms},lcxid={xid:#x},lzxid={zxid:#x},lresp={at},llat={latency},\
+        ",sid={id:#x},lop={name},est={established},to={timeout_ms},lcxid={xid:#x},lzxid={zxid:#x},lresp={sent_at},llat={latency},\
          minlat={min},avglat={mean:.0},maxlat={max}"
     ))
 }

@@ -148,5 +148,7 @@ fn version_1_is_accepted_until_the_membership_changes() {
     assert!(proof.hello.starts_with(&[2, 1, 1, 7]) && proof.hello.ends_with(b"catalog\x01"));
     let theirs = session.verify(Side::Acceptor, Some(proof)).unwrap();
     assert_eq!((theirs.version(), hello(terms()).agree(&theirs)), (1, Ok(())));
-    assert!(hello(terms().in_configuration(1)).agree(&theirs).unwrap_err().contains("upgrade it"));
+    assert!(
+        hello(terms().in_configuration(1)).agree(&theirs).unwrap_err().to_string().contains("upgrade it")
+    );
 }

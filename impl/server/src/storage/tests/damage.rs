@@ -4,7 +4,7 @@ use super::simulated::{Files, Simulated};
 use super::{History, Kept, SMALL, identity, is_full_tier, seeded, workload};
 use crate::storage::format::{BATCH_HEADER, BatchBuffer, FILE_HEADER, Header, Kind, Name};
 use crate::storage::reader::Reader;
-use crate::storage::{Identity, Storage, Tuning};
+use crate::storage::{Identity, Storage, StorageError, Tuning};
 use quorate_core::node::{Durable, Write};
 use quorate_machine::NodeId;
 use std::io::Cursor;
@@ -66,22 +66,21 @@ fn edited(files: &Files, name: &str, edit: impl FnOnce(&mut Vec<u8>)) -> Files {
 }
 
 /// Opens a directory. If it is refused, it must be unchanged.
-fn open_as(files: &Files, identity: &Identity) -> Result<Durable, String> {
+fn open_as(files: &Files, identity: &Identity) -> Result<Durable, StorageError> {
     let disk = Simulated::holding(files, 0);
     let opened = Storage::open_on(disk.disk(), identity, Some(identity.cluster), SMALL);
-    opened.map(|(_, durable)| durable).map_err(|error| {
+    opened.map(|(_, durable)| durable).inspect_err(|error| {
         assert!(disk.bytes_written() == 0 && disk.files() == *files, "changed the directory: {error}");
-        error.to_string()
     })
 }
 
-fn open(files: &Files) -> Result<Kept, String> {
+fn open(files: &Files) -> Result<Kept, StorageError> {
     open_as(files, &identity()).map(|durable| Kept::of(&durable))
 }
 
 #[track_caller]
 fn assert_refused(files: &Files, name: &str, cause: &str) {
-    let error = open(files).map(drop).expect_err(cause);
+    let error = open(files).map(drop).expect_err(cause).to_string();
     assert!(error.starts_with(&format!("data/{name}: ")) && error.contains(cause), "{error}");
 }
 
@@ -100,13 +99,13 @@ fn a_flipped_bit_gives_the_whole_data_or_a_refusal_except_in_an_unsealed_last_ba
                 let files = edited(files, name, |bytes| bytes[at] ^= 1 << (bit % 8));
                 match ranges.iter().find(|batch| batch.contains(&at)) {
                     Some(batch) if !is_sealed && name == sample.last() && *batch == last_batch => {
-                        assert_eq!(open(&files).as_ref(), Ok(&sample.without_last_batch), "bit {bit}");
+                        assert_eq!(open(&files).ok().as_ref(), Some(&sample.without_last_batch), "bit {bit}");
                     }
                     Some(batch) => {
                         assert_refused(&files, name, &format!("damaged at offset {}:", batch.start))
                     }
                     None if at < FILE_HEADER => assert_refused(&files, name, "damaged"),
-                    None => assert_eq!(open(&files).as_ref(), Ok(&sample.whole), "{name}, bit {bit}"),
+                    None => assert_eq!(open(&files).ok().as_ref(), Some(&sample.whole), "{name}, bit {bit}"),
                 }
             }
         }
@@ -162,7 +161,7 @@ fn an_outdated_manifest_loses_nothing() {
     let (sample, disk) = (Sample::new(), Simulated::new(1));
     drop(disk.storage(SMALL).unwrap());
     let files = edited(&sample.files, MANIFEST, |bytes| bytes.clone_from(&disk.files()[MANIFEST]));
-    assert_eq!(open(&files), Ok(sample.whole));
+    assert_eq!(open(&files).unwrap(), sample.whole);
 }
 
 #[test]
@@ -210,7 +209,7 @@ fn client_data_that_looks_like_a_batch_does_not_prevent_a_cut() {
         torn[..BATCH_HEADER].fill(0);
         torn
     });
-    assert_eq!(open(&files).map(|kept| kept.0), Ok(1));
+    assert_eq!(open(&files).unwrap().0, 1);
 }
 
 #[test]
@@ -270,7 +269,7 @@ fn the_directory_of_another_node_is_refused() {
     ];
     for (other, cause) in cases {
         assert_eq!(open_as(&reconfigured.files, &other).is_ok(), cause.contains("voters"), "{cause}");
-        let error = open_as(&unchanged.files(), &other).unwrap_err();
+        let error = open_as(&unchanged.files(), &other).unwrap_err().to_string();
         assert!(error.starts_with("data/manifest: ") && error.contains(cause), "{error}");
     }
 }

@@ -4,6 +4,7 @@ use super::simulated::{Fault, Simulated, Skipped};
 use super::{History, Kept, SMALL, is_full_tier, seeded, workload};
 use crate::storage::error::Problem;
 use crate::storage::{Storage, StorageError};
+use anyhow::{Context, Result, bail};
 use fastrand::Rng;
 use quorate_core::node::{Durable, Write};
 use quorate_core::paxos;
@@ -35,15 +36,15 @@ impl Run<'_> {
     }
 
     /// Recovers, appends until something fails or the history ends, and closes. Returns an error if storage breaks a promise.
-    fn process(&mut self, rng: &mut Rng) -> Result<Ended, String> {
+    fn process(&mut self, rng: &mut Rng) -> Result<Ended> {
         let had_fault = self.disk.is_fault_pending();
         let disk = self.disk.clone();
         let has_struck = || had_fault && !disk.is_fault_pending();
         let judge = |result: Result<(), StorageError>| match result {
-            Ok(()) if has_struck() => Err("an operation failed, and storage reported success".to_owned()),
+            Ok(()) if has_struck() => bail!("an operation failed, and storage reported success"),
             Ok(()) => Ok(true),
             Err(StorageError { problem: Problem::Io(..), .. }) if has_struck() => Ok(false),
-            Err(error) => Err(format!("refused: {error}")),
+            Err(error) => bail!("refused: {error}"),
         };
         let (mut storage, durable) = match self.disk.storage(SMALL) {
             Ok(opened) => judge(Ok(())).map(|_| opened)?,
@@ -64,20 +65,21 @@ impl Run<'_> {
     }
 
     /// Checks that recovery found a prefix of the writes with all acknowledged ones. The node acts on that prefix, so it must stay too.
-    fn accept(&mut self, durable: &Durable) -> Result<(), String> {
+    fn accept(&mut self, durable: &Durable) -> Result<()> {
         let mut found = Kept::of(durable);
         if self.acknowledged == 0 && found.1.epoch != self.history.states[1].1.epoch {
             // The history begins by overwriting the epoch that storage has drawn.
             assert_ne!(std::mem::take(&mut found.1.epoch), 0);
         }
         let count = (self.acknowledged..=self.attempted).find(|count| self.history.states[*count] == found);
-        self.acknowledged = count.ok_or(format!("lost some of {} acknowledged writes", self.acknowledged))?;
+        self.acknowledged =
+            count.context(format!("lost some of {} acknowledged writes", self.acknowledged))?;
         self.attempted = self.acknowledged;
         Ok(())
     }
 
     /// Stores the rest without a fault, and checks that all of it survives a power loss, in no more files than it needs.
-    fn finish(&mut self, rng: &mut Rng) -> Result<(), String> {
+    fn finish(&mut self, rng: &mut Rng) -> Result<()> {
         for _ in 0..2 {
             assert_eq!(self.process(rng)?, Ended::Cleanly);
             self.disk.lose_power();
@@ -98,7 +100,7 @@ fn assert_poisoned(mut storage: Storage) {
 }
 
 /// Loses power this often, at random operations. In between, processes are killed or meet errors, which leaves unsynced data in the cache.
-fn lose_power(rng: &mut Rng, losses: usize, skipped: Option<Skipped>) -> Result<(), String> {
+fn lose_power(rng: &mut Rng, losses: usize, skipped: Option<Skipped>) -> Result<()> {
     let (mut in_recovery, mut in_append) = (0, 0);
     while in_recovery + in_append < losses {
         let history = History::new(workload::random(rng, 60));
@@ -126,14 +128,14 @@ fn lose_power(rng: &mut Rng, losses: usize, skipped: Option<Skipped>) -> Result<
 
 #[test]
 fn power_losses_lose_nothing_acknowledged() {
-    assert_eq!(lose_power(&mut seeded(), if is_full_tier() { 50_000 } else { 2_000 }, None), Ok(()));
+    lose_power(&mut seeded(), if is_full_tier() { 50_000 } else { 2_000 }, None).unwrap();
 }
 
 #[test]
 fn power_losses_lose_data_if_syncs_are_left_out() {
     let mut rng = seeded();
     for skipped in [Skipped::FileSyncs, Skipped::DirectorySyncs] {
-        let failure = lose_power(&mut rng, 500, Some(skipped)).unwrap_err();
+        let failure = lose_power(&mut rng, 500, Some(skipped)).unwrap_err().to_string();
         assert!(failure.starts_with("lost") || failure.starts_with("refused"), "{skipped:?}: {failure}");
     }
 }
