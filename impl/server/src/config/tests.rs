@@ -93,7 +93,10 @@ fn a_peer_beyond_loopback_needs_a_secret_or_the_waiver() {
             load(&files, &format!("--zoo-cfg DIR/zoo.cfg {flags}")).map(|it| it.peers.secret.is_some())
         };
         assert!(with("").unwrap_err().to_string().contains(&format!("{host}:1 is not on loopback")));
-        assert_eq!((with("--insecure-peers"), with("--peer-secret-file DIR/secret")), (Ok(false), Ok(true)));
+        assert_eq!(
+            (with("--insecure-peers").unwrap(), with("--peer-secret-file DIR/secret").unwrap()),
+            (false, true)
+        );
     }
 }
 

@@ -1,7 +1,7 @@
 //! What endpoints ask of the node: transactions, reads and blocking queries.
 
-use super::cache::Cache;
-use super::call::Call;
+use super::cache::{Cache, Fetched};
+use super::call::{Blocking, Call};
 use super::reply::{Answer, CONSISTENCY, CONTENT_HASH, INDEX, KNOWN_LEADER, LAST_CONTACT, Reply};
 use super::settings::Settings;
 use crate::engine::Handle;
@@ -22,7 +22,7 @@ const INLINE_ROWS: usize = 128;
 const INLINE_BYTES: usize = 1 << 20;
 const ENCODERS: usize = 2;
 
-/// Encodes a result. It may depend only on the result and on [`Call::identity`].
+/// Encodes a result. It may depend only on the result and on [`Call::cache_key`].
 pub(super) type Render = fn(&Call, &Found) -> Answer;
 
 pub(super) struct Api {
@@ -50,17 +50,22 @@ impl Api {
         Api { settings: settings.into(), member, engine, body_bytes, cache: Cache::default(), encoders }
     }
 
-    async fn call(&self, request: CatalogRequest) -> Option<CatalogReply> {
+    /// Sends a request to the node, and waits for its reply; `None` after the timeout.
+    async fn request(&self, request: CatalogRequest) -> Option<CatalogReply> {
         self.engine.call(request, Instant::now() + QUORUM_TIMEOUT).await
     }
 
     /// The members. This server has its advertised address.
     pub(super) fn servers(&self) -> Vec<Server> {
-        let own = &self.settings.peers.members[usize::from(self.settings.peers.node.0)];
+        let this_server = self.settings.this_server();
+        let membership = self.engine.links().membership();
+
         let mut servers: Vec<Server> =
-            self.engine.links().membership().members().iter().map(|it| it.server.clone()).collect();
-        for it in servers.iter_mut().filter(|it| it.id == own.id) {
-            it.peer_addr = own.address.to_string();
+            membership.members().iter().map(|member| member.server.clone()).collect();
+        for server in &mut servers {
+            if server.id == this_server.id {
+                server.peer_addr = this_server.address.to_string();
+            }
         }
         servers
     }
@@ -74,7 +79,7 @@ impl Api {
                     "The first use of Consul's API needs every voter, but server {id} has not connected or runs an older release"
                 )
             }
-            (_, Some(obstacle)) => format!("No cluster leader: {obstacle}{remark}"),
+            (_, Some(reason)) => format!("No cluster leader: {reason}{remark}"),
             (_, None) => format!("The cluster did not answer in time{remark}"),
         };
         Reply::text(500, text)
@@ -85,38 +90,49 @@ impl Api {
         operations: Vec<Operation>,
         consistency: Consistency,
     ) -> Result<Outcome, Reply> {
-        match self.call(CatalogRequest::Execute(operations.into(), consistency)).await {
+        match self.request(CatalogRequest::Execute(operations.into(), consistency)).await {
             Some(CatalogReply::Executed(outcome)) => Ok(outcome),
             other => Err(self.failure(other, ". A write may still take effect")),
         }
     }
 
     /// Executes a transaction, and returns its last record or its first refusal.
+    ///
+    /// The outer error means that the cluster did not answer.
     pub(super) async fn write(
         &self,
         operations: Vec<Operation>,
     ) -> Result<Result<Option<Record>, Refusal>, Reply> {
-        let outcome = self.execute(operations, Consistency::Default).await?;
-        Ok(outcome
-            .map(|mut records| Some(records.pop()?.1))
-            .map_err(|mut refusals| refusals.swap_remove(0).1))
+        match self.execute(operations, Consistency::Default).await? {
+            Ok(mut records) => {
+                let last_record = records.pop().map(|(_, record)| record);
+                Ok(Ok(last_record))
+            }
+            Err(mut refusals) => {
+                let (_, first_refusal) = refusals.swap_remove(0);
+                Ok(Err(first_refusal))
+            }
+        }
     }
 
     /// Answers a read, which blocks if it has the parameter `index`.
     pub(super) async fn read(&self, call: &Call, query: Query, render: Render) -> Answer {
         let consistency = call.consistency()?;
-        let (seen, wait) = call.blocking()?;
+        let Blocking { seen, wait } = call.blocking()?;
+
         let read = Read { api: self, call, query, consistency, render };
-        let mut result = read.fetch(seen).await?;
-        if result.0 <= seen && result.1.status != 500 {
-            result = read.await_change(result, wait).await?;
+        let mut fetched = read.fetch(seen).await?;
+        if fetched.index <= seen && !fetched.reply.is_server_error() {
+            fetched = read.await_change(fetched, wait).await?;
         }
 
-        let reply = self.with_leader(result.1, consistency).with(INDEX, result.0);
+        let reply = self.with_leader(fetched.reply, consistency).with(INDEX, fetched.index);
+        // Consul does not report the consistency mode on these endpoints.
+        if call.path.starts_with("/v1/kv/") || call.path.starts_with("/v1/session/") {
+            return Ok(reply);
+        }
+
         let mode = match consistency {
-            _ if call.path.starts_with("/v1/kv/") || call.path.starts_with("/v1/session/") => {
-                return Ok(reply);
-            }
             Consistency::Stale => "stale",
             Consistency::Consistent => "consistent",
             _ => "leader",
@@ -127,20 +143,24 @@ impl Api {
     /// Answers a read of an agent endpoint. It has no index, needs no quorum, and blocks while its result has the `hash`.
     pub(super) async fn read_agent(&self, call: &Call, query: Query, render: Render) -> Answer {
         let read = Read { api: self, call, query, consistency: Consistency::Stale, render };
-        let mut result = read.fetch(0).await?;
-        if call.value("hash").is_some_and(|hash| result.1.has(&CONTENT_HASH, hash)) {
-            result = read.await_change(result, call.blocking()?.1).await?;
+        let mut fetched = read.fetch(0).await?;
+        if let Some(hash) = call.value("hash")
+            && fetched.reply.has_header(&CONTENT_HASH, hash)
+        {
+            fetched = read.await_change(fetched, call.blocking()?.wait).await?;
         }
-        Ok(result.1)
+        Ok(fetched.reply)
     }
 
     /// Adds the headers that say how stale a result may be.
     pub(super) fn with_leader(&self, reply: Reply, consistency: Consistency) -> Reply {
-        let silence = (consistency == Consistency::Stale).then(|| self.engine.status().silence()).flatten();
-        let known = HeaderValue::from_static(if silence.is_none() { "true" } else { "false" });
-        reply.with(KNOWN_LEADER, known).with(LAST_CONTACT, silence.unwrap_or_default().as_millis() as u64)
+        let silence = if consistency == Consistency::Stale { self.engine.status().silence() } else { None };
+        let knows_leader = HeaderValue::from_static(if silence.is_none() { "true" } else { "false" });
+        let last_contact_ms = silence.unwrap_or_default().as_millis() as u64;
+        reply.with(KNOWN_LEADER, knows_leader).with(LAST_CONTACT, last_contact_ms)
     }
 
+    /// Runs `encode` on another thread, once an encoder is free.
     pub(super) async fn in_background(&self, encode: impl FnOnce() -> Answer + Send + 'static) -> Answer {
         let permit = Arc::clone(&self.encoders).acquire_owned().await;
         let task = tokio::task::spawn_blocking(move || {
@@ -152,57 +172,73 @@ impl Api {
 }
 
 impl Read<'_> {
-    async fn fetch(&self, seen: u64) -> Result<(u64, Reply), Reply> {
-        let kept = self.api.cache.get(&self.call.identity());
-        let query = self.query.clone();
-        let cached = kept.as_ref().map_or(0, |(index, _)| *index);
-        match (
-            self.api.call(CatalogRequest::Read { query, consistency: self.consistency, seen, cached }).await,
-            kept,
-        ) {
-            (Some(CatalogReply::Unchanged), Some(kept)) => Ok(kept),
+    /// Reads the current result. The cached encoding is used if the node confirms its index.
+    async fn fetch(&self, seen: u64) -> Result<Fetched, Reply> {
+        let cached = self.api.cache.get(&self.call.cache_key());
+        let request = CatalogRequest::Read {
+            query: self.query.clone(),
+            consistency: self.consistency,
+            seen,
+            cached: cached.as_ref().map_or(0, |cached| cached.index),
+        };
+
+        let reply = self.api.request(request).await;
+        match (reply, cached) {
+            (Some(CatalogReply::Unchanged), Some(cached)) => Ok(cached),
             (Some(CatalogReply::Found(index, found)), _) => Ok(self.encode(index, found).await),
             (other, _) => Err(self.api.failure(other, "")),
         }
     }
 
     /// Waits for another response than this one. A change that the request's parameters filter out does not end the wait.
-    async fn await_change(
-        &self,
-        (mut index, reply): (u64, Reply),
-        wait: Duration,
-    ) -> Result<(u64, Reply), Reply> {
+    async fn await_change(&self, mut current: Fetched, wait: Duration) -> Result<Fetched, Reply> {
         // The jitter keeps clients that began together from returning together.
         let deadline = Instant::now() + wait.mul_f32(1.0 + fastrand::f32() / 16.0);
         loop {
-            let watch = CatalogRequest::Watch(self.query.clone(), self.consistency, index);
+            let watch = CatalogRequest::Watch(self.query.clone(), self.consistency, current.index);
             let next = match self.api.engine.call(watch, deadline).await {
-                None => return Ok((index, reply)),
+                None => return Ok(current),
                 Some(CatalogReply::Found(index, found)) => self.encode(index, found).await,
-                Some(_) => self.fetch(index).await?,
+                Some(_) => self.fetch(current.index).await?,
             };
-            if next.1 != reply || Instant::now() >= deadline {
+
+            if next.reply != current.reply || Instant::now() >= deadline {
                 return Ok(next);
             }
-            index = next.0;
+            current.index = next.index;
         }
     }
 
-    async fn encode(&self, index: u64, found: Arc<Found>) -> (u64, Reply) {
-        let Read { api, call, render, .. } = *self;
-        let encode = async {
-            let Found { nodes, instances, checks, entries, sessions, .. } = &*found;
-            let is_small = nodes.len() + instances.len() + checks.len() + entries.len() + sessions.len()
-                <= INLINE_ROWS
-                && entries.iter().map(|entry| entry.value.len()).sum::<usize>() <= INLINE_BYTES;
-            let (Ok(reply) | Err(reply)) = if is_small && !call.has("filter") {
-                render(call, &found)
-            } else {
-                let call = call.clone();
-                Box::pin(api.in_background(move || render(&call, &found))).await
-            };
-            reply
-        };
-        (index, api.cache.get_or_encode(&call.identity(), index, encode).await)
+    /// Encodes a result, unless the cache has it.
+    async fn encode(&self, index: u64, found: Arc<Found>) -> Fetched {
+        let reply =
+            self.api.cache.get_or_encode(&self.call.cache_key(), index, self.render_reply(found)).await;
+        Fetched { index, reply }
     }
+
+    async fn render_reply(&self, found: Arc<Found>) -> Reply {
+        let render = self.render;
+        let answer = if is_small(&found) && !self.call.has("filter") {
+            render(self.call, &found)
+        } else {
+            let call = self.call.clone();
+            // The box keeps the future of a waiting query small.
+            Box::pin(self.api.in_background(move || render(&call, &found))).await
+        };
+
+        // An error, such as a missing key, is cached and watched like any other result.
+        answer.unwrap_or_else(|error| error)
+    }
+}
+
+/// Whether a result can be encoded without delaying the engine.
+fn is_small(found: &Found) -> bool {
+    let Found { nodes, instances, checks, entries, sessions, .. } = found;
+    let rows = nodes.len() + instances.len() + checks.len() + entries.len() + sessions.len();
+    if rows > INLINE_ROWS {
+        return false;
+    }
+
+    let value_bytes: usize = entries.iter().map(|entry| entry.value.len()).sum();
+    value_bytes <= INLINE_BYTES
 }

@@ -11,16 +11,39 @@ use tokio::sync::OnceCell;
 const MAX_BYTES: usize = 16 << 20;
 const ENTRY_BYTES: usize = 512;
 
-/// See [`Call::identity`](super::call::Call::identity).
-pub(super) type Identity = (String, Pairs);
+/// The parts of a request on which the body of a read's response can depend.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct CacheKey {
+    pub(super) path: String,
+    pub(super) parameters: Pairs,
+}
+
+impl CacheKey {
+    fn heap_bytes(&self) -> usize {
+        let text_bytes: usize = self.parameters.iter().map(|(name, value)| name.len() + value.len()).sum();
+        self.path.len() + size_of_val(&self.parameters[..]) + text_bytes
+    }
+}
+
+/// An encoded result, with the index of its query.
+pub(super) struct Fetched {
+    pub(super) index: u64,
+    pub(super) reply: Reply,
+}
 
 #[derive(Default)]
 pub(super) struct Cache(Mutex<Entries>);
 
 #[derive(Default)]
 struct Entries {
-    results: HashMap<Identity, (u64, Arc<OnceCell<Reply>>)>,
+    results: HashMap<CacheKey, Entry>,
     bytes: usize,
+}
+
+struct Entry {
+    index: u64,
+    /// Empty while the result is being encoded.
+    reply: Arc<OnceCell<Reply>>,
 }
 
 impl Cache {
@@ -28,39 +51,43 @@ impl Cache {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn get(&self, identity: &Identity) -> Option<(u64, Reply)> {
-        self.entries().results.get(identity).and_then(|(index, reply)| Some((*index, reply.get()?.clone())))
+    pub(super) fn get(&self, key: &CacheKey) -> Option<Fetched> {
+        let entries = self.entries();
+        let entry = entries.results.get(key)?;
+        Some(Fetched { index: entry.index, reply: entry.reply.get()?.clone() })
     }
 
     /// The result at this index. Of concurrent callers, only one runs `encode`.
     pub(super) async fn get_or_encode(
         &self,
-        identity: &Identity,
+        key: &CacheKey,
         index: u64,
         encode: impl Future<Output = Reply>,
     ) -> Reply {
-        let encode = || async {
+        let encode_and_count = || async {
             let reply = encode.await;
             self.entries().bytes += reply.body.len();
             reply
         };
-        self.cell(identity, index).get_or_init(encode).await.clone()
+        self.cell(key, index).get_or_init(encode_and_count).await.clone()
     }
 
-    fn cell(&self, identity: &Identity, index: u64) -> Arc<OnceCell<Reply>> {
+    /// The cell for the result at this index. It replaces that of any other index.
+    fn cell(&self, key: &CacheKey, index: u64) -> Arc<OnceCell<Reply>> {
         let mut entries = self.entries();
-        if let Some((_, cell)) = entries.results.get(identity).filter(|(cached, _)| *cached == index) {
-            return Arc::clone(cell);
+        if let Some(entry) = entries.results.get(key)
+            && entry.index == index
+        {
+            return Arc::clone(&entry.reply);
         }
 
         if entries.bytes > MAX_BYTES {
             *entries = Entries::default();
         }
-        let (path, parameters) = identity;
+
         let cell = Arc::default();
-        let texts: usize = parameters.iter().map(|(name, value)| name.len() + value.len()).sum();
-        entries.bytes += ENTRY_BYTES + path.len() + size_of_val(&parameters[..]) + texts;
-        entries.results.insert(identity.clone(), (index, Arc::clone(&cell)));
+        entries.bytes += ENTRY_BYTES + key.heap_bytes();
+        entries.results.insert(key.clone(), Entry { index, reply: Arc::clone(&cell) });
         cell
     }
 }

@@ -1,5 +1,6 @@
 //! An authorised request, with its parameters.
 
+use super::cache::CacheKey;
 use super::duration;
 use super::reply::{Answer, Reply, ensure};
 use super::settings::{Access, CLOSED, Settings};
@@ -26,44 +27,66 @@ pub(super) struct Call {
     pub(super) body: Vec<u8>,
 }
 
+/// The parameters of a blocking query.
+pub(super) struct Blocking {
+    /// The index of the result that the client has; 0 if it has none.
+    pub(super) seen: u64,
+    /// The longest wait for a newer result.
+    pub(super) wait: Duration,
+}
+
+fn header<'h>(head: &'h Parts, name: &str) -> Option<&'h str> {
+    head.headers.get(name)?.to_str().ok()
+}
+
+fn bearer_token(head: &Parts) -> Option<&str> {
+    let (scheme, token) = header(head, "authorization")?.split_once(' ')?;
+    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
+}
+
 impl Call {
+    /// Parses the head of a request, and checks its token. The name and the body are left empty.
     pub(super) fn authorize(head: &Parts, settings: &Arc<Settings>) -> Result<Call, Reply> {
         let path = percent_encoding::percent_decode_str(head.uri.path()).decode_utf8();
         let path = path.map_err(|_| Reply::text(400, "The path is not UTF-8"))?.into_owned();
+
         let pairs = form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes());
         let mut parameters: Vec<(Name, Name)> =
             pairs.map(|(name, value)| (name.into(), value.into())).collect();
-        let header = |name: &str| head.headers.get(name)?.to_str().ok();
-        if header("accept").is_some_and(|types| types.starts_with("text/plain")) {
+        if header(head, "accept").is_some_and(|types| types.starts_with("text/plain")) {
             parameters.push(("format".into(), "text".into()));
         }
 
-        let method = head.method.clone();
-        let name = Name::default();
-        let body = Vec::new();
-        let call = Call { settings: Arc::clone(settings), method, path, name, parameters, body };
-
+        let call = Call {
+            settings: Arc::clone(settings),
+            method: head.method.clone(),
+            path,
+            name: Name::default(),
+            parameters,
+            body: Vec::new(),
+        };
         match settings.access {
             Access::Open => {}
             Access::Closed => return Err(Reply::text(403, CLOSED)),
-            Access::Token(expected) => {
-                let scheme = header("authorization").and_then(|value| value.split_once(' '));
-                let bearer = scheme
-                    .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"))
-                    .map(|(_, token)| token.trim());
-                let token = call.value("token").or(header("x-consul-token")).or(bearer);
-                let token = token
-                    .ok_or_else(|| Reply::text(403, "Permission denied: send the token in X-Consul-Token"))?;
-                ensure(blake3::hash(token.as_bytes()) == expected, 403, "ACL not found: the token is wrong")?;
-            }
+            Access::Token(expected) => call.check_token(head, expected)?,
         }
         Ok(call)
     }
 
+    fn check_token(&self, head: &Parts, expected: blake3::Hash) -> Result<(), Reply> {
+        let Some(token) = self.value("token").or(header(head, "x-consul-token")).or(bearer_token(head))
+        else {
+            return Err(Reply::text(403, "Permission denied: send the token in X-Consul-Token"));
+        };
+        ensure(blake3::hash(token.as_bytes()) == expected, 403, "ACL not found: the token is wrong")
+    }
+
+    /// Every value of a parameter.
     fn all(&self, name: &str) -> impl Iterator<Item = &str> {
         self.parameters.iter().filter(move |(other, _)| other == name).map(|(_, value)| value.as_str())
     }
 
+    /// The first value of a parameter.
     pub(super) fn get(&self, name: &'static str) -> Option<&str> {
         self.all(name).next()
     }
@@ -86,15 +109,16 @@ impl Call {
         }
     }
 
+    /// A parameter as a number. The error has the text of Go's parser, as in Consul.
     pub(super) fn number(&self, name: &'static str) -> Result<Option<u64>, Reply> {
         let Some(text) = self.get(name) else { return Ok(None) };
         text.parse::<u64>().map(Some).map_err(|error| {
-            let why = if *error.kind() == IntErrorKind::PosOverflow {
+            let reason = if *error.kind() == IntErrorKind::PosOverflow {
                 "value out of range"
             } else {
                 "invalid syntax"
             };
-            Reply::text(500, format!("strconv.ParseUint: parsing {text:?}: {why}"))
+            Reply::text(500, format!("strconv.ParseUint: parsing {text:?}: {reason}"))
         })
     }
 
@@ -103,6 +127,7 @@ impl Call {
         if names.iter().filter(|name| self.has(name)).count() < 2 {
             return Ok(());
         }
+
         let mut pairs: Vec<_> = self.parameters.iter().filter(|(name, _)| name != "token").collect();
         pairs.sort();
         let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
@@ -110,7 +135,7 @@ impl Call {
     }
 
     /// The name in the path, which must not be empty.
-    pub(super) fn named(&self, what: &str) -> Result<Name, Reply> {
+    pub(super) fn required_name(&self, what: &str) -> Result<Name, Reply> {
         ensure(!self.name.is_empty(), 400, format_args!("Missing {what}"))?;
         Ok(self.name.clone())
     }
@@ -137,28 +162,32 @@ impl Call {
         }
     }
 
-    /// The index and the longest wait of a blocking query.
-    pub(super) fn blocking(&self) -> Result<(u64, Duration), Reply> {
-        let wait = self
-            .value("wait")
-            .map_or(Ok(0), duration::parse)
-            .map_err(|_| Reply::text(400, "Invalid wait time"))?;
-        let index =
-            self.value("index").map_or(Ok(0), str::parse).map_err(|_| Reply::text(400, "Invalid index"))?;
-        Ok((index, if wait > 0 { MAX_WAIT.min(Duration::from_nanos(wait as u64)) } else { DEFAULT_WAIT }))
+    pub(super) fn blocking(&self) -> Result<Blocking, Reply> {
+        let wait = match self.value("wait").map(duration::parse) {
+            Some(Ok(ns)) if ns > 0 => Duration::from_nanos(ns as u64).min(MAX_WAIT),
+            Some(Ok(_)) | None => DEFAULT_WAIT,
+            Some(Err(_)) => return Err(Reply::text(400, "Invalid wait time")),
+        };
+        let seen = match self.value("index") {
+            Some(text) => text.parse().map_err(|_| Reply::text(400, "Invalid index"))?,
+            None => 0,
+        };
+        Ok(Blocking { seen, wait })
     }
 
-    /// The path and the parameters on which the body of a read's response can depend.
-    pub(super) fn identity(&self) -> (String, Vec<(Name, Name)>) {
-        let matters =
+    pub(super) fn cache_key(&self) -> CacheKey {
+        let affects_body =
             |name: &str| !matches!(name, "index" | "hash" | "wait" | "stale" | "consistent" | "token");
-        (self.path.clone(), self.parameters.iter().filter(|(name, _)| matters(name)).cloned().collect())
+        let parameters = self.parameters.iter().filter(|(name, _)| affects_body(name)).cloned().collect();
+        CacheKey { path: self.path.clone(), parameters }
     }
 
     /// Whether the node has every `node-meta`.
     pub(super) fn selects_node(&self, node: &Node) -> bool {
-        let mut wanted = self.all("node-meta").map(|pair| pair.split_once(':').unwrap_or((pair, "")));
-        wanted.all(|wanted| node.meta.iter().any(|(key, value)| (key.as_str(), value.as_str()) == wanted))
+        self.all("node-meta").all(|pair| {
+            let (wanted_key, wanted_value) = pair.split_once(':').unwrap_or((pair, ""));
+            node.meta.iter().any(|(key, value)| key == wanted_key && value == wanted_value)
+        })
     }
 
     /// Whether the instance has every `node-meta` and every `tag`.
@@ -169,10 +198,9 @@ impl Call {
     /// Sorts the rows of the node `near` first. No other distances are known.
     pub(super) fn by_distance<T>(&self, rows: impl Iterator<Item = T>, node: impl Fn(&T) -> &Node) -> Vec<T> {
         let mut rows: Vec<T> = rows.collect();
-        if let Some(near) =
-            self.value("near").map(|near| if near == "_agent" { &self.settings.node } else { near })
-        {
-            rows.sort_by_key(|row| !node(row).name.eq_ignore_ascii_case(near));
+        if let Some(near) = self.value("near") {
+            let nearest = if near == "_agent" { &self.settings.node } else { near };
+            rows.sort_by_key(|row| !node(row).name.eq_ignore_ascii_case(nearest));
         }
         rows
     }
@@ -183,10 +211,12 @@ impl Call {
             .map_err(|error| Reply::text(500, format!("Cannot encode the response: {error}")))
     }
 
+    /// Indents a JSON body if the request has the parameter `pretty`.
     fn indent(&self, body: Vec<u8>) -> serde_json::Result<Vec<u8>> {
         if !self.has("pretty") {
             return Ok(body);
         }
-        Ok(format!("{:#}\n", serde_json::from_slice::<serde_json::Value>(&body)?).into_bytes())
+        let value: serde_json::Value = serde_json::from_slice(&body)?;
+        Ok(format!("{value:#}\n").into_bytes())
     }
 }

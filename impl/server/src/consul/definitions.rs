@@ -9,6 +9,25 @@ pub(super) const CHECK_FIELDS: &str = "HTTP Method Header Body DisableRedirects 
     Timeout TTL DeregisterCriticalServiceAfter SuccessBeforePassing FailuresBeforeWarning FailuresBeforeCritical FlapsBeforeDamping \
     DampingPeriod BackOff CheckID Name Status Notes OutputMaxSize";
 
+/// Why a node or a service cannot be registered, in Consul's words.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum InvalidRecord {
+    #[error("Must provide node")]
+    UnnamedNode,
+    #[error("Bad node ID: uuid is improperly formatted")]
+    NodeIdFormat,
+    #[error("Bad node ID: uuid string is wrong length")]
+    NodeIdLength,
+    #[error("Must provide service name with ID")]
+    UnnamedService,
+    #[error("Invalid service address")]
+    WildcardAddress,
+    #[error("Node metadata cannot contain more than 64 key/value pairs")]
+    TooMuchMeta,
+    #[error("Couldn't load metadata pair ('{key}', '{value}'): {reason}")]
+    MetaPair { key: Name, value: Name, reason: &'static str },
+}
+
 pub(super) fn status(text: &str) -> Option<Status> {
     match text {
         "passing" => Some(Status::Passing),
@@ -23,24 +42,31 @@ pub(super) fn is_uuid(text: &str) -> bool {
         && text.chars().all(|c| c == '-' || c.is_ascii_hexdigit())
 }
 
-pub(super) fn node(input: Input, meta: &'static str) -> Result<Node, Reply> {
+pub(super) fn node(input: Input, meta_field: &'static str) -> Result<Node, Reply> {
     let mut node = Node::new(&input.text("Node")?, &input.text("Address")?);
-    (node.id, node.tagged_addresses, node.meta) =
-        (input.text("ID")?, input.pairs("TaggedAddresses")?, input.pairs(meta)?);
+    node.id = input.text("ID")?;
+    node.tagged_addresses = input.pairs("TaggedAddresses")?;
+    node.meta = input.pairs(meta_field)?;
     Ok(node)
 }
 
-pub(super) fn validate_node(node: &Node) -> Result<(), &'static str> {
-    match node.id.len() {
-        _ if node.name.is_empty() => Err("Must provide node"),
-        36 if !is_uuid(&node.id) => Err("Bad node ID: uuid is improperly formatted"),
-        0 | 36 => Ok(()),
-        _ => Err("Bad node ID: uuid string is wrong length"),
+/// A node needs a name. Its id is optional.
+pub(super) fn validate_node(node: &Node) -> Result<(), InvalidRecord> {
+    const UUID_LENGTH: usize = 36;
+
+    if node.name.is_empty() {
+        Err(InvalidRecord::UnnamedNode)
+    } else if node.id.is_empty() || is_uuid(&node.id) {
+        Ok(())
+    } else if node.id.len() == UUID_LENGTH {
+        Err(InvalidRecord::NodeIdFormat)
+    } else {
+        Err(InvalidRecord::NodeIdLength)
     }
 }
 
-/// An instance on this node. `name` is the field with the name of its service.
-pub(super) fn service(input: Input, node: &str, name: &'static str) -> Result<Service, Reply> {
+/// An instance on this node. `name_field` is the field with the name of its service.
+pub(super) fn service(input: Input, node: &str, name_field: &'static str) -> Result<Service, Reply> {
     for field in ["Kind", "Proxy", "Connect"] {
         ensure(
             input.field(field)?.is_empty(),
@@ -49,17 +75,20 @@ pub(super) fn service(input: Input, node: &str, name: &'static str) -> Result<Se
         )?;
     }
 
-    let name = input.text(name)?;
+    let name = input.text(name_field)?;
     let mut service = Service::new(node, &input.text_or("ID", &name)?, &name);
-    (service.tags, service.meta) = (input.texts("Tags")?, input.pairs("Meta")?);
-    (service.address, service.port) = (input.text("Address")?, input.number("Port")?);
+    service.tags = input.texts("Tags")?;
+    service.meta = input.pairs("Meta")?;
+    service.address = input.text("Address")?;
+    service.port = input.number("Port")?;
     service.tag_override = input.flag("EnableTagOverride")?;
-    for (tag, it) in input.field("TaggedAddresses")?.entries()? {
-        service.tagged_addresses.push((tag.into(), it.text("Address")?, it.number("Port")?));
+    for (tag, tagged) in input.field("TaggedAddresses")?.entries()? {
+        service.tagged_addresses.push((tag.into(), tagged.text("Address")?, tagged.number("Port")?));
     }
 
     // Consul's Go client sends two zeros to the catalog for weights that were not set.
-    if let Some(weights) = input.field("Weights")?.given().filter(|weights| !weights.is_empty()) {
+    let weights = input.field("Weights")?;
+    if !weights.is_empty() {
         let passing: i64 = weights.number("Passing")?;
         let warning: i64 = weights.number("Warning")?;
         ensure(passing > 0, 400, "Invalid Weights: Passing must be greater than 0")?;
@@ -75,65 +104,82 @@ pub(super) fn service(input: Input, node: &str, name: &'static str) -> Result<Se
     Ok(service)
 }
 
-pub(super) fn validate_service(service: &Service) -> Result<(), &'static str> {
-    match service.address.as_str() {
-        _ if service.name.is_empty() => Err("Must provide service name with ID"),
-        "0.0.0.0" | "::" | "[::]" => Err("Invalid service address"),
-        _ => Ok(()),
+pub(super) fn validate_service(service: &Service) -> Result<(), InvalidRecord> {
+    if service.name.is_empty() {
+        return Err(InvalidRecord::UnnamedService);
     }
-}
-
-pub(super) fn validate_meta(meta: &Pairs) -> Result<(), String> {
-    if meta.len() > 64 {
-        return Err("Node metadata cannot contain more than 64 key/value pairs".to_owned());
-    }
-
-    for (key, value) in meta {
-        let rules = [
-            (key.is_empty(), "Key cannot be blank"),
-            (
-                key.chars().any(|c| !c.is_ascii_alphanumeric() && c != '_' && c != '-'),
-                "Key contains invalid characters",
-            ),
-            (key.len() > 128, "Key is too long (limit: 128 characters)"),
-            (key.starts_with("consul-"), "Key prefix 'consul-' is reserved for internal use"),
-            (value.len() > 512, "Value is too long (limit: 512 characters)"),
-        ];
-        if let Some((_, why)) = rules.iter().find(|(is_broken, _)| *is_broken) {
-            return Err(format!("Couldn't load metadata pair ('{key}', '{value}'): {why}"));
-        }
+    if matches!(service.address.as_str(), "0.0.0.0" | "::" | "[::]") {
+        return Err(InvalidRecord::WildcardAddress);
     }
     Ok(())
 }
 
-pub(super) fn definition(input: Input) -> Result<Definition, Reply> {
-    let mut it = Definition::default();
-    (it.http, it.method, it.body) = (input.text("HTTP")?, input.text("Method")?, input.text("Body")?);
-    for (name, values) in input.field("Header")?.entries()? {
-        for value in values.items()? {
-            it.headers.push((name.into(), value.as_text()?));
-        }
+pub(super) fn validate_meta(meta: &Pairs) -> Result<(), InvalidRecord> {
+    if meta.len() > 64 {
+        return Err(InvalidRecord::TooMuchMeta);
     }
 
-    it.ignores_redirects = input.flag("DisableRedirects")?;
-    (it.tcp, it.grpc, it.grpc_tls) = (input.text("TCP")?, input.text("GRPC")?, input.flag("GRPCUseTLS")?);
-    (it.tls_name, it.tls_skip_verify) = (input.text("TLSServerName")?, input.flag("TLSSkipVerify")?);
-    (it.interval_ms, it.timeout_ms, it.ttl_ms) =
-        (input.ms("Interval")?, input.ms("Timeout")?, input.ms("TTL")?);
-    it.deregister_ms = input.ms("DeregisterCriticalServiceAfter")?;
-    it.successes = input.number("SuccessBeforePassing")?;
-    it.warnings = input.number("FailuresBeforeWarning")?;
-    it.failures = input.number("FailuresBeforeCritical")?;
-    (it.flaps, it.damping_ms) = (input.number("FlapsBeforeDamping")?, input.ms("DampingPeriod")?);
-    it.backs_off = input.flag("BackOff")?;
-    Ok(it)
+    for (key, value) in meta {
+        let reason = if key.is_empty() {
+            "Key cannot be blank"
+        } else if key.chars().any(|c| !c.is_ascii_alphanumeric() && c != '_' && c != '-') {
+            "Key contains invalid characters"
+        } else if key.len() > 128 {
+            "Key is too long (limit: 128 characters)"
+        } else if key.starts_with("consul-") {
+            "Key prefix 'consul-' is reserved for internal use"
+        } else if value.len() > 512 {
+            "Value is too long (limit: 512 characters)"
+        } else {
+            continue;
+        };
+        return Err(InvalidRecord::MetaPair { key: key.clone(), value: value.clone(), reason });
+    }
+    Ok(())
+}
+
+/// Reads how a check is run: its target, its timing and its thresholds.
+pub(super) fn definition(input: Input) -> Result<Definition, Reply> {
+    let mut definition = Definition::default();
+    definition.http = input.text("HTTP")?;
+    definition.method = input.text("Method")?;
+    definition.body = input.text("Body")?;
+    for (name, values) in input.field("Header")?.entries()? {
+        for value in values.items()? {
+            definition.headers.push((name.into(), value.as_text()?));
+        }
+    }
+    definition.ignores_redirects = input.flag("DisableRedirects")?;
+
+    definition.tcp = input.text("TCP")?;
+    definition.grpc = input.text("GRPC")?;
+    definition.grpc_tls = input.flag("GRPCUseTLS")?;
+    definition.tls_name = input.text("TLSServerName")?;
+    definition.tls_skip_verify = input.flag("TLSSkipVerify")?;
+
+    definition.interval_ms = input.ms("Interval")?;
+    definition.timeout_ms = input.ms("Timeout")?;
+    definition.ttl_ms = input.ms("TTL")?;
+    definition.deregister_ms = input.ms("DeregisterCriticalServiceAfter")?;
+
+    definition.successes = input.number("SuccessBeforePassing")?;
+    definition.warnings = input.number("FailuresBeforeWarning")?;
+    definition.failures = input.number("FailuresBeforeCritical")?;
+    definition.flaps = input.number("FlapsBeforeDamping")?;
+    definition.damping_ms = input.ms("DampingPeriod")?;
+    definition.backs_off = input.flag("BackOff")?;
+    Ok(definition)
 }
 
 /// Consul's `Type` of a check; empty if nothing could run it.
-pub(super) fn kind(it: &Definition) -> Name {
-    let probes = [("http", &it.http), ("tcp", &it.tcp), ("grpc", &it.grpc)];
-    let probe = probes.into_iter().find(|(_, target)| it.interval_ms > 0 && !target.is_empty());
-    probe.map_or(if it.ttl_ms > 0 { "ttl" } else { "" }, |(kind, _)| kind).into()
+pub(super) fn kind(definition: &Definition) -> Name {
+    let probes = [("http", &definition.http), ("tcp", &definition.tcp), ("grpc", &definition.grpc)];
+    for (kind, target) in probes {
+        if definition.interval_ms > 0 && !target.is_empty() {
+            return kind.into();
+        }
+    }
+    if definition.ttl_ms > 0 { "ttl".into() } else { Name::default() }
 }
 
 /// A check that is only stored. It is on this node, unless it names another.
@@ -149,7 +195,9 @@ pub(super) fn stored_check(input: Input, node: &str) -> Result<Check, Reply> {
     );
 
     check.definition = definition(input.field("Definition")?)?.into();
-    (check.name, check.notes, check.output) = (name, input.text("Notes")?, input.text("Output")?);
+    check.name = name;
+    check.notes = input.text("Notes")?;
+    check.output = input.text("Output")?;
     check.kind = input.text_or("Type", &kind(&check.definition))?;
     Ok(check)
 }

@@ -1,10 +1,22 @@
 //! Durations in Go's notation, such as `1m30s` or `0.5h`.
 
+/// The nanoseconds in a millisecond.
 pub(super) const MS: u64 = 1_000_000;
 
+/// Why a text is not a duration, in Go's words.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum DurationError {
+    #[error("time: invalid duration {0}")]
+    Invalid(String),
+    #[error("time: missing unit in duration {0}")]
+    MissingUnit(String),
+    #[error("time: unknown unit {unit} in duration {text}")]
+    UnknownUnit { unit: String, text: String },
+}
+
 /// Parses a duration into nanoseconds.
-pub(super) fn parse(text: &str) -> Result<i64, String> {
-    let invalid = || format!("time: invalid duration {text}");
+pub(super) fn parse(text: &str) -> Result<i64, DurationError> {
+    let invalid = || DurationError::Invalid(text.to_owned());
     let mut rest = text.strip_prefix(['-', '+']).unwrap_or(text);
     if rest == "0" {
         return Ok(0);
@@ -13,27 +25,37 @@ pub(super) fn parse(text: &str) -> Result<i64, String> {
     let mut total = 0.0;
     let is_numeric = |c: char| c.is_ascii_digit() || c == '.';
     loop {
-        let (number, after) = rest.split_at(rest.find(|c| !is_numeric(c)).unwrap_or(rest.len()));
-        let (unit, after) = after.split_at(after.find(is_numeric).unwrap_or(after.len()));
+        let (number, after_number) = split_while(rest, is_numeric);
+        let (unit, after_unit) = split_while(after_number, |c| !is_numeric(c));
         let number: f64 = number.parse().map_err(|_| invalid())?;
-        let ns = match unit {
+        let unit_ns = match unit {
             "ns" => 1.0,
             "us" | "µs" | "μs" => 1e3,
             "ms" => 1e6,
             "s" => 1e9,
             "m" => 60e9,
             "h" => 3600e9,
-            "" => return Err(format!("time: missing unit in duration {text}")),
-            _ => return Err(format!("time: unknown unit {unit} in duration {text}")),
+            "" => return Err(DurationError::MissingUnit(text.to_owned())),
+            _ => return Err(DurationError::UnknownUnit { unit: unit.to_owned(), text: text.to_owned() }),
         };
 
-        total = total + (number * ns).round();
-        rest = after;
+        total += (number * unit_ns).round();
+        rest = after_unit;
         if rest.is_empty() {
-            let signed = if text.starts_with('-') { -total } else { total };
-            return (total < i64::MAX as f64).then_some(signed as i64).ok_or_else(invalid);
+            break;
         }
     }
+
+    if total >= i64::MAX as f64 {
+        return Err(invalid());
+    }
+    let signed = if text.starts_with('-') { -total } else { total };
+    Ok(signed as i64)
+}
+
+/// Splits off the longest prefix whose characters all match.
+fn split_while(text: &str, matches: impl Fn(char) -> bool) -> (&str, &str) {
+    text.split_at(text.find(|c| !matches(c)).unwrap_or(text.len()))
 }
 
 pub(super) fn format(ms: u64) -> String {

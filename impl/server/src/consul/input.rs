@@ -5,18 +5,23 @@ use super::reply::Reply;
 use quorate_core::balance::catalog::{Name, Pairs};
 use serde_json::Value;
 
-pub(super) fn invalid(why: impl std::fmt::Display) -> Reply {
-    Reply::text(400, format!("Request decode failed: {why}"))
+pub(super) fn invalid(reason: impl std::fmt::Display) -> Reply {
+    Reply::text(400, format!("Request decode failed: {reason}"))
 }
 
 pub(super) fn parse(body: &[u8]) -> Result<Value, Reply> {
-    serde_json::from_slice(body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body)).map_err(invalid)
+    let without_bom = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
+    serde_json::from_slice(without_bom).map_err(invalid)
 }
 
 /// A value, with the name of its field.
 #[derive(Clone, Copy)]
-pub(super) struct Input<'v>(&'v str, pub(super) &'v Value);
+pub(super) struct Input<'v> {
+    name: &'v str,
+    value: &'v Value,
+}
 
+/// Whether a JSON key is this name, apart from letter case and underscores.
 fn is_named(key: &str, name: &str) -> bool {
     let letters = key.bytes().filter(|byte| *byte != b'_').map(|byte| byte.to_ascii_lowercase());
     letters.eq(name.bytes().map(|byte| byte.to_ascii_lowercase()))
@@ -24,18 +29,22 @@ fn is_named(key: &str, name: &str) -> bool {
 
 impl<'v> Input<'v> {
     pub(super) fn body(value: &'v Value) -> Input<'v> {
-        Input("the body", value)
+        Input { name: "the body", value }
     }
 
-    fn expect<T: Default>(self, what: &str, found: Option<T>) -> Result<T, Reply> {
-        let Input(name, value) = self;
-        let found = found.or_else(|| value.is_null().then(T::default));
-        found.ok_or_else(|| invalid(format!("expected {what} for {name}, got {:.60}", value.to_string())))
+    /// Unwraps a conversion of this value. If that has failed, null gives the zero value, and anything else an error.
+    fn expect<T: Default>(self, expected: &str, converted: Option<T>) -> Result<T, Reply> {
+        let Input { name, value } = self;
+        match converted {
+            Some(converted) => Ok(converted),
+            None if value.is_null() => Ok(T::default()),
+            None => Err(invalid(format!("expected {expected} for {name}, got {:.60}", value.to_string()))),
+        }
     }
 
     /// Whether the value holds only zero values.
     pub(super) fn is_empty(self) -> bool {
-        match self.1 {
+        match self.value {
             Value::Array(items) => items.is_empty(),
             Value::Object(fields) => fields.values().all(|value| Input::body(value).is_empty()),
             other => other.is_null() || *other == false || *other == 0 || *other == "",
@@ -44,27 +53,33 @@ impl<'v> Input<'v> {
 
     /// The value, unless it is missing.
     pub(super) fn given(self) -> Option<Input<'v>> {
-        (!self.1.is_null()).then_some(self)
+        (!self.value.is_null()).then_some(self)
     }
 
+    /// The fields of an object. Null has none.
     pub(super) fn entries(self) -> Result<impl Iterator<Item = (&'v str, Input<'v>)>, Reply> {
-        let fields = self.expect("an object", self.1.as_object().map(Some))?;
-        Ok(fields.into_iter().flatten().map(|(key, value)| (key.as_str(), Input(key, value))))
+        let fields = self.expect("an object", self.value.as_object().map(Some))?;
+        Ok(fields.into_iter().flatten().map(|(name, value)| (name.as_str(), Input { name, value })))
     }
 
+    /// The items of a list. Null has none.
     pub(super) fn items(self) -> Result<impl Iterator<Item = Input<'v>>, Reply> {
-        let items = self.expect("a list", self.1.as_array().map(Vec::as_slice))?;
-        Ok(items.iter().map(move |item| Input(self.0, item)))
+        let items = self.expect("a list", self.value.as_array().map(Vec::as_slice))?;
+        Ok(items.iter().map(move |value| Input { name: self.name, value }))
     }
 
+    /// The first field with this name that is not null, or else null.
     pub(super) fn field(self, name: &'static str) -> Result<Input<'v>, Reply> {
-        let found =
-            self.entries()?.filter(|(key, _)| is_named(key, name)).find_map(|(_, value)| value.given());
-        Ok(found.unwrap_or(Input(name, &Value::Null)))
+        for (key, field) in self.entries()? {
+            if is_named(key, name) && !field.value.is_null() {
+                return Ok(field);
+            }
+        }
+        Ok(Input { name, value: &Value::Null })
     }
 
     /// Fails for a field that has a value, and none of these names, which are separated by spaces.
-    pub(super) fn only(self, names: &str) -> Result<(), Reply> {
+    pub(super) fn deny_unknown_fields(self, names: &str) -> Result<(), Reply> {
         let is_known = |key| names.split(' ').any(|name| is_named(key, name));
         match self.entries()?.find(|(key, value)| !value.is_empty() && !is_known(key)) {
             Some((key, _)) => Err(invalid(format!("json: unknown field {key:?}"))),
@@ -73,7 +88,7 @@ impl<'v> Input<'v> {
     }
 
     pub(super) fn as_text(self) -> Result<Name, Reply> {
-        self.expect("a string", self.1.as_str().map(Name::from))
+        self.expect("a string", self.value.as_str().map(Name::from))
     }
 
     pub(super) fn text(self, name: &'static str) -> Result<Name, Reply> {
@@ -94,7 +109,8 @@ impl<'v> Input<'v> {
     }
 
     pub(super) fn flag(self, name: &'static str) -> Result<bool, Reply> {
-        self.field(name).and_then(|field| field.expect("true or false", field.1.as_bool()))
+        let field = self.field(name)?;
+        field.expect("true or false", field.value.as_bool())
     }
 
     pub(super) fn number<T: TryFrom<i128> + Default>(self, name: &'static str) -> Result<T, Reply> {
@@ -103,21 +119,25 @@ impl<'v> Input<'v> {
             2 => "an integer from 0 to 65535",
             _ => "an integer of 64 bits",
         };
+
         let field = self.field(name)?;
-        field.expect(what, field.1.as_number().and_then(|number| number.as_i128()?.try_into().ok()))
+        let integer = field.value.as_number().and_then(|number| number.as_i128());
+        field.expect(what, integer.and_then(|integer| T::try_from(integer).ok()))
     }
 
     /// A duration in nanoseconds, from a text or a number. A negative one counts as 0.
     pub(super) fn as_ns(self) -> Result<u64, Reply> {
-        match self.1.as_str() {
+        match self.value.as_str() {
             Some("") => Ok(0),
             Some(text) => duration::parse(text).map(|ns| ns.max(0) as u64).map_err(invalid),
-            None => {
-                self.expect("a duration such as \"10s\"", self.1.as_f64().map(|ns| (ns as i64).max(0) as u64))
-            }
+            None => self.expect(
+                "a duration such as \"10s\"",
+                self.value.as_f64().map(|ns| (ns as i64).max(0) as u64),
+            ),
         }
     }
 
+    /// A duration in milliseconds, rounded up. Less than a millisecond is refused, since the unit was probably forgotten.
     pub(super) fn ms(self, name: &'static str) -> Result<u64, Reply> {
         match self.field(name)?.as_ns()? {
             ns @ 1..duration::MS => {

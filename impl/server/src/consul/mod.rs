@@ -42,6 +42,8 @@ use tokio::sync::SemaphorePermit;
 
 /// The largest body, as in Consul.
 const MAX_BODY_BYTES: u64 = 512 << 10;
+/// A body that is too large is still read up to this length, because many clients read no response before they have sent everything.
+const MAX_DRAINED_BYTES: u64 = 32 * MAX_BODY_BYTES;
 
 pub(crate) fn routes(settings: Settings, member: Member, engine: Handle) -> Router {
     if let Access::Closed = settings.access {
@@ -59,14 +61,19 @@ pub(crate) fn routes(settings: Settings, member: Member, engine: Handle) -> Rout
 async fn serve(State(api): State<Arc<Api>>, request: Request) -> Answer {
     let (head, mut body) = request.into_parts();
     let mut call = Call::authorize(&head, &api.settings)?;
+
+    // The permit is held until the request is answered.
     let _memory = if body.is_end_stream() {
         None
     } else {
         let limit = api.settings.body_timeout;
         let read = tokio::time::timeout(limit, read_body(&api, &mut body, &mut call.body)).await;
-        read.unwrap_or_else(|_| {
-            Err(Reply::text(408, format!("The request body did not arrive within {limit:?}")))
-        })?
+        match read {
+            Ok(permit) => permit?,
+            Err(_) => {
+                return Err(Reply::text(408, format!("The request body did not arrive within {limit:?}")));
+            }
+        }
     };
     endpoints::dispatch(&api, call).await
 }
@@ -79,32 +86,33 @@ async fn read_body<'a>(
 ) -> Result<Option<SemaphorePermit<'a>>, Reply> {
     let declared = body.size_hint().lower();
     let mut length = 0;
-    let mut memory = None::<SemaphorePermit>;
+    let mut memory = None;
 
-    // A body that is somewhat too large is read to its end, because many clients read no response before they have sent everything.
-    while declared.max(length) <= 32 * MAX_BODY_BYTES
+    while declared.max(length) <= MAX_DRAINED_BYTES
         && let Some(frame) = body.frame().await
     {
         let frame =
             frame.map_err(|error| Reply::text(400, format!("Cannot read the request body: {error}")))?;
         let data = frame.into_data().unwrap_or_default();
         length += data.len() as u64;
-        if declared.max(length) <= MAX_BODY_BYTES {
-            let more = api.body_bytes.try_acquire_many(data.len() as u32);
-            let mut more = more.map_err(|_| Reply::text(429, "Too many request bodies are in progress"))?;
-            for earlier in memory {
-                more.merge(earlier);
-            }
-            memory = Some(more);
-            bytes.extend_from_slice(&data);
+        if declared.max(length) > MAX_BODY_BYTES {
+            continue;
         }
+
+        let Ok(mut permit) = api.body_bytes.try_acquire_many(data.len() as u32) else {
+            return Err(Reply::text(429, "Too many request bodies are in progress"));
+        };
+        if let Some(earlier) = memory {
+            permit.merge(earlier);
+        }
+        memory = Some(permit);
+        bytes.extend_from_slice(&data);
     }
 
-    match declared.max(length) {
-        ..=MAX_BODY_BYTES => Ok(memory),
-        length => Err(Reply::text(
-            413,
-            format!("Request body({length} bytes) too large, max size: {MAX_BODY_BYTES} bytes"),
-        )),
+    let size = declared.max(length);
+    if size > MAX_BODY_BYTES {
+        let text = format!("Request body({size} bytes) too large, max size: {MAX_BODY_BYTES} bytes");
+        return Err(Reply::text(413, text));
     }
+    Ok(memory)
 }

@@ -9,7 +9,11 @@ pub(super) trait Fields {
 }
 
 /// The earlier fields, and one more.
-type Then<F, V> = (F, &'static str, Option<V>);
+pub(super) struct Then<F, V> {
+    earlier: F,
+    name: &'static str,
+    value: Option<V>,
+}
 
 pub(super) fn object() -> Object<()> {
     Object(())
@@ -22,7 +26,7 @@ impl<F> Object<F> {
 
     /// Omits the field if it has no value.
     pub(super) fn optional<V>(self, name: &'static str, value: Option<V>) -> Object<Then<F, V>> {
-        Object((self.0, name, value))
+        Object(Then { earlier: self.0, name, value })
     }
 }
 
@@ -34,9 +38,9 @@ impl Fields for () {
 
 impl<F: Fields, V: Serialize> Fields for Then<F, V> {
     fn write<M: SerializeMap>(&self, map: &mut M) -> Result<(), M::Error> {
-        self.0.write(map)?;
-        match &self.2 {
-            Some(value) => map.serialize_entry(self.1, value),
+        self.earlier.write(map)?;
+        match &self.value {
+            Some(value) => map.serialize_entry(self.name, value),
             None => Ok(()),
         }
     }

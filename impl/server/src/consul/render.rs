@@ -24,7 +24,7 @@ fn map_or_null(pairs: &Pairs) -> impl Serialize {
     (!pairs.is_empty()).then(|| map(pairs))
 }
 
-fn text(text: &Name) -> Option<&Name> {
+fn non_empty(text: &Name) -> Option<&Name> {
     (!text.is_empty()).then_some(text)
 }
 
@@ -32,129 +32,146 @@ fn indexed(object: Object<impl Fields>, indexes: Indexes) -> impl Serialize {
     object.with("CreateIndex", indexes.created).with("ModifyIndex", indexes.modified)
 }
 
-fn node_fields(it: &Node, datacenter: &str) -> Object<impl Fields> {
-    let named = object().with("ID", &it.id).with("Node", &it.name).with("Address", &it.address);
-    named.with("Datacenter", datacenter).with("TaggedAddresses", map_or_null(&it.tagged_addresses))
+fn node_fields(node: &Node, datacenter: &str) -> Object<impl Fields> {
+    object()
+        .with("ID", &node.id)
+        .with("Node", &node.name)
+        .with("Address", &node.address)
+        .with("Datacenter", datacenter)
+        .with("TaggedAddresses", map_or_null(&node.tagged_addresses))
 }
 
-pub(super) fn node(it: &Node, datacenter: &str) -> impl Serialize {
-    indexed(node_fields(it, datacenter).with("Meta", map_or_null(&it.meta)), it.indexes)
+pub(super) fn node(node: &Node, datacenter: &str) -> impl Serialize {
+    indexed(node_fields(node, datacenter).with("Meta", map_or_null(&node.meta)), node.indexes)
 }
 
-fn addresses(it: &Service) -> Option<impl Serialize> {
-    let all = it
+fn addresses(service: &Service) -> Option<impl Serialize> {
+    let all = service
         .tagged_addresses
         .iter()
         .map(|(tag, address, port)| (tag, object().with("Address", address).with("Port", port)));
-    (!it.tagged_addresses.is_empty()).then_some(Map(all))
+    (!service.tagged_addresses.is_empty()).then_some(Map(all))
 }
 
-fn weights(it: &Service) -> impl Serialize {
-    object().with("Passing", it.passing_weight).with("Warning", it.warning_weight)
+fn weights(service: &Service) -> impl Serialize {
+    object().with("Passing", service.passing_weight).with("Warning", service.warning_weight)
 }
 
 fn proxy() -> impl Serialize {
     object().with("MeshGateway", object()).with("Expose", object())
 }
 
-fn service_fields(it: &Service) -> Object<impl Fields> {
-    let named = object().with("ID", &it.id).with("Service", &it.name).with("Tags", &it.tags);
-    let located =
-        named.with("Address", &it.address).optional("TaggedAddresses", addresses(it)).with("Port", it.port);
-    located.with("Weights", weights(it)).with("EnableTagOverride", it.tag_override)
+fn service_fields(service: &Service) -> Object<impl Fields> {
+    object()
+        .with("ID", &service.id)
+        .with("Service", &service.name)
+        .with("Tags", &service.tags)
+        .with("Address", &service.address)
+        .optional("TaggedAddresses", addresses(service))
+        .with("Port", service.port)
+        .with("Weights", weights(service))
+        .with("EnableTagOverride", service.tag_override)
 }
 
-pub(super) fn service(it: &Service) -> impl Serialize {
-    let fields = service_fields(it).with("Meta", map_or_null(&it.meta));
-    indexed(fields.with("Proxy", proxy()).with("Connect", object()), it.indexes)
+pub(super) fn service(service: &Service) -> impl Serialize {
+    let fields = service_fields(service).with("Meta", map_or_null(&service.meta));
+    indexed(fields.with("Proxy", proxy()).with("Connect", object()), service.indexes)
 }
 
-pub(super) fn agent_service(it: &Service) -> Object<impl Fields> {
-    service_fields(it).with("Meta", map(&it.meta))
+pub(super) fn agent_service(service: &Service) -> Object<impl Fields> {
+    service_fields(service).with("Meta", map(&service.meta))
 }
 
 /// An instance and its node in one object.
 pub(super) fn catalog_service(instance: &Instance, datacenter: &str) -> impl Serialize {
-    let it = &instance.service;
+    let service = &instance.service;
     let fields = node_fields(&instance.node, datacenter)
         .with("NodeMeta", map_or_null(&instance.node.meta))
         .with("ServiceKind", "")
-        .with("ServiceID", &it.id)
-        .with("ServiceName", &it.name)
-        .with("ServiceTags", &it.tags)
-        .with("ServiceAddress", &it.address)
-        .optional("ServiceTaggedAddresses", addresses(it))
-        .with("ServiceWeights", weights(it))
-        .with("ServiceMeta", map(&it.meta))
-        .with("ServicePort", it.port)
-        .with("ServiceEnableTagOverride", it.tag_override)
+        .with("ServiceID", &service.id)
+        .with("ServiceName", &service.name)
+        .with("ServiceTags", &service.tags)
+        .with("ServiceAddress", &service.address)
+        .optional("ServiceTaggedAddresses", addresses(service))
+        .with("ServiceWeights", weights(service))
+        .with("ServiceMeta", map(&service.meta))
+        .with("ServicePort", service.port)
+        .with("ServiceEnableTagOverride", service.tag_override)
         .with("ServiceProxy", proxy())
         .with("ServiceConnect", object());
-    indexed(fields, it.indexes)
+    indexed(fields, service.indexes)
 }
 
-pub(super) fn health(it: &Instance, datacenter: &str) -> impl Serialize {
-    let checks = List(it.checks.iter().map(|it| check(it)));
+pub(super) fn health(instance: &Instance, datacenter: &str) -> impl Serialize {
+    let checks = List(instance.checks.iter().map(AsRef::as_ref).map(check));
     object()
-        .with("Node", node(&it.node, datacenter))
-        .with("Service", service(&it.service))
+        .with("Node", node(&instance.node, datacenter))
+        .with("Service", service(&instance.service))
         .with("Checks", checks)
 }
 
 /// The definition of a check that a server runs is not shown, since its headers may hold credentials.
-pub(super) fn check(it: &Check) -> impl Serialize {
+pub(super) fn check(check: &Check) -> impl Serialize {
+    let is_run_by_server = check.defined.is_some();
     let fields = object()
-        .with("Node", &it.node)
-        .with("CheckID", &it.id)
-        .with("Name", &it.name)
-        .with("Status", status(it.status))
-        .with("Notes", &it.notes)
-        .with("Output", &it.output)
-        .with("ServiceID", &it.service)
-        .with("ServiceName", &it.service_name)
-        .with("ServiceTags", &it.service_tags)
-        .with("Type", &it.kind)
-        .optional("Definition", it.defined.map(|_| object()))
-        .optional("Definition", it.defined.is_none().then(|| definition(&it.definition)));
-    indexed(fields, it.indexes)
+        .with("Node", &check.node)
+        .with("CheckID", &check.id)
+        .with("Name", &check.name)
+        .with("Status", status(check.status))
+        .with("Notes", &check.notes)
+        .with("Output", &check.output)
+        .with("ServiceID", &check.service)
+        .with("ServiceName", &check.service_name)
+        .with("ServiceTags", &check.service_tags)
+        .with("Type", &check.kind)
+        // Exactly one of these two is written.
+        .optional("Definition", is_run_by_server.then(object))
+        .optional("Definition", (!is_run_by_server).then(|| definition(&check.definition)));
+    indexed(fields, check.indexes)
 }
 
-fn definition(it: &Definition) -> impl Serialize {
+fn definition(definition: &Definition) -> impl Serialize {
     let time = |ms: u64| (ms > 0).then(|| duration::format(ms));
-    let headers = it.headers.chunk_by(|one, next| one.0 == next.0);
-    let headers = headers.map(|same| (&same[0].0, List(same.iter().map(|(_, value)| value))));
+    let groups = definition.headers.chunk_by(|(name, _), (next_name, _)| name == next_name);
+    let headers = groups.map(|group| {
+        let (name, _) = &group[0];
+        (name, List(group.iter().map(|(_, value)| value)))
+    });
+
     object()
-        .optional("Interval", time(it.interval_ms))
-        .optional("Timeout", time(it.timeout_ms))
-        .optional("DeregisterCriticalServiceAfter", time(it.deregister_ms))
-        .optional("HTTP", text(&it.http))
-        .optional("TLSSkipVerify", it.tls_skip_verify.then_some(true))
-        .optional("Header", (!it.headers.is_empty()).then_some(Map(headers)))
-        .optional("Method", text(&it.method))
-        .optional("Body", text(&it.body))
-        .optional("TCP", text(&it.tcp))
-        .optional("GRPC", text(&it.grpc))
-        .optional("GRPCUseTLS", it.grpc_tls.then_some(true))
-        .optional("TTL", (it.ttl_ms > 0).then_some(it.ttl_ms.saturating_mul(duration::MS)))
+        .optional("Interval", time(definition.interval_ms))
+        .optional("Timeout", time(definition.timeout_ms))
+        .optional("DeregisterCriticalServiceAfter", time(definition.deregister_ms))
+        .optional("HTTP", non_empty(&definition.http))
+        .optional("TLSSkipVerify", definition.tls_skip_verify.then_some(true))
+        .optional("Header", (!definition.headers.is_empty()).then_some(Map(headers)))
+        .optional("Method", non_empty(&definition.method))
+        .optional("Body", non_empty(&definition.body))
+        .optional("TCP", non_empty(&definition.tcp))
+        .optional("GRPC", non_empty(&definition.grpc))
+        .optional("GRPCUseTLS", definition.grpc_tls.then_some(true))
+        .optional("TTL", (definition.ttl_ms > 0).then_some(definition.ttl_ms.saturating_mul(duration::MS)))
 }
 
-pub(super) fn entry(it: &Entry, has_value: bool) -> impl Serialize {
-    let value = (has_value && !it.value.is_empty()).then(|| BASE64_STANDARD.encode(&it.value));
-    let fields = object().with("LockIndex", it.lock_index).with("Key", &it.key).with("Flags", it.flags);
-    indexed(fields.with("Value", value).optional("Session", text(&it.session)), it.indexes)
+pub(super) fn entry(entry: &Entry, has_value: bool) -> impl Serialize {
+    let value = (has_value && !entry.value.is_empty()).then(|| BASE64_STANDARD.encode(&entry.value));
+    let fields =
+        object().with("LockIndex", entry.lock_index).with("Key", &entry.key).with("Flags", entry.flags);
+    indexed(fields.with("Value", value).optional("Session", non_empty(&entry.session)), entry.indexes)
 }
 
-pub(super) fn session(it: &Session) -> impl Serialize {
-    let service_checks = it.service_checks.iter().map(|id| object().with("ID", id).with("Namespace", ""));
+pub(super) fn session(session: &Session) -> impl Serialize {
+    let service_checks =
+        session.service_checks.iter().map(|id| object().with("ID", id).with("Namespace", ""));
     let fields = object()
-        .with("ID", &it.id)
-        .with("Name", &it.name)
-        .with("Node", &it.node)
-        .with("LockDelay", it.lock_delay_ns)
-        .with("Behavior", if it.deletes { "delete" } else { "release" })
-        .with("TTL", &it.ttl)
-        .with("NodeChecks", &it.node_checks)
-        .with("ServiceChecks", (!it.service_checks.is_empty()).then_some(List(service_checks)))
-        .optional("Checks", (!it.checks.is_empty()).then_some(&it.checks));
-    indexed(fields, it.indexes)
+        .with("ID", &session.id)
+        .with("Name", &session.name)
+        .with("Node", &session.node)
+        .with("LockDelay", session.lock_delay_ns)
+        .with("Behavior", if session.deletes { "delete" } else { "release" })
+        .with("TTL", &session.ttl)
+        .with("NodeChecks", &session.node_checks)
+        .with("ServiceChecks", (!session.service_checks.is_empty()).then_some(List(service_checks)))
+        .optional("Checks", (!session.checks.is_empty()).then_some(&session.checks));
+    indexed(fields, session.indexes)
 }

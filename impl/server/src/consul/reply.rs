@@ -42,12 +42,18 @@ impl Reply {
 
     /// Adds a header, unless its value has characters that a header cannot carry.
     pub(super) fn with(mut self, name: HeaderName, value: impl TryInto<HeaderValue>) -> Reply {
-        self.headers.extend(value.try_into().ok().map(|value| (name, value)));
+        if let Ok(value) = value.try_into() {
+            self.headers.push((name, value));
+        }
         self
     }
 
-    pub(super) fn has(&self, name: &HeaderName, value: &str) -> bool {
-        self.headers.iter().any(|header| header.0 == name && header.1 == value)
+    pub(super) fn has_header(&self, wanted_name: &HeaderName, wanted_value: &str) -> bool {
+        self.headers.iter().any(|(name, value)| name == wanted_name && value == wanted_value)
+    }
+
+    pub(super) fn is_server_error(&self) -> bool {
+        self.status == 500
     }
 }
 

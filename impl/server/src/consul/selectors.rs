@@ -52,31 +52,43 @@ pub(super) const HEALTH: Selectors = &[
     ("Service.Proxy.", PROXY),
 ];
 
+/// The full name and the type of each selector.
+fn expand(selectors: Selectors) -> Vec<(String, Kind)> {
+    let mut expanded = Vec::new();
+    for (prefix, group) in selectors {
+        for (kind, names) in *group {
+            expanded.extend(names.split(' ').map(|name| (format!("{prefix}{name}"), *kind)));
+        }
+    }
+    expanded
+}
+
+/// The reply to an invalid filter. If a selector was expected, it lists the useful ones.
+fn invalid_filter(error: impl std::fmt::Display, schema: &[(&str, Kind)]) -> Reply {
+    let mut message = format!("Failed to create boolean expression evaluator: {error}");
+    if message.ends_with("selector") {
+        let useful: Vec<&str> =
+            schema.iter().map(|(name, _)| *name).filter(|name| !name.contains("Proxy")).collect();
+        message += &format!(": {}", useful.join(", "));
+    }
+    Reply::text(500, message)
+}
+
+/// The filter of a request. Without one, every row is kept.
 pub(super) struct Filter(Option<JsonFilter>);
 
 impl Filter {
     pub(super) fn of(call: &Call, selectors: Selectors) -> Result<Filter, Reply> {
         let Some(text) = call.value("filter") else { return Ok(Filter(None)) };
-        let mut all = Vec::new();
-        for (prefix, group) in selectors {
-            for (kind, names) in *group {
-                all.extend(names.split(' ').map(|name| (format!("{prefix}{name}"), *kind)));
-            }
-        }
 
-        let all: Vec<(&str, Kind)> = all.iter().map(|(name, kind)| (name.as_str(), *kind)).collect();
-        JsonFilter::parse(text, &all).map(Some).map(Filter).map_err(|error| {
-            let mut message = format!("Failed to create boolean expression evaluator: {error}");
-            if message.ends_with("selector") {
-                let useful: Vec<&str> =
-                    all.iter().map(|(name, _)| *name).filter(|name| !name.contains("Proxy")).collect();
-                message += &format!(": {}", useful.join(", "));
-            }
-            Reply::text(500, message)
-        })
+        let expanded = expand(selectors);
+        let schema: Vec<(&str, Kind)> = expanded.iter().map(|(name, kind)| (name.as_str(), *kind)).collect();
+        let filter = JsonFilter::parse(text, &schema).map_err(|error| invalid_filter(error, &schema))?;
+        Ok(Filter(Some(filter)))
     }
 
     pub(super) fn keeps(&self, row: &impl Serialize) -> bool {
-        self.0.as_ref().is_none_or(|filter| serde_json::to_value(row).is_ok_and(|row| filter.matches(&row)))
+        let Filter(Some(filter)) = self else { return true };
+        serde_json::to_value(row).is_ok_and(|json| filter.matches(&json))
     }
 }

@@ -38,16 +38,25 @@ pub(crate) enum Access {
 }
 
 impl Settings {
-    pub(crate) fn member(&self, cluster: [u8; 16]) -> Member {
-        let Address { host, port } = &self.peers.members[usize::from(self.peers.node.0)].address;
-        let mut node = Node::new(&self.node, host);
+    pub(super) fn this_server(&self) -> &peers::Member {
+        &self.peers.members[usize::from(self.peers.node.0)]
+    }
+
+    /// The id of this server's node, which stays the same across restarts.
+    fn node_id(&self, cluster: [u8; 16]) -> Name {
+        let mut hasher = blake3::Hasher::new();
+        hasher.update(&cluster).update(&self.peers.own_id().to_le_bytes());
+
         let mut id = [0; 16];
-        blake3::Hasher::new()
-            .update(&cluster)
-            .update(&self.peers.own_id().to_le_bytes())
-            .finalize_xof()
-            .fill(&mut id);
-        node.id = uuid(id);
+        hasher.finalize_xof().fill(&mut id);
+        uuid(id)
+    }
+
+    /// The node and the service that this server registers in the catalog.
+    pub(crate) fn member(&self, cluster: [u8; 16]) -> Member {
+        let Address { host, port } = &self.this_server().address;
+        let mut node = Node::new(&self.node, host);
+        node.id = self.node_id(cluster);
 
         let tags = ["lan", "wan"].iter().chain(address_tags(host));
         node.tagged_addresses = tags.map(|tag| (Name::from(*tag), host.into())).collect();

@@ -6,11 +6,16 @@ use crate::consul::selectors::{CHECK, Filter, SERVICE};
 use crate::consul::settings::SERVER_SERVICE;
 use crate::consul::{api::Api, call::Call, definitions, object::Map, render};
 use crate::probes::OUTPUT_BYTES;
-use quorate_core::balance::catalog::{Check, Condition, Found, Operation, SERVER_CHECK, Status, Target};
+use quorate_core::balance::catalog::{
+    Check, Condition, Found, Name, Operation, SERVER_CHECK, Status, Target,
+};
 
 pub(super) fn services(call: &Call, found: &Found) -> Answer {
     let filter = Filter::of(call, SERVICE)?;
-    let rows = found.instances.iter().map(|it| (&it.service.id, render::agent_service(&it.service)));
+    let rows = found
+        .instances
+        .iter()
+        .map(|instance| (&instance.service.id, render::agent_service(&instance.service)));
     call.json(Map(rows.filter(|(id, row)| *id != SERVER_SERVICE && filter.keeps(row))))
 }
 
@@ -21,34 +26,25 @@ pub(super) fn checks(call: &Call, found: &Found) -> Answer {
 }
 
 pub(super) fn service(call: &Call, found: &Found) -> Answer {
-    let instance = found
-        .instances
-        .first()
-        .ok_or_else(|| Reply::text(404, format!("unknown service ID: {}", call.name)))?;
+    let Some(instance) = found.instances.first() else {
+        return Err(Reply::text(404, format!("unknown service ID: {}", call.name)));
+    };
+
     let hash = format!("{:016x}", instance.service.indexes.modified);
-    Ok(call
-        .json(render::agent_service(&instance.service).with("ContentHash", &hash))?
-        .with(CONTENT_HASH, &hash))
+    let body = render::agent_service(&instance.service).with("ContentHash", &hash);
+    Ok(call.json(body)?.with(CONTENT_HASH, &hash))
 }
 
 pub(super) async fn deregister_service(api: &Api, call: &Call) -> Answer {
     ensure(!call.name.is_empty(), 500, "ServiceID missing")?;
-    deregister(
-        api,
-        Target::Service(call.node(), call.name.clone()),
-        call.name.eq_ignore_ascii_case(SERVER_SERVICE),
-    )
-    .await
+    let is_reserved = call.name.eq_ignore_ascii_case(SERVER_SERVICE);
+    deregister(api, Target::Service(call.node(), call.name.clone()), is_reserved).await
 }
 
 pub(super) async fn deregister_check(api: &Api, call: &Call) -> Answer {
     ensure(!call.name.is_empty(), 500, "CheckID missing")?;
-    deregister(
-        api,
-        Target::Check(call.node(), call.name.clone()),
-        call.name.eq_ignore_ascii_case(SERVER_CHECK),
-    )
-    .await
+    let is_reserved = call.name.eq_ignore_ascii_case(SERVER_CHECK);
+    deregister(api, Target::Check(call.node(), call.name.clone()), is_reserved).await
 }
 
 /// The agent does not list the server's own service and check, and treats them as absent.
@@ -68,46 +64,61 @@ pub(super) async fn update(api: &Api, call: &Call) -> Answer {
     report(api, call, status, Some(&output)).await
 }
 
+/// Sets the status of a TTL check.
 pub(super) async fn report(api: &Api, call: &Call, status: Status, output: Option<&str>) -> Answer {
-    let output = output.unwrap_or_default();
-    let output = match (output.len(), &output[..output.floor_char_boundary(OUTPUT_BYTES)]) {
-        (..=OUTPUT_BYTES, whole) => whole.into(),
-        (length, start) => format!("{start} ... (captured {} of {length} bytes)", start.len()).into(),
-    };
+    let output = truncate_output(output.unwrap_or_default());
     let report =
         Operation::Report { node: call.node(), check: call.name.clone(), defined: None, status, output };
-    let is_counted = api.write(vec![report]).await?.is_ok();
-    ensure(is_counted, 500, format_args!("CheckID {:?} does not have associated TTL", call.name))
-        .and(Ok(Reply::done()))
+
+    match api.write(vec![report]).await? {
+        Ok(_) => Ok(Reply::done()),
+        Err(_) => Err(Reply::text(500, format!("CheckID {:?} does not have associated TTL", call.name))),
+    }
+}
+
+fn truncate_output(output: &str) -> Name {
+    if output.len() <= OUTPUT_BYTES {
+        return output.into();
+    }
+    let start = &output[..output.floor_char_boundary(OUTPUT_BYTES)];
+    format!("{start} ... (captured {} of {} bytes)", start.len(), output.len()).into()
 }
 
 /// Maintenance is a critical check of the instance with this id, or of the node if that is empty.
 pub(super) async fn maintenance(api: &Api, call: &Call, service: &str) -> Answer {
     let value = call.get("enable").ok_or_else(|| Reply::text(400, "Missing value for enable"))?;
-    let enable = call.flag("enable").filter(|_| !value.is_empty());
-    let enable = enable.ok_or_else(|| Reply::text(400, format!("Invalid value for enable: {value:?}")))?;
-    let (owner, id, word) = match service {
-        "" => (Target::Node(call.node()), "_node_maintenance".to_owned(), "Node"),
-        _ => (
-            Target::Service(call.node(), service.into()),
-            format!("_service_maintenance:{service}"),
-            "Service",
-        ),
+    let enable = match call.flag("enable") {
+        Some(enable) if !value.is_empty() => enable,
+        _ => return Err(Reply::text(400, format!("Invalid value for enable: {value:?}"))),
     };
 
+    let (owner, id) = match service {
+        "" => (Target::Node(call.node()), "_node_maintenance".to_owned()),
+        _ => (Target::Service(call.node(), service.into()), format!("_service_maintenance:{service}")),
+    };
     let change = if enable {
-        let mut check = Check::new(&call.settings.node, &id, service, Status::Critical);
-        let what = word.to_ascii_lowercase();
-        let default = format!(
-            "Maintenance mode is enabled for this {what}, but no reason was provided. This is a default message."
-        );
-        check.name = format!("{word} Maintenance Mode").into();
-        check.kind = "maintenance".into();
-        check.notes = call.value("reason").unwrap_or(&default).into();
-        Operation::Put(check.into(), Condition::Missing)
+        Operation::Put(maintenance_check(call, &id, service).into(), Condition::Missing)
     } else {
         Operation::Delete(Target::Check(call.node(), id.into()), None)
     };
-    let exists = api.write(vec![Operation::Get(owner), change]).await?.is_ok();
-    ensure(exists, 404, format_args!("No service registered with ID {service:?}")).and(Ok(Reply::done()))
+
+    // The read makes the transaction fail if the owner does not exist.
+    match api.write(vec![Operation::Get(owner), change]).await? {
+        Ok(_) => Ok(Reply::done()),
+        Err(_) => Err(Reply::text(404, format!("No service registered with ID {service:?}"))),
+    }
+}
+
+fn maintenance_check(call: &Call, id: &str, service: &str) -> Check {
+    let owner = if service.is_empty() { "Node" } else { "Service" };
+    let default_reason = format!(
+        "Maintenance mode is enabled for this {}, but no reason was provided. This is a default message.",
+        owner.to_ascii_lowercase()
+    );
+
+    let mut check = Check::new(&call.settings.node, id, service, Status::Critical);
+    check.name = format!("{owner} Maintenance Mode").into();
+    check.kind = "maintenance".into();
+    check.notes = call.value("reason").unwrap_or(&default_reason).into();
+    check
 }

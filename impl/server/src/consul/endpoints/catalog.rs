@@ -11,22 +11,19 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) fn nodes(call: &Call, found: &Found) -> Answer {
     let filter = Filter::of(call, NODE)?;
     let sorted = call.by_distance(found.nodes.iter().filter(|node| call.selects_node(node)), |node| node);
-    call.json(List(
-        sorted
-            .iter()
-            .map(|node| render::node(node, &call.settings.datacenter))
-            .filter(|row| filter.keeps(row)),
-    ))
+    let rows = sorted.iter().map(|node| render::node(node, &call.settings.datacenter));
+    call.json(List(rows.filter(|row| filter.keeps(row))))
 }
 
+/// The name of each service, with the tags of all its instances.
 pub(super) fn services(call: &Call, found: &Found) -> Answer {
     let filter = Filter::of(call, CATALOG_SERVICE)?;
     let mut tags = BTreeMap::<&Name, BTreeSet<&Name>>::new();
-    for it in &found.instances {
-        if call.selects_node(&it.node)
-            && filter.keeps(&render::catalog_service(it, &call.settings.datacenter))
+    for instance in &found.instances {
+        if call.selects_node(&instance.node)
+            && filter.keeps(&render::catalog_service(instance, &call.settings.datacenter))
         {
-            tags.entry(&it.service.name).or_default().extend(&it.service.tags);
+            tags.entry(&instance.service.name).or_default().extend(&instance.service.tags);
         }
     }
     call.json(tags)
@@ -34,24 +31,33 @@ pub(super) fn services(call: &Call, found: &Found) -> Answer {
 
 pub(super) fn service(call: &Call, found: &Found) -> Answer {
     let filter = Filter::of(call, CATALOG_SERVICE)?;
-    let sorted = call.by_distance(found.instances.iter().filter(|it| call.selects(it)), |it| &it.node);
-    let rows = sorted.iter().map(|it| render::catalog_service(it, &call.settings.datacenter));
+    let selected = found.instances.iter().filter(|instance| call.selects(instance));
+    let sorted = call.by_distance(selected, |instance| &instance.node);
+
+    let rows = sorted.iter().map(|instance| render::catalog_service(instance, &call.settings.datacenter));
     call.json(List(rows.filter(|row| filter.keeps(row))))
 }
 
 pub(super) fn node(call: &Call, found: &Found) -> Answer {
     let filter = Filter::of(call, SERVICE)?;
-    let rows = found.instances.iter().map(|it| (&it.service.id, render::service(&it.service)));
-    let node = found.nodes.first().map(|node| render::node(node, &call.settings.datacenter));
-    call.json(node.map(|node| {
-        object().with("Node", node).with("Services", Map(rows.filter(|(_, row)| filter.keeps(row))))
-    }))
+    let Some(node) = found.nodes.first() else { return call.json(serde_json::Value::Null) };
+
+    let rows =
+        found.instances.iter().map(|instance| (&instance.service.id, render::service(&instance.service)));
+    let services = Map(rows.filter(|(_, row)| filter.keeps(row)));
+    call.json(object().with("Node", render::node(node, &call.settings.datacenter)).with("Services", services))
 }
 
 pub(super) fn node_services(call: &Call, found: &Found) -> Answer {
     let filter = Filter::of(call, SERVICE)?;
-    let rows = found.instances.iter().map(|it| render::service(&it.service)).filter(|row| filter.keeps(row));
+    let rows = found
+        .instances
+        .iter()
+        .map(|instance| render::service(&instance.service))
+        .filter(|row| filter.keeps(row));
     let node = found.nodes.first().map(|node| render::node(node, &call.settings.datacenter));
+
+    // Consul writes null for no services, but an empty list once a filter has been applied.
     let has_list = !found.instances.is_empty() || (node.is_some() && call.value("filter").is_some());
     call.json(object().with("Node", node).with("Services", has_list.then_some(List(rows))))
 }
@@ -62,15 +68,15 @@ pub(super) async fn register(api: &Api, call: &Call) -> Answer {
     let node = definitions::node(input, "NodeMeta")?;
     let keeps_node = input.flag("SkipNodeUpdate")?;
     call.check_datacenter(&input.text("Datacenter")?)?;
-    definitions::validate_node(&node).map_err(|why| Reply::text(500, why))?;
+    definitions::validate_node(&node).map_err(|error| Reply::text(500, error.to_string()))?;
     ensure(keeps_node || !node.address.is_empty(), 500, "Must provide address if SkipNodeUpdate is not set")?;
 
     let name = node.name.clone();
-    let mut operations =
-        vec![Operation::Put(node.into(), if keeps_node { Condition::Missing } else { Condition::Always })];
+    let condition = if keeps_node { Condition::Missing } else { Condition::Always };
+    let mut operations = vec![Operation::Put(node.into(), condition)];
     if let Some(service) = input.field("Service")?.given() {
         let service = definitions::service(service, &name, "Service")?;
-        definitions::validate_service(&service).map_err(|why| Reply::text(500, why))?;
+        definitions::validate_service(&service).map_err(|error| Reply::text(500, error.to_string()))?;
         operations.push(Operation::put(service));
     }
 
@@ -102,10 +108,12 @@ pub(super) async fn deregister(api: &Api, call: &Call) -> Answer {
     call.check_datacenter(&input.text("Datacenter")?)?;
     ensure(!node.is_empty(), 500, "Must provide node")?;
 
-    let target = match (service.is_empty(), check.is_empty()) {
-        (false, _) => Target::Service(node, service),
-        (true, false) => Target::Check(node, check),
-        (true, true) => Target::Node(node),
+    let target = if !service.is_empty() {
+        Target::Service(node, service)
+    } else if !check.is_empty() {
+        Target::Check(node, check)
+    } else {
+        Target::Node(node)
     };
     api.write(vec![Operation::Delete(target, None)]).await??;
     call.json(true)

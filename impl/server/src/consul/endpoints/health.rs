@@ -11,22 +11,31 @@ use std::sync::Arc;
 pub(super) fn service(call: &Call, found: &Found) -> Answer {
     let filter = Filter::of(call, HEALTH)?;
     let must_pass = call.flag("passing").ok_or_else(|| Reply::text(400, "Invalid value for ?passing"))?;
+
     let selected = found
         .instances
         .iter()
-        .filter(|it| call.selects(it) && (!must_pass || it.status() == Status::Passing));
-    let sorted = call.by_distance(selected, |it| &it.node);
-    call.json(List(
-        sorted.iter().map(|it| render::health(it, &call.settings.datacenter)).filter(|row| filter.keeps(row)),
-    ))
+        .filter(|instance| call.selects(instance) && (!must_pass || instance.status() == Status::Passing));
+    let sorted = call.by_distance(selected, |instance| &instance.node);
+
+    let rows = sorted.iter().map(|instance| render::health(instance, &call.settings.datacenter));
+    call.json(List(rows.filter(|row| filter.keeps(row))))
 }
 
+/// The checks of a service's instances, without those of their nodes.
 pub(super) fn checks(call: &Call, found: &Found) -> Answer {
-    let all = found.instances.iter().flat_map(|it| it.checks.iter().map(|check| (&it.node, check)));
-    let mut own: Vec<_> =
-        all.filter(|(node, check)| !check.service.is_empty() && call.selects_node(node)).collect();
-    own.sort_by_cached_key(|(node, check)| (node.name.to_ascii_lowercase(), check.id.to_ascii_lowercase()));
-    list(call, own)
+    let mut checks = Vec::new();
+    for instance in &found.instances {
+        for check in &instance.checks {
+            if !check.service.is_empty() && call.selects_node(&instance.node) {
+                checks.push((&instance.node, check));
+            }
+        }
+    }
+
+    checks
+        .sort_by_cached_key(|(node, check)| (node.name.to_ascii_lowercase(), check.id.to_ascii_lowercase()));
+    list(call, checks)
 }
 
 pub(super) fn node(call: &Call, found: &Found) -> Answer {
@@ -50,37 +59,85 @@ fn local_checks(instance: &Instance) -> impl Iterator<Item = &Arc<Check>> + Clon
     instance.checks.iter().filter(|check| check.id != SERVER_CHECK)
 }
 
-/// The status code and the word for the health of an instance. A worse health has a greater pair.
-fn aggregate(instance: &Instance) -> (u16, &'static str) {
-    let of_check = |check: &Arc<Check>| match check.status {
-        _ if check.kind == "maintenance" => (503, "maintenance"),
-        Status::Critical => (503, "critical"),
-        Status::Warning => (429, "warning"),
-        Status::Passing => (200, "passing"),
-    };
-    local_checks(instance).map(of_check).max().unwrap_or((200, "passing"))
+/// The health of an instance, from best to worst.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Health {
+    Passing,
+    Warning,
+    Critical,
+    Maintenance,
+}
+
+impl Health {
+    fn of(check: &Check) -> Health {
+        if check.kind == "maintenance" {
+            return Health::Maintenance;
+        }
+        match check.status {
+            Status::Passing => Health::Passing,
+            Status::Warning => Health::Warning,
+            Status::Critical => Health::Critical,
+        }
+    }
+
+    fn name(self) -> &'static str {
+        match self {
+            Health::Passing => "passing",
+            Health::Warning => "warning",
+            Health::Critical => "critical",
+            Health::Maintenance => "maintenance",
+        }
+    }
+
+    fn http_status(self) -> u16 {
+        match self {
+            Health::Passing => 200,
+            Health::Warning => 429,
+            Health::Critical | Health::Maintenance => 503,
+        }
+    }
+}
+
+/// The health of an instance's worst check.
+fn aggregate(instance: &Instance) -> Health {
+    local_checks(instance).map(|check| Health::of(check)).max().unwrap_or(Health::Passing)
 }
 
 fn summary(instance: Option<&Instance>) -> impl Serialize {
     object()
-        .with("AggregatedStatus", instance.map_or("critical", |it| aggregate(it).1))
-        .with("Service", instance.map(|it| render::agent_service(&it.service)))
-        .with("Checks", instance.map(|it| List(local_checks(it).map(|check| render::check(check)))))
+        .with("AggregatedStatus", instance.map_or(Health::Critical, aggregate).name())
+        .with("Service", instance.map(|instance| render::agent_service(&instance.service)))
+        .with(
+            "Checks",
+            instance.map(|instance| List(local_checks(instance).map(|check| render::check(check)))),
+        )
 }
 
 pub(super) fn by_id(call: &Call, found: &Found) -> Answer {
     let instance = found.instances.first();
-    verdict(call, instance.map(aggregate), &format!("ServiceId {} not found", call.name), summary(instance))
+    health_reply(
+        call,
+        instance.map(aggregate),
+        &format!("ServiceId {} not found", call.name),
+        summary(instance),
+    )
 }
 
 pub(super) fn by_name(call: &Call, found: &Found) -> Answer {
-    let own = found.instances.iter().filter(|it| it.node.name.eq_ignore_ascii_case(&call.settings.node));
-    let worst = own.clone().map(aggregate).max();
-    verdict(call, worst, &format!("ServiceName {} Not Found", call.name), List(own.map(Some).map(summary)))
+    let local = found
+        .instances
+        .iter()
+        .filter(|instance| instance.node.name.eq_ignore_ascii_case(&call.settings.node));
+    let worst = local.clone().map(aggregate).max();
+    let summaries = local.map(|instance| summary(Some(instance)));
+    health_reply(call, worst, &format!("ServiceName {} Not Found", call.name), List(summaries))
 }
 
-fn verdict(call: &Call, health: Option<(u16, &str)>, missing: &str, body: impl Serialize) -> Answer {
-    let (status, reason) = health.unwrap_or((404, missing));
+/// A reply whose status code tells the health; 404 if there is no instance.
+fn health_reply(call: &Call, health: Option<Health>, not_found_reason: &str, body: impl Serialize) -> Answer {
+    let status = health.map_or(404, Health::http_status);
+    let reason = health.map_or(not_found_reason, |health| health.name());
+
     let reply = if call.get("format") == Some("text") {
         Reply::text(status, reason.to_owned())
     } else {

@@ -8,8 +8,11 @@ use std::sync::Arc;
 
 pub(super) async fn get(api: &Api, call: &Call) -> Answer {
     let is_tree = call.has("keys") || call.has("recurse");
-    let query =
-        if is_tree { Query::Prefix(call.name.clone()) } else { Query::Entry(call.named("key name")?) };
+    let query = if is_tree {
+        Query::Prefix(call.name.clone())
+    } else {
+        Query::Entry(call.required_name("key name")?)
+    };
     api.read(call, query, if call.has("keys") { keys } else { entries }).await
 }
 
@@ -23,20 +26,30 @@ fn entries(call: &Call, found: &Found) -> Answer {
     }
 }
 
+/// Lists the keys with a prefix. With a separator, each is cut after the first separator behind the prefix.
 fn keys(call: &Call, found: &Found) -> Answer {
     ensure(!found.entries.is_empty() || call.name.is_empty(), 404, "")?;
-    let start = call.name.len();
+    let prefix_length = call.name.len();
+    // Consul accepts the misspelling too.
     let separator = call.value("separator").or(call.value("seperator"));
-    let end = |key: &str| {
-        separator.and_then(|it| Some(start + key[start..].find(it)? + it.len())).unwrap_or(key.len())
-    };
-    let mut keys: Vec<&str> = found.entries.iter().map(|entry| &entry.key[..end(&entry.key)]).collect();
+
+    let mut keys = Vec::with_capacity(found.entries.len());
+    for entry in &found.entries {
+        let mut key = entry.key.as_str();
+        if let Some(separator) = separator
+            && let Some(offset) = key[prefix_length..].find(separator)
+        {
+            key = &key[..prefix_length + offset + separator.len()];
+        }
+        keys.push(key);
+    }
+
     keys.dedup();
     call.json(keys)
 }
 
 pub(super) async fn put(api: &Api, call: &Call) -> Answer {
-    let mut entry = Entry::new(&call.named("key name")?, &call.body);
+    let mut entry = Entry::new(&call.required_name("key name")?, &call.body);
     call.exclusive(&["cas", "acquire", "release"])?;
     entry.flags = call.number("flags")?.unwrap_or(0);
 
@@ -54,9 +67,12 @@ pub(super) async fn delete(api: &Api, call: &Call) -> Answer {
     if call.has("recurse") {
         return write(api, call, Operation::DeleteTree(call.name.clone())).await;
     }
-    write(api, call, Operation::Delete(Target::Entry(call.named("key name")?), call.number("cas")?)).await
+
+    let target = Target::Entry(call.required_name("key name")?);
+    write(api, call, Operation::Delete(target, call.number("cas")?)).await
 }
 
+/// Executes a write. A failed compare-and-set or lock is no error, but the answer `false`.
 async fn write(api: &Api, call: &Call, operation: Operation) -> Answer {
     match api.write(vec![operation]).await? {
         Ok(_) => call.json(true),

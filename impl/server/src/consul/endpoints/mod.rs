@@ -18,43 +18,62 @@ use std::pin::Pin;
 
 type Handler = for<'a> fn(&'a Api, &'a Call) -> Pin<Box<dyn Future<Output = Answer> + Send + 'a>>;
 
+struct Endpoint {
+    method: Method,
+    path: &'static str,
+    handler: Handler,
+}
+
+impl Endpoint {
+    /// Whether the endpoint serves this path below `/v1/`.
+    fn matches(&self, path: &str) -> bool {
+        let takes_name = self.path.ends_with('/');
+        path == self.path.trim_end_matches('/') || (takes_name && path.starts_with(self.path))
+    }
+}
+
+/// Turns each `METHOD "path" => answer` into an [`Endpoint`].
 macro_rules! endpoints {
     (|$api:ident, $call:ident| $($method:ident $path:literal => $answer:expr,)*) => {
-        &[$((Method::$method, $path, |#[allow(unused_variables)] $api, $call| Box::pin(async move { $answer }))),*]
+        &[$(Endpoint {
+            method: Method::$method,
+            path: $path,
+            handler: |#[allow(unused_variables)] $api, $call| Box::pin(async move { $answer }),
+        }),*]
     };
 }
 
 /// The paths below `/v1/`. One that ends in a slash takes a name. The first path that fits is used.
-static ENDPOINTS: &[(Method, &str, Handler)] = endpoints! { |api, call|
+static ENDPOINTS: &[Endpoint] = endpoints! { |api, call|
     GET "kv/" => kv::get(api, call).await,
     PUT "kv/" => kv::put(api, call).await,
     DELETE "kv/" => kv::delete(api, call).await,
     PUT "txn" => txn::execute(api, call).await,
 
-    GET "health/service/" => api.read(call, Query::Health(call.named("service name")?), health::service).await,
-    GET "health/checks/" => api.read(call, Query::Health(call.named("service name")?), health::checks).await,
-    GET "health/node/" => api.read(call, Query::NodeChecks(call.named("node name")?), health::node).await,
-    GET "health/state/" => api.read(call, call.named("check state").and(Ok(Query::Checks))?, health::state).await,
+    GET "health/service/" => api.read(call, Query::Health(call.required_name("service name")?), health::service).await,
+    GET "health/checks/" => api.read(call, Query::Health(call.required_name("service name")?), health::checks).await,
+    GET "health/node/" => api.read(call, Query::NodeChecks(call.required_name("node name")?), health::node).await,
+    GET "health/state/" => api.read(call, call.required_name("check state").and(Ok(Query::Checks))?, health::state).await,
 
     GET "catalog/datacenters" => call.json([&call.settings.datacenter]),
     GET "catalog/nodes" => api.read(call, Query::Nodes, catalog::nodes).await,
     GET "catalog/services" => api.read(call, Query::Services, catalog::services).await,
-    GET "catalog/service/" => api.read(call, Query::Service(call.named("service name")?), catalog::service).await,
-    GET "catalog/node/" => api.read(call, Query::Node(call.named("node name")?), catalog::node).await,
-    GET "catalog/node-services/" => api.read(call, Query::Node(call.named("node name")?), catalog::node_services).await,
+    GET "catalog/service/" => api.read(call, Query::Service(call.required_name("service name")?), catalog::service).await,
+    GET "catalog/node/" => api.read(call, Query::Node(call.required_name("node name")?), catalog::node).await,
+    GET "catalog/node-services/" => api.read(call, Query::Node(call.required_name("node name")?), catalog::node_services).await,
     PUT "catalog/register" => catalog::register(api, call).await,
     PUT "catalog/deregister" => catalog::deregister(api, call).await,
 
     GET "session/list" => api.read(call, Query::Sessions, session::list).await,
     GET "session/info/" => api.read(call, Query::Session(session::id(call)?), session::list).await,
-    GET "session/node/" => api.read(call, call.named("node name").and(Ok(Query::Sessions))?, session::of_node).await,
+    GET "session/node/" => api.read(call, call.required_name("node name").and(Ok(Query::Sessions))?, session::of_node).await,
     PUT "session/create" => session::create(api, call).await,
     PUT "session/renew/" => session::renew(api, call).await,
     PUT "session/destroy/" => session::destroy(api, call).await,
 
     PUT "agent/service/register" => registration::service(api, call).await,
     PUT "agent/service/deregister/" => agent::deregister_service(api, call).await,
-    PUT "agent/service/maintenance/" => agent::maintenance(api, call, &call.named("service ID")?).await,
+    PUT "agent/service/maintenance/" => agent::maintenance(api, call, &call.required_name("service ID")?).await,
     PUT "agent/maintenance" => agent::maintenance(api, call, "").await,
     PUT "agent/check/register" => registration::check(api, call).await,
     PUT "agent/check/deregister/" => agent::deregister_check(api, call).await,
@@ -65,10 +84,10 @@ static ENDPOINTS: &[(Method, &str, Handler)] = endpoints! { |api, call|
     GET "agent/services" => api.read_agent(call, Query::Node(call.node()), agent::services).await,
     GET "agent/checks" => api.read_agent(call, Query::NodeChecks(call.node()), agent::checks).await,
     GET "agent/service/" => api.read_agent(call, Query::Instance(call.node(), call.name.clone()), agent::service).await,
-    GET "agent/health/service/id/" => api.read_agent(call, Query::Instance(call.node(), call.named("serviceID")?), health::by_id).await,
-    GET "agent/health/service/name/" => api.read_agent(call, Query::Health(call.named("service Name")?), health::by_name).await,
+    GET "agent/health/service/id/" => api.read_agent(call, Query::Instance(call.node(), call.required_name("serviceID")?), health::by_id).await,
+    GET "agent/health/service/name/" => api.read_agent(call, Query::Health(call.required_name("service Name")?), health::by_name).await,
 
-    GET "agent/self" => status::own(api, call),
+    GET "agent/self" => status::agent_self(api, call),
     GET "agent/members" => status::members(api, call).await,
     GET "agent/metrics" => status::metrics(api, call),
     GET "status/leader" => status::leader(api, call),
@@ -77,24 +96,33 @@ static ENDPOINTS: &[(Method, &str, Handler)] = endpoints! { |api, call|
 
 pub(super) async fn dispatch(api: &Api, mut call: Call) -> Answer {
     let rest = call.path.strip_prefix("/v1/").unwrap_or_default();
-    let fits =
-        |path: &&str| path.trim_end_matches('/') == rest || (path.ends_with('/') && rest.starts_with(path));
-    let Some(path) = ENDPOINTS.iter().map(|(_, path, _)| *path).find(fits) else {
+    let Some(&Endpoint { path, .. }) = ENDPOINTS.iter().find(|endpoint| endpoint.matches(rest)) else {
         return Err(Reply::text(404, format!("Unknown or unsupported endpoint {}", call.path)));
     };
-
     call.name = rest.get(path.len()..).unwrap_or_default().into();
-    let methods = || ENDPOINTS.iter().filter(|(_, other, _)| *other == path);
-    let Some((_, _, handler)) = methods().find(|(method, ..)| *method == call.method) else {
-        let allowed = methods().fold("OPTIONS".to_owned(), |list, (method, ..)| format!("{list},{method}"));
-        let refusal = Reply::text(405, format!("method {} not allowed", call.method));
-        return Ok(
-            if call.method == Method::OPTIONS { Reply::done() } else { refusal }.with(header::ALLOW, allowed)
-        );
-    };
+
+    let endpoint = ENDPOINTS.iter().find(|endpoint| endpoint.path == path && endpoint.method == call.method);
+    let Some(Endpoint { handler, .. }) = endpoint else { return Ok(list_methods(path, &call.method)) };
 
     if !path.starts_with("agent/") && path != "catalog/datacenters" {
         call.check_datacenter(call.get("dc").unwrap_or_default())?;
     }
     handler(api, &call).await
+}
+
+/// The reply to OPTIONS, or to a method that the path does not have.
+fn list_methods(path: &str, method: &Method) -> Reply {
+    let mut allowed = vec!["OPTIONS"];
+    for endpoint in ENDPOINTS {
+        if endpoint.path == path {
+            allowed.push(endpoint.method.as_str());
+        }
+    }
+
+    let reply = if method == Method::OPTIONS {
+        Reply::done()
+    } else {
+        Reply::text(405, format!("method {method} not allowed"))
+    };
+    reply.with(header::ALLOW, allowed.join(","))
 }

@@ -6,7 +6,7 @@ use crate::consul::reply::{Answer, Reply, ensure};
 use crate::consul::settings::{SERVER_SERVICE, address_tags};
 use crate::consul::{api::Api, call::Call};
 use crate::probes;
-use quorate_core::balance::catalog::{Check, Definition, Operation, Refusal, SERVER_CHECK, Status, Target};
+use quorate_core::balance::catalog::{Check, Definition, Operation, Refusal, SERVER_CHECK, Service, Target};
 
 const SERVICE_FIELDS: &str =
     "ID Name Tags Address Port TaggedAddresses Meta Weights EnableTagOverride Check Checks Token";
@@ -21,48 +21,70 @@ pub(super) async fn service(api: &Api, call: &Call) -> Answer {
     let input = Input::body(&body);
     let node = call.node();
     let mut service = definitions::service(input, &node, "Name")?;
-    input.only(SERVICE_FIELDS)?;
+    input.deny_unknown_fields(SERVICE_FIELDS)?;
+    validate_service(&service)?;
+    add_default_tagged_addresses(&mut service);
+
+    let checks = embedded_checks(call, input, &service)?;
+    let check_ids = checks.iter().map(|check| check.id.clone()).collect();
+    let service_id = service.id.clone();
+
+    let mut operations = vec![Operation::put(service)];
+    for check in checks {
+        operations.push(Operation::Define(check.into()));
+    }
+    if call.flag("replace-existing-checks") == Some(true) {
+        operations.push(Operation::RetainChecks { node, service: service_id, checks: check_ids });
+    }
+
+    api.write(operations).await??;
+    Ok(Reply::done())
+}
+
+fn validate_service(service: &Service) -> Result<(), Reply> {
     ensure(!service.name.is_empty(), 400, "Missing service name")?;
     ensure(
         !service.id.eq_ignore_ascii_case(SERVER_SERVICE),
         400,
         "The service ID \"consul\" is reserved for the server",
     )?;
-    definitions::validate_service(&service).map_err(|why| Reply::text(400, why))?;
+    definitions::validate_service(service).map_err(|error| Reply::text(400, error.to_string()))?;
     definitions::validate_meta(&service.meta)
-        .map_err(|why| Reply::text(400, format!("Invalid Service Meta: {why}")))?;
-    for tag in address_tags(&service.address) {
-        if let Err(at) = service.tagged_addresses.binary_search_by(|(other, ..)| other.as_str().cmp(tag)) {
-            service.tagged_addresses.insert(at, ((*tag).into(), service.address.clone(), service.port));
+        .map_err(|error| Reply::text(400, format!("Invalid Service Meta: {error}")))
+}
+
+/// Repeats an IP address under the standard tags that are not set. The list stays sorted.
+fn add_default_tagged_addresses(service: &mut Service) {
+    for &tag in address_tags(&service.address) {
+        if let Err(index) = service.tagged_addresses.binary_search_by(|(other, ..)| other.as_str().cmp(tag)) {
+            service.tagged_addresses.insert(index, (tag.into(), service.address.clone(), service.port));
         }
     }
+}
 
-    let first = Some(input.field("Check")?).filter(|check| !check.is_empty());
-    let inputs: Vec<Input> = first.into_iter().chain(input.field("Checks")?.items()?).collect();
-    let mut operations = vec![Operation::put(service.clone())];
+/// The checks in the fields `Check` and `Checks`. Their default ids are numbered if there are several.
+fn embedded_checks(call: &Call, registration: Input, service: &Service) -> Result<Vec<Check>, Reply> {
+    const BAD_STATUS: &str = "Status for checks must 'passing', 'warning', 'critical'";
+
+    let mut inputs = Vec::new();
+    let single = registration.field("Check")?;
+    if !single.is_empty() {
+        inputs.push(single);
+    }
+    inputs.extend(registration.field("Checks")?.items()?);
+
     let mut checks = Vec::new();
+    for (number, &input) in (1..).zip(&inputs) {
+        refuse_unsupported(input)?;
+        input.deny_unknown_fields(CHECK_FIELDS)?;
 
-    for (number, input) in (1..).zip(&inputs) {
-        refuse_unsupported(*input).and(input.only(CHECK_FIELDS))?;
         let suffix = if inputs.len() > 1 { format!(":{number}") } else { String::new() };
         let id = input.text_or("CheckID", &format!("service:{}{suffix}", service.id))?;
-        let mut check = runnable(
-            call,
-            *input,
-            &id,
-            &service.id,
-            "Status for checks must 'passing', 'warning', 'critical'",
-        )?;
+        let mut check = runnable_check(call, input, &id, &service.id, BAD_STATUS)?;
         check.name = input.text_or("Name", &format!("Service '{}' check", service.name))?;
-        checks.push(id);
-        operations.push(Operation::Define(check.into()));
+        checks.push(check);
     }
-
-    if call.flag("replace-existing-checks") == Some(true) {
-        operations.push(Operation::RetainChecks { node, service: service.id, checks });
-    }
-    api.write(operations).await??;
-    Ok(Reply::done())
+    Ok(checks)
 }
 
 pub(super) async fn check(api: &Api, call: &Call) -> Answer {
@@ -72,9 +94,10 @@ pub(super) async fn check(api: &Api, call: &Call) -> Answer {
     ensure(!name.is_empty(), 400, "Missing check name")?;
     refuse_unsupported(input)?;
 
-    let mut check =
-        runnable(call, input, &input.text_or("ID", &name)?, &input.text("ServiceID")?, "Bad check status")?;
+    let id = input.text_or("ID", &name)?;
+    let mut check = runnable_check(call, input, &id, &input.text("ServiceID")?, "Bad check status")?;
     check.name = name;
+
     api.write(vec![Operation::Define(check.into())]).await?.map_err(|refusal| match refusal {
         Refusal::Missing(Target::Service(_, id)) => {
             Reply::text(500, format!("ServiceID {id:?} does not exist"))
@@ -93,7 +116,7 @@ fn refuse_unsupported(check: Input) -> Result<(), Reply> {
 }
 
 /// A check that this server can run, with the defaults filled in.
-fn runnable(
+fn runnable_check(
     call: &Call,
     input: Input,
     id: &str,
@@ -106,33 +129,47 @@ fn runnable(
         "The check ID \"serfHealth\" is reserved for the server",
     )?;
 
-    let mut it = definitions::definition(input)?;
-    let mut check = Check::new(&call.settings.node, id, service, Status::Critical);
-    check.status = definitions::status(&input.text_or("Status", "critical")?)
-        .ok_or_else(|| Reply::text(400, bad_status))?;
-    validate(&it).map_err(|why| Reply::text(400, format!("Invalid check: {why}")))?;
-    for (ms, least) in
-        [(&mut it.interval_ms, MIN_INTERVAL_MS), (&mut it.deregister_ms, call.settings.min_deregister_ms)]
-    {
-        *ms = if *ms == 0 { 0 } else { least.max(*ms) };
-    }
+    let mut definition = definitions::definition(input)?;
+    let status_text = input.text_or("Status", "critical")?;
+    let status = definitions::status(&status_text).ok_or_else(|| Reply::text(400, bad_status))?;
+    validate_definition(&definition)?;
+    apply_defaults(&mut definition, call.settings.min_deregister_ms);
 
-    for (ms, default) in [(&mut it.timeout_ms, DEFAULT_TIMEOUT_MS), (&mut it.damping_ms, DEFAULT_DAMPING_MS)]
-    {
-        *ms = if *ms == 0 { default } else { *ms };
-    }
-
-    (check.notes, check.kind, check.definition) = (input.text("Notes")?, definitions::kind(&it), it.into());
+    let mut check = Check::new(&call.settings.node, id, service, status);
+    check.notes = input.text("Notes")?;
+    check.kind = definitions::kind(&definition);
+    check.definition = definition.into();
     Ok(check)
 }
 
-fn validate(it: &Definition) -> Result<(), String> {
-    let probes = [&it.http, &it.tcp, &it.grpc].iter().any(|target| !target.is_empty());
-    match (probes, it.interval_ms, it.ttl_ms) {
-        (_, 1.., 1..) => Err("Interval and TTL cannot both be specified".to_owned()),
-        (true, 0, _) => Err("Interval must be > 0 for Script, HTTP, or TCP checks".to_owned()),
-        (false, _, 0) => Err("TTL must be > 0 for TTL checks".to_owned()),
-        (true, ..) => probes::validate(it),
-        (false, ..) => Ok(()),
+/// Raises durations to their minimums, and fills in the default ones. A duration of 0 is not set.
+fn apply_defaults(definition: &mut Definition, min_deregister_ms: u64) {
+    if definition.interval_ms > 0 {
+        definition.interval_ms = definition.interval_ms.max(MIN_INTERVAL_MS);
+    }
+    if definition.deregister_ms > 0 {
+        definition.deregister_ms = definition.deregister_ms.max(min_deregister_ms);
+    }
+
+    if definition.timeout_ms == 0 {
+        definition.timeout_ms = DEFAULT_TIMEOUT_MS;
+    }
+    if definition.damping_ms == 0 {
+        definition.damping_ms = DEFAULT_DAMPING_MS;
+    }
+}
+
+/// A check needs either a target and an interval, or a TTL.
+fn validate_definition(definition: &Definition) -> Result<(), Reply> {
+    let has_target = !definition.http.is_empty() || !definition.tcp.is_empty() || !definition.grpc.is_empty();
+    let has_interval = definition.interval_ms > 0;
+    let has_ttl = definition.ttl_ms > 0;
+
+    ensure(!(has_interval && has_ttl), 400, "Invalid check: Interval and TTL cannot both be specified")?;
+    if has_target {
+        ensure(has_interval, 400, "Invalid check: Interval must be > 0 for Script, HTTP, or TCP checks")?;
+        probes::validate(definition).map_err(|error| Reply::text(400, format!("Invalid check: {error:#}")))
+    } else {
+        ensure(has_ttl, 400, "Invalid check: TTL must be > 0 for TTL checks")
     }
 }

@@ -12,22 +12,18 @@ const MAX_TTL_MS: u64 = 24 * 3_600_000;
 
 /// The session in the path.
 pub(super) fn id(call: &Call) -> Result<Name, Reply> {
-    let id = call.named("session")?;
-    ensure(definitions::is_uuid(&id), 500, refusal::NOT_A_UUID).and(Ok(id))
+    let id = call.required_name("session")?;
+    ensure(definitions::is_uuid(&id), 500, refusal::NOT_A_UUID)?;
+    Ok(id)
 }
 
 pub(super) fn list(call: &Call, found: &Found) -> Answer {
-    call.json(List(found.sessions.iter().map(|it| render::session(it))))
+    call.json(List(found.sessions.iter().map(|session| render::session(session))))
 }
 
 pub(super) fn of_node(call: &Call, found: &Found) -> Answer {
-    call.json(List(
-        found
-            .sessions
-            .iter()
-            .filter(|it| it.node.eq_ignore_ascii_case(&call.name))
-            .map(|it| render::session(it)),
-    ))
+    let sessions = found.sessions.iter().filter(|session| session.node.eq_ignore_ascii_case(&call.name));
+    call.json(List(sessions.map(|session| render::session(session))))
 }
 
 pub(super) async fn create(api: &Api, call: &Call) -> Answer {
@@ -38,45 +34,63 @@ pub(super) async fn create(api: &Api, call: &Call) -> Answer {
         .map_err(|error| Reply::text(500, format!("Cannot draw a session id: {error}")))?;
 
     let mut session = Session::new(&settings::uuid(random), &input.text_or("Node", &call.settings.node)?);
-    (session.name, session.ttl) = (input.text("Name")?, input.text("TTL")?);
-    (session.checks, session.node_checks) = (input.texts("Checks")?, input.texts("NodeChecks")?);
-    session.service_checks =
-        input.field("ServiceChecks")?.items()?.map(|check| check.text("ID")).collect::<Result<_, _>>()?;
-
-    let wants_none = input.field("Checks")?.given().is_some() && session.all_checks().next().is_none();
-    if input.field("NodeChecks")?.given().is_none() && !wants_none {
-        session.node_checks.push(SERVER_CHECK.into());
-    }
-
-    session.lock_delay_ns =
-        match input.field("LockDelay")?.given().map_or(Ok(DEFAULT_LOCK_DELAY_NS), Input::as_ns)? {
-            seconds @ ..1_000 => seconds * 1_000 * MS,
-            ns => ns,
-        };
+    session.name = input.text("Name")?;
+    session.ttl = input.text("TTL")?;
+    read_checks(input, &mut session)?;
+    session.lock_delay_ns = lock_delay_ns(input)?;
     session.deletes = match input.text("Behavior")?.as_str() {
         "" | "release" => false,
         "delete" => true,
         other => return Err(Reply::text(500, format!("Invalid Behavior setting '{other}'"))),
     };
-    session.ttl_ms =
-        ttl_ms(&session.ttl, call.settings.min_session_ttl_ms).map_err(|why| Reply::text(500, why))?;
+    session.ttl_ms = ttl_ms(&session.ttl, call.settings.min_session_ttl_ms)?;
 
     let id = session.id.clone();
     api.write(vec![Operation::put(session)]).await??;
     call.json(object().with("ID", id))
 }
 
-fn ttl_ms(text: &str, min_ms: u64) -> Result<u64, String> {
-    let ns = if text.is_empty() { Ok(0) } else { duration::parse(text) };
-    let ns = ns.map_err(|why| format!("Session TTL '{text}' invalid: {why}"))?;
-    match (ns as u64).div_ceil(MS) {
-        ms if ms == 0 || (min_ms..=MAX_TTL_MS).contains(&ms) => Ok(ms),
-        _ => Err(format!(
-            "Invalid Session TTL '{ns}', must be between [{}={}]",
-            duration::format(min_ms),
-            duration::format(MAX_TTL_MS)
-        )),
+/// Reads the checks whose failure ends the session.
+fn read_checks(input: Input, session: &mut Session) -> Result<(), Reply> {
+    session.checks = input.texts("Checks")?;
+    session.node_checks = input.texts("NodeChecks")?;
+    for check in input.field("ServiceChecks")?.items()? {
+        session.service_checks.push(check.text("ID")?);
     }
+
+    // `NodeChecks` defaults to the server's own check, unless an empty `Checks` asks for none at all.
+    let wants_none = input.field("Checks")?.given().is_some() && session.all_checks().next().is_none();
+    if input.field("NodeChecks")?.given().is_none() && !wants_none {
+        session.node_checks.push(SERVER_CHECK.into());
+    }
+    Ok(())
+}
+
+/// As in Consul, a number below 1,000 counts seconds, and any other nanoseconds.
+fn lock_delay_ns(input: Input) -> Result<u64, Reply> {
+    let Some(field) = input.field("LockDelay")?.given() else { return Ok(DEFAULT_LOCK_DELAY_NS) };
+    match field.as_ns()? {
+        seconds @ ..1_000 => Ok(seconds * 1_000 * MS),
+        ns => Ok(ns),
+    }
+}
+
+/// Parses a TTL, and checks its range. 0 stands for none.
+fn ttl_ms(text: &str, min_ms: u64) -> Result<u64, Reply> {
+    if text.is_empty() {
+        return Ok(0);
+    }
+
+    let ns = duration::parse(text)
+        .map_err(|error| Reply::text(500, format!("Session TTL '{text}' invalid: {error}")))?;
+    // A negative duration wraps around, and so is out of range.
+    let ms = (ns as u64).div_ceil(MS);
+    if ms != 0 && !(min_ms..=MAX_TTL_MS).contains(&ms) {
+        let min = duration::format(min_ms);
+        let max = duration::format(MAX_TTL_MS);
+        return Err(Reply::text(500, format!("Invalid Session TTL '{ns}', must be between [{min}={max}]")));
+    }
+    Ok(ms)
 }
 
 pub(super) async fn renew(api: &Api, call: &Call) -> Answer {

@@ -6,6 +6,10 @@ use crate::engine::Role;
 use quorate_core::balance::catalog::{Found, Instance, Node, Query, SERVER_CHECK, Status};
 use serde_json::{Value, json};
 
+/// The numbers of a member's status in Consul's gossip pool.
+const ALIVE: u8 = 1;
+const FAILED: u8 = 4;
+
 pub(super) fn leader(api: &Api, call: &Call) -> Answer {
     let id = api.engine.status().leader;
     let leader = api.servers().into_iter().find(|server| Some(server.id) == id);
@@ -19,32 +23,44 @@ pub(super) fn peers(api: &Api, call: &Call) -> Answer {
 /// A server, as a member of Consul's gossip pool.
 fn member(call: &Call, node: &Node, port: u16, is_alive: bool) -> Value {
     json!({
-        "Name": node.name, "Addr": node.address, "Port": port, "Status": if is_alive { 1 } else { 4 },
+        "Name": node.name,
+        "Addr": node.address,
+        "Port": port,
+        "Status": if is_alive { ALIVE } else { FAILED },
         "Tags": {
-            "role": "consul", "dc": call.settings.datacenter, "id": node.id, "port": port.to_string(),
-            "build": format!("{VERSION}:quorated"), "vsn": "2", "segment": "",
+            "role": "consul",
+            "dc": call.settings.datacenter,
+            "id": node.id,
+            "port": port.to_string(),
+            "build": format!("{VERSION}:quorated"),
+            "vsn": "2",
+            "segment": "",
         },
     })
 }
 
 pub(super) async fn members(api: &Api, call: &Call) -> Answer {
     fn list(call: &Call, found: &Found) -> Answer {
-        let server = |it: &Instance| {
-            let check = it.checks.iter().find(|check| check.id == SERVER_CHECK)?;
-            Some(member(call, &it.node, it.service.port, check.status == Status::Passing))
+        let server = |instance: &Instance| {
+            let check = instance.checks.iter().find(|check| check.id == SERVER_CHECK)?;
+            Some(member(call, &instance.node, instance.service.port, check.status == Status::Passing))
         };
         call.json(List(found.instances.iter().filter_map(server)))
     }
     api.read_agent(call, Query::Health(SERVER_SERVICE.into()), list).await
 }
 
-pub(super) fn own(api: &Api, call: &Call) -> Answer {
+pub(super) fn agent_self(api: &Api, call: &Call) -> Answer {
     let node = &api.member.node;
     let status = api.engine.status();
     call.json(json!({
         "Config": {
-            "Datacenter": call.settings.datacenter, "NodeName": node.name, "NodeID": node.id, "Server": true,
-            "Version": VERSION, "Revision": concat!("quorated ", env!("CARGO_PKG_VERSION")),
+            "Datacenter": call.settings.datacenter,
+            "NodeName": node.name,
+            "NodeID": node.id,
+            "Server": true,
+            "Version": VERSION,
+            "Revision": concat!("quorated ", env!("CARGO_PKG_VERSION")),
         },
         "DebugConfig": {},
         "Coord": null,

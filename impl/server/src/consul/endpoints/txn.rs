@@ -21,53 +21,118 @@ struct Step {
     session: Name,
 }
 
+/// Why a step is refused before the transaction is executed.
+#[derive(Debug, thiserror::Error)]
+enum InvalidStep {
+    #[error("unknown {kind} verb {verb:?}")]
+    UnknownVerb { kind: &'static str, verb: Name },
+    #[error("Must provide key")]
+    MissingKey,
+    #[error(transparent)]
+    Record(#[from] definitions::InvalidRecord),
+}
+
+/// An entry of `Errors` in the response.
+struct StepError {
+    position: u32,
+    message: String,
+}
+
 pub(super) async fn execute(api: &Api, call: &Call) -> Answer {
-    let body = input::parse(&call.body)?;
-    let count = Input::body(&body).items()?.count();
+    let steps = read_steps(&call.body)?;
+    let transaction = Transaction::from(steps.iter().filter_map(Step::operation).collect::<Vec<_>>());
+    let consistency = call.consistency()?;
+    let is_read_only = transaction.is_read_only();
+
+    let errors = validate_steps(&steps);
+    let reply = if errors.is_empty() {
+        match api.execute(transaction.operations, consistency).await? {
+            Ok(records) if records.len() <= MAX_OPERATIONS => render_results(call, &steps, &records)?,
+            // `get-tree` can return any number of records.
+            Ok(records) => {
+                let call = call.clone();
+                api.in_background(move || render_results(&call, &steps, &records)).await?
+            }
+            Err(refusals) => render_errors(call, &explain_refusals(&steps, refusals))?,
+        }
+    } else {
+        render_errors(call, &errors)?
+    };
+
+    Ok(if is_read_only { api.with_leader(reply, consistency) } else { reply })
+}
+
+fn read_steps(body: &[u8]) -> Result<Vec<Step>, Reply> {
+    let json = input::parse(body)?;
+    let input = Input::body(&json);
+    let count = input.items()?.count();
     ensure(
         count <= MAX_OPERATIONS,
         413,
         format_args!("Transaction contains too many operations ({count} > {MAX_OPERATIONS})"),
     )?;
 
-    let steps: Vec<Step> =
-        Input::body(&body).items()?.filter_map(|it| Step::read(it).transpose()).collect::<Result<_, _>>()?;
-    let transaction = Transaction::from(steps.iter().filter_map(Step::operation).collect::<Vec<_>>());
-    let consistency = call.consistency()?;
-    let only_reads = transaction.is_read_only();
-    let mut errors: Vec<(u32, String)> =
-        (0..).zip(&steps).filter_map(|(at, step)| Some((at, step.validate().err()?))).collect();
-    let mut records = Vec::new();
-
-    if errors.is_empty() {
-        match api.execute(transaction.operations, consistency).await? {
-            Ok(found) => records = found,
-            Err(mut refusals) => {
-                // Consul tests the lock-delay before it executes anything.
-                let is_delayed = refusals.iter().any(|(_, refusal)| *refusal == Refusal::Delayed);
-                refusals.retain(|(_, refusal)| !is_delayed || *refusal == Refusal::Delayed);
-                errors
-                    .extend(refusals.iter().map(|(at, refusal)| (*at, steps[*at as usize].explain(refusal))));
-            }
+    let mut steps = Vec::new();
+    for item in input.items()? {
+        if let Some(step) = Step::read(item)? {
+            steps.push(step);
         }
     }
+    Ok(steps)
+}
 
-    let is_small = records.len() <= MAX_OPERATIONS;
-    let call = call.clone();
-    let encode = move || {
-        let results =
-            records.iter().map(|(at, record)| steps[*at as usize].result(record, &call.settings.datacenter));
-        let listed = errors.iter().map(|(at, what)| object().with("OpIndex", at).with("What", what));
-        let body = object()
-            .with("Results", errors.is_empty().then_some(List(results)))
-            .with("Errors", (!errors.is_empty()).then_some(List(listed)));
-        Ok(call.json(body)?.with_status(if errors.is_empty() { 200 } else { 409 }))
-    };
-    let reply = if is_small { encode()? } else { api.in_background(encode).await? };
-    Ok(if only_reads { api.with_leader(reply, consistency) } else { reply })
+fn validate_steps(steps: &[Step]) -> Vec<StepError> {
+    let mut errors = Vec::new();
+    for (position, step) in (0..).zip(steps) {
+        if let Err(error) = step.validate() {
+            errors.push(StepError { position, message: error.to_string() });
+        }
+    }
+    errors
+}
+
+fn explain_refusals(steps: &[Step], mut refusals: Vec<(u32, Refusal)>) -> Vec<StepError> {
+    // Consul tests the lock-delay before it executes anything.
+    if refusals.iter().any(|(_, refusal)| *refusal == Refusal::Delayed) {
+        refusals.retain(|(_, refusal)| *refusal == Refusal::Delayed);
+    }
+
+    refusals
+        .into_iter()
+        .map(|(position, refusal)| StepError {
+            position,
+            message: steps[position as usize].explain(&refusal),
+        })
+        .collect()
+}
+
+/// Each record comes with the position of the step that returned it.
+fn render_results(call: &Call, steps: &[Step], records: &[(u32, Record)]) -> Answer {
+    let datacenter = &call.settings.datacenter;
+    let results =
+        records.iter().map(|(position, record)| steps[*position as usize].result(record, datacenter));
+    call.json(object().with("Results", List(results)).with("Errors", Value::Null))
+}
+
+fn render_errors(call: &Call, errors: &[StepError]) -> Answer {
+    let rows =
+        errors.iter().map(|error| object().with("OpIndex", error.position).with("What", &error.message));
+    let body = object().with("Results", Value::Null).with("Errors", List(rows));
+    Ok(call.json(body)?.with_status(409))
+}
+
+fn read_entry(input: Input) -> Result<Entry, Reply> {
+    let value = BASE64_STANDARD
+        .decode(input.text("Value")?.as_bytes())
+        .map_err(|error| input::invalid(format!("expected Base64 for Value: {error}")))?;
+
+    let mut entry = Entry::new(&input.text("Key")?, &value);
+    entry.flags = input.number("Flags")?;
+    Ok(entry)
 }
 
 impl Step {
+    /// Reads `{KIND: {"Verb": VERB, KIND: RECORD}}`; for `KV`, the record's fields stand beside the verb. An empty object is no step.
     fn read(input: Input) -> Result<Option<Step>, Reply> {
         for kind in ["KV", "Node", "Service", "Check"] {
             let Some(outer) = input.field(kind)?.given() else { continue };
@@ -76,14 +141,7 @@ impl Step {
                 "Node" => definitions::node(inner, "Meta")?.into(),
                 "Service" => definitions::service(inner, &outer.text("Node")?, "Service")?.into(),
                 "Check" => definitions::stored_check(inner, "")?.into(),
-                _ => {
-                    let value = BASE64_STANDARD.decode(outer.text("Value")?.as_bytes());
-                    let value = value
-                        .map_err(|error| input::invalid(format!("expected Base64 for Value: {error}")))?;
-                    let mut entry = Entry::new(&outer.text("Key")?, &value);
-                    entry.flags = outer.number("Flags")?;
-                    entry.into()
-                }
+                _ => read_entry(outer)?.into(),
             };
 
             let index = if kind == "KV" { outer.number("Index")? } else { inner.number("ModifyIndex")? };
@@ -95,7 +153,9 @@ impl Step {
                 session: outer.text("Session")?,
             }));
         }
-        input.only("").and(Ok(None))
+
+        input.deny_unknown_fields("")?;
+        Ok(None)
     }
 
     /// `None` for an unknown verb.
@@ -108,28 +168,31 @@ impl Step {
             ("get", _) => Operation::Get(target),
             ("delete", _) => Operation::Delete(target, None),
             ("delete-cas", _) => Operation::Delete(target, Some(self.index)),
-            ("lock", Record::Entry(it)) => Operation::Acquire(it, session),
-            ("unlock", Record::Entry(it)) => Operation::Release(it, session),
-            ("get-tree", Record::Entry(it)) => Operation::GetTree(it.key.clone()),
-            ("delete-tree", Record::Entry(it)) => Operation::DeleteTree(it.key.clone()),
-            ("check-index", Record::Entry(it)) => {
-                Operation::Require(it.key.clone(), Requirement::Index(self.index))
+            ("lock", Record::Entry(entry)) => Operation::Acquire(entry, session),
+            ("unlock", Record::Entry(entry)) => Operation::Release(entry, session),
+            ("get-tree", Record::Entry(entry)) => Operation::GetTree(entry.key.clone()),
+            ("delete-tree", Record::Entry(entry)) => Operation::DeleteTree(entry.key.clone()),
+            ("check-index", Record::Entry(entry)) => {
+                Operation::Require(entry.key.clone(), Requirement::Index(self.index))
             }
-            ("check-session", Record::Entry(it)) => {
-                Operation::Require(it.key.clone(), Requirement::Holder(session))
+            ("check-session", Record::Entry(entry)) => {
+                Operation::Require(entry.key.clone(), Requirement::Holder(session))
             }
-            ("check-not-exists", Record::Entry(it)) => {
-                Operation::Require(it.key.clone(), Requirement::Missing)
+            ("check-not-exists", Record::Entry(entry)) => {
+                Operation::Require(entry.key.clone(), Requirement::Missing)
             }
             _ => return None,
         })
     }
 
-    fn validate(&self) -> Result<(), String> {
+    fn validate(&self) -> Result<(), InvalidStep> {
+        if self.operation().is_none() {
+            return Err(InvalidStep::UnknownVerb { kind: self.kind, verb: self.verb.clone() });
+        }
+
         match &self.record {
-            _ if self.operation().is_none() => Err(format!("unknown {} verb {:?}", self.kind, self.verb)),
             Record::Entry(entry) if entry.key.is_empty() && self.verb != "delete-tree" => {
-                Err("Must provide key".to_owned())
+                Err(InvalidStep::MissingKey)
             }
             Record::Node(node) => Ok(definitions::validate_node(node)?),
             Record::Service(service) if self.verb == "set" || self.verb == "cas" => {
@@ -141,17 +204,18 @@ impl Step {
 
     fn result(&self, record: &Record, datacenter: &str) -> Value {
         match record {
-            Record::Entry(it) => json!({ "KV": render::entry(it, self.verb.starts_with("get")) }),
-            Record::Node(it) => json!({ "Node": render::node(it, datacenter) }),
-            Record::Service(it) => json!({ "Service": render::service(it) }),
-            Record::Check(it) => json!({ "Check": render::check(it) }),
+            Record::Entry(entry) => json!({ "KV": render::entry(entry, self.verb.starts_with("get")) }),
+            Record::Node(node) => json!({ "Node": render::node(node, datacenter) }),
+            Record::Service(service) => json!({ "Service": render::service(service) }),
+            Record::Check(check) => json!({ "Check": render::check(check) }),
             _ => Value::Null,
         }
     }
 
+    /// Consul's text for the refusal of this step.
     fn explain(&self, refusal: &Refusal) -> String {
         let Step { verb, index, session, .. } = self;
-        let it = match self.record.target() {
+        let subject = match self.record.target() {
             Target::Entry(key) => format!("key {key:?}"),
             Target::Node(name) => format!("node {name:?}"),
             Target::Service(node, id) | Target::Check(node, id) => {
@@ -161,23 +225,25 @@ impl Step {
         };
 
         match (verb.as_str(), refusal) {
-            ("get", _) => format!("{it} doesn't exist"),
-            ("cas", Refusal::Index(_)) => format!("failed to set {it}, index is stale"),
-            ("delete-cas", _) => format!("failed to delete {it}, index is stale"),
-            ("lock", Refusal::Holder(_)) => format!("failed to lock {it}, lock is already held"),
-            ("lock", Refusal::Delayed) => format!("failed to lock {it} due to lock delay"),
+            ("get", _) => format!("{subject} doesn't exist"),
+            ("cas", Refusal::Index(_)) => format!("failed to set {subject}, index is stale"),
+            ("delete-cas", _) => format!("failed to delete {subject}, index is stale"),
+            ("lock", Refusal::Holder(_)) => format!("failed to lock {subject}, lock is already held"),
+            ("lock", Refusal::Delayed) => format!("failed to lock {subject} due to lock delay"),
             ("unlock", _) if session.is_empty() => "missing session".to_owned(),
-            ("unlock", _) => format!("failed to unlock {it}, lock isn't held, or is held by another session"),
+            ("unlock", _) => {
+                format!("failed to unlock {subject}, lock isn't held, or is held by another session")
+            }
             ("check-index", Refusal::Index(found)) => {
-                format!("failed index check for {it}, current modify index {found} != {index}")
+                format!("failed index check for {subject}, current modify index {found} != {index}")
             }
             ("check-session", Refusal::Holder(found)) => {
-                format!("failed session check for {it}, current session {found:?} != {session:?}")
+                format!("failed session check for {subject}, current session {found:?} != {session:?}")
             }
             ("check-index" | "check-session", _) => {
-                format!("failed to {}, {it} doesn't exist", verb.replace('-', " "))
+                format!("failed to {}, {subject} doesn't exist", verb.replace('-', " "))
             }
-            ("check-not-exists", _) => format!("{it} exists"),
+            ("check-not-exists", _) => format!("{subject} exists"),
             _ => refusal::text(refusal),
         }
     }

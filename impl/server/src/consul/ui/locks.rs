@@ -1,7 +1,7 @@
 //! Finds the locks in the state. For ZooKeeper's clients, a lock is a node whose ephemeral children have the names of a lock recipe.
 
 use quorate_core::balance::catalog::{Catalog, Query};
-use quorate_core::lock::{Holder, Permissions, Tree};
+use quorate_core::lock::{Holder, Permissions, SessionId, Tree};
 use quorate_core::node::State;
 use quorate_machine::Replicated;
 use serde::Serialize;
@@ -38,32 +38,54 @@ fn of_consul(catalog: &Catalog) -> impl Iterator<Item = Lock<'_>> {
     })
 }
 
+/// A node in the queue of a lock. Contenders sort by their sequence numbers.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Contender<'t> {
+    sequence: &'t str,
+    is_shared: bool,
+    session: SessionId,
+}
+
+impl Contender<'_> {
+    /// `None` if the node's name belongs to no known recipe.
+    fn parse(name: &str, session: SessionId) -> Option<Contender<'_>> {
+        let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
+        let &(_, is_shared) = RECIPES.iter().find(|(suffix, _)| stem.ends_with(suffix))?;
+        Some(Contender { sequence: &name[stem.len()..], is_shared, session })
+    }
+}
+
 /// Only locks whose children anybody may list are shown, because the HTTP port knows no ZooKeeper identities.
 fn of_zookeeper(tree: &Tree) -> impl Iterator<Item = Lock<'_>> {
     let mut queues = BTreeMap::<&str, Vec<_>>::new();
     for (session, _) in tree.sessions() {
         for path in tree.ephemerals(session) {
-            let stem = path.name().trim_end_matches(|c: char| c.is_ascii_digit());
-            if let Some((_, is_shared)) = RECIPES.iter().find(|(end, _)| stem.ends_with(end)) {
-                queues.entry(path.parent()).or_default().push((
-                    &path.name()[stem.len()..],
-                    *is_shared,
-                    session,
-                ));
+            if let Some(contender) = Contender::parse(path.name(), session) {
+                queues.entry(path.parent()).or_default().push(contender);
             }
         }
     }
 
-    let is_public = |path: &str| {
-        let mut grants = tree.node(path).into_iter().flat_map(|node| node.acl.iter());
-        grants.any(|grant| grant.to == Holder::Anyone && grant.permissions.0 & Permissions::READ.0 != 0)
-    };
+    queues.retain(|path, _| is_public(tree, path));
+    queues.into_iter().map(|(path, queue)| lock_from_queue(path, queue))
+}
 
-    queues.into_iter().filter(move |(path, _)| is_public(path)).map(|(name, mut queue)| {
-        queue.sort_unstable();
-        let readers = queue.iter().take_while(|(_, is_shared, _)| *is_shared).count();
-        let mut holders: Vec<String> =
-            queue.iter().map(|(.., session)| format!("{:#x}", session.0)).collect();
-        Lock { name, api: "ZooKeeper", waiters: Some(holders.split_off(readers.max(1))), holders }
-    })
+fn is_public(tree: &Tree, path: &str) -> bool {
+    let Some(node) = tree.node(path) else { return false };
+    node.acl.iter().any(|grant| grant.to == Holder::Anyone && grant.permissions.0 & Permissions::READ.0 != 0)
+}
+
+/// The lock is held by the readers at the front of the queue, or else by the first writer.
+fn lock_from_queue<'t>(name: &'t str, mut queue: Vec<Contender>) -> Lock<'t> {
+    queue.sort_unstable();
+    let readers = queue.iter().take_while(|contender| contender.is_shared).count();
+    let (holders, waiters) = queue.split_at(readers.max(1));
+
+    let session_id = |contender: &Contender| format!("{:#x}", contender.session.0);
+    Lock {
+        name,
+        api: "ZooKeeper",
+        holders: holders.iter().map(session_id).collect(),
+        waiters: Some(waiters.iter().map(session_id).collect()),
+    }
 }

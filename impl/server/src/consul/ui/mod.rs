@@ -30,29 +30,35 @@ pub(super) fn routes() -> Router {
         ("/ui/page.js", ("text/javascript; charset=utf-8", include_str!("page.js"))),
     ];
 
-    files.into_iter().fold(Router::new(), |routes, (path, (kind, text))| {
-        routes.route(
-            path,
-            get(([(header::CONTENT_TYPE, kind), (header::CONTENT_SECURITY_POLICY, POLICY)], text)),
-        )
-    })
+    let mut router = Router::new();
+    for (path, (content_type, text)) in files {
+        let headers = [(header::CONTENT_TYPE, content_type), (header::CONTENT_SECURITY_POLICY, POLICY)];
+        router = router.route(path, get((headers, text)));
+    }
+    router
 }
 
 pub(super) async fn state(extract::State(api): extract::State<Arc<Api>>, head: Parts) -> Answer {
     let call = Call::authorize(&head, &api.settings)?;
     let state = api.engine.state().await.ok_or_else(|| Reply::text(503, "The server is stopping"))?;
     let members = members(&api, state.catalog());
-    let obstacle = api.engine.not_ready_reason();
+    let not_ready_reason = api.engine.not_ready_reason();
 
     api.in_background(move || {
         let search = Search(call.get("search").unwrap_or_default().to_lowercase());
         let keys = state.catalog().entries("").filter(|entry| search.finds([&entry.key]));
+        let mut locks = locks::all(&state);
+        locks.retain(|lock| search.finds([lock.name]));
+
         call.json(json!({
-            "node": call.settings.node, "datacenter": call.settings.datacenter, "obstacle": obstacle, "members": members,
+            "node": call.settings.node,
+            "datacenter": call.settings.datacenter,
+            "obstacle": not_ready_reason,
+            "members": members,
             "services": services(state.catalog(), &search),
             "keys": page(keys, |entry| key(entry)),
             "sessions": sessions(&state, &search),
-            "locks": page(locks::all(&state).iter().filter(|lock| search.finds([lock.name])), |lock| json!(lock)),
+            "locks": page(locks.iter(), |lock| json!(lock)),
         }))
     })
     .await
@@ -77,59 +83,81 @@ fn members(api: &Api, catalog: &Catalog) -> Value {
     let status = api.engine.status();
     let peers = api.engine.peers();
     let servers = catalog.query(&Query::Service(SERVER_SERVICE.into())).instances;
+
     page(api.servers().into_iter(), |member| {
         let id = member.id.to_string();
-        let node =
-            servers.iter().find(|it| it.service.meta.contains(&("server_id".into(), id.as_str().into())));
-        let role = if member.is_voter { "follower" } else { "observer" };
+        let id_meta = ("server_id".into(), id.as_str().into());
+        let instance = servers.iter().find(|instance| instance.service.meta.contains(&id_meta));
+        let peer = peers.iter().find(|peer| peer.id == member.id);
+        let role = if status.leader == Some(member.id) {
+            "leader"
+        } else if member.is_voter {
+            "follower"
+        } else {
+            "observer"
+        };
 
         json!({
-            "id": id, "address": member.peer_addr, "node": node.map(|it| &it.node.name),
-            "role": if status.leader == Some(member.id) { "leader" } else { role },
+            "id": id,
+            "address": member.peer_addr,
+            "node": instance.map(|instance| &instance.node.name),
+            "role": role,
             "own": member.id == status.id,
-            "problem": peers.iter().find(|peer| peer.id == member.id).and_then(|peer| peer.problem.as_ref()),
+            "problem": peer.and_then(|peer| peer.problem.as_ref()),
         })
     })
 }
 
 fn services(catalog: &Catalog, search: &Search) -> Value {
     let all = catalog.query(&Query::Services).instances;
-    let mut names: Vec<String> = all.iter().map(|it| it.service.name.to_ascii_lowercase()).collect();
+    let mut names: Vec<String> =
+        all.iter().map(|instance| instance.service.name.to_ascii_lowercase()).collect();
     names.sort_unstable();
     names.dedup();
 
-    let matching = names.into_iter().map(|name| {
-        let mut instances = catalog.query(&Query::Health(name.into())).instances;
-        instances.retain(|it| {
-            search.finds(it.service.tags.iter().chain([
-                &it.service.name,
-                &it.service.id,
-                &it.node.name,
-                it.address(),
-            ]))
-        });
-        instances.sort_by_key(|it| std::cmp::Reverse(it.status()));
-        instances
-    });
+    let services = names.iter().map(|name| matching_instances(catalog, name, search));
+    page(services.filter(|instances| !instances.is_empty()), |instances| service_row(&instances))
+}
 
-    page(matching.filter(|instances| !instances.is_empty()), |instances| {
-        let count = |status| instances.iter().filter(|it| it.status() == status).count();
-        json!({
-            "name": instances[0].service.name, "instances": page(instances.iter(), instance),
-            "passing": count(Status::Passing), "warning": count(Status::Warning), "critical": count(Status::Critical),
-        })
+/// The instances of a service that the search finds, the least healthy first.
+fn matching_instances(catalog: &Catalog, name: &str, search: &Search) -> Vec<Instance> {
+    let mut instances = catalog.query(&Query::Health(name.into())).instances;
+    instances.retain(|instance| {
+        let service = &instance.service;
+        search.finds(&service.tags)
+            || search.finds([&service.name, &service.id, &instance.node.name, instance.address()])
+    });
+    instances.sort_by_key(|instance| std::cmp::Reverse(instance.status()));
+    instances
+}
+
+fn service_row(instances: &[Instance]) -> Value {
+    let count = |status| instances.iter().filter(|instance| instance.status() == status).count();
+    json!({
+        "name": instances[0].service.name,
+        "instances": page(instances.iter(), instance_row),
+        "passing": count(Status::Passing),
+        "warning": count(Status::Warning),
+        "critical": count(Status::Critical),
     })
 }
 
-fn instance(it: &Instance) -> Value {
-    let failing = it.checks.iter().filter(|check| check.status != Status::Passing);
+fn instance_row(instance: &Instance) -> Value {
+    let failing = instance.checks.iter().filter(|check| check.status != Status::Passing);
     let problems = failing.map(|check| {
         let text = [&check.output, &check.notes].into_iter().find(|text| !text.is_empty());
         format!("{}: {:.MAX_VALUE_BYTES$}", check.name, text.map_or("no result yet", |text| text))
     });
+
     json!({
-        "id": it.service.id, "node": it.node.name, "address": it.address(), "port": it.service.port, "tags": it.service.tags,
-        "status": render::status(it.status()), "weight": it.weight(), "problems": problems.collect::<Vec<_>>(),
+        "id": instance.service.id,
+        "node": instance.node.name,
+        "address": instance.address(),
+        "port": instance.service.port,
+        "tags": instance.service.tags,
+        "status": render::status(instance.status()),
+        "weight": instance.weight(),
+        "problems": problems.collect::<Vec<_>>(),
     })
 }
 
@@ -139,12 +167,16 @@ fn key(entry: &Entry) -> Value {
     json!({ "key": entry.key, "value": value, "bytes": entry.value.len(), "index": entry.indexes.modified })
 }
 
+/// The sessions of both APIs. The cells of a row are the id, the API, the name, the node and the timeout.
 fn sessions(state: &State, search: &Search) -> Value {
-    let consul = state.catalog().query(&Query::Sessions).sessions;
-    let consul = consul.iter().map(|it| [&it.id, "Consul", &it.name, &it.node, &it.ttl].map(str::to_owned));
-    let zookeeper = state.tree().sessions().map(|(id, it)| {
-        [&format!("{:#x}", id.0), "ZooKeeper", "", "", &super::duration::format(it.timeout_ms.into())]
-            .map(str::to_owned)
+    let consul_sessions = state.catalog().query(&Query::Sessions).sessions;
+    let consul = consul_sessions.iter().map(|session| {
+        [&session.id, "Consul", &session.name, &session.node, &session.ttl].map(str::to_owned)
     });
+    let zookeeper = state.tree().sessions().map(|(id, session)| {
+        let timeout = super::duration::format(session.timeout_ms.into());
+        [&format!("{:#x}", id.0), "ZooKeeper", "", "", &timeout].map(str::to_owned)
+    });
+
     page(consul.chain(zookeeper).filter(|cells| search.finds(cells)), |cells| json!(cells))
 }

@@ -168,7 +168,8 @@ fn a_fault_at_any_operation_is_reported_and_loses_nothing() {
             run.disk.fail_after(operation, fault);
             let ended = run.process(&mut batches).unwrap();
             run.disk.lose_power();
-            assert_eq!(run.finish(&mut rng), Ok(()), "{fault:?} at operation {operation}");
+            run.finish(&mut rng)
+                .unwrap_or_else(|error| panic!("{fault:?} at operation {operation}: {error}"));
             if ended == Ended::Cleanly || (is_recovery && operation > 70) {
                 assert!(is_recovery || operation > 70, "only {operation} operations");
                 break;
