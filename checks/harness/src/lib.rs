@@ -37,7 +37,7 @@
 //! |---|---|
 //! | a check is registered, with its model, scope and claims | `register` in `checks/models/src/paxos/mod.rs` for models and in `checks/paxos/src/lib.rs` for code, likewise for each protocol; `registry/search.rs` |
 //! | the check starts | `cli/check.rs`, `cli/schedule.rs` (threads), `cli/rerun.rs` (sets old traces aside), `Check::run` in `registry/check.rs`; the closure `run` in `registry/running.rs` calls `search_as` |
-//! | the states are searched | `engine/entry.rs`, `engine/shared.rs`, `pursue` in `engine/conclude.rs`, `engine/search.rs` (levels), `engine/worker.rs` (one thread) |
+//! | the states are searched | `engine/entry.rs`, `engine/shared.rs`, `continue_search` in `engine/conclude.rs`, `engine/search.rs` (levels), `engine/worker.rs` (one thread) |
 //! | if the model is production code: one step is taken, and compared with the specification | `world/model.rs`, `world/node.rs` (`perform`); `refine/model.rs` |
 //! | a claim is violated | `Rules::visit` in `engine/expand.rs` calls `Tally::state`, `step` and `end` in `engine/tally.rs`, which record the `Position` |
 //! | the first such position is kept as a `Decision` | `Search::decide` in `engine/search.rs`, after each level |

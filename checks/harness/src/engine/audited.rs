@@ -16,12 +16,15 @@ const SHARDS: usize = 64;
 /// The number of recent states that a new state is compared with, even if their fingerprints differ.
 const RECENT: usize = 32;
 
-/// One shard of the store: its states, grouped by hash, and the number of lookups in the shard.
-type Shard<S> = Mutex<(HashMap<u128, Vec<S>>, u64)>;
+/// One shard of the store.
+struct Shard<S> {
+    by_hash: HashMap<u128, Vec<S>>,
+    lookups: u64,
+}
 
 /// Stores every visited state in full.
 pub(super) struct Audited<M: Model> {
-    shards: Vec<Shard<M::State>>,
+    shards: Vec<Mutex<Shard<M::State>>>,
     recent: Mutex<VecDeque<(u128, M::State)>>,
     result: Mutex<Audit<M>>,
     hash: fn(&M::State) -> u128,
@@ -29,8 +32,9 @@ pub(super) struct Audited<M: Model> {
 
 impl<M: Model> Audited<M> {
     pub(super) fn new(hash: fn(&M::State) -> u128) -> Self {
+        let empty_shard = || Mutex::new(Shard { by_hash: HashMap::new(), lookups: 0 });
         Audited {
-            shards: std::iter::repeat_with(Shard::default).take(SHARDS).collect(),
+            shards: std::iter::repeat_with(empty_shard).take(SHARDS).collect(),
             recent: Mutex::default(),
             result: Mutex::default(),
             hash,
@@ -38,7 +42,7 @@ impl<M: Model> Audited<M> {
     }
 
     pub(super) fn result(self) -> Audit<M> {
-        let compared = self.shards.iter().map(|shard| lock(shard).1).sum();
+        let compared = self.shards.iter().map(|shard| lock(shard).lookups).sum();
         Audit { compared, ..into_inner(self.result) }
     }
 }
@@ -47,23 +51,24 @@ impl<M: Model> Audited<M>
 where
     M::State: Clone + Eq,
 {
-    /// Returns a fingerprint that is unique to `state`. `print` is the hash of the state.
+    /// Returns a fingerprint that is unique to `state`. `hash` is the hash of the state.
     #[cold]
-    pub(super) fn distinct_fingerprint(&self, print: u128, state: &(impl Like<M::State> + ?Sized)) -> u128 {
-        match self.number(print, state) {
-            0 => print,
-            number => fingerprint(&(print, number)),
+    pub(super) fn distinct_fingerprint(&self, hash: u128, state: &(impl Like<M::State> + ?Sized)) -> u128 {
+        match self.index_of(hash, state) {
+            0 => hash,
+            index => fingerprint(&(hash, index)),
         }
     }
 
     /// The index of `state` among the stored states with the same hash. A new state is stored first.
-    fn number(&self, print: u128, state: &(impl Like<M::State> + ?Sized)) -> usize {
-        let mut shard = lock(&self.shards[print as usize % SHARDS]);
-        shard.1 += 1;
+    fn index_of(&self, hash: u128, state: &(impl Like<M::State> + ?Sized)) -> usize {
+        let mut shard = lock(&self.shards[hash as usize % SHARDS]);
+        shard.lookups += 1;
+
         // A correct `Hash` gives one state per entry.
-        let alike = shard.0.entry(print).or_insert_with(|| Vec::with_capacity(1));
-        if let Some(number) = alike.iter().position(|known| state.is(known)) {
-            return number;
+        let alike = shard.by_hash.entry(hash).or_insert_with(|| Vec::with_capacity(1));
+        if let Some(index) = alike.iter().position(|known| state.is(known)) {
+            return index;
         }
 
         alike.push(state.stored());
@@ -73,19 +78,20 @@ where
             result.alike.get_or_insert_with(|| (first.clone(), last.clone()));
         }
 
-        let number = alike.len() - 1;
+        let index = alike.len() - 1;
         drop(shard);
-        self.compare_with_recent(print, state);
-        number
+        self.compare_with_recent(hash, state);
+        index
     }
 
-    fn compare_with_recent(&self, print: u128, state: &(impl Like<M::State> + ?Sized)) {
+    /// Looks for a state that equals `state` but hashes differently: a recent state, or its own clone.
+    fn compare_with_recent(&self, hash: u128, state: &(impl Like<M::State> + ?Sized)) {
         let copy = state.stored();
         let mut recent = lock(&self.recent);
-        let twin = recent.iter().find(|(other, known)| *other != print && state.is(known));
-        let own = ((self.hash)(&copy) != print).then_some(&copy);
+        let equal_recent = recent.iter().find(|(other, known)| *other != hash && state.is(known));
+        let unstable_clone = ((self.hash)(&copy) != hash).then_some(&copy);
 
-        if let Some(other) = twin.map(|(_, known)| known).or(own) {
+        if let Some(other) = equal_recent.map(|(_, known)| known).or(unstable_clone) {
             let mut result = lock(&self.result);
             result.eq_broken += 1;
             result.apart.get_or_insert_with(|| (other.clone(), state.stored()));
@@ -94,7 +100,7 @@ where
         if recent.len() == RECENT {
             recent.pop_front();
         }
-        recent.push_back((print, copy));
+        recent.push_back((hash, copy));
     }
 }
 

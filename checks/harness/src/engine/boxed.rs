@@ -31,14 +31,14 @@ impl Clone for Action {
 
 /// The operations on a type-erased state that a search needs.
 pub(super) trait AnyState: Any + Send + Sync {
-    fn print(&self) -> u128;
+    fn fingerprint(&self) -> u128;
     fn equals(&self, other: &State) -> bool;
     fn copy(&self) -> State;
-    fn join(self: Box<Self>, queue: &mut States);
+    fn push_onto(self: Box<Self>, queue: &mut States);
 }
 
 impl<S: Clone + Eq + Hash + Any + Send + Sync> AnyState for S {
-    fn print(&self) -> u128 {
+    fn fingerprint(&self) -> u128 {
         fingerprint(self)
     }
 
@@ -50,7 +50,7 @@ impl<S: Clone + Eq + Hash + Any + Send + Sync> AnyState for S {
         State(Box::new(self.clone()))
     }
 
-    fn join(self: Box<Self>, queue: &mut States) {
+    fn push_onto(self: Box<Self>, queue: &mut States) {
         queue.typed().push(*self);
     }
 }
@@ -81,7 +81,7 @@ impl Eq for State {}
 
 impl Hash for State {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        hasher.write_u128((*self.0).print());
+        hasher.write_u128((*self.0).fingerprint());
     }
 }
 
@@ -92,8 +92,8 @@ impl State {
     }
 
     /// The fingerprint of the concrete state inside the box.
-    pub(super) fn print(&self) -> u128 {
-        (*self.0).print()
+    pub(super) fn fingerprint(&self) -> u128 {
+        (*self.0).fingerprint()
     }
 
     #[inline]
@@ -131,19 +131,21 @@ impl Action {
 pub(super) struct States(Option<Box<dyn AnyQueue>>);
 
 trait AnyQueue: Any + Send {
-    fn first(&mut self) -> Option<State>;
+    fn pop_boxed(&mut self) -> Option<State>;
 }
 
 impl<S: Clone + Eq + Hash + Any + Send + Sync> AnyQueue for VecDeque<S> {
-    fn first(&mut self) -> Option<State> {
+    fn pop_boxed(&mut self) -> Option<State> {
         self.pop_front().map(State::new)
     }
 }
 
 impl States {
+    /// The queue with its concrete type. The first call creates it.
     #[inline]
     pub(super) fn typed<S: Clone + Eq + Hash + Any + Send + Sync>(&mut self) -> &mut VecDeque<S> {
-        let any: &mut dyn Any = &mut **self.0.get_or_insert_with(|| Box::new(VecDeque::<S>::new()));
+        let queue = self.0.get_or_insert_with(|| Box::new(VecDeque::<S>::new()));
+        let any: &mut dyn Any = &mut **queue;
         any.downcast_mut().expect("expected the states of this model")
     }
 }
@@ -152,10 +154,10 @@ impl Queue for States {
     type Item = State;
 
     fn push(&mut self, state: State) {
-        state.0.join(self);
+        state.0.push_onto(self);
     }
 
     fn pop(&mut self) -> Option<State> {
-        self.0.as_mut()?.first()
+        self.0.as_mut()?.pop_boxed()
     }
 }

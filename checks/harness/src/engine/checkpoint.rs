@@ -4,7 +4,7 @@
 //! counts. It is written to a temporary file and renamed, so that a crash leaves the previous checkpoint
 //! intact. A checkpoint belongs to one model in one configuration; any other search rejects it.
 
-use super::conclude::pursue;
+use super::conclude::continue_search;
 use super::keep::Encoded;
 use super::options::Options;
 use super::purity::Purity;
@@ -54,46 +54,43 @@ where
     let claims = BySpec.claims(model);
     let search = Search { model, keep: &keep, subject, claims, options, purity: Purity::new() };
     let identity = identity(model, &checkpoint.configuration);
-    let (mut progress, earlier) = if subject.resumed {
+
+    let (mut progress, earlier_flaws) = if subject.resumed {
         stored::read(path, &identity, &BySpec.kinds(model))?
     } else {
-        let begun = search.begin();
-        let panicked = |message| panic!("the model panicked while listing its initial states: {message}");
-        (begun.unwrap_or_else(panicked), Vec::new())
-    };
-
-    let flaws = |own: Vec<String>| -> Vec<String> { earlier.iter().cloned().chain(own).collect() };
-    let stopwatch = super::clock::Stopwatch::start();
-    model.before_search();
-
-    let (cpu, wall) = stopwatch.seconds();
-    let mut failed = None;
-    let mut written = Instant::now();
-    let every = Duration::from_secs_f64(checkpoint.every_seconds.max(0.0));
-    let mut save = |progress: &Progress<stored::Bytes>| {
-        if failed.is_none() && written.elapsed() >= every {
-            failed = stored::write(path, (&identity, &flaws(keep.failures())), progress).err();
-            written = Instant::now();
+        match search.begin() {
+            Ok(progress) => (progress, Vec::new()),
+            Err(message) => panic!("the model panicked while listing its initial states: {message}"),
         }
     };
 
-    let mut report = pursue(&search, &mut progress, &mut save);
-    report.cpu_seconds += cpu;
-    report.wall_seconds += wall;
+    let stopwatch = super::clock::Stopwatch::start();
+    model.before_search();
+    let preparation = stopwatch.elapsed();
 
-    let impure = report.impure.iter().map(|impurity| format!("{IMPURE}: {}", impurity.says));
-    let flaws = flaws(
-        report
-            .sample
-            .failures()
-            .into_iter()
-            .chain(impure)
-            .chain(report.remarks.failures.iter().cloned())
-            .collect(),
-    );
+    let mut write_error = None;
+    let mut last_write = Instant::now();
+    let interval = Duration::from_secs_f64(checkpoint.every_seconds.max(0.0));
+    let mut save_if_due = |progress: &Progress<stored::Bytes>| {
+        if write_error.is_none() && last_write.elapsed() >= interval {
+            let mut flaws = earlier_flaws.clone();
+            flaws.extend(keep.failures());
+            write_error = stored::write(path, &identity, &flaws, progress).err();
+            last_write = Instant::now();
+        }
+    };
+
+    let mut report = continue_search(&search, &mut progress, &mut save_if_due);
+    report.cpu_seconds += preparation.cpu_seconds;
+    report.wall_seconds += preparation.wall_seconds;
+
+    let mut flaws = earlier_flaws.clone();
+    flaws.extend(report.sample.failures());
+    flaws.extend(report.impure.iter().map(|impurity| format!("{IMPURE}: {}", impurity.says)));
+    flaws.extend_from_slice(&report.remarks.failures);
 
     // A flaw found before the checkpoint may have hidden states from the resumed search too.
-    let before = earlier.iter().map(|flaw| format!("{flaw} (before the search was resumed)"));
+    let before = earlier_flaws.iter().map(|flaw| format!("{flaw} (before the search was resumed)"));
     report.asymmetries.extend(before);
     report.mark_unsound();
     if report.remarks.again {
@@ -103,17 +100,19 @@ where
         );
     }
 
-    if let Some(error) = failed {
+    if let Some(error) = write_error {
         return Err(error);
     }
 
-    match report.ended {
-        // States at the depth limit are neither expanded nor stored, so a search that stopped there cannot
-        // resume.
-        Ended::Bounded { .. } if progress.begun.is_some() && !report.is_deep() && !report.remarks.again => {
-            stored::write(path, (&identity, &flaws), &progress)?;
-        }
-        _ => remove(path)?,
+    // States at the depth limit are neither expanded nor stored, so a search that stopped there cannot resume.
+    let can_resume = matches!(report.ended, Ended::Bounded { .. })
+        && progress.begun.is_some()
+        && !report.hit_depth_limit()
+        && !report.remarks.again;
+    if can_resume {
+        stored::write(path, &identity, &flaws, &progress)?;
+    } else {
+        remove(path)?;
     }
     Ok(report)
 }
@@ -138,8 +137,11 @@ where
     let initial = super::fingerprint(&model.init_states());
 
     // Claims and transitions are code, so a hash of the executable stands in for them.
-    let program = std::env::current_exe().and_then(std::fs::read).map(|bytes| blake3::hash(&bytes));
-    let program = program.map_or_else(|_| "unknown".to_owned(), |hash| hash.to_hex()[..16].to_owned());
+    let program = match std::env::current_exe().and_then(std::fs::read) {
+        Ok(bytes) => blake3::hash(&bytes).to_hex()[..16].to_owned(),
+        Err(_) => "unknown".to_owned(),
+    };
+
     format!(
         "{configuration}; {}; claims {}; kinds {}; initial states {initial:032x}; version {}; program {program}",
         type_name::<M>(),

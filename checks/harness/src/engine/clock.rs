@@ -10,21 +10,39 @@ use std::{
 
 /// CPU time of this thread in nanoseconds. Linux only; `None` elsewhere.
 pub(crate) fn thread_nanoseconds() -> Option<u64> {
-    fs::read_to_string("/proc/thread-self/schedstat").ok()?.split(' ').next()?.parse().ok()
+    let statistics = fs::read_to_string("/proc/thread-self/schedstat").ok()?;
+    let time_on_cpu = statistics.split(' ').next()?;
+    time_on_cpu.parse().ok()
+}
+
+/// The CPU seconds of this thread since [`thread_nanoseconds`] returned `start`.
+pub(super) fn thread_seconds_since(start: Option<u64>) -> Option<f64> {
+    let nanoseconds = thread_nanoseconds()? - start?;
+    Some(nanoseconds as f64 / 1e9)
 }
 
 /// Measures the preparation of a search, such as the building of a local graph.
-pub(super) struct Stopwatch(Instant, Option<u64>);
+pub(super) struct Stopwatch {
+    wall_start: Instant,
+    cpu_start: Option<u64>,
+}
+
+/// The reading of a [`Stopwatch`].
+pub(super) struct Elapsed {
+    /// The CPU time of this thread or, if that is unknown, the wall-clock time.
+    pub(super) cpu_seconds: f64,
+    pub(super) wall_seconds: f64,
+}
 
 impl Stopwatch {
     pub(super) fn start() -> Self {
-        Stopwatch(Instant::now(), thread_nanoseconds())
+        Stopwatch { wall_start: Instant::now(), cpu_start: thread_nanoseconds() }
     }
 
-    /// The CPU seconds of this thread, and the wall-clock seconds.
-    pub(super) fn seconds(&self) -> (f64, f64) {
-        let wall = self.0.elapsed().as_secs_f64();
-        (self.1.zip(thread_nanoseconds()).map_or(wall, |(before, after)| (after - before) as f64 / 1e9), wall)
+    pub(super) fn elapsed(&self) -> Elapsed {
+        let wall_seconds = self.wall_start.elapsed().as_secs_f64();
+        let cpu_seconds = thread_seconds_since(self.cpu_start).unwrap_or(wall_seconds);
+        Elapsed { cpu_seconds, wall_seconds }
     }
 }
 
@@ -36,19 +54,25 @@ pub(crate) fn resident_bytes() -> Option<u64> {
     Some(kilobytes * 1024)
 }
 
-/// Describes the memory limit that has been reached, if any. `held` is the resident set size when the work
+/// Describes the memory limit that has been reached, if any. `initial_bytes` is the resident set size when the work
 /// began.
-pub(crate) fn full(limits: &Limits, held: u64) -> Option<String> {
+pub(crate) fn full(limits: &Limits, initial_bytes: u64) -> Option<String> {
     if limits.bytes.is_none() && limits.process.is_none() {
         return None;
     }
 
-    let now = resident_bytes()?;
-    let grown = limits.bytes.filter(|max| now.saturating_sub(held) >= *max);
-    let whole = limits.process.filter(|max| now >= *max);
-    grown
-        .map(|max| format!("{} of memory", HumanBytes(max)))
-        .or_else(|| whole.map(|max| format!("{} of memory in this process", HumanBytes(max))))
+    let resident = resident_bytes()?;
+    if let Some(max) = limits.bytes
+        && resident.saturating_sub(initial_bytes) >= max
+    {
+        return Some(format!("{} of memory", HumanBytes(max)));
+    }
+    if let Some(max) = limits.process
+        && resident >= max
+    {
+        return Some(format!("{} of memory in this process", HumanBytes(max)));
+    }
+    None
 }
 
 /// The progress line on stderr, which may be disabled.
@@ -75,7 +99,11 @@ impl Meter {
 
     /// Updates the progress line. Nothing is shown for a short search.
     pub(super) fn show(&self, found: u64, level: u32, open: u64, seconds: f64) {
-        let Some(bar) = self.bar.as_ref().filter(|_| seconds >= 0.5) else { return };
+        let Some(bar) = &self.bar else { return };
+        if seconds < 0.5 {
+            return;
+        }
+
         if !self.has_line.load(Relaxed) {
             if IS_TAKEN.swap(true, Relaxed) {
                 return;
@@ -97,7 +125,9 @@ impl Meter {
 
     /// Clears the progress line, so that later output starts on a clean line.
     pub(super) fn finish(&self) {
-        if let Some(bar) = self.bar.as_ref().filter(|_| self.has_line.swap(false, Relaxed)) {
+        if let Some(bar) = &self.bar
+            && self.has_line.swap(false, Relaxed)
+        {
             bar.finish_and_clear();
             IS_TAKEN.store(false, Relaxed);
         }

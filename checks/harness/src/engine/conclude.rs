@@ -14,6 +14,7 @@ use super::purity::{Examiner, Impurity, Initial, Purity};
 use super::report::{Ended, Finding, Report};
 use super::search::{Decision, Progress, Search};
 use super::subject::Subject;
+use super::table::Table;
 use crate::expansion::Expansion;
 use crate::guard::{culprit, quietly};
 use crate::verdict::{PANIC, Run, Verdict};
@@ -36,15 +37,21 @@ where
     S: Subject<M> + Send,
 {
     let mut searches = 1;
-    let mut spent = (0.0, 0.0);
+    let mut cpu_seconds = 0.0;
+    let mut wall_seconds = 0.0;
     loop {
         // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
         // sample.
         let claims = subject.claims(model);
         let search = Search { model, keep, subject, claims, options, purity: Purity::new() };
-        let mut report = once(&search);
-        spent = (spent.0 + report.cpu_seconds, spent.1 + report.wall_seconds);
-        (report.cpu_seconds, report.wall_seconds) = spent;
+        let mut report = search_once(&search);
+
+        // The reported time covers all attempts.
+        cpu_seconds += report.cpu_seconds;
+        wall_seconds += report.wall_seconds;
+        report.cpu_seconds = cpu_seconds;
+        report.wall_seconds = wall_seconds;
+
         if !report.remarks.again {
             return report;
         }
@@ -57,7 +64,8 @@ where
     }
 }
 
-pub(super) fn once<M, K, S>(search: &Search<'_, M, K, S>) -> Report<M>
+/// Makes one attempt at a search, from the initial states.
+pub(super) fn search_once<M, K, S>(search: &Search<'_, M, K, S>) -> Report<M>
 where
     M: Model + Sync,
     M::State: Clone + Send + Sync,
@@ -69,28 +77,26 @@ where
     // The steps of the local graph fill the same caches as those of the search.
     let expansion = (!search.keep.is_exact()).then(|| Expansion::of(&()));
     search.subject.before(search.model);
-
     let begun = search.begin();
     drop(expansion);
-    let (cpu, wall) = stopwatch.seconds();
-    match begun {
-        Ok(mut progress) => {
-            let report = pursue(search, &mut progress, &mut |_| ());
-            Report {
-                cpu_seconds: report.cpu_seconds + cpu,
-                wall_seconds: report.wall_seconds + wall,
-                ..report
-            }
-        }
+    let preparation = stopwatch.elapsed();
+
+    let mut progress = match begun {
+        Ok(progress) => progress,
         Err(message) => {
             let culprit = culprit(search.subject.runs_code(search.model));
             panic!("{culprit} panicked while listing its initial states: {message}")
         }
-    }
+    };
+
+    let mut report = continue_search(search, &mut progress, &mut |_| ());
+    report.cpu_seconds += preparation.cpu_seconds;
+    report.wall_seconds += preparation.wall_seconds;
+    report
 }
 
 /// Continues a search from `progress`, and builds its report.
-pub(super) fn pursue<M, K, S>(
+pub(super) fn continue_search<M, K, S>(
     search: &Search<'_, M, K, S>,
     progress: &mut Progress<K::Queue>,
     after_level: &mut dyn FnMut(&Progress<K::Queue>),
@@ -103,70 +109,76 @@ where
     S: Subject<M> + Send,
 {
     let control = Control::new(search.options, progress.total.found);
-    let before = clock::thread_nanoseconds();
-    let (ended, others) = search.run(progress, &control, after_level);
+    let cpu_start = clock::thread_nanoseconds();
+    let (ended, worker_seconds) = search.run(progress, &control, after_level);
     control.finish();
-    report(search, progress, &control, ended, (before, others))
+    report(search, progress, &control, ended, cpu_start, worker_seconds)
 }
 
-/// Builds the report of a search that has ended. `before` is the CPU time of this thread when the search began, and
-/// `others` are the CPU seconds of all other threads.
+/// Builds the report of a search that has ended. `cpu_start` is the CPU time of this thread when the search began, and
+/// `worker_seconds` is the CPU time of all other threads.
 pub(super) fn report<M, K, S>(
     search: &Search<'_, M, K, S>,
     progress: &mut Progress<K::Queue>,
     control: &Control<'_>,
     ended: Ended<M>,
-    (before, others): (Option<u64>, f64),
+    cpu_start: Option<u64>,
+    worker_seconds: f64,
 ) -> Report<M>
 where
     M: Model<State: Clone + Send + Sync, Action: Clone + Send + Sync> + Sync,
     K: Keep<M>,
     S: Subject<M> + Send,
 {
-    let ended = if progress.total.found == 0 { Ended::Empty } else { ended };
     let unique_states = progress.total.found;
-    let table = progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
-    let retracer = Retracer { model: search.model, keep: search.keep, table };
+    let mut ended = if unique_states == 0 { Ended::Empty } else { ended };
+    let depth = progress.levels.len() as u32;
     let odds = if search.keep.is_exact() { 0.0 } else { collision_odds(unique_states) };
-    let facts = Facts { ended: &ended, unique_states, depth: progress.levels.len() as u32, odds };
-    let void = search.subject.is_void(search.model);
+    let table = progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
+    let is_void = search.subject.is_void(search.model);
+
     if let (Some(cycles), Ended::Complete | Ended::Bounded { .. }) = (&mut progress.cycles, &ended) {
-        cycles.look();
+        cycles.find_lassos();
     }
 
-    let cycles = progress.cycles.as_ref().filter(|_| !void);
+    // The counterexamples of a void search may not replay, so they are left out.
+    let cycles = if is_void { None } else { progress.cycles.as_ref() };
+    let facts = Facts { ended: &ended, unique_states, depth, odds };
     let replayer = Replayer { model: search.model, keep: search.keep, subject: search.subject, table };
-    let findings = search.claims.iter().enumerate().map(|(number, claim)| {
-        let triggers = progress.total.triggers[number];
-        let verdict = match progress.decisions[number].filter(|_| !void) {
-            Some(decision) => search.decided(&retracer, claim, decision),
-            None => match (claim.liveness(), cycles) {
-                (None, _) => undecided(claim, triggers, &facts),
-                (_, Some(cycles)) => {
-                    replayer.verdict((number, claim), cycles, undecided(claim, triggers, &facts))
-                }
-                (_, None) => unrecorded(),
-            },
+    let mut findings = Vec::new();
+    for (index, claim) in search.claims.iter().enumerate() {
+        let triggers = progress.total.triggers[index];
+        let verdict = match (progress.decisions[index], cycles) {
+            (Some(decision), _) if !is_void => search.decided(table, claim, decision),
+            _ if claim.liveness().is_none() => undecided(claim, triggers, &facts),
+            (_, Some(cycles)) => replayer.verdict(index, claim, cycles, undecided(claim, triggers, &facts)),
+            (_, None) => unrecorded(),
         };
-        Finding { claim: *claim, verdict, triggers }
-    });
+        findings.push(Finding { claim: *claim, verdict, triggers });
+    }
 
-    let mut findings: Vec<Finding<M>> = findings.collect();
-    let endless = progress.reach.as_ref().filter(|_| ended.is_complete());
-    let endless = endless.and_then(|reach| reach.endless(unique_states, table.next_id()));
-    let (impure, looks) = if void { Default::default() } else { search.impurities(&progress.initial) };
-    let Flaws { audit: sample, merged, pair, note } = search.keep.flaws();
-    let depth = facts.depth;
-    let mut ended = ended;
+    let endless = match &progress.reach {
+        Some(reach) if ended.is_complete() => reach.endless(unique_states, table.next_id()),
+        _ => None,
+    };
+    let (impure, looks) = if is_void { (Vec::new(), 0) } else { search.impurities(&progress.initial) };
+    let Flaws { audit: sample, merged, pair, note } = search.keep.take_flaws();
+
     let mut remarks = search.subject.after(search.model, ended.is_complete());
-    remarks.lines.extend(note.map(str::to_owned).into_iter().chain(cycles.map(Cycles::line)));
+    if let Some(note) = note {
+        remarks.lines.push(note.to_owned());
+    }
+    if let Some(cycles) = cycles {
+        remarks.lines.push(cycles.line());
+    }
+
     if !remarks.reductions.is_empty() && !remarks.again {
         remarks.failures.extend(without_reduction(search.model, &mut findings, &mut ended));
     } else if search.subject.runs_code(search.model) && !remarks.again && impure.is_empty() {
         without_interning(search.model, &mut findings);
     }
 
-    let own = before.zip(clock::thread_nanoseconds()).map(|(before, after)| (after - before) as f64 / 1e9);
+    let thread_seconds = clock::thread_seconds_since(cpu_start);
     let wall_seconds = control.seconds();
     let mut report = Report {
         findings,
@@ -176,7 +188,7 @@ where
         depth,
         levels: progress.levels.clone(),
         coverage: progress.total.coverage.counts().to_vec(),
-        cpu_seconds: own.map_or(wall_seconds, |own| own + others),
+        cpu_seconds: thread_seconds.map_or(wall_seconds, |seconds| seconds + worker_seconds),
         wall_seconds,
         store_bytes: table.bytes() + cycles.map_or(0, Cycles::bytes),
         collision_odds: odds,
@@ -217,15 +229,15 @@ where
         }
 
         let (Verdict::Violated(run) | Verdict::Reached(run)) = &mut finding.verdict else { continue };
-        match repeated(model, run) {
-            Some(whole) if shows(model, &claim, &whole) => *run = whole,
+        match replay(model, run) {
+            Some(replayed) if shows(model, &claim, &replayed) => *run = replayed,
             _ => failures.push(format!("{}: its run is not possible without the reduction", claim.id())),
         }
     }
 
     if let Ended::Panicked { run, .. } = ended {
-        match repeated(model, run) {
-            Some(whole) => *run = whole,
+        match replay(model, run) {
+            Some(replayed) => *run = replayed,
             None => failures.push("the run to the panic is not possible without the reduction".to_owned()),
         }
     }
@@ -237,24 +249,25 @@ where
 fn without_interning<M: Model<State: Clone, Action: Clone>>(model: &M, findings: &mut [Finding<M>]) {
     for finding in findings {
         if let Verdict::Violated(run) | Verdict::Reached(run) = &mut finding.verdict
-            && let Ok(Some(real)) = quietly(|| repeated(model, run))
+            && let Ok(Some(real)) = quietly(|| replay(model, run))
         {
             *run = real;
         }
     }
 }
 
-fn repeated<M: Model>(model: &M, run: &Run<M>) -> Option<Run<M>>
+/// Takes the actions of `run` again; `None` if one of them is not possible.
+fn replay<M: Model>(model: &M, run: &Run<M>) -> Option<Run<M>>
 where
     M::State: Clone,
     M::Action: Clone,
 {
-    let mut whole = Run { init: run.init.clone(), steps: Vec::with_capacity(run.len()) };
+    let mut replayed = Run { init: run.init.clone(), steps: Vec::with_capacity(run.len()) };
     for action in run.actions() {
-        let next = model.next_state(whole.last(), action.clone())?;
-        whole.steps.push((action.clone(), next));
+        let next = model.next_state(replayed.last(), action.clone())?;
+        replayed.steps.push((action.clone(), next));
     }
-    Some(whole)
+    Some(replayed)
 }
 
 impl<M, K, S> Search<'_, M, K, S>
@@ -267,22 +280,26 @@ where
 {
     /// The verdict for a claim that the search violated or reached, with the run that shows it. The run is
     /// replayed first, and the replay must give the same result.
-    fn decided(&self, retracer: &Retracer<'_, M, K>, claim: &Claim<M>, decision: Decision) -> Verdict<M> {
-        let Retraced { run, difference, whole } = retracer.run(decision.at.id, decision.at.action);
-        let shown = run.filter(|_| whole).filter(|run| {
-            let shows = AssertUnwindSafe(|| shows(self.model, claim, run));
-            catch_unwind(shows).unwrap_or(false)
-        });
-        let changed = || format!("claim {} gave a different result when its run was replayed", claim.id());
-        let says = difference.or_else(|| shown.is_none().then(changed));
-        if let Some(says) = &says {
-            self.purity.note(says.clone());
-        }
+    fn decided(&self, table: &Table, claim: &Claim<M>, decision: Decision) -> Verdict<M> {
+        let retracer = Retracer { model: self.model, keep: self.keep, table };
+        let Retraced { run, difference, is_complete } = retracer.run(decision.at.id, decision.at.action);
+        let confirms =
+            |run: &Run<M>| catch_unwind(AssertUnwindSafe(|| shows(self.model, claim, run))).unwrap_or(false);
 
-        match shown {
-            Some(run) if matches!(claim.shape(), Shape::Sometimes(_)) => Verdict::Reached(run),
-            Some(run) => Verdict::Violated(run),
-            None => Verdict::Unsound { why: says.unwrap_or_else(changed) },
+        let Some(run) = run.filter(|run| is_complete && confirms(run)) else {
+            let why = difference.unwrap_or_else(|| {
+                format!("claim {} gave a different result when its run was replayed", claim.id())
+            });
+            self.purity.note(why.clone());
+            return Verdict::Unsound { why };
+        };
+
+        if let Some(difference) = difference {
+            self.purity.note(difference);
+        }
+        match claim.shape() {
+            Shape::Sometimes(_) => Verdict::Reached(run),
+            _ => Verdict::Violated(run),
         }
     }
 
@@ -291,10 +308,10 @@ where
     pub(super) fn impurities(&self, initial: &Initial) -> (Vec<Impurity<M>>, u64) {
         let Search { model, keep, subject, claims, .. } = self;
         let examiner = Examiner { model: *model, keep: *keep, subject: *subject, claims };
-        let mut list = Vec::from_iter(initial.again(*model, *keep));
+        let mut impurities = Vec::from_iter(initial.verify(*model, *keep));
         let (differing, looks) = self.purity.examine_again(&examiner);
-        list.extend(differing);
-        (list, looks)
+        impurities.extend(differing);
+        (impurities, looks)
     }
 }
 
@@ -320,6 +337,7 @@ fn collision_odds(states: u64) -> f64 {
     (states as f64).powi(2) / 2f64.powi(129)
 }
 
+/// The results of a search that all verdicts share.
 struct Facts<'a, M: Model> {
     ended: &'a Ended<M>,
     unique_states: u64,
@@ -329,13 +347,13 @@ struct Facts<'a, M: Model> {
 
 /// The verdict of a claim for which the search found neither a counterexample nor a witness.
 fn undecided<M: Model>(claim: &Claim<M>, triggers: u64, facts: &Facts<'_, M>) -> Verdict<M> {
-    let asked_for = matches!(claim.shape(), Shape::Sometimes(_));
+    let is_sometimes = matches!(claim.shape(), Shape::Sometimes(_));
     let bounded = |limit: &str, frontier| Verdict::Bounded { limit: limit.to_owned(), frontier };
     match facts.ended {
         Ended::Panicked { .. } => bounded(PANIC, 0),
         Ended::Stopped => bounded("stopped on purpose", 0),
-        Ended::Bounded { limit, frontier } if triggers > 0 || asked_for => bounded(limit, *frontier),
-        Ended::Empty | Ended::Complete if asked_for => Verdict::Unreached,
+        Ended::Bounded { limit, frontier } if triggers > 0 || is_sometimes => bounded(limit, *frontier),
+        Ended::Empty | Ended::Complete if is_sometimes => Verdict::Unreached,
         _ if triggers == 0 => Verdict::Vacuous,
         _ => Verdict::Complete {
             unique_states: facts.unique_states,

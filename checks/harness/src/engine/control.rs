@@ -29,7 +29,7 @@ pub(super) struct Control<'a> {
     options: &'a Options,
     started: Instant,
     /// The resident set size when the search began. It may include memory retained from earlier searches.
-    held: u64,
+    initial_bytes: u64,
     /// The number of states found so far; threads report theirs in batches.
     found: AtomicU64,
     /// The current breadth-first level, shown in the progress line.
@@ -53,7 +53,7 @@ impl<'a> Control<'a> {
         Control {
             options,
             started: Instant::now(),
-            held: clock::resident_bytes().unwrap_or(0),
+            initial_bytes: clock::resident_bytes().unwrap_or(0),
             found: AtomicU64::new(found),
             level: AtomicU32::new(1),
             open: AtomicU64::new(0),
@@ -108,6 +108,7 @@ impl<'a> Control<'a> {
     pub(super) fn report(&self, found: u64, examined: u64) {
         let found = self.found.fetch_add(found, Relaxed) + found;
         self.open.fetch_update(Relaxed, Relaxed, |open| Some(open.saturating_sub(examined))).ok();
+
         let limits = &self.options.limits;
         if let Some(max) = limits.states.filter(|max| found >= *max) {
             self.halt(plural(max, "state"));
@@ -118,13 +119,15 @@ impl<'a> Control<'a> {
         if let Some(max) = limits.seconds.filter(|max| self.seconds() >= *max) {
             self.halt(plural(max, "second"));
         }
+
         if self.polls.fetch_add(1, Relaxed).is_multiple_of(MEMORY) {
-            self.watch(found);
+            self.poll_memory(found);
         }
     }
 
-    fn watch(&self, found: u64) {
-        if let Some(full) = clock::full(&self.options.limits, self.held) {
+    /// Enforces the memory limits, and updates the progress line.
+    fn poll_memory(&self, found: u64) {
+        if let Some(full) = clock::full(&self.options.limits, self.initial_bytes) {
             self.halt(full);
         }
         self.meter.show(found, self.level.load(Relaxed), self.open.load(Relaxed), self.seconds());

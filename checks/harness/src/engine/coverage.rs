@@ -9,13 +9,21 @@ const CACHE: usize = 64;
 #[derive(Clone)]
 pub(super) struct Coverage {
     counts: Vec<(Kind, u64)>,
-    /// The cache. Each entry holds the address and length of a kind's name, and the kind's index in `counts`.
-    cache: [(usize, usize, usize); CACHE],
+    cache: [CacheEntry; CACHE],
+}
+
+/// The address and length of a kind's name, and the kind's index in the counts.
+#[derive(Clone, Copy, Default)]
+struct CacheEntry {
+    address: usize,
+    length: usize,
+    index: usize,
 }
 
 impl Coverage {
     pub(super) fn new(kinds: &[Kind]) -> Self {
-        Coverage { counts: kinds.iter().map(|kind| (*kind, 0)).collect(), cache: [(0, 0, 0); CACHE] }
+        let counts = kinds.iter().map(|kind| (*kind, 0)).collect();
+        Coverage { counts, cache: [CacheEntry::default(); CACHE] }
     }
 
     /// The index of a kind, for [`Coverage::count`].
@@ -23,37 +31,42 @@ impl Coverage {
     pub(super) fn index(&mut self, kind: Kind) -> usize {
         let address = kind.0.as_ptr() as usize;
         let length = kind.0.len();
-        let slot = (address.wrapping_mul(0x9e37_79b9_7f4a_7c15_u64 as usize) >> (usize::BITS - 6)) % CACHE;
-        let known = self.cache[slot];
-        if known.0 == address && known.1 == length {
-            return known.2;
+
+        // Fibonacci hashing: the top bits of the product select the slot.
+        let hash = address.wrapping_mul(0x9e37_79b9_7f4a_7c15_u64 as usize);
+        let slot = hash >> (usize::BITS - const { CACHE.ilog2() });
+        let cached = self.cache[slot];
+        if cached.address == address && cached.length == length {
+            return cached.index;
         }
 
-        let index = self.find(kind);
-        self.cache[slot] = (address, length, index);
+        let index = self.find_or_add(kind);
+        self.cache[slot] = CacheEntry { address, length, index };
         index
     }
 
     #[inline]
     pub(super) fn count(&mut self, index: usize) {
-        self.counts[index].1 += 1;
+        let (_, count) = &mut self.counts[index];
+        *count += 1;
     }
 
     /// Adds another thread's counts.
     pub(super) fn add(&mut self, other: &Coverage) {
-        for (kind, count) in other.counts.iter() {
+        for (kind, count) in &other.counts {
             self.put(*kind, *count);
         }
     }
 
     /// Adds to the count of one kind.
     pub(super) fn put(&mut self, kind: Kind, count: u64) {
-        let index = self.find(kind);
-        self.counts[index].1 += count;
+        let index = self.find_or_add(kind);
+        let (_, total) = &mut self.counts[index];
+        *total += count;
     }
 
     pub(super) fn clear(&mut self) {
-        for (_, count) in self.counts.iter_mut() {
+        for (_, count) in &mut self.counts {
             *count = 0;
         }
     }
@@ -62,10 +75,11 @@ impl Coverage {
         &self.counts
     }
 
-    fn find(&mut self, kind: Kind) -> usize {
-        self.counts.iter().position(|(known, _)| *known == kind).unwrap_or_else(|| {
-            self.counts.push((kind, 0));
-            self.counts.len() - 1
-        })
+    fn find_or_add(&mut self, kind: Kind) -> usize {
+        if let Some(index) = self.counts.iter().position(|(known, _)| *known == kind) {
+            return index;
+        }
+        self.counts.push((kind, 0));
+        self.counts.len() - 1
     }
 }

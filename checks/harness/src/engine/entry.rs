@@ -130,6 +130,7 @@ where
     reduced(conclude(model, &Quotient::new(model, symmetry, false), BySpec, options))
 }
 
+/// Names the symmetry reduction in the report.
 fn reduced<M: Model>(mut report: Report<M>) -> Report<M> {
     report.remarks.reductions.push("one state for each symmetry class".to_owned());
     report
@@ -153,5 +154,6 @@ where
 {
     let recast = Recast { state: Box::new(state), action: Box::new(action) };
     let quotient = Quotient::new(model, symmetry, has_ties);
-    recast.report(reduced(conclude_together(model, &quotient, BySpec, options)), claims)
+    let report = conclude_together(model, &quotient, BySpec, options);
+    recast.report(reduced(report), claims)
 }

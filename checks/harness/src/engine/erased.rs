@@ -33,23 +33,28 @@ pub(super) struct Comparison<'a> {
 
 /// The object-safe interface through which a search calls a model.
 pub(super) trait Object: Sync {
+    /// See [`Keep::visit`](super::keep::Keep::visit).
     fn visit(
         &self,
-        first: (&mut States, &Visit<'_>),
+        queue: &mut States,
+        visit: &Visit<'_>,
         notes: &mut Notes,
         buffers: &mut Lists<State, Action>,
         comparison: &Comparison<'_>,
     ) -> Option<State>;
     fn store(&self, buffers: &mut Lists<State, Action>, seen: &[Seen], chunk: &mut Chunk<States>);
+
     fn init_states(&self) -> Vec<State>;
     fn actions(&self, state: &State, actions: &mut Vec<Action>);
     fn next_state(&self, state: &State, action: Action) -> Option<State>;
     fn within_boundary(&self, state: &State) -> bool;
+
     fn claims<'m>(&self) -> Vec<Claim<Erased<'m>>>;
     fn holds(&self, claim: usize, state: &State) -> bool;
     fn holds_over(&self, claim: usize, before: &State, action: &Action, after: &State) -> bool;
     fn is_triggered(&self, claim: usize, state: &State) -> bool;
     fn is_triggered_by(&self, claim: usize, before: &State, action: &Action, after: &State) -> bool;
+
     fn kinds(&self) -> Vec<Kind>;
     fn kind(&self, action: &Action) -> Kind;
     fn state_name(&self) -> &'static str;
@@ -57,13 +62,16 @@ pub(super) trait Object: Sync {
     fn has_rich_states(&self) -> bool;
     fn follow(
         &self,
-        path: (usize, &[u32]),
+        depth: usize,
+        path: &[u32],
         buffers: &mut Lists<State, Action>,
         queue: &mut States,
     ) -> Option<u128>;
+
     fn before(&self);
     fn after(&self, complete: bool) -> Remarks;
     fn is_void(&self) -> bool;
+
     fn is_fault(&self, action: &Action) -> bool;
     fn is_stutter(&self, before: &State, after: &State) -> bool;
     fn fairness(&self) -> Vec<Fairness>;
@@ -119,8 +127,8 @@ where
         N::Action: 'static,
     {
         let recast = Recast {
-            state: Box::new(move |own: State| state(own.into_typed())),
-            action: Box::new(move |own: Action| action(own.into_typed())),
+            state: Box::new(move |erased: State| state(erased.into_typed())),
+            action: Box::new(move |erased: Action| action(erased.into_typed())),
         };
         recast.report(search(&Erased(self), options), claims)
     }
@@ -135,7 +143,8 @@ where
 {
     fn visit(
         &self,
-        (queue, visit): (&mut States, &Visit<'_>),
+        queue: &mut States,
+        visit: &Visit<'_>,
         notes: &mut Notes,
         buffers: &mut Lists<State, Action>,
         comparison: &Comparison<'_>,
@@ -145,7 +154,7 @@ where
         let identify = |notes: &Notes, next: &M::State| {
             let hash = fingerprint(next);
             if comparison.is_audit || notes.is_sampled(hash) {
-                for watch in self.watch.iter() {
+                if let Some(watch) = self.watch {
                     watch(next);
                 }
                 (comparison.compare)(hash, next)
@@ -154,10 +163,11 @@ where
             }
         };
 
+        // An audit must see the real successors, so it bypasses the caches of an expansion.
         let expansion = (!comparison.is_audit).then(|| Expansion::of(&state));
-        let is_repeated = rules.visit((&state, visit), notes, buffers.typed(), identify);
+        let is_reexamined = rules.visit(&state, visit, notes, buffers.typed(), identify);
         drop(expansion);
-        is_repeated.then(|| State::new(state))
+        is_reexamined.then(|| State::new(state))
     }
 
     fn store(&self, buffers: &mut Lists<State, Action>, seen: &[Seen], chunk: &mut Chunk<States>) {
@@ -171,7 +181,11 @@ where
     fn init_states(&self) -> Vec<State> {
         let states = self.model.init_states();
         if let Some(watch) = self.watch {
-            states.iter().filter(|state| self.model.within_boundary(state)).for_each(watch);
+            for state in &states {
+                if self.model.within_boundary(state) {
+                    watch(state);
+                }
+            }
         }
         converted(states, State::new)
     }
@@ -193,10 +207,10 @@ where
 
     fn claims<'m>(&self) -> Vec<Claim<Erased<'m>>> {
         let mut claims = Claims::default();
-        for (at, claim) in self.claims.iter().enumerate() {
+        for (index, claim) in self.claims.iter().enumerate() {
             claims
-                .add(claim.id(), claim.text(), shape(at, claim.shape()))
-                .triggered(trigger(at, claim.shape()))
+                .add(claim.id(), claim.text(), shape(index, claim.shape()))
+                .triggered(trigger(index, claim.shape()))
                 .with_liveness(claim.liveness());
         }
         claims.as_slice().to_vec()
@@ -204,16 +218,16 @@ where
 
     fn holds(&self, claim: usize, state: &State) -> bool {
         match self.claims[claim].shape() {
-            Shape::Always(says) | Shape::AtEnd(says) | Shape::Sometimes(says) => {
-                says.holds(self.model, state.typed())
+            Shape::Always(predicate) | Shape::AtEnd(predicate) | Shape::Sometimes(predicate) => {
+                predicate.holds(self.model, state.typed())
             }
             Shape::AlwaysStep(_) => true,
         }
     }
 
     fn holds_over(&self, claim: usize, before: &State, action: &Action, after: &State) -> bool {
-        let Shape::AlwaysStep(says) = self.claims[claim].shape() else { return true };
-        says.holds(self.model, before.typed(), action.typed(), after.typed())
+        let Shape::AlwaysStep(predicate) = self.claims[claim].shape() else { return true };
+        predicate.holds(self.model, before.typed(), action.typed(), after.typed())
     }
 
     fn is_triggered(&self, claim: usize, state: &State) -> bool {
@@ -246,14 +260,15 @@ where
 
     fn follow(
         &self,
-        (depth, path): (usize, &[u32]),
+        depth: usize,
+        path: &[u32],
         buffers: &mut Lists<State, Action>,
         queue: &mut States,
     ) -> Option<u128> {
         let state = buffers.typed().ancestors.follow(self.model, depth, path)?;
-        let print = fingerprint(&state);
+        let hash = fingerprint(&state);
         queue.typed().push(state);
-        Some(print)
+        Some(hash)
     }
 
     fn before(&self) {
@@ -289,32 +304,34 @@ where
     }
 }
 
-/// Converts the predicate of the claim at index `at` for the erased model. The result has the same [`Shape`]
+/// Converts the predicate of the claim at index `index` for the erased model. The result has the same [`Shape`]
 /// variant, and delegates to the typed model.
-fn shape<'m, M: Model>(at: usize, shape: Shape<M>) -> Shape<Erased<'m>> {
-    let says = OfState::at(at, |model: &Erased<'m>, state, at| silently(model.0.holds(at, state)));
+fn shape<'m, M: Model>(index: usize, shape: Shape<M>) -> Shape<Erased<'m>> {
+    let predicate =
+        OfState::at(index, |model: &Erased<'m>, state, index| without_reason(model.0.holds(index, state)));
     match shape {
-        Shape::Always(_) => Shape::Always(says),
-        Shape::AtEnd(_) => Shape::AtEnd(says),
-        Shape::Sometimes(_) => Shape::Sometimes(says),
+        Shape::Always(_) => Shape::Always(predicate),
+        Shape::AtEnd(_) => Shape::AtEnd(predicate),
+        Shape::Sometimes(_) => Shape::Sometimes(predicate),
         Shape::AlwaysStep(_) => {
-            Shape::AlwaysStep(OfStep::at(at, |model: &Erased<'m>, before, action, after, at| {
-                silently(model.0.holds_over(at, before, action, after))
+            Shape::AlwaysStep(OfStep::at(index, |model: &Erased<'m>, before, action, after, index| {
+                without_reason(model.0.holds_over(index, before, action, after))
             }))
         }
     }
 }
 
-fn trigger<'m, M: Model>(at: usize, shape: Shape<M>) -> Trigger<Erased<'m>> {
+/// Like [`shape`], for the claim's trigger.
+fn trigger<'m, M: Model>(index: usize, shape: Shape<M>) -> Trigger<Erased<'m>> {
     match shape {
         Shape::AlwaysStep(_) => {
-            Trigger::Step(OfStep::at(at, |model: &Erased<'m>, before, action, after, at| {
-                silently(model.0.is_triggered_by(at, before, action, after))
+            Trigger::Step(OfStep::at(index, |model: &Erased<'m>, before, action, after, index| {
+                without_reason(model.0.is_triggered_by(index, before, action, after))
             }))
         }
         Shape::Always(_) | Shape::AtEnd(_) | Shape::Sometimes(_) => {
-            Trigger::State(OfState::at(at, |model: &Erased<'m>, state, at| {
-                silently(model.0.is_triggered(at, state))
+            Trigger::State(OfState::at(index, |model: &Erased<'m>, state, index| {
+                without_reason(model.0.is_triggered(index, state))
             }))
         }
     }
@@ -322,7 +339,7 @@ fn trigger<'m, M: Model>(at: usize, shape: Shape<M>) -> Trigger<Erased<'m>> {
 
 /// Converts a claim's truth value to a result with no failure reason. Reports get the reason from the typed
 /// model instead.
-fn silently(holds: bool) -> Result<(), Option<Reason>> {
+fn without_reason(holds: bool) -> Result<(), Option<Reason>> {
     if holds { Ok(()) } else { Err(None) }
 }
 

@@ -36,7 +36,7 @@ pub(super) struct Visit<'a> {
     pub(super) only_examine: &'a AtomicBool,
     /// Whether the state is examined again after its expansion, to test that the model is deterministic
     /// (`purity.rs`).
-    pub(super) is_repeated: bool,
+    pub(super) is_reexamined: bool,
 }
 
 /// One thread's records of the steps that it takes. Independent of the model's types.
@@ -51,7 +51,7 @@ pub(super) struct Notes {
     /// The fingerprint and the parent link of each state in the batch.
     pub(super) batch: Vec<(u128, u64)>,
     /// The index of the action being taken, for the panic report.
-    pub(super) doing: Option<u32>,
+    pub(super) current_action: Option<u32>,
     /// The number of successors left in the initial phase, in which every state is compared by `Eq`. Later
     /// states are only sampled.
     early: u32,
@@ -66,7 +66,7 @@ impl Notes {
             recent: Recent::new(),
             policy: Policy::default(),
             batch: Vec::new(),
-            doing: None,
+            current_action: None,
             early: sample::EARLY,
         }
     }
@@ -74,7 +74,7 @@ impl Notes {
     /// Whether a state with this fingerprint belongs to the sample that is compared by `Eq`.
     #[inline]
     pub(super) fn is_sampled(&self, fingerprint: u128) -> bool {
-        self.early > 0 || sample::is_chosen(fingerprint)
+        self.early > 0 || sample::is_always_sampled(fingerprint)
     }
 
     /// Records a step, and adds its successor to the batch unless the successor is in the recent-state cache.
@@ -85,10 +85,11 @@ impl Notes {
         if visit.records_steps {
             self.steps.step(visit.at.id, fingerprint);
         }
+
         let link = link(visit.from, action);
-        let joins = !self.recent.knew(fingerprint, link);
-        push_if(&mut self.batch, (fingerprint, link), joins);
-        joins
+        let is_admitted = !self.recent.check_and_insert(fingerprint, link);
+        push_if(&mut self.batch, (fingerprint, link), is_admitted);
+        is_admitted
     }
 }
 
@@ -156,19 +157,22 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
     #[inline]
     pub(super) fn visit(
         &self,
-        (state, visit): (&M::State, &Visit<'_>),
+        state: &M::State,
+        visit: &Visit<'_>,
         notes: &mut Notes,
         buffers: &mut Buffers<M>,
         identify: impl Fn(&Notes, &M::State) -> u128,
     ) -> bool {
-        if notes.tally.state(self.model, self.claims, state, visit.at) && visit.stops_at_violation {
+        let is_violated = notes.tally.state(self.model, self.claims, state, visit.at);
+        if is_violated && visit.stops_at_violation {
             visit.only_examine.store(true, Relaxed);
         }
         if !visit.expands || visit.only_examine.load(Relaxed) {
             return false;
         }
 
-        if self.expand((state, visit), notes, buffers, identify) {
+        let is_terminal = self.expand(state, visit, notes, buffers, identify);
+        if is_terminal {
             notes.tally.end(self.model, self.claims, state, visit.at);
             if visit.records_steps {
                 notes.steps.end(visit.at.id);
@@ -178,31 +182,32 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
         if visit.records_graph {
             self.close_record(state, visit.at.id, notes);
         }
-        visit.is_repeated
+        visit.is_reexamined
     }
 
     /// The index of the label of the step that takes `action`, whose kind has the index `kind`, in `state`.
     #[inline(never)]
-    fn label(&self, state: &M::State, (action, kind): (&M::Action, usize), graph: &mut Recording) -> u32 {
+    fn label(&self, state: &M::State, action: &M::Action, kind: usize, graph: &mut Recording) -> u32 {
         graph.index_in_kind(kind, self.subject.label(self.model, state, action))
     }
 
     /// Completes the graph's record of an expanded state: the steps that a bound disables, and the goals and premises
     /// of the liveness claims.
     #[inline(never)]
-    fn close_record(&self, state: &M::State, id: u32, Notes { graph, tally, .. }: &mut Notes) {
+    fn close_record(&self, state: &M::State, id: u32, notes: &mut Notes) {
+        let Notes { graph, tally, .. } = notes;
         for label in self.subject.withheld(self.model, state) {
             let label = graph.index(label);
             graph.withheld(label);
         }
 
-        let mut index = 0;
+        let mut liveness_index = 0;
         for (number, claim) in self.claims.iter().enumerate() {
             let (Some(_), Shape::Always(goal)) = (claim.liveness(), claim.shape()) else { continue };
             let is_premise = claim.premise_at(self.model, state);
             tally.triggers[number] += u64::from(is_premise);
-            graph.claim(index, goal.holds(self.model, state), is_premise);
-            index += 1;
+            graph.claim(liveness_index, goal.holds(self.model, state), is_premise);
+            liveness_index += 1;
         }
         graph.close(id);
     }
@@ -212,26 +217,31 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
     #[inline]
     fn expand(
         &self,
-        (state, visit): (&M::State, &Visit<'_>),
+        state: &M::State,
+        visit: &Visit<'_>,
         notes: &mut Notes,
-        Lists { batch, actions, .. }: &mut Buffers<M>,
+        buffers: &mut Buffers<M>,
         identify: impl Fn(&Notes, &M::State) -> u128,
     ) -> bool {
         let Rules { model, subject, claims } = *self;
-        let mut is_end = true;
+        let Lists { batch, actions, .. } = buffers;
+        let mut is_terminal = true;
+
         actions.clear();
         model.actions(state, actions);
         for (number, action) in (0..).zip(actions.drain(..)) {
-            notes.doing = Some(number);
+            notes.current_action = Some(number);
             let tally = &mut notes.tally;
-            let kind = tally.coverage.index(subject.kind(model, &action));
-            let copy = visit.has_step_claims.then(|| action.clone());
-            let is_fault = is_end && subject.is_fault(model, &action);
-            let label = visit.records_graph.then(|| self.label(state, (&action, kind), &mut notes.graph));
-            let Some(next) = model.next_state(state, action) else { continue };
 
+            // `next_state` consumes the action, so whatever depends on the action is computed first.
+            let kind = tally.coverage.index(subject.kind(model, &action));
+            let action_copy = visit.has_step_claims.then(|| action.clone());
+            let is_fault = is_terminal && subject.is_fault(model, &action);
+            let label = visit.records_graph.then(|| self.label(state, &action, kind, &mut notes.graph));
+
+            let Some(next) = model.next_state(state, action) else { continue };
             let is_stutter = subject.is_stutter(model, state, &next);
-            is_end &= is_fault || is_stutter;
+            is_terminal &= is_fault || is_stutter;
             if !model.within_boundary(&next) {
                 tally.outside += 1;
                 if let Some(label) = label {
@@ -241,13 +251,9 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             }
 
             tally.transitions += 1;
-            if let Some(action) = &copy {
-                tally.step(
-                    model,
-                    claims,
-                    (state, action, &next),
-                    Position { action: Some(number), ..visit.at },
-                );
+            if let Some(action) = &action_copy {
+                let position = Position { action: Some(number), ..visit.at };
+                tally.step(model, claims, state, action, &next, position);
             }
 
             if is_stutter {
@@ -258,18 +264,18 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             }
 
             tally.coverage.count(kind);
-            let print = identify(notes, &next);
+            let fingerprint = identify(notes, &next);
             if let Some(label) = label {
-                notes.graph.step(label, print);
+                notes.graph.step(label, fingerprint);
             }
 
             // Drop an already seen state at once, so that the allocator reuses its memory while it is still
             // hot.
-            let joins = notes.admit(visit, number, print);
-            push_if(batch, next, joins & !notes.policy.discards);
+            let is_admitted = notes.admit(visit, number, fingerprint);
+            push_if(batch, next, is_admitted & !notes.policy.discards);
         }
 
-        notes.doing = None;
-        is_end
+        notes.current_action = None;
+        is_terminal
     }
 }

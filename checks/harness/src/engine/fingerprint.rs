@@ -79,6 +79,7 @@ pub(crate) struct Fingerprinter {
     shape: u32,
 }
 
+/// The folded multiply: the two halves of the full product, combined by xor.
 #[inline(always)]
 fn fold(x: u64, y: u64) -> u64 {
     let product = u128::from(x) * u128::from(y);
@@ -91,6 +92,7 @@ impl Fingerprinter {
         Fingerprinter { left: SEEDS[0], right: SEEDS[1], word: 0, filled: 0, shape: 0 }
     }
 
+    /// Mixes a word and its shape into both lanes.
     #[inline(always)]
     fn absorb(&mut self, word: u64, shape: u32) {
         self.left = fold(word ^ self.left, SEEDS[2] ^ u64::from(shape));
@@ -126,6 +128,7 @@ impl Fingerprinter {
         self.absorb(value, shape);
     }
 
+    /// The 128-bit result.
     #[inline]
     pub(crate) fn both(&self) -> u128 {
         // Mix in the last word and its type tags, even if the word is empty. Both halves of the result depend

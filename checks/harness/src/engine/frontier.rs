@@ -99,16 +99,20 @@ impl<K: Queue> Frontier<K> {
         let mut ends = vec![0_u32; parents.len()];
         let ids = || chunks.iter().flat_map(|chunk| chunk.ids.iter().copied());
         for id in ids() {
-            ends[unlink(table.link(id)).0 as usize] += 1;
+            let (parent, _) = unlink(table.link(id));
+            ends[parent as usize] += 1;
         }
 
         let mut size = 0;
         for end in &mut ends {
             // Prefix sum: replace each parent's child count by the index of its first child. The next loop
             // advances that index past the parent's last child.
-            size += std::mem::replace(end, size);
+            let child_count = *end;
+            *end = size;
+            size += child_count;
         }
 
+        // A child is packed with its action in the high half, so that siblings sort by action.
         let mut children = vec![0_u64; size as usize];
         for id in ids() {
             let (parent, action) = unlink(table.link(id));
@@ -119,9 +123,9 @@ impl<K: Queue> Frontier<K> {
         let mut order = Vec::with_capacity(children.len());
         let mut rank_of = vec![0_u32; (table.next_id() - fresh) as usize];
         for (end, parent) in ends.into_iter().zip(parents) {
-            let family = &mut children[order.len()..end as usize];
-            family.sort_unstable();
-            for child in family {
+            let siblings = &mut children[order.len()..end as usize];
+            siblings.sort_unstable();
+            for child in siblings {
                 let (action, id) = unlink(*child);
                 rank_of[(id - fresh) as usize] = order.len() as u32;
                 order.push(id);
@@ -157,7 +161,7 @@ impl<K: Queue> Frontier<K> {
             let chunk = chunks.last_mut().expect("expected the chunk that was just pushed");
 
             // A level that is rebuilt has only ids.
-            for kept in kept {
+            if let Some(kept) = kept {
                 chunk.kept.push(kept);
             }
             chunk.ids.push(*id);

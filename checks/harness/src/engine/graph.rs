@@ -43,21 +43,21 @@ where
         Graph { states: Vec::new(), initial: 0, depths: Vec::new(), edges: Vec::new(), open: 0 };
     let mut known = HashTable::new();
     for (_, state) in steps::initial(model) {
-        number(&mut graph, &mut known, state, 0, max);
+        intern(&mut graph, &mut known, state, 0, max);
     }
-
     graph.initial = graph.states.len();
+
     let mut from = 0;
     while from < graph.states.len() {
         let state: M::State = graph.states[from].clone();
-        let before = graph.edges.len();
+        let first_edge = graph.edges.len();
         for action in steps::offers(model, &state) {
             let Some(next) = steps::take(model, &state, action.clone()) else { continue };
             let depth = graph.depths[from] + 1;
-            let Some(to) = number(&mut graph, &mut known, next, depth, max) else {
+            let Some(to) = intern(&mut graph, &mut known, next, depth, max) else {
                 // If a state's successors do not all fit, count the state as unexpanded and drop all of its
                 // edges.
-                graph.edges.truncate(before);
+                graph.edges.truncate(first_edge);
                 graph.open += 1;
                 break;
             };
@@ -69,7 +69,7 @@ where
 }
 
 /// The index of `state`, which is added if it is new; `None` if the graph is full.
-fn number<M: Model>(
+fn intern<M: Model>(
     graph: &mut Graph<M>,
     known: &mut HashTable<u32>,
     state: M::State,
@@ -80,17 +80,17 @@ where
     M::State: Eq + Hash,
 {
     let hash = |state: &M::State| fingerprint(state) as u64;
-    let print = hash(&state);
-    if let Some(number) = known.find(print, |number| graph.states[*number as usize] == state) {
-        return Some(*number);
+    let state_hash = hash(&state);
+    if let Some(index) = known.find(state_hash, |index| graph.states[*index as usize] == state) {
+        return Some(*index);
     }
     if graph.states.len() >= max {
         return None;
     }
 
-    let number = graph.states.len() as u32;
-    known.insert_unique(print, number, |number| hash(&graph.states[*number as usize]));
+    let index = graph.states.len() as u32;
+    known.insert_unique(state_hash, index, |index| hash(&graph.states[*index as usize]));
     graph.states.push(state);
     graph.depths.push(depth);
-    Some(number)
+    Some(index)
 }

@@ -4,6 +4,7 @@
 //! The states are enumerated, so the model's state type must be small: every type-correct state is tried.
 
 use super::fingerprint;
+use super::sample::lock;
 use crate::guard::caught;
 use crate::plural::plural;
 use crate::steps;
@@ -86,9 +87,10 @@ where
 /// A failure, with the index of its state in the enumeration.
 struct Failure<M: Model> {
     index: u64,
-    what: Induction<M>,
+    result: Induction<M>,
 }
 
+#[derive(Default)]
 struct Counts {
     states: u64,
     satisfying: u64,
@@ -110,7 +112,7 @@ where
     M::State: Hash + Send,
     M::Action: Clone + Send,
 {
-    let reached = Mutex::new(Reached::default());
+    let mut reached = Reached::default();
     for (_, state) in steps::initial(model) {
         if !typed(model, &state) {
             return Induction::NotClosed(state);
@@ -118,69 +120,76 @@ where
         if !invariant(model, &state) {
             return Induction::NotInitially(state);
         }
-        reached.lock().unwrap_or_else(PoisonError::into_inner).note(state);
+        reached.note(state);
     }
 
-    let source = Mutex::new((0, states));
-    let first: Mutex<Option<Failure<M>>> = Mutex::new(None);
+    let check = InductionCheck {
+        model,
+        invariant,
+        typed,
+        first_failure: Mutex::new(None),
+        total: Mutex::default(),
+        reached: Mutex::new(reached),
+    };
+    let enumeration = Mutex::new(Enumeration { next_index: 0, states });
     let panicked: Mutex<Option<String>> = Mutex::new(None);
-    let total = Mutex::new(Counts { states: 0, satisfying: 0, steps: 0 });
-    let one = || {
-        if let Err(message) = caught(|| work((model, invariant, typed), &source, &first, (&total, &reached)))
-        {
-            panicked.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert(message);
+    let work = || {
+        if let Err(message) = caught(|| check.work(&enumeration)) {
+            lock(&panicked).get_or_insert(message);
         }
     };
+    at_once(None, (0..threads.max(1)).map(|_| -> Work<'_> { Box::new(work) }).collect());
 
-    at_once(None, (0..threads.max(1)).map(|_| -> Work<'_> { Box::new(one) }).collect());
-    if let Some(message) = panicked.into_inner().unwrap_or_else(PoisonError::into_inner) {
+    if let Some(message) = lock(&panicked).take() {
         panic!("{message}");
     }
+    check.into_result()
+}
 
-    if let Some(failure) =
-        first.into_inner().expect("expected an unpoisoned lock: a panic would have been propagated above")
-    {
-        return failure.what;
+/// The states that no thread has taken yet.
+struct Enumeration<I> {
+    next_index: u64,
+    states: I,
+}
+
+impl<I: Iterator> Enumeration<I> {
+    /// Returns the index of the next state, and the batch that begins with it.
+    fn next_batch(&mut self) -> (u64, Vec<I::Item>) {
+        let start = self.next_index;
+        let batch: Vec<I::Item> = self.states.by_ref().take(BATCH).collect();
+        self.next_index += batch.len() as u64;
+        (start, batch)
     }
-
-    let Counts { states, satisfying, steps } =
-        total.into_inner().expect("expected an unpoisoned lock: a panic would have been propagated above");
-    if steps == 0 {
-        return Induction::Vacuous;
-    }
-
-    let missing = reached.into_inner().unwrap_or_else(PoisonError::into_inner).missing();
-    missing.map_or(Induction::Inductive { states, satisfying, steps }, Induction::NotClosed)
 }
 
 /// Checks that the enumeration is closed under steps. Tracks the states enumerated so far, and the successors
 /// that have not been enumerated yet.
 struct Reached<S> {
     enumerated: HashSet<u128>,
-    others: HashMap<u128, S>,
+    unlisted: HashMap<u128, S>,
 }
 
 impl<S> Default for Reached<S> {
     fn default() -> Self {
-        Reached { enumerated: HashSet::new(), others: HashMap::new() }
+        Reached { enumerated: HashSet::new(), unlisted: HashMap::new() }
     }
 }
 
 impl<S: Hash> Reached<S> {
     /// Records a successor or an initial state.
     fn note(&mut self, state: S) {
-        let print = fingerprint(&state);
-        if !self.enumerated.contains(&print) {
-            self.others.insert(print, state);
+        let hash = fingerprint(&state);
+        if !self.enumerated.contains(&hash) {
+            self.unlisted.insert(hash, state);
         }
     }
 
     /// Marks the states with these fingerprints as enumerated.
-    fn enumerate(&mut self, prints: &[u128]) {
-        self.enumerated.extend(prints);
-        if !self.others.is_empty() {
-            for print in prints.iter() {
-                drop(self.others.remove(print));
+    fn enumerate(&mut self, hashes: &[u128]) {
+        self.enumerated.extend(hashes);
+        if !self.unlisted.is_empty() {
+            for hash in hashes {
+                self.unlisted.remove(hash);
             }
         }
     }
@@ -188,98 +197,118 @@ impl<S: Hash> Reached<S> {
     /// A state that was reached but never enumerated, if any. Which one is returned does not depend on the
     /// number of threads.
     fn missing(self) -> Option<S> {
-        self.others.into_iter().min_by_key(|(print, _)| *print).map(|(_, state)| state)
+        self.unlisted.into_iter().min_by_key(|(hash, _)| *hash).map(|(_, state)| state)
     }
 }
 
-/// The loop of one worker thread. It checks batches of states until none is left, or a failure is known at an
-/// earlier index.
-fn work<M: Model>(
-    (model, invariant, typed): (&M, StateFn<M>, StateFn<M>),
-    source: &Mutex<(u64, impl Iterator<Item = M::State>)>,
-    first: &Mutex<Option<Failure<M>>>,
-    (total, reached): (&Mutex<Counts>, &Mutex<Reached<M::State>>),
-) where
-    M::State: Hash,
-    M::Action: Clone,
-{
-    let mut counts = Counts { states: 0, satisfying: 0, steps: 0 };
-    let known = |index: u64| {
-        let first = first.lock().expect("expected an unpoisoned lock");
-        first.as_ref().is_some_and(|failure| failure.index < index)
-    };
+/// The inputs and results that the threads of one check share.
+struct InductionCheck<'m, M: Model> {
+    model: &'m M,
+    invariant: StateFn<M>,
+    typed: StateFn<M>,
+    first_failure: Mutex<Option<Failure<M>>>,
+    total: Mutex<Counts>,
+    reached: Mutex<Reached<M::State>>,
+}
 
-    loop {
-        let (start, batch) = {
-            let mut source = source.lock().unwrap_or_else(PoisonError::into_inner);
-            let batch: Vec<M::State> = source.1.by_ref().take(BATCH).collect();
-            source.0 += batch.len() as u64;
-            (source.0 - batch.len() as u64, batch)
-        };
-        if batch.is_empty() || known(start) {
-            break;
+impl<M: Model<State: Hash, Action: Clone>> InductionCheck<'_, M> {
+    /// The loop of one worker thread. It checks batches of states until none is left, or a failure is known at an
+    /// earlier index.
+    fn work(&self, enumeration: &Mutex<Enumeration<impl Iterator<Item = M::State>>>) {
+        let mut counts = Counts::default();
+        loop {
+            let (start, batch) = lock(enumeration).next_batch();
+            if batch.is_empty() || self.has_failed_before(start) {
+                break;
+            }
+            self.check_batch(start, batch, &mut counts);
         }
 
-        let prints: Vec<u128> = batch.iter().map(fingerprint).collect();
-        let mut after = Vec::new();
+        let mut total = lock(&self.total);
+        total.states += counts.states;
+        total.satisfying += counts.satisfying;
+        total.steps += counts.steps;
+    }
+
+    fn has_failed_before(&self, index: u64) -> bool {
+        lock(&self.first_failure).as_ref().is_some_and(|failure| failure.index < index)
+    }
+
+    /// Checks the states of `batch` up to the first failure. The first state has the index `start`.
+    fn check_batch(&self, start: u64, batch: Vec<M::State>, counts: &mut Counts) {
+        let hashes: Vec<u128> = batch.iter().map(fingerprint).collect();
+        let mut successors = Vec::new();
         for (index, state) in (start..).zip(batch) {
             counts.states += 1;
-            let what = caught(|| one(model, invariant, typed, state, (&mut counts, &mut after)))
+            let failure = caught(|| self.check_state(state, counts, &mut successors))
                 .unwrap_or_else(|message| panic!("in enumerated state {index}: {message}"));
-            if let Some(what) = what {
-                let mut first = first.lock().expect("expected an unpoisoned lock");
-                if first.as_ref().is_none_or(|failure| index < failure.index) {
-                    *first = Some(Failure { index, what });
+
+            if let Some(result) = failure {
+                let mut first = lock(&self.first_failure);
+                if first.as_ref().is_none_or(|known| index < known.index) {
+                    *first = Some(Failure { index, result });
                 }
                 break;
             }
         }
 
-        let mut reached = reached.lock().unwrap_or_else(PoisonError::into_inner);
-        reached.enumerate(&prints);
-        for state in after {
+        let mut reached = lock(&self.reached);
+        reached.enumerate(&hashes);
+        for state in successors {
             reached.note(state);
         }
     }
 
-    let mut total = total.lock().expect("expected an unpoisoned lock");
-    total.states += counts.states;
-    total.satisfying += counts.satisfying;
-    total.steps += counts.steps;
-}
+    /// Checks that every step from `before` preserves the invariant, and collects the successors. Returns the failure,
+    /// if there is one.
+    fn check_state(
+        &self,
+        before: M::State,
+        counts: &mut Counts,
+        successors: &mut Vec<M::State>,
+    ) -> Option<Induction<M>> {
+        let InductionCheck { model, invariant, typed, .. } = *self;
 
-fn one<M: Model>(
-    model: &M,
-    invariant: StateFn<M>,
-    typed: StateFn<M>,
-    before: M::State,
-    (counts, reached): (&mut Counts, &mut Vec<M::State>),
-) -> Option<Induction<M>>
-where
-    M::Action: Clone,
-{
-    // A state outside the boundary is not a state of the model, and has no steps.
-    if !model.within_boundary(&before) {
-        return None;
-    }
-    if !typed(model, &before) {
-        return Some(Induction::NotClosed(before));
-    }
-    if !invariant(model, &before) {
-        return None;
+        // A state outside the boundary is not a state of the model, and has no steps.
+        if !model.within_boundary(&before) {
+            return None;
+        }
+        if !typed(model, &before) {
+            return Some(Induction::NotClosed(before));
+        }
+        if !invariant(model, &before) {
+            return None;
+        }
+
+        counts.satisfying += 1;
+        for action in steps::offers(model, &before) {
+            let Some(after) = steps::take(model, &before, action.clone()) else { continue };
+            counts.steps += 1;
+            if !typed(model, &after) {
+                return Some(Induction::NotClosed(after));
+            }
+            if !invariant(model, &after) {
+                return Some(Induction::NotPreserved { before, action, after });
+            }
+            successors.push(after);
+        }
+        None
     }
 
-    counts.satisfying += 1;
-    for action in steps::offers(model, &before) {
-        let Some(after) = steps::take(model, &before, action.clone()) else { continue };
-        counts.steps += 1;
-        if !typed(model, &after) {
-            return Some(Induction::NotClosed(after));
+    fn into_result(self) -> Induction<M> {
+        if let Some(failure) = lock(&self.first_failure).take() {
+            return failure.result;
         }
-        if !invariant(model, &after) {
-            return Some(Induction::NotPreserved { before, action, after });
+
+        let Counts { states, satisfying, steps } = *lock(&self.total);
+        if steps == 0 {
+            return Induction::Vacuous;
         }
-        reached.push(after);
+
+        let reached = self.reached.into_inner().unwrap_or_else(PoisonError::into_inner);
+        match reached.missing() {
+            Some(state) => Induction::NotClosed(state),
+            None => Induction::Inductive { states, satisfying, steps },
+        }
     }
-    None
 }

@@ -5,7 +5,7 @@ use super::audited::Audited;
 use super::expand::{Buffers, Notes, Rules, Visit};
 use super::fingerprint::{fingerprint, scatter};
 use super::frontier::{Chunk, Queue};
-use super::sample::{Like, Sample, is_chosen};
+use super::sample::{Like, Sample, is_always_sampled};
 use super::subject::Subject;
 use super::table::Seen;
 use crate::expansion::Expansion;
@@ -47,11 +47,11 @@ pub(super) trait Keep<M: Model>: Sync {
     fn is_exact(&self) -> bool;
 
     /// Compares a state with the first state that had the same fingerprint. Called for a sample of states.
-    fn arrive(&self, model: &M, print: u128, state: &M::State);
+    fn compare_sampled(&self, model: &M, hash: u128, state: &M::State);
 
-    /// Returns and clears the inconsistencies that `arrive` has found, so that the next search starts with
+    /// Returns and clears the inconsistencies that `compare_sampled` has found, so that the next search starts with
     /// none.
-    fn flaws(&self) -> Flaws<M>;
+    fn take_flaws(&self) -> Flaws<M>;
 
     /// Whether a large level should be rebuilt instead of stored (`rebuild.rs`).
     fn can_rebuild(&self, _: &M) -> bool {
@@ -60,7 +60,14 @@ pub(super) trait Keep<M: Model>: Sync {
 
     /// Calls [`Ancestors::follow`](super::rebuild::Ancestors::follow), appends the state to the queue, and returns its
     /// fingerprint.
-    fn follow(&self, _: &M, _: (usize, &[u32]), _: &mut Buffers<M>, _: &mut Self::Queue) -> Option<u128> {
+    fn follow(
+        &self,
+        _: &M,
+        _depth: usize,
+        _path: &[u32],
+        _: &mut Buffers<M>,
+        _: &mut Self::Queue,
+    ) -> Option<u128> {
         None
     }
 
@@ -75,7 +82,8 @@ pub(super) trait Keep<M: Model>: Sync {
     fn visit<S: Subject<M>>(
         &self,
         rules: &Rules<'_, M, S>,
-        (queue, visit): (&mut Self::Queue, &Visit<'_>),
+        queue: &mut Self::Queue,
+        visit: &Visit<'_>,
         notes: &mut Notes,
         buffers: &mut Buffers<M>,
     ) -> Option<M::State>
@@ -86,15 +94,15 @@ pub(super) trait Keep<M: Model>: Sync {
         let identify = |notes: &Notes, next: &M::State| {
             let fingerprint = self.fingerprint(rules.model, next);
             if notes.is_sampled(fingerprint) {
-                self.arrive(rules.model, fingerprint, next);
+                self.compare_sampled(rules.model, fingerprint, next);
             }
             fingerprint
         };
 
         let expansion = (!self.is_exact()).then(|| Expansion::of(&state));
-        let is_repeated = rules.visit((&state, visit), notes, buffers, identify);
+        let is_reexamined = rules.visit(&state, visit, notes, buffers, identify);
         drop(expansion);
-        is_repeated.then_some(state)
+        is_reexamined.then_some(state)
     }
 
     /// Drains the batch, and moves the new states into `chunk`. For each state, `seen` says whether the table
@@ -137,29 +145,29 @@ impl<M: Model> Plain<M> {
         Plain { sample: Sample::new(), audited: is_audited.then(|| Audited::new(hash)), hash }
     }
 
-    /// The fingerprint of a state with the hash `print`. In an audit the fingerprint is unique.
+    /// The fingerprint of a state with the hash `hash`. In an audit the fingerprint is unique.
     #[inline]
-    pub(super) fn distinct(&self, print: u128, state: &M::State) -> u128
+    pub(super) fn distinct(&self, hash: u128, state: &M::State) -> u128
     where
         M::State: Clone + Eq,
     {
         match &self.audited {
-            None => print,
-            Some(audited) => audited.distinct_fingerprint(print, state),
+            None => hash,
+            Some(audited) => audited.distinct_fingerprint(hash, state),
         }
     }
 
-    /// Passes `state`, whose hash is `print`, to the `Eq` comparison: to the audit store in audit mode,
+    /// Passes `state`, whose hash is `hash`, to the `Eq` comparison: to the audit store in audit mode,
     /// otherwise to the sample. Returns the state's fingerprint.
-    pub(super) fn compare(&self, print: u128, state: &(impl Like<M::State> + ?Sized)) -> u128
+    pub(super) fn compare(&self, hash: u128, state: &(impl Like<M::State> + ?Sized)) -> u128
     where
         M::State: Clone + Eq,
     {
         if let Some(audited) = &self.audited {
-            return audited.distinct_fingerprint(print, state);
+            return audited.distinct_fingerprint(hash, state);
         }
-        self.sample.arrive(print, state, self.hash);
-        print
+        self.sample.compare_sampled(hash, state, self.hash);
+        hash
     }
 
     /// The findings of the audit, if there was one.
@@ -194,14 +202,14 @@ where
         self.audited.is_some()
     }
 
-    fn arrive(&self, _: &M, print: u128, state: &M::State) {
+    fn compare_sampled(&self, _: &M, hash: u128, state: &M::State) {
         // The audit already compares every state.
         if self.audited.is_none() {
-            self.sample.arrive(print, state, self.hash);
+            self.sample.compare_sampled(hash, state, self.hash);
         }
     }
 
-    fn flaws(&self) -> Flaws<M> {
+    fn take_flaws(&self) -> Flaws<M> {
         Flaws { audit: self.sample.take(), ..Flaws::default() }
     }
 }
@@ -234,7 +242,8 @@ where
     fn is_exact(&self) -> bool {
         true
     }
-    fn arrive(&self, _: &M, _: u128, state: &M::State) {
+
+    fn compare_sampled(&self, _: &M, _: u128, state: &M::State) {
         let back = M::State::unpack(state.pack());
         assert!(
             back == *state,
@@ -243,7 +252,7 @@ where
         );
     }
 
-    fn flaws(&self) -> Flaws<M> {
+    fn take_flaws(&self) -> Flaws<M> {
         Flaws::default()
     }
 }
@@ -317,14 +326,15 @@ where
     fn is_exact(&self) -> bool {
         false
     }
-    fn arrive(&self, _: &M, print: u128, state: &M::State) {
-        self.sample.arrive(print, state, fingerprint);
-        if is_chosen(print) {
+
+    fn compare_sampled(&self, _: &M, hash: u128, state: &M::State) {
+        self.sample.compare_sampled(hash, state, fingerprint);
+        if is_always_sampled(hash) {
             assert_round_trip(state, &encode(state));
         }
     }
 
-    fn flaws(&self) -> Flaws<M> {
+    fn take_flaws(&self) -> Flaws<M> {
         Flaws { audit: self.sample.take(), ..Flaws::default() }
     }
 }

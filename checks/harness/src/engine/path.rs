@@ -26,7 +26,7 @@ pub(super) struct Retraced<M: Model> {
     /// The first difference between the search and the replay, if any.
     pub(super) difference: Option<String>,
     /// Whether the run was followed to its end.
-    pub(super) whole: bool,
+    pub(super) is_complete: bool,
 }
 
 /// Reconstructs runs by following the recorded parent ids and replaying the actions.
@@ -43,20 +43,19 @@ where
     M::Action: Clone,
     K: Keep<M>,
 {
-    /// The run to the state `id`, followed by the action with the index `then`, if there is one.
-    pub(super) fn run(&self, id: u32, then: Option<u32>) -> Retraced<M> {
-        let mut path = vec![(id, 0)];
-        let (mut from, mut number) = unlink(self.table.link(id));
-        while from != ROOT {
-            path.last_mut().expect("expected the path not to be empty").1 = number;
-            path.push((from, 0));
-            (from, number) = unlink(self.table.link(from));
+    /// The run to the state `id`, followed by the action with the index `last_action`, if there is one.
+    pub(super) fn run(&self, id: u32, last_action: Option<u32>) -> Retraced<M> {
+        let mut path = Vec::new();
+        let mut current = id;
+        while current != ROOT {
+            let (parent, number) = unlink(self.table.link(current));
+            path.push((current, number));
+            current = parent;
         }
-
-        path.last_mut().expect("expected the path not to be empty").1 = number;
         path.reverse();
-        let mut retraced = Retraced { run: None, difference: None, whole: false };
-        let follow = AssertUnwindSafe(|| self.follow(&path, then, &mut retraced));
+
+        let mut retraced = Retraced { run: None, difference: None, is_complete: false };
+        let follow = AssertUnwindSafe(|| self.follow(&path, last_action, &mut retraced));
         if let Err(panic) = catch_unwind(follow) {
             let message = format!("it panicked when a run was replayed: {}", panic_message(&*panic));
             retraced.difference.get_or_insert(message);
@@ -66,43 +65,41 @@ where
 
     /// Replays `path`: a list of state ids, each with the index of the initial state or action that leads to
     /// it.
-    fn follow(&self, path: &[(u32, u32)], then: Option<u32>, retraced: &mut Retraced<M>) {
+    fn follow(&self, path: &[(u32, u32)], last_action: Option<u32>, retraced: &mut Retraced<M>) {
         let [(first, number), steps @ ..] = path else { return };
+
+        // No action leads to an initial state, so `()` stands in for one.
         let mut inits = self.model.init_states().into_iter().map(|state| ((), Some(state))).collect();
         let difference = &mut retraced.difference;
-        let what = || format!("initial state {number}");
-        let Some(((), init)) = self.pick(&mut inits, *first, *number, difference, what) else { return };
+        let describe = || format!("initial state {number}");
+        let Some(((), init)) = self.pick(&mut inits, *first, *number, difference, describe) else { return };
 
         let run = retraced.run.insert(Run { init, steps: Vec::new() });
         for (index, (id, number)) in steps.iter().enumerate() {
             let before = run.last();
             let mut next = self.successors(before);
-            let what = || format!("action {number} after {} of a run", plural(index, "step"));
-            let Some(step) = self.pick(&mut next, *id, *number, difference, what) else { return };
+            let describe = || format!("action {number} after {} of a run", plural(index, "step"));
+            let Some(step) = self.pick(&mut next, *id, *number, difference, describe) else { return };
             run.steps.push(step);
         }
 
-        let Some(number) = then else {
-            retraced.whole = true;
+        let Some(number) = last_action else {
+            retraced.is_complete = true;
             return;
         };
 
         // The claim is evaluated on this last step itself, so its target state need not be looked up in the
         // table.
-        let last = action(self.model, run.last(), number)
-            .and_then(|action| Some((action.clone(), self.model.next_state(run.last(), action)?)));
-
-        match last {
-            Some(step) => {
-                run.steps.push(step);
-                retraced.whole = true;
-            }
-            None => {
-                let after = run.len();
-                let was = "was possible in the search, but not in the replay";
-                difference
-                    .get_or_insert(format!("action {number} after {} of a run {was}", plural(after, "step")));
-            }
+        if let Some(action) = action(self.model, run.last(), number)
+            && let Some(next) = self.model.next_state(run.last(), action.clone())
+        {
+            run.steps.push((action, next));
+            retraced.is_complete = true;
+        } else {
+            let length = plural(run.len(), "step");
+            difference.get_or_insert(format!(
+                "action {number} after {length} of a run was possible in the search, but not in the replay"
+            ));
         }
     }
 
@@ -122,27 +119,32 @@ where
         id: u32,
         number: u32,
         difference: &mut Option<String>,
-        what: impl Fn() -> String,
+        describe: impl Fn() -> String,
     ) -> Option<(A, M::State)> {
-        let mut print = None;
+        let mut fingerprint = None;
         if let Some((action, Some(state))) = alternatives.get(number as usize) {
             let found = self.keep.fingerprint(self.model, state);
             if self.table.find(found) == Some(id) {
                 return Some((action.clone(), state.clone()));
             }
-            print = Some(found);
+            fingerprint = Some(found);
         }
 
-        let other = print.map_or_else(|| "nothing".to_owned(), |print| format!("state {print:032x}"));
-        let where_to = self.table.print_of(id).map_or_else(String::new, |print| format!(" {print:032x}"));
+        let replayed = fingerprint
+            .map_or_else(|| "nothing".to_owned(), |fingerprint| format!("state {fingerprint:032x}"));
+        let recorded = self
+            .table
+            .fingerprint_of(id)
+            .map_or_else(String::new, |fingerprint| format!(" {fingerprint:032x}"));
         difference.get_or_insert(format!(
-            "{} gave state{where_to} in the search, but {other} in the replay",
-            what()
+            "{} gave state{recorded} in the search, but {replayed} in the replay",
+            describe()
         ));
+
         alternatives.drain(..).find_map(|(action, state)| {
             let state = state?;
-            let print = self.keep.fingerprint(self.model, &state);
-            (self.table.find(print) == Some(id)).then_some((action, state))
+            let fingerprint = self.keep.fingerprint(self.model, &state);
+            (self.table.find(fingerprint) == Some(id)).then_some((action, state))
         })
     }
 }

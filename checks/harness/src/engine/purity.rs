@@ -39,7 +39,7 @@ pub struct Impurity<M: Model> {
 
 /// The recorded result of one action, which a second examination must reproduce.
 #[derive(Clone, PartialEq)]
-struct Seen {
+struct StepResult {
     kind: Kind,
     to: Option<u128>,
     outside: bool,
@@ -50,7 +50,7 @@ struct Seen {
 
 /// The model's results for one state. A second examination of the state must reproduce them.
 struct Examination {
-    actions: Vec<Seen>,
+    actions: Vec<StepResult>,
     truths: Vec<Truth>,
 }
 
@@ -77,8 +77,9 @@ where
     fn examine(&self, state: &M::State) -> Examination {
         let mut actions = Vec::new();
         self.model.actions(state, &mut actions);
-        let actions: Vec<Seen> = actions.into_iter().map(|action| self.step(state, action)).collect();
+        let actions: Vec<StepResult> = actions.into_iter().map(|action| self.step(state, action)).collect();
         let is_end = actions.iter().all(|seen| seen.is_fault || (seen.to.is_none() && !seen.outside));
+
         let truth = |claim: &Claim<M>| match claim.at_state(self.model, state) {
             Truth::Silent if is_end => claim.at_end(self.model, state),
             truth => truth,
@@ -86,19 +87,19 @@ where
         Examination { actions, truths: self.claims.iter().map(truth).collect() }
     }
 
-    fn step(&self, state: &M::State, action: M::Action) -> Seen {
+    fn step(&self, state: &M::State, action: M::Action) -> StepResult {
         let kind = self.subject.kind(self.model, &action);
         let is_fault = self.subject.is_fault(self.model, &action);
-        let none = Seen { kind, to: None, outside: false, is_fault, truths: Vec::new() };
-        let Some(next) = self.model.next_state(state, action.clone()) else { return none };
+        let no_step = StepResult { kind, to: None, outside: false, is_fault, truths: Vec::new() };
+        let Some(next) = self.model.next_state(state, action.clone()) else { return no_step };
         if !self.model.within_boundary(&next) {
-            return Seen { outside: true, ..none };
+            return StepResult { outside: true, ..no_step };
         }
 
-        let over = |claim: &Claim<M>| claim.over_step(self.model, state, &action, &next);
-        let truths = self.claims.iter().map(over).collect();
+        let truth_of = |claim: &Claim<M>| claim.over_step(self.model, state, &action, &next);
+        let truths = self.claims.iter().map(truth_of).collect();
         let is_fault = is_fault || self.subject.is_stutter(self.model, state, &next);
-        Seen { is_fault, to: Some(self.keep.fingerprint(self.model, &next)), truths, ..none }
+        StepResult { is_fault, to: Some(self.keep.fingerprint(self.model, &next)), truths, ..no_step }
     }
 
     /// The first difference between two examinations of a state.
@@ -106,60 +107,78 @@ where
     where
         M::State: Clone,
     {
-        let says = |says| Some(Impurity { says, at: Some(state.clone()), values: None });
+        let impurity = |says| Impurity { says, at: Some(state.clone()), values: None };
         if one.actions.len() != other.actions.len() {
-            let one = one.actions.len();
-            let other = other.actions.len();
-            return says(format!("a state offered {}, and then {other}", plural(one, "action")));
+            let offered = plural(one.actions.len(), "action");
+            return Some(impurity(format!("a state offered {offered}, and then {}", other.actions.len())));
         }
 
         let pairs = || one.actions.iter().zip(&other.actions).enumerate();
-        if let Some((number, (one, other))) = pairs().find(|(_, (one, other))| one.kind != other.kind) {
-            let one = one.kind;
-            let other = other.kind;
-            return says(format!("action {number} of a state was of kind {one}, and then of kind {other}"));
-        }
-        if let Some((number, (one, other))) =
-            pairs().find(|(_, (one, other))| (one.to, one.outside) != (other.to, other.outside))
-        {
-            let text = format!(
-                "action {number} of a state, of kind {}, led to {}, and then to {}",
-                one.kind,
-                destination(one),
-                destination(other)
-            );
-            let values = one.to.zip(other.to).and_then(|(one, other)| self.both(state, number, one, other));
-            return Some(Impurity { says: text, at: Some(state.clone()), values });
+        for (number, (first, second)) in pairs() {
+            if first.kind != second.kind {
+                return Some(impurity(format!(
+                    "action {number} of a state was of kind {}, and then of kind {}",
+                    first.kind, second.kind
+                )));
+            }
         }
 
-        let differs = |one: &[Truth], other: &[Truth]| {
-            let at = one.iter().zip(other).position(|(one, other)| one != other)?;
-            Some((self.claims[at].id(), word(one[at]), word(other[at])))
-        };
-        if let Some((id, one, other)) = differs(&one.truths, &other.truths) {
-            return says(format!("claim {id} {one} in a state, and then {other} in the same state"));
+        for (number, (first, second)) in pairs() {
+            if first.to != second.to || first.outside != second.outside {
+                let says = format!(
+                    "action {number} of a state, of kind {}, led to {}, and then to {}",
+                    first.kind,
+                    destination(first),
+                    destination(second)
+                );
+                let values = match (first.to, second.to) {
+                    (Some(first_to), Some(second_to)) => {
+                        self.reproduce_both(state, number, first_to, second_to)
+                    }
+                    _ => None,
+                };
+                return Some(Impurity { values, ..impurity(says) });
+            }
         }
 
-        let step =
-            pairs().find_map(|(number, (one, other))| Some((number, differs(&one.truths, &other.truths)?)));
-        step.and_then(|(number, (id, one, other))| {
-            says(format!(
-                "claim {id} {one} over action {number} of a state, and then {other} over the same action"
-            ))
-        })
+        if let Some((id, before, after)) = self.changed_claim(&one.truths, &other.truths) {
+            return Some(impurity(format!(
+                "claim {id} {before} in a state, and then {after} in the same state"
+            )));
+        }
+
+        for (number, (first, second)) in pairs() {
+            if let Some((id, before, after)) = self.changed_claim(&first.truths, &second.truths) {
+                return Some(impurity(format!(
+                    "claim {id} {before} over action {number} of a state, and then {after} over the same action"
+                )));
+            }
+        }
+        None
+    }
+
+    /// The id of the first claim whose value changed, and both values in words.
+    fn changed_claim(&self, before: &[Truth], after: &[Truth]) -> Option<(&str, &str, &str)> {
+        let index = before.iter().zip(after).position(|(old, new)| old != new)?;
+        Some((self.claims[index].id(), describe(before[index]), describe(after[index])))
     }
 
     /// Repeats the action with index `number`, and returns its two different successors if both occur again.
-    fn both(&self, state: &M::State, number: usize, one: u128, other: u128) -> Option<(M::State, M::State)> {
+    fn reproduce_both(
+        &self,
+        state: &M::State,
+        number: usize,
+        one: u128,
+        other: u128,
+    ) -> Option<(M::State, M::State)> {
         let mut first = None;
         let mut second = None;
         for _ in 0..TRIES {
-            let mut actions = Vec::new();
-            self.model.actions(state, &mut actions);
-            let Some(next) = self.model.next_state(state, actions.into_iter().nth(number)?) else { continue };
+            let action = super::path::action(self.model, state, number as u32)?;
+            let Some(next) = self.model.next_state(state, action) else { continue };
             match self.keep.fingerprint(self.model, &next) {
-                print if print == one => first = Some(next),
-                print if print == other => second = Some(next),
+                fingerprint if fingerprint == one => first = Some(next),
+                fingerprint if fingerprint == other => second = Some(next),
                 _ => {}
             }
         }
@@ -167,15 +186,15 @@ where
     }
 }
 
-fn destination(seen: &Seen) -> String {
+fn destination(seen: &StepResult) -> String {
     match seen.to {
-        Some(print) => format!("state {print:032x}"),
+        Some(fingerprint) => format!("state {fingerprint:032x}"),
         None if seen.outside => "a state outside the boundary".to_owned(),
         None => "nothing".to_owned(),
     }
 }
 
-fn word(truth: Truth) -> &'static str {
+fn describe(truth: Truth) -> &'static str {
     match truth {
         Truth::Silent => "was not triggered",
         Truth::Holds => "held",
@@ -225,63 +244,66 @@ where
     ) -> (Vec<Impurity<M>>, u64) {
         self.count.store(0, Relaxed);
         let difference = std::mem::take(&mut *lock(&self.difference)).into_iter();
-        let mut list: Vec<Impurity<M>> =
+        let mut impurities: Vec<Impurity<M>> =
             difference.map(|says| Impurity { says, at: None, values: None }).collect();
-        let looks = lock(&self.seen).len() as u64;
 
-        for (state, before) in std::mem::take(&mut *lock(&self.seen)) {
-            if list.len() >= MAX_LINES {
+        let sample = std::mem::take(&mut *lock(&self.seen));
+        let sample_size = sample.len() as u64;
+        for (state, before) in sample {
+            if impurities.len() >= MAX_LINES {
                 break;
             }
 
-            let differs = catch_unwind(AssertUnwindSafe(|| {
-                examiner.compare(&state, &before, &examiner.examine(&state))
-            }));
-            let found = differs.unwrap_or_else(|panic| {
-                let says = format!("it panicked when a state was examined again: {}", panic_message(&*panic));
-                Some(Impurity { says, at: Some(state.clone()), values: None })
-            });
-            list.extend(found);
+            let compare = || examiner.compare(&state, &before, &examiner.examine(&state));
+            match catch_unwind(AssertUnwindSafe(compare)) {
+                Ok(None) => {}
+                Ok(Some(impurity)) => impurities.push(impurity),
+                Err(panic) => {
+                    let says =
+                        format!("it panicked when a state was examined again: {}", panic_message(&*panic));
+                    impurities.push(Impurity { says, at: Some(state), values: None });
+                }
+            }
         }
-        (list, looks)
+        (impurities, sample_size)
     }
 }
 
 /// The count and fingerprints of the initial states, recorded when the model first listed them.
 #[derive(Default)]
 pub(super) struct Initial {
-    prints: Vec<u128>,
+    fingerprints: Vec<u128>,
     count: u64,
 }
 
 impl Initial {
     /// Records the fingerprint of the next initial state.
-    pub(super) fn note(&mut self, print: u128) {
-        if self.prints.len() < INITIAL {
-            self.prints.push(print);
+    pub(super) fn note(&mut self, fingerprint: u128) {
+        if self.fingerprints.len() < INITIAL {
+            self.fingerprints.push(fingerprint);
         }
         self.count += 1;
     }
 
     /// Lists the initial states again, and compares them with the recorded ones. After a resume from a
     /// checkpoint, none are recorded, so nothing is compared.
-    pub(super) fn again<M: Model, K: Keep<M>>(&self, model: &M, keep: &K) -> Option<Impurity<M>> {
+    pub(super) fn verify<M: Model, K: Keep<M>>(&self, model: &M, keep: &K) -> Option<Impurity<M>> {
         if self.count == 0 {
             return None;
         }
 
-        let ask = AssertUnwindSafe(|| {
+        let list_again = AssertUnwindSafe(|| {
             let mut again = Initial::default();
             for state in model.init_states().into_iter().filter(|state| model.within_boundary(state)) {
-                if again.prints.len() < INITIAL {
-                    again.prints.push(keep.fingerprint(model, &state));
+                if again.fingerprints.len() < INITIAL {
+                    again.fingerprints.push(keep.fingerprint(model, &state));
                 }
                 again.count += 1;
             }
             again
         });
 
-        let says = match catch_unwind(ask) {
+        let says = match catch_unwind(list_again) {
             Err(panic) => {
                 format!("it panicked when its initial states were listed again: {}", panic_message(&*panic))
             }
@@ -289,8 +311,8 @@ impl Initial {
                 format!("there were {} initial states, and then {}", self.count, again.count)
             }
             Ok(again) => {
-                let pairs = self.prints.iter().zip(&again.prints).enumerate();
-                let (number, (one, other)) = pairs.into_iter().find(|(_, (one, other))| one != other)?;
+                let mut pairs = self.fingerprints.iter().zip(&again.fingerprints).enumerate();
+                let (number, (one, other)) = pairs.find(|(_, (one, other))| one != other)?;
                 format!("initial state {number} was {one:032x}, and then {other:032x}")
             }
         };

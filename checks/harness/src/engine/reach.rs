@@ -53,8 +53,8 @@ impl Reach {
     /// Adds the steps that one thread recorded in a level. Every state of the next level must have its id by
     /// now.
     pub(super) fn absorb(&mut self, steps: &mut Steps, table: &Table) {
-        for (from, print) in steps.steps.drain(..) {
-            if let Some(to) = table.find(print) {
+        for (from, fingerprint) in steps.steps.drain(..) {
+            if let Some(to) = table.find(fingerprint) {
                 self.from.push(from);
                 self.to.push(to);
             }
@@ -75,7 +75,7 @@ impl Reach {
 
         // A counting sort by target, so that the predecessors of a state are adjacent.
         let mut starts = vec![0_u32; ids as usize + 1];
-        for to in self.to.iter() {
+        for to in &self.to {
             starts[*to as usize + 1] += 1;
         }
         for id in 0..ids as usize {
@@ -83,30 +83,32 @@ impl Reach {
         }
 
         let mut cursors = starts.clone();
-        let mut before = vec![0_u32; self.from.len()];
+        let mut predecessors = vec![0_u32; self.from.len()];
         for (from, to) in self.from.iter().zip(&self.to) {
             let cursor = &mut cursors[*to as usize];
-            before[*cursor as usize] = *from;
+            predecessors[*cursor as usize] = *from;
             *cursor += 1;
         }
 
-        let mut known = vec![false; ids as usize];
+        // Walk backwards from the terminal states.
+        let mut reaches_end = vec![false; ids as usize];
         let mut open = Vec::new();
         let mut reaching = 0;
-        let mut meet = |id: u32, open: &mut Vec<u32>| {
-            if !std::mem::replace(&mut known[id as usize], true) {
+        let mut visit = |id: u32, open: &mut Vec<u32>| {
+            if !reaches_end[id as usize] {
+                reaches_end[id as usize] = true;
                 reaching += 1;
                 open.push(id);
             }
         };
 
-        for id in self.ends.iter() {
-            meet(*id, &mut open);
+        for id in &self.ends {
+            visit(*id, &mut open);
         }
         while let Some(id) = open.pop() {
             let range = starts[id as usize] as usize..starts[id as usize + 1] as usize;
-            for id in before[range].iter() {
-                meet(*id, &mut open);
+            for predecessor in &predecessors[range] {
+                visit(*predecessor, &mut open);
             }
         }
         Some(states - reaching)

@@ -34,7 +34,10 @@ impl Policy {
 
     /// Ends a level whose rebuilding took `steps` steps.
     pub(super) fn end(&mut self, size: usize, transitions: u64, steps: u64) {
-        self.is_too_slow |= steps > size as u64 * STEPS_PER_STATE + transitions;
+        let max_steps = size as u64 * STEPS_PER_STATE + transitions;
+        if steps > max_steps {
+            self.is_too_slow = true;
+        }
     }
 }
 
@@ -62,6 +65,7 @@ impl<S: Clone, A: Clone> Ancestors<S, A> {
         if self.initial.is_empty() {
             self.initial = model.init_states();
         }
+
         loop {
             let number = *path.split_off_last()? as usize;
             let state = match self.states[..depth].last() {
@@ -72,8 +76,9 @@ impl<S: Clone, A: Clone> Ancestors<S, A> {
                 return Some(state);
             }
 
+            // The ancestor is replaced in place, so that its list of actions keeps its allocation.
             match self.states.get_mut(depth) {
-                Some(ancestor) => ancestor.0 = state,
+                Some((ancestor, _)) => *ancestor = state,
                 None => self.states.push((state, Vec::new())),
             }
 

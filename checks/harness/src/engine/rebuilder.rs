@@ -32,7 +32,7 @@ impl Rebuilder {
                 break;
             }
             id = parent;
-            depth = depth - 1;
+            depth -= 1;
         }
 
         self.ids.truncate(depth);
@@ -44,13 +44,14 @@ impl Rebuilder {
     pub(super) fn rebuild<M: Model, K: Keep<M>>(
         &mut self,
         (model, keep, table): (&M, &K, &Table),
-        (id, depth): (u32, usize),
+        id: u32,
+        depth: usize,
         buffers: &mut Buffers<M>,
         queue: &mut K::Queue,
     ) -> bool {
         self.plan(table, id, depth);
-        let print = keep.follow(model, (self.ids.len(), &self.path), buffers, queue);
-        if print.and_then(|print| table.find(print)) == Some(id) {
+        let fingerprint = keep.follow(model, self.ids.len(), &self.path, buffers, queue);
+        if fingerprint.and_then(|fingerprint| table.find(fingerprint)) == Some(id) {
             self.ids.extend(self.missing[1..].iter().rev());
             return true;
         }

@@ -22,8 +22,12 @@ impl<M: Model, N: Model> Recast<M, N> {
     /// # Panics
     /// If the number of claims differs.
     pub(super) fn report(&self, report: Report<M>, claims: &[Claim<N>]) -> Report<N> {
-        let counts = (report.findings.len(), claims.len());
-        assert_eq!(counts.0, counts.1, "the model has a different number of claims than in its search");
+        assert_eq!(
+            report.findings.len(),
+            claims.len(),
+            "the model has a different number of claims than in its search"
+        );
+
         let mut findings = Vec::new();
         for finding in report.findings {
             let claim = claims[findings.len()];

@@ -11,7 +11,7 @@ const MAX_BITS: u32 = 14;
 const STATES_PER_ENTRY: u64 = 4;
 
 pub(super) struct Recent {
-    prints: Vec<u128>,
+    fingerprints: Vec<u128>,
     /// The parent link of each cached state. Used only if `compare` is set, so that the smallest link to a
     /// state wins.
     links: Vec<u64>,
@@ -26,7 +26,7 @@ fn vacant(entries: usize) -> Vec<u128> {
 
 impl Recent {
     pub(super) fn new() -> Self {
-        Recent { prints: vacant(1 << MIN_BITS), links: Vec::new(), compare: false }
+        Recent { fingerprints: vacant(1 << MIN_BITS), links: Vec::new(), compare: false }
     }
 
     /// Returns `true` on a cache hit. If `compare` is set, a hit also requires that the cached parent link is
@@ -35,30 +35,34 @@ impl Recent {
     ///
     /// A link in the cache may be greater than the current one in the table, never less.
     #[inline]
-    pub(super) fn knew(&mut self, fingerprint: u128, link: u64) -> bool {
+    pub(super) fn check_and_insert(&mut self, fingerprint: u128, link: u64) -> bool {
         // Index by the low bits of the fingerprint, because the state table uses the high bits.
-        let index = fingerprint as usize & (self.prints.len() - 1);
-        let mut knew = std::mem::replace(&mut self.prints[index], fingerprint) == fingerprint;
+        let index = fingerprint as usize & (self.fingerprints.len() - 1);
+        let mut is_hit = self.fingerprints[index] == fingerprint;
+        self.fingerprints[index] = fingerprint;
+
         if self.compare {
-            knew &= self.links[index] <= link;
-            self.links[index] = std::hint::select_unpredictable(knew, self.links[index], link);
+            // Hits are unpredictable, so this does not branch on them.
+            is_hit &= self.links[index] <= link;
+            self.links[index] = std::hint::select_unpredictable(is_hit, self.links[index], link);
         }
-        knew
+        is_hit
     }
 
     /// Prepares the cache for a new level. The cache grows with the search, so that small searches stay cheap.
     /// The cached parent links are cleared, because they are stale unless the previous level also compared
     /// links.
     pub(super) fn prepare(&mut self, found: u64, compare: bool) {
-        let wanted = 1 << (found / STATES_PER_ENTRY).max(1).ilog2().clamp(MIN_BITS, MAX_BITS);
-        if wanted > self.prints.len() {
-            self.prints = vacant(wanted);
+        let entries = (found / STATES_PER_ENTRY).max(1);
+        let wanted = 1 << entries.ilog2().clamp(MIN_BITS, MAX_BITS);
+        if wanted > self.fingerprints.len() {
+            self.fingerprints = vacant(wanted);
         }
 
         self.compare = compare;
         if compare {
             self.links.clear();
-            self.links.resize(self.prints.len(), u64::MAX);
+            self.links.resize(self.fingerprints.len(), u64::MAX);
         }
     }
 }

@@ -219,8 +219,9 @@ impl<M: Model> Report<M> {
     /// states. A verdict that comes with a replayed run is kept, because the run proves it.
     pub(super) fn mark_unsound(&mut self) {
         let impure = self.impure.iter().map(|impurity| format!("{IMPURE}: {}", impurity.says));
-        let reasons = impure.chain(self.sample.failures()).chain(self.asymmetries.iter().cloned());
-        let Some(why) = reasons.into_iter().next() else { return };
+        let mut reasons = impure.chain(self.sample.failures()).chain(self.asymmetries.iter().cloned());
+        let Some(why) = reasons.next() else { return };
+
         for finding in self.findings.iter_mut().filter(|finding| finding.verdict.run().is_none()) {
             finding.verdict = Verdict::Unsound { why: why.clone() };
         }
@@ -237,10 +238,11 @@ impl<M: Model> Report<M> {
     }
 
     /// Whether the depth limit stopped the search.
-    pub(super) fn is_deep(&self) -> bool {
+    pub(super) fn hit_depth_limit(&self) -> bool {
         matches!(&self.ended, Ended::Bounded { limit, .. } if limit.starts_with("depth "))
     }
 
+    /// The failure, if any, that lies in the way the search ended.
     fn ended_badly(&self) -> Vec<String> {
         match &self.ended {
             Ended::Complete | Ended::Stopped => Vec::new(),
@@ -262,12 +264,17 @@ fn unhit(coverage: &[(Kind, u64)]) -> Vec<Kind> {
 
 /// One sentence for each kind of action that was declared but never taken, or taken but never declared.
 fn uncovered(coverage: &[(Kind, u64)], declared: usize) -> Vec<String> {
-    let (declared, others) = coverage.split_at(declared);
-    let unhit = unhit(declared).into_iter().map(|kind| format!("no step of kind {kind} was ever taken"));
-    let others = others.iter().filter(|_| !declared.is_empty());
-    unhit
-        .chain(
-            others.map(|(kind, _)| format!("steps of kind {kind} were taken, but the kind is not declared")),
-        )
-        .collect()
+    let (declared_kinds, undeclared_kinds) = coverage.split_at(declared);
+    if declared_kinds.is_empty() {
+        return Vec::new();
+    }
+
+    let mut failures = Vec::new();
+    for kind in unhit(declared_kinds) {
+        failures.push(format!("no step of kind {kind} was ever taken"));
+    }
+    for (kind, _) in undeclared_kinds {
+        failures.push(format!("steps of kind {kind} were taken, but the kind is not declared"));
+    }
+    failures
 }

@@ -20,9 +20,9 @@ const RECENT: usize = 16;
 
 /// Whether a state with this fingerprint is always sampled. That is true for one fingerprint in 256.
 #[inline(always)]
-pub(super) fn is_chosen(print: u128) -> bool {
+pub(super) fn is_always_sampled(fingerprint: u128) -> bool {
     // Use bits that neither the state table nor the recent-state cache uses as an index.
-    (print >> 40) as u8 == 0
+    (fingerprint >> 40) as u8 == 0
 }
 
 /// A state that can be compared with a stored state of type `S`, and cloned into an `S`.
@@ -43,33 +43,33 @@ impl<S: Clone + Eq> Like<S> for S {
 
 /// A map from fingerprints to values, with a maximum size.
 pub(super) struct Store<T> {
-    by_print: HashMap<u128, T>,
+    by_fingerprint: HashMap<u128, T>,
 }
 
 impl<T> Default for Store<T> {
     fn default() -> Self {
-        Store { by_print: HashMap::new() }
+        Store { by_fingerprint: HashMap::new() }
     }
 }
 
 impl<T> Store<T> {
     /// The value stored for this fingerprint.
-    pub(super) fn get(&self, print: u128) -> Option<&T> {
-        self.by_print.get(&print)
+    pub(super) fn get(&self, fingerprint: u128) -> Option<&T> {
+        self.by_fingerprint.get(&fingerprint)
     }
 
     /// Whether another value can be stored.
     pub(super) fn has_room(&self) -> bool {
-        self.by_print.len() < MAX_KEPT
+        self.by_fingerprint.len() < MAX_KEPT
     }
 
     /// Stores a value.
-    pub(super) fn put(&mut self, print: u128, value: T) {
-        self.by_print.insert(print, value);
+    pub(super) fn put(&mut self, fingerprint: u128, value: T) {
+        self.by_fingerprint.insert(fingerprint, value);
     }
 
     pub(super) fn clear(&mut self) {
-        self.by_print.clear();
+        self.by_fingerprint.clear();
     }
 }
 
@@ -111,16 +111,16 @@ where
     M::State: Clone + Eq,
 {
     /// Compares `state` with the stored state that has the same fingerprint. If there is no such state, stores
-    /// `state`. `again` recomputes the fingerprint from a clone.
-    pub(super) fn arrive(
+    /// `state`. `rehash` recomputes the fingerprint from a clone.
+    pub(super) fn compare_sampled(
         &self,
-        print: u128,
+        fingerprint: u128,
         state: &(impl Like<M::State> + ?Sized),
-        again: impl Fn(&M::State) -> u128,
+        rehash: impl Fn(&M::State) -> u128,
     ) {
         let kept = &mut *lock(&self.0);
         kept.result.compared += 1;
-        if let Some(known) = kept.states.get(print) {
+        if let Some(known) = kept.states.get(fingerprint) {
             if !state.is(known) {
                 kept.result.hash_broken += 1;
                 kept.result.alike.get_or_insert_with(|| (known.clone(), state.stored()));
@@ -131,11 +131,14 @@ where
             return;
         }
 
+        // Look for an equal state with another fingerprint: a recent state, or this state's own clone.
         let copy = state.stored();
-        let latest = kept.recent.iter().filter_map(|print| kept.states.get(*print));
-        let twin = latest.into_iter().find(|known| state.is(known));
-        let own = || (again(&copy) != print).then_some(&copy);
-        if let Some(other) = twin.or_else(own) {
+        let mut recent_states = kept.recent.iter().filter_map(|fingerprint| kept.states.get(*fingerprint));
+        let mut equal = recent_states.find(|known| state.is(known));
+        if equal.is_none() && rehash(&copy) != fingerprint {
+            equal = Some(&copy);
+        }
+        if let Some(other) = equal {
             kept.result.eq_broken += 1;
             kept.result.apart.get_or_insert_with(|| (other.clone(), state.stored()));
         }
@@ -143,8 +146,8 @@ where
         if kept.recent.len() == RECENT {
             kept.recent.pop_front();
         }
-        kept.recent.push_back(print);
-        kept.states.put(print, copy);
+        kept.recent.push_back(fingerprint);
+        kept.states.put(fingerprint, copy);
     }
 }
 

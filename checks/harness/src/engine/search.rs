@@ -1,6 +1,6 @@
 //! The search loop: level by level, with more threads for larger levels.
 
-use super::control::Control;
+use super::control::{Caught, Control};
 use super::frontier::{CHUNK, Chunk, Frontier, Queue, link};
 use super::keep::Keep;
 use super::liveness::Cycles;
@@ -11,9 +11,9 @@ use super::reach::Reach;
 use super::rebuild::Policy;
 use super::sample;
 use super::subject::Subject;
-use super::table::{Ids, Keeping, Seen, Table};
+use super::table::{Ids, LinkRule, Seen, Table};
 use super::tally::{Position, Tally};
-use super::worker::{Level, Worker, WorkerContext};
+use super::worker::{Level, Replacement, Worker, WorkerContext};
 use super::{clock, report::Ended};
 use crate::guard::panic_message;
 use crate::threads::{ThreadBudget, Work, at_once};
@@ -43,7 +43,7 @@ pub(super) struct Progress<T> {
     pub(super) frontier: Frontier<T>,
     /// If the search was halted within a level: the chunks of the next level produced so far, and the rule that
     /// was used to choose their parent links.
-    pub(super) begun: Option<(Vec<Chunk<T>>, Keeping)>,
+    pub(super) begun: Option<(Vec<Chunk<T>>, LinkRule)>,
     pub(super) total: Tally,
     pub(super) decisions: Vec<Option<Decision>>,
     pub(super) levels: Vec<u64>,
@@ -86,53 +86,62 @@ where
     /// # Errors
     /// The message, if the model panics while its initial states are listed or fingerprinted.
     pub(super) fn begin(&self) -> Result<Progress<K::Queue>, String> {
-        let mut total = Tally::new(self.claims.len(), &self.subject.kinds(self.model));
-        let mut table = Table::new();
-        let mut chunks = vec![Chunk::new()];
-        let mut initial = Initial::default();
-        let seed = AssertUnwindSafe(|| {
-            let mut ids = Ids::default();
-            for (number, state) in self.model.init_states().into_iter().enumerate() {
-                if !self.model.within_boundary(&state) {
-                    continue;
-                }
-
-                let fingerprint = self.keep.fingerprint(self.model, &state);
-                initial.note(fingerprint);
-                if number < sample::EARLY as usize || sample::is_chosen(fingerprint) {
-                    self.keep.arrive(self.model, fingerprint, &state);
-                }
-
-                while !table.reserve(&mut ids, 1) {
-                    assert!(!table.is_exhausted(), "more initial states than the table has ids");
-                    table.grow();
-                }
-
-                let link = link(ROOT, number as u32);
-                if let Seen::New(id) = table.insert(fingerprint, link, &mut ids, Keeping::First) {
-                    if chunks.last().is_none_or(|chunk| chunk.len() == CHUNK) {
-                        chunks.push(Chunk::new());
-                    }
-                    let chunk = chunks.last_mut().expect("expected the chunk that was just pushed");
-                    chunk.push(self.keep.keep(state), id);
-                    total.found += 1;
-                }
-            }
-        });
-
-        catch_unwind(seed).map_err(|panic| panic_message(&*panic))?;
-        let decisions = vec![None; self.claims.len()];
-        let levels = vec![total.found];
-        let frontier = Frontier::in_order(chunks);
-        let about_ends = self.claims.iter().any(|claim| matches!(claim.shape(), Shape::AtEnd(_)));
-        let reach = about_ends.then(Reach::default);
-        let table = RwLock::new(table);
-        let forms: Vec<_> = self.claims.iter().map(Claim::liveness).collect();
-        let fairness = self.subject.fairness(self.model);
         let kinds = self.subject.kinds(self.model);
-        let cycles =
-            Cycles::new(&forms, (fairness, &kinds), total.found).filter(|_| !self.keep.is_quotient());
-        Ok(Progress { table, frontier, begun: None, total, decisions, levels, reach, cycles, initial })
+        let mut table = Table::new();
+        let mut initial = Initial::default();
+        let chunks = catch_unwind(AssertUnwindSafe(|| self.insert_initial(&mut table, &mut initial)))
+            .map_err(|panic| panic_message(&*panic))?;
+
+        let frontier = Frontier::in_order(chunks);
+        let found = frontier.len() as u64;
+        let has_end_claims = self.claims.iter().any(|claim| matches!(claim.shape(), Shape::AtEnd(_)));
+        let forms: Vec<_> = self.claims.iter().map(Claim::liveness).collect();
+        let cycles = Cycles::new(&forms, self.subject.fairness(self.model), &kinds, found);
+
+        Ok(Progress {
+            table: RwLock::new(table),
+            frontier,
+            begun: None,
+            total: Tally { found, ..Tally::new(self.claims.len(), &kinds) },
+            decisions: vec![None; self.claims.len()],
+            levels: vec![found],
+            reach: has_end_claims.then(Reach::default),
+            // Symmetry reduction does not preserve cycles.
+            cycles: if self.keep.is_quotient() { None } else { cycles },
+            initial,
+        })
+    }
+
+    /// Enters the initial states into `table` and `initial`, and returns the distinct ones.
+    fn insert_initial(&self, table: &mut Table, initial: &mut Initial) -> Vec<Chunk<K::Queue>> {
+        let mut chunks = vec![Chunk::new()];
+        let mut ids = Ids::default();
+        for (number, state) in self.model.init_states().into_iter().enumerate() {
+            if !self.model.within_boundary(&state) {
+                continue;
+            }
+
+            let fingerprint = self.keep.fingerprint(self.model, &state);
+            initial.note(fingerprint);
+            if number < sample::EARLY as usize || sample::is_always_sampled(fingerprint) {
+                self.keep.compare_sampled(self.model, fingerprint, &state);
+            }
+
+            while !table.reserve(&mut ids, 1) {
+                assert!(!table.is_exhausted(), "more initial states than the table has ids");
+                table.grow();
+            }
+
+            let link = link(ROOT, number as u32);
+            if let Seen::New(id) = table.insert(fingerprint, link, &mut ids, LinkRule::First) {
+                if chunks.last().is_none_or(|chunk| chunk.len() == CHUNK) {
+                    chunks.push(Chunk::new());
+                }
+                let chunk = chunks.last_mut().expect("expected the chunk that was just pushed");
+                chunk.push(self.keep.keep(state), id);
+            }
+        }
+        chunks
     }
 
     /// Examines level after level until none is left or a limit stops the search. Returns how the search ended, and the
@@ -158,15 +167,17 @@ where
             let depth = progress.levels.len() as u32;
             let expand = self.options.limits.depth.is_none_or(|max| depth <= max);
             let size = progress.frontier.len();
-            let before = progress.total.transitions;
+            let transitions_before = progress.total.transitions;
             policy.begin(size, self.keep.can_rebuild(self.model));
             for worker in workers.iter_mut() {
                 worker.notes.policy = policy;
             }
 
-            seconds += self.level(progress, control, &mut workers, expand);
-            let steps = workers.iter_mut().map(|worker| std::mem::take(&mut worker.rebuilder.steps)).sum();
-            policy.end(size, progress.total.transitions - before, steps);
+            seconds += self.run_level(progress, control, &mut workers, expand);
+            let rebuild_steps =
+                workers.iter_mut().map(|worker| std::mem::take(&mut worker.rebuilder.steps)).sum();
+            policy.end(size, progress.total.transitions - transitions_before, rebuild_steps);
+
             if let Some(ended) = self.end_level(progress, control, expand) {
                 return (ended, seconds);
             }
@@ -174,8 +185,8 @@ where
         }
     }
 
-    /// Examines a level, and generates the next one.
-    fn level(
+    /// Examines a level, and generates the next one. Returns the CPU seconds of the threads that it started.
+    fn run_level(
         &self,
         progress: &mut Progress<K::Queue>,
         control: &Control<'_>,
@@ -186,14 +197,17 @@ where
         control.level.store(progress.levels.len() as u32, Relaxed);
         control.open.store(size as u64, Relaxed);
 
-        let useful = workers.len().min(size.div_ceil(CHUNK * CHUNKS_PER_THREAD)).max(1);
-        let others = ThreadBudget::lend(self.options.crew.as_deref(), useful - 1);
-        let mut team = 1 + others.threads;
-        let begun = progress.begun.take();
-        let (mut produced, keeping) = begun.unwrap_or_else(|| (Vec::new(), self.keeping(progress, team)));
+        let useful_threads = workers.len().min(size.div_ceil(CHUNK * CHUNKS_PER_THREAD)).max(1);
+        let loan = ThreadBudget::lend(self.options.crew.as_deref(), useful_threads - 1);
+        let mut thread_count = 1 + loan.threads;
 
-        if keeping == Keeping::First {
-            team = 1;
+        // A level that was halted continues under the rule with which it began.
+        let (mut produced, link_rule) = match progress.begun.take() {
+            Some(begun) => begun,
+            None => (Vec::new(), self.choose_link_rule(progress, thread_count)),
+        };
+        if link_rule == LinkRule::First {
+            thread_count = 1;
         } else {
             // Discard unused reserved ids. A new state with such a low id would be mistaken for a state of an
             // earlier level.
@@ -203,13 +217,13 @@ where
         }
 
         let chunks = std::mem::take(&mut progress.frontier.chunks);
-        let level = Level::new(chunks, team, keeping, expand);
-        let seconds = self.work(progress, control, &mut workers[..team], &level);
+        let level = Level::new(chunks, thread_count, link_rule, expand);
+        let seconds = self.work(progress, control, &mut workers[..thread_count], &level);
+
         let table =
             progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
         let mut replaced = Vec::new();
-
-        for worker in &mut workers[..team] {
+        for worker in &mut workers[..thread_count] {
             worker.hand_over(&mut progress.total);
             if let Some(reach) = &mut progress.reach {
                 reach.absorb(&mut worker.notes.steps, table);
@@ -224,32 +238,33 @@ where
         }
 
         progress.frontier.chunks.extend(level.rest());
-        self.replace(&mut produced, replaced, table);
-        progress.begun = Some((produced, keeping));
+        self.replace_representatives(&mut produced, replaced, table);
+        progress.begun = Some((produced, link_rule));
         seconds
     }
 
     /// Chooses which parent link to keep when a state is reached more than once. A single thread processes a
     /// level in order, so it keeps the first link, which is also the smallest. Several threads must compare
     /// links to find the smallest.
-    fn keeping(&self, progress: &mut Progress<K::Queue>, team: usize) -> Keeping {
-        if team == 1 {
+    fn choose_link_rule(&self, progress: &mut Progress<K::Queue>, thread_count: usize) -> LinkRule {
+        if thread_count == 1 {
             let empty = Frontier { chunks: Vec::new(), order: Vec::new(), in_order: true };
             let frontier = std::mem::replace(&mut progress.frontier, empty);
             progress.frontier = frontier.sorted();
-            return Keeping::First;
+            return LinkRule::First;
         }
 
-        Keeping::Least {
+        LinkRule::Least {
             fresh: progress.table.get_mut().expect("expected an unpoisoned table lock").next_id(),
         }
     }
 
+    /// Runs each worker on a thread until the level is done. Returns the CPU seconds of the threads that it started.
     fn work(
         &self,
         progress: &Progress<K::Queue>,
         control: &Control<'_>,
-        team: &mut [Worker<M, K::Queue>],
+        workers: &mut [Worker<M, K::Queue>],
         level: &Level<K::Queue>,
     ) -> f64 {
         let growing = Mutex::new(());
@@ -258,9 +273,9 @@ where
             keep: self.keep,
             subject: self.subject,
             claims: &self.claims,
-            steps: self.claims.iter().any(|claim| matches!(claim.shape(), Shape::AlwaysStep(_))),
-            reach: progress.reach.as_ref().is_some_and(Reach::is_open),
-            graph: progress.cycles.is_some(),
+            has_step_claims: self.claims.iter().any(|claim| matches!(claim.shape(), Shape::AlwaysStep(_))),
+            records_steps: progress.reach.as_ref().is_some_and(Reach::is_open),
+            records_graph: progress.cycles.is_some(),
             purity: &self.purity,
             stop: self.options.stop,
             table: &progress.table,
@@ -269,7 +284,7 @@ where
         };
 
         let context = &context;
-        let [first, others @ ..] = team else { return 0.0 };
+        let [first, others @ ..] = workers else { return 0.0 };
         let nanoseconds = AtomicU64::new(0);
         let spent = &nanoseconds;
         let others = others.iter_mut().map(|worker| -> Work<'_> {
@@ -287,17 +302,31 @@ where
 
     /// With symmetry reduction, one fingerprint stands for several states. Replaces each stored state by the
     /// one that its final (smallest) parent link leads to.
-    fn replace(&self, produced: &mut [Chunk<K::Queue>], replaced: Vec<(u32, u64, M::State)>, table: &Table) {
+    fn replace_representatives(
+        &self,
+        produced: &mut [Chunk<K::Queue>],
+        replaced: Vec<Replacement<M::State>>,
+        table: &Table,
+    ) {
         if replaced.is_empty() {
             return;
         }
 
-        let last = replaced.into_iter().filter(|(id, link, _)| table.link(*id) == *link);
-        let mut last: hashbrown::HashMap<u32, M::State> = last.map(|(id, _, state)| (id, state)).collect();
+        let mut winners = hashbrown::HashMap::new();
+        for Replacement { id, link, state } in replaced {
+            if table.link(id) == link {
+                winners.insert(id, state);
+            }
+        }
+
+        // A queue has no random access, so each is rotated once.
         for chunk in produced {
             for id in &chunk.ids {
-                let kept = chunk.kept.pop().expect("expected a state for each id");
-                chunk.kept.push(last.remove(id).map_or(kept, |state| self.keep.keep(state)));
+                let mut kept = chunk.kept.pop().expect("expected a state for each id");
+                if let Some(state) = winners.remove(id) {
+                    kept = self.keep.keep(state);
+                }
+                chunk.kept.push(kept);
             }
         }
     }
@@ -310,25 +339,8 @@ where
         control: &Control<'_>,
         expand: bool,
     ) -> Option<Ended<M>> {
-        let table =
-            progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
         if let Some(caught) = control.take_panic() {
-            settle(&mut progress.frontier, &mut progress.begun, table);
-            let message = caught.message;
-            let retracer = Retracer { model: self.model, keep: self.keep, table };
-            let Retraced { run, difference, .. } = retracer.run(caught.id, None);
-            for difference in difference {
-                self.purity.note(difference);
-            }
-
-            // The run to the panic cannot be replayed if the model is nondeterministic.
-            let Some(run) = run else { return Some(progress.cut(format!("{PANIC}: {message}"))) };
-            let at = |number| path::action(self.model, run.last(), number);
-
-            // Guard this call, because listing the actions may be what caused the panic.
-            let during =
-                caught.action.and_then(|number| catch_unwind(AssertUnwindSafe(|| at(number))).ok()?);
-            return Some(Ended::Panicked { message, run, during });
+            return Some(self.end_with_panic(progress, caught));
         }
 
         let level = progress.levels.len() as u32;
@@ -342,47 +354,76 @@ where
             return Some(Ended::Bounded { limit: format!("depth {}", level - 1), frontier });
         }
 
-        settle(&mut progress.frontier, &mut progress.begun, table);
+        let table =
+            progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
+        advance_frontier(&mut progress.frontier, &mut progress.begun, table);
         if progress.frontier.len() > 0 {
             progress.levels.push(progress.frontier.len() as u64);
         }
-        if let Some(cycles) = progress.cycles.as_mut().filter(|_| self.options.stop != Stop::Exhausted) {
-            cycles.look_early(progress.total.found);
+        if self.options.stop != Stop::Exhausted
+            && let Some(cycles) = &mut progress.cycles
+        {
+            cycles.find_lassos_if_due(progress.total.found);
         }
 
         let has_lasso = |claim| progress.cycles.as_ref().is_some_and(|cycles| cycles.is_violated(claim));
-        let decided =
-            || (0..self.claims.len()).all(|claim| progress.decisions[claim].is_some() || has_lasso(claim));
-        let stop = match self.options.stop {
+        let is_decided = |claim: usize| progress.decisions[claim].is_some() || has_lasso(claim);
+        let should_stop = match self.options.stop {
             Stop::Exhausted => false,
             Stop::FirstViolation => violated || (0..self.claims.len()).any(has_lasso),
-            Stop::AllDecided => decided(),
+            Stop::AllDecided => (0..self.claims.len()).all(is_decided),
         };
 
         // After a violation the rest of the level is examined but not expanded, so its successors are not in
         // the frontier.
         let is_partial = control.only_examine.load(Relaxed);
-        (stop && (is_partial || progress.frontier.len() > 0)).then_some(Ended::Stopped)
+        let has_work_left = is_partial || progress.frontier.len() > 0;
+        (should_stop && has_work_left).then_some(Ended::Stopped)
+    }
+
+    /// The result of a search in which the model panicked, with the run that leads to the panic.
+    fn end_with_panic(&self, progress: &mut Progress<K::Queue>, caught: Caught) -> Ended<M> {
+        let Caught { id, action, message, .. } = caught;
+        let table =
+            progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
+        advance_frontier(&mut progress.frontier, &mut progress.begun, table);
+
+        let retracer = Retracer { model: self.model, keep: self.keep, table };
+        let Retraced { run, difference, .. } = retracer.run(id, None);
+        if let Some(difference) = difference {
+            self.purity.note(difference);
+        }
+        // The run to the panic cannot be replayed if the model is nondeterministic.
+        let Some(run) = run else { return progress.cut(format!("{PANIC}: {message}")) };
+
+        // Guard this call, because listing the actions may be what caused the panic.
+        let find_action = AssertUnwindSafe(|| path::action(self.model, run.last(), action?));
+        let during = catch_unwind(find_action).unwrap_or(None);
+        Ended::Panicked { message, run, during }
     }
 
     /// Updates `decisions` with the claims that this level violated or reached. Returns whether any claim has
     /// been violated so far.
     pub(super) fn decide(&self, level: u32, total: &mut Tally, decisions: &mut [Option<Decision>]) -> bool {
         let positions: Vec<Option<Position>> = total.positions.iter_mut().map(Option::take).collect();
+
         // A search that stops at the first violation must report a shortest counterexample. If a state of this
         // level violates a claim, ignore violations by steps: the rest of the level was not expanded, so they
         // may not be the first.
-        let at_state = |(claim, position): (&Claim<M>, &Option<Position>)| {
+        let is_broken_invariant = |(claim, position): (&Claim<M>, &Option<Position>)| {
             position.is_some() && matches!(claim.shape(), Shape::Always(_))
         };
-        let first_only =
-            self.options.stop == Stop::FirstViolation && self.claims.iter().zip(&positions).any(at_state);
+        let ignores_steps = self.options.stop == Stop::FirstViolation
+            && self.claims.iter().zip(&positions).any(is_broken_invariant);
 
         for ((claim, position), decision) in self.claims.iter().zip(positions).zip(&mut *decisions) {
             let Some(at) = position else { continue };
-            let over_step = matches!(claim.shape(), Shape::AlwaysStep(_) | Shape::AtEnd(_));
+            if ignores_steps && matches!(claim.shape(), Shape::AlwaysStep(_) | Shape::AtEnd(_)) {
+                continue;
+            }
+
             let found = Decision { level, at };
-            if !(first_only && over_step) && decision.is_none_or(|known| found < known) {
+            if decision.is_none_or(|known| found < known) {
                 *decision = Some(found);
             }
         }
@@ -395,10 +436,14 @@ where
 }
 
 /// Makes the newly generated level the current frontier.
-fn settle<T: Queue>(frontier: &mut Frontier<T>, begun: &mut Option<(Vec<Chunk<T>>, Keeping)>, table: &Table) {
-    let Some((produced, keeping)) = begun.take() else { return };
-    *frontier = match keeping {
-        Keeping::First => Frontier::in_order(produced),
-        Keeping::Least { fresh } => Frontier::ranked(produced, table, &frontier.order, fresh),
+fn advance_frontier<T: Queue>(
+    frontier: &mut Frontier<T>,
+    begun: &mut Option<(Vec<Chunk<T>>, LinkRule)>,
+    table: &Table,
+) {
+    let Some((produced, link_rule)) = begun.take() else { return };
+    *frontier = match link_rule {
+        LinkRule::First => Frontier::in_order(produced),
+        LinkRule::Least { fresh } => Frontier::ranked(produced, table, &frontier.order, fresh),
     };
 }

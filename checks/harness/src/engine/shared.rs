@@ -16,7 +16,7 @@ use quorate_spec::{Claim, Fairness, Kind, Remarks};
 
 /// Searches the type-erased model, identifying states by hash.
 pub(super) fn search_erased<'m>(model: &Erased<'m>, options: &Options) -> Report<Erased<'m>> {
-    let keep = ByModel(Plain::new(options.store == Store::Audit, State::print));
+    let keep = ByModel(Plain::new(options.store == Store::Audit, State::fingerprint));
     let mut report = conclude_together(model, &keep, ByObject, options);
     report.audit = keep.0.into_audit().map(|audit| Audit { of: ByObject.state_name(model), ..audit });
     report
@@ -31,7 +31,7 @@ impl<'m> Keep<Erased<'m>> for ByModel<'m> {
     type Queue = States;
 
     fn fingerprint(&self, _: &Erased<'m>, state: &State) -> u128 {
-        self.0.distinct(state.print(), state)
+        self.0.distinct(state.fingerprint(), state)
     }
 
     fn keep(&self, state: State) -> State {
@@ -54,35 +54,33 @@ impl<'m> Keep<Erased<'m>> for ByModel<'m> {
     fn follow(
         &self,
         model: &Erased<'m>,
-        path: (usize, &[u32]),
+        depth: usize,
+        path: &[u32],
         buffers: &mut Buffers<Erased<'m>>,
         queue: &mut States,
     ) -> Option<u128> {
-        model.0.follow(path, buffers, queue)
+        model.0.follow(depth, path, buffers, queue)
     }
 
-    fn arrive(&self, model: &Erased<'m>, print: u128, state: &State) {
-        self.0.arrive(model, print, state);
+    fn compare_sampled(&self, model: &Erased<'m>, fingerprint: u128, state: &State) {
+        self.0.compare_sampled(model, fingerprint, state);
     }
 
-    fn flaws(&self) -> Flaws<Erased<'m>> {
-        self.0.flaws()
+    fn take_flaws(&self) -> Flaws<Erased<'m>> {
+        self.0.take_flaws()
     }
 
     fn visit<S: Subject<Erased<'m>>>(
         &self,
         rules: &Rules<'_, Erased<'m>, S>,
-        first: (&mut States, &Visit<'_>),
+        queue: &mut States,
+        visit: &Visit<'_>,
         notes: &mut Notes,
         buffers: &mut Buffers<Erased<'m>>,
     ) -> Option<State> {
         let compare = |hash, state: &dyn AnyState| self.0.compare(hash, state);
-        rules.model.0.visit(
-            first,
-            notes,
-            buffers,
-            &Comparison { is_audit: self.is_exact(), compare: &compare },
-        )
+        let comparison = Comparison { is_audit: self.is_exact(), compare: &compare };
+        rules.model.0.visit(queue, visit, notes, buffers, &comparison)
     }
 
     fn store(

@@ -4,7 +4,7 @@ use super::coverage::Coverage;
 use super::frontier::{Chunk, Frontier};
 use super::purity::Initial;
 use super::search::{Decision, Progress};
-use super::table::{Keeping, Table};
+use super::table::{LinkRule, Table};
 use super::tally::{Position, Tally};
 use quorate_spec::Kind;
 use std::collections::VecDeque;
@@ -55,20 +55,22 @@ pub enum CheckpointError {
 /// Writes the progress of a search.
 pub(super) fn write(
     path: &Path,
-    (identity, flaws): (&str, &[String]),
+    identity: &str,
+    flaws: &[String],
     progress: &Progress<Bytes>,
 ) -> Result<(), CheckpointError> {
-    let file = |source| CheckpointError::File { path: path.to_owned(), source };
-    let beside = path.with_extension("writing");
-    let mut out =
-        Out { to: BufWriter::new(File::create(&beside).map_err(file)?), sum: crc32fast::Hasher::new() };
-    put(&mut out, (identity, flaws), progress).map_err(file)?;
+    let file_error = |source| CheckpointError::File { path: path.to_owned(), source };
+    let temporary = path.with_extension("writing");
+    let file = File::create(&temporary).map_err(file_error)?;
 
-    let sum = out.sum.finalize();
-    out.to.write_all(&sum.to_le_bytes()).map_err(file)?;
-    let whole = out.to.into_inner().map_err(|error| file(error.into_error()))?;
-    whole.sync_all().map_err(file)?;
-    std::fs::rename(&beside, path).map_err(file)
+    let mut out = Encoder { inner: BufWriter::new(file), checksum: crc32fast::Hasher::new() };
+    put(&mut out, identity, flaws, progress).map_err(file_error)?;
+    let checksum = out.checksum.finalize();
+    out.inner.write_all(&checksum.to_le_bytes()).map_err(file_error)?;
+
+    let file = out.inner.into_inner().map_err(|error| file_error(error.into_error()))?;
+    file.sync_all().map_err(file_error)?;
+    std::fs::rename(&temporary, path).map_err(file_error)
 }
 
 /// Reads a checkpoint: the progress of a search, and the `Hash` flaws that the search had found.
@@ -85,40 +87,42 @@ pub(super) fn read(
     };
 
     let file = File::open(path).map_err(failed)?;
-    let mut from = In { from: BufReader::new(file), sum: crc32fast::Hasher::new() };
+    let mut input = Decoder { inner: BufReader::new(file), checksum: crc32fast::Hasher::new() };
     let mut magic = [0; MAGIC.len()];
-    from.fill(&mut magic).map_err(failed)?;
+    input.fill(&mut magic).map_err(failed)?;
     if magic != *MAGIC {
         return Err(damaged("the file header is wrong".to_owned()));
     }
 
-    let found = String::from_utf8_lossy(&from.bytes().map_err(failed)?).into_owned();
+    let found = String::from_utf8_lossy(&input.bytes().map_err(failed)?).into_owned();
     if found != identity {
         let expected = identity.to_owned();
         return Err(CheckpointError::Foreign { path: path.to_owned(), found, expected });
     }
 
-    let flaw = |from: &mut In<_>| Ok(String::from_utf8_lossy(&from.bytes()?).into_owned());
-    let flaws = from.list(flaw).map_err(failed)?;
-    let progress = get(&mut from, kinds).map_err(failed)?;
-    let sum = from.sum.clone().finalize();
+    let flaw = |input: &mut Decoder<_>| Ok(String::from_utf8_lossy(&input.bytes()?).into_owned());
+    let flaws = input.list(flaw).map_err(failed)?;
+    let progress = get_progress(&mut input, kinds).map_err(failed)?;
+
+    let checksum = input.checksum.clone().finalize();
     let mut stored = [0; 4];
-    from.from.read_exact(&mut stored).map_err(failed)?;
-    if sum != u32::from_le_bytes(stored) {
+    input.inner.read_exact(&mut stored).map_err(failed)?;
+    if checksum != u32::from_le_bytes(stored) {
         return Err(damaged("its checksum is wrong".to_owned()));
     }
     Ok((progress, flaws))
 }
 
-struct Out<W: Write> {
-    to: W,
-    sum: crc32fast::Hasher,
+/// Writes values, and keeps a checksum of the bytes.
+struct Encoder<W: Write> {
+    inner: W,
+    checksum: crc32fast::Hasher,
 }
 
-impl<W: Write> Out<W> {
+impl<W: Write> Encoder<W> {
     fn raw(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.sum.update(bytes);
-        self.to.write_all(bytes)
+        self.checksum.update(bytes);
+        self.inner.write_all(bytes)
     }
 
     fn word(&mut self, word: u64) -> io::Result<()> {
@@ -132,19 +136,23 @@ impl<W: Write> Out<W> {
 
     fn words(&mut self, words: impl ExactSizeIterator<Item = u64>) -> io::Result<()> {
         self.word(words.len() as u64)?;
-        words.into_iter().try_for_each(|word| self.word(word))
+        for word in words {
+            self.word(word)?;
+        }
+        Ok(())
     }
 }
 
-struct In<R: Read> {
-    from: R,
-    sum: crc32fast::Hasher,
+/// Reads values, and keeps a checksum of the bytes.
+struct Decoder<R: Read> {
+    inner: R,
+    checksum: crc32fast::Hasher,
 }
 
-impl<R: Read> In<R> {
+impl<R: Read> Decoder<R> {
     fn fill(&mut self, bytes: &mut [u8]) -> io::Result<()> {
-        self.from.read_exact(bytes)?;
-        self.sum.update(bytes);
+        self.inner.read_exact(bytes)?;
+        self.checksum.update(bytes);
         Ok(())
     }
 
@@ -162,17 +170,18 @@ impl<R: Read> In<R> {
         let length = self.word()?;
         let mut bytes = Vec::new();
         // Do not preallocate `length` bytes: a corrupt length could exhaust the memory.
-        (&mut self.from).take(length).read_to_end(&mut bytes)?;
+        (&mut self.inner).take(length).read_to_end(&mut bytes)?;
         if bytes.len() as u64 != length {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
 
-        self.sum.update(&bytes);
+        self.checksum.update(&bytes);
         Ok(bytes)
     }
 
-    fn list<T>(&mut self, mut one: impl FnMut(&mut Self) -> io::Result<T>) -> io::Result<Vec<T>> {
-        (0..self.word()?).map(|_| one(self)).collect()
+    fn list<T>(&mut self, mut read_item: impl FnMut(&mut Self) -> io::Result<T>) -> io::Result<Vec<T>> {
+        let length = self.word()?;
+        (0..length).map(|_| read_item(self)).collect()
     }
 }
 
@@ -180,15 +189,17 @@ fn invalid(what: &str) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, what)
 }
 
+/// Writes the whole file except for the checksum.
 fn put<W: Write>(
-    out: &mut Out<W>,
-    (identity, flaws): (&str, &[String]),
+    out: &mut Encoder<W>,
+    identity: &str,
+    flaws: &[String],
     progress: &Progress<Bytes>,
 ) -> io::Result<()> {
     out.raw(MAGIC)?;
     out.bytes(identity.as_bytes())?;
     out.word(flaws.len() as u64)?;
-    for flaw in flaws.iter() {
+    for flaw in flaws {
         out.bytes(flaw.as_bytes())?;
     }
 
@@ -196,6 +207,7 @@ fn put<W: Write>(
     let total = &progress.total;
     out.words(total.triggers.iter().copied())?;
     out.words([total.transitions, total.outside, total.found, total.examined].into_iter())?;
+
     out.word(total.coverage.counts().len() as u64)?;
     for (kind, count) in total.coverage.counts() {
         out.bytes(kind.0.as_bytes())?;
@@ -204,32 +216,37 @@ fn put<W: Write>(
 
     out.word(progress.decisions.len() as u64)?;
     for decision in &progress.decisions {
-        let action = |at: &Position| at.action.map_or(NONE, u64::from);
-        let words =
-            decision.as_ref().map(|d| [d.level.into(), d.at.rank.into(), action(&d.at), d.at.id.into()]);
-        out.words(words.unwrap_or([NONE; 4]).into_iter())?;
+        put_decision(out, *decision)?;
     }
 
-    put_table(
-        out,
-        &progress.table.read().expect("expected an unpoisoned lock: no model code runs under it"),
-    )?;
+    let table = progress.table.read().expect("expected an unpoisoned lock: no model code runs under it");
+    put_table(out, &table)?;
 
     let frontier = &progress.frontier;
     out.word(frontier.in_order.into())?;
     out.words(frontier.order.iter().map(|id| u64::from(*id)))?;
     put_chunks(out, &frontier.chunks)?;
 
-    let Some((produced, keeping)) = &progress.begun else { return out.word(0) };
+    let Some((produced, link_rule)) = &progress.begun else { return out.word(0) };
     out.word(1)?;
-    out.word(match keeping {
-        Keeping::First => NONE,
-        Keeping::Least { fresh } => u64::from(*fresh),
+    out.word(match link_rule {
+        LinkRule::First => NONE,
+        LinkRule::Least { fresh } => u64::from(*fresh),
     })?;
     put_chunks(out, produced)
 }
 
-fn put_table<W: Write>(out: &mut Out<W>, table: &Table) -> io::Result<()> {
+fn put_decision<W: Write>(out: &mut Encoder<W>, decision: Option<Decision>) -> io::Result<()> {
+    let words = match decision {
+        Some(Decision { level, at: Position { rank, action, id } }) => {
+            [level.into(), rank.into(), action.map_or(NONE, u64::from), id.into()]
+        }
+        None => [NONE; 4],
+    };
+    out.words(words.into_iter())
+}
+
+fn put_table<W: Write>(out: &mut Encoder<W>, table: &Table) -> io::Result<()> {
     out.words((0..table.next_id()).map(|id| table.link(id)))?;
     out.word(table.entries().count() as u64)?;
     for (low, high, mark) in table.entries() {
@@ -240,57 +257,53 @@ fn put_table<W: Write>(out: &mut Out<W>, table: &Table) -> io::Result<()> {
     Ok(())
 }
 
-fn put_chunks<W: Write>(out: &mut Out<W>, chunks: &[Chunk<Bytes>]) -> io::Result<()> {
+fn put_chunks<W: Write>(out: &mut Encoder<W>, chunks: &[Chunk<Bytes>]) -> io::Result<()> {
     out.word(chunks.len() as u64)?;
     for chunk in chunks {
         out.words(chunk.ids.iter().map(|id| u64::from(*id)))?;
         out.words(chunk.ranks.iter().map(|rank| u64::from(*rank)))?;
-        for state in chunk.kept.iter() {
+        for state in &chunk.kept {
             out.bytes(state)?;
         }
     }
     Ok(())
 }
 
-fn get<R: Read>(from: &mut In<R>, kinds: &[Kind]) -> io::Result<Progress<Bytes>> {
-    let levels = from.list(In::word)?;
-    let triggers = from.list(In::word)?;
-    let [transitions, outside, found, examined] = from.list(In::word)?[..] else {
+fn get_progress<R: Read>(input: &mut Decoder<R>, kinds: &[Kind]) -> io::Result<Progress<Bytes>> {
+    let levels = input.list(Decoder::word)?;
+    let triggers = input.list(Decoder::word)?;
+    let [transitions, outside, found, examined] = input.list(Decoder::word)?[..] else {
         return Err(invalid("a count is missing"));
     };
 
     let mut coverage = Coverage::new(kinds);
-    from.list(|from| {
+    for _ in 0..input.word()? {
         let name =
-            String::from_utf8(from.bytes()?).map_err(|_| invalid("the name of a kind is not UTF-8"))?;
+            String::from_utf8(input.bytes()?).map_err(|_| invalid("the name of a kind is not UTF-8"))?;
         // Leak the name of an undeclared kind, because `Kind` needs a `&'static str`. Undeclared kinds are
         // rare.
         let known = kinds.iter().find(|kind| kind.0 == name).copied();
-        coverage.put(known.unwrap_or_else(|| Kind(name.leak())), from.word()?);
-        Ok(())
-    })?;
+        coverage.put(known.unwrap_or_else(|| Kind(name.leak())), input.word()?);
+    }
 
-    let decisions = from.list(get_decision)?;
-    let table = get_table(from)?;
-    let in_order = from.word()? == 1;
-    let order = from.list(In::number)?;
-    let frontier = Frontier { in_order, order, chunks: from.list(get_chunk)? };
-    let begun = match from.word()? {
+    let decisions = input.list(get_decision)?;
+    let table = get_table(input)?;
+    let in_order = input.word()? == 1;
+    let order = input.list(Decoder::number)?;
+    let frontier = Frontier { in_order, order, chunks: input.list(get_chunk)? };
+
+    let begun = match input.word()? {
         0 => None,
         _ => {
-            let fresh = from.word()?;
-            let keeping = if fresh == NONE { Keeping::First } else { Keeping::Least { fresh: fresh as u32 } };
-            Some((from.list(get_chunk)?, keeping))
+            let fresh = input.word()?;
+            let link_rule =
+                if fresh == NONE { LinkRule::First } else { LinkRule::Least { fresh: fresh as u32 } };
+            Some((input.list(get_chunk)?, link_rule))
         }
     };
 
     let positions = vec![None; triggers.len()];
     let total = Tally { triggers, positions, coverage, transitions, outside, found, examined };
-    // Steps and initial states are not stored, so a resumed search skips the checks that need them.
-    let reach = None;
-    let cycles = None;
-    let initial = Initial::default();
-
     Ok(Progress {
         table: RwLock::new(table),
         frontier,
@@ -298,14 +311,15 @@ fn get<R: Read>(from: &mut In<R>, kinds: &[Kind]) -> io::Result<Progress<Bytes>>
         total,
         decisions,
         levels,
-        reach,
-        cycles,
-        initial,
+        // Steps and initial states are not stored, so a resumed search skips the checks that need them.
+        reach: None,
+        cycles: None,
+        initial: Initial::default(),
     })
 }
 
-fn get_decision<R: Read>(from: &mut In<R>) -> io::Result<Option<Decision>> {
-    let [level, rank, action, id] = from.list(In::word)?[..] else {
+fn get_decision<R: Read>(input: &mut Decoder<R>) -> io::Result<Option<Decision>> {
+    let [level, rank, action, id] = input.list(Decoder::word)?[..] else {
         return Err(invalid("a decision is incomplete"));
     };
     let action = (action != NONE).then_some(action as u32);
@@ -313,30 +327,31 @@ fn get_decision<R: Read>(from: &mut In<R>) -> io::Result<Option<Decision>> {
     Ok((level != NONE).then_some(Decision { level: level as u32, at }))
 }
 
-fn get_table<R: Read>(from: &mut In<R>) -> io::Result<Table> {
-    let links = from.list(In::word)?;
-    let mut table = Table::with_capacity(u32::try_from(links.len()).map_err(|_| invalid("too many states"))?);
+fn get_table<R: Read>(input: &mut Decoder<R>) -> io::Result<Table> {
+    let links = input.list(Decoder::word)?;
+    let ids = u32::try_from(links.len()).map_err(|_| invalid("too many states"))?;
+    let mut table = Table::with_capacity(ids);
     for (id, link) in links.iter().enumerate() {
         table.set_link(id as u32, *link);
     }
 
-    let entries = from.word()?;
+    let entries = input.word()?;
     if entries > links.len() as u64 {
         return Err(invalid("more states than ids"));
     }
 
     for _ in 0..entries {
-        let low = from.word()?;
-        let high = from.word()?;
-        let mark = from.number()?;
+        let low = input.word()?;
+        let high = input.word()?;
+        let mark = input.number()?;
         table.insert_absent(low, high, mark);
     }
     Ok(table)
 }
 
-fn get_chunk<R: Read>(from: &mut In<R>) -> io::Result<Chunk<Bytes>> {
-    let ids = from.list(In::number)?;
-    let ranks = from.list(In::number)?;
-    let kept = ids.iter().map(|_| from.bytes().map(Vec::into_boxed_slice)).collect::<io::Result<_>>()?;
+fn get_chunk<R: Read>(input: &mut Decoder<R>) -> io::Result<Chunk<Bytes>> {
+    let ids = input.list(Decoder::number)?;
+    let ranks = input.list(Decoder::number)?;
+    let kept = ids.iter().map(|_| input.bytes().map(Vec::into_boxed_slice)).collect::<io::Result<_>>()?;
     Ok(Chunk { kept, ids, ranks, owner: 0 })
 }

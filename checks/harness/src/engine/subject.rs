@@ -9,44 +9,56 @@ use stateright::Model;
 pub(super) trait Subject<M: Model>: Copy + Sync {
     /// Every claim, in the order of reports.
     fn claims(self, model: &M) -> Vec<Claim<M>>;
+
     /// Every kind of action that should be taken.
     fn kinds(self, model: &M) -> Vec<Kind>;
+
     /// The kind of one action.
     fn kind(self, model: &M, action: &M::Action) -> Kind;
+
     /// The name of the state type, for messages.
     fn state_name(self, _model: &M) -> &'static str {
         std::any::type_name::<M::State>()
     }
+
     /// Whether the steps execute production code.
     fn runs_code(self, _model: &M) -> bool {
         false
     }
+
     /// Tells the model that a search begins.
     fn before(self, _model: &M) {}
+
     /// The model's remarks after the search.
     fn after(self, _model: &M, _complete: bool) -> Remarks {
         Remarks::default()
     }
+
     /// Whether the model has found its reduction unsound, which invalidates the running search.
     fn is_void(self, _model: &M) -> bool {
         false
     }
+
     /// Whether the action is a fault. A run is never forced to take a fault.
     fn is_fault(self, _model: &M, _action: &M::Action) -> bool {
         false
     }
+
     /// Whether the step is known to change nothing.
     fn is_stutter(self, _model: &M, _before: &M::State, _after: &M::State) -> bool {
         false
     }
+
     /// The fairness that the model states.
     fn fairness(self, _model: &M) -> Vec<Fairness> {
         Vec::new()
     }
+
     /// What fairness needs to know of the step that takes `action` in `state`.
     fn label(self, model: &M, _state: &M::State, action: &M::Action) -> Label {
         Class { kind: self.kind(model, action), is_fault: false, owner: None }.into()
     }
+
     /// The steps that only a bound disables in `state`.
     fn withheld(self, _model: &M, _state: &M::State) -> Vec<Label> {
         Vec::new()
@@ -150,8 +162,7 @@ impl<M: Spec> Subject<M> for ByPart {
         if self.resumed {
             // The model may report a failure only because it did not see the work before the checkpoint. Report
             // the failure anyway: a false alarm is better than a missed failure.
-            let failures = remarks.failures.iter_mut();
-            for failure in failures {
+            for failure in &mut remarks.failures {
                 failure.push_str(" (since the search was resumed)");
             }
         }

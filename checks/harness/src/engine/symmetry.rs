@@ -91,7 +91,7 @@ struct Move {
 /// The symmetry class of each step's successor. If `claim` is an index, each class is paired with the value of
 /// that claim over the step.
 fn successors(moves: &[Move], claim: Option<usize>) -> Vec<(u128, Option<u8>)> {
-    let reached = |step: &Move| Some((step.class?, claim.map(|at| step.truths[at])));
+    let reached = |step: &Move| Some((step.class?, claim.map(|index| step.truths[index])));
     let mut all: Vec<_> = moves.iter().filter_map(reached).collect();
     all.sort_unstable();
     all
@@ -121,18 +121,18 @@ where
         }
     }
 
-    fn print(&self, state: &M::State) -> u128 {
+    fn canonical_hash(&self, state: &M::State) -> u128 {
         fingerprint(&(self.symmetry.canonical)(self.model, state))
     }
 
     /// The value by which a successor is compared.
     fn class(&self, state: &M::State) -> u128 {
         if !self.has_ties {
-            return self.print(state);
+            return self.canonical_hash(state);
         }
-        fingerprint(
-            &self.claims.iter().map(|claim| claim.at_state(self.model, state) as u8).collect::<Vec<_>>(),
-        )
+        let truths: Vec<u8> =
+            self.claims.iter().map(|claim| claim.at_state(self.model, state) as u8).collect();
+        fingerprint(&truths)
     }
 
     /// The steps from a state, sorted by the class of their successor.
@@ -144,8 +144,8 @@ where
             let Some(next) = self.model.next_state(state, action.clone()) else { continue };
             let is_fault = (self.is_fault)(self.model, &action);
             if self.model.within_boundary(&next) {
-                let over = |claim: &Claim<M>| claim.over_step(self.model, state, &action, &next) as u8;
-                let truths = self.claims.iter().map(over).collect();
+                let truth_of = |claim: &Claim<M>| claim.over_step(self.model, state, &action, &next) as u8;
+                let truths = self.claims.iter().map(truth_of).collect();
                 moves.push(Move { class: Some(self.class(&next)), truths, is_fault });
             } else {
                 moves.push(Move { class: None, truths: Vec::new(), is_fault });
@@ -156,8 +156,8 @@ where
         moves
     }
 
-    /// Compares a state with other members of its orbit.
-    fn compare(&self, state: &M::State) {
+    /// Lists `state`, all of its images, and images of images up to [`MAX_MEMBERS`] states.
+    fn orbit_members(&self, state: &M::State) -> Vec<M::State> {
         let mut members = vec![state.clone()];
         let mut next = 0;
         while next < members.len() && members.len() < MAX_MEMBERS {
@@ -168,29 +168,36 @@ where
             }
             next += 1;
         }
+        members
+    }
 
+    /// Compares a state with other members of its orbit.
+    fn compare(&self, state: &M::State) {
+        let members = self.orbit_members(state);
         if members.len() == 1 {
             return;
         }
 
-        let print = self.print(state);
+        let hash = self.canonical_hash(state);
         let moves = self.moves(state);
         for member in &members[1..] {
-            let other =
-                (self.print(member) == print).then(|| self.moves(member)).filter(|other| *other != moves);
-            let leads_elsewhere = |other: &Vec<Move>| successors(other, None) != successors(&moves, None);
-            if other.as_ref().is_some_and(leads_elsewhere) {
+            // Steps are compared only if the search merges the two states.
+            let is_merged = self.canonical_hash(member) == hash;
+            let mut differing_moves = is_merged.then(|| self.moves(member)).filter(|other| *other != moves);
+            if let Some(other) = &differing_moves
+                && successors(other, None) != successors(&moves, None)
+            {
                 self.note("symmetric states have different successors".to_owned());
+                // Steps to different successors would differ for every claim.
+                differing_moves = None;
             }
 
-            let other = other.filter(|other| !leads_elsewhere(other));
-            for (at, claim) in self.claims.iter().enumerate() {
+            for (index, claim) in self.claims.iter().enumerate() {
                 if differs(self.model, claim, state, member) {
                     self.note(format!("{}: symmetric states give different results", claim.id()));
                 }
-                if other
-                    .as_ref()
-                    .is_some_and(|other| successors(other, Some(at)) != successors(&moves, Some(at)))
+                if let Some(other) = &differing_moves
+                    && successors(other, Some(index)) != successors(&moves, Some(index))
                 {
                     self.note(format!("{}: symmetric steps give different results", claim.id()));
                 }
@@ -203,9 +210,9 @@ where
         let is_end = moves.iter().all(|step| step.is_fault);
         let mut successors: Vec<_> =
             moves.iter().filter_map(|step| Some((step.class?, &step.truths))).collect();
-
         // Deduplicate: the number of steps that lead to a class does not affect what is reachable.
         successors.dedup();
+
         let truth = |claim: &Claim<M>| match claim.shape() {
             Shape::AtEnd(_) if is_end => claim.at_end(self.model, state),
             _ => claim.at_state(self.model, state),
@@ -217,12 +224,12 @@ where
     }
 
     /// Compares a state with the first state that the search found in the same symmetry class.
-    fn compare_with_first(&self, print: u128, state: &M::State) {
+    fn compare_with_first(&self, hash: u128, state: &M::State) {
         let mut classes = lock(&self.classes);
-        let Some((facts, first)) = classes.get(print) else {
+        let Some((facts, first)) = classes.get(hash) else {
             if classes.has_room() {
                 let facts = self.facts(state);
-                classes.put(print, (facts, state.clone()));
+                classes.put(hash, (facts, state.clone()));
             }
             return;
         };
@@ -230,8 +237,8 @@ where
             return;
         }
 
-        let own = self.facts(state);
-        if own == *facts {
+        let state_facts = self.facts(state);
+        if state_facts == *facts {
             match self.is_permutation(first, state) {
                 Some(true) => {}
                 Some(false) => {
@@ -242,7 +249,7 @@ where
             return;
         }
 
-        for (claim, (one, other)) in self.claims.iter().zip(facts.truths.iter().zip(&own.truths)) {
+        for (claim, (one, other)) in self.claims.iter().zip(facts.truths.iter().zip(&state_facts.truths)) {
             if one != other {
                 self.note(format!(
                     "{}: the canonical form merges states in which the claim differs",
@@ -251,7 +258,7 @@ where
             }
         }
 
-        if own.successors != facts.successors {
+        if state_facts.successors != facts.successors {
             self.note("the canonical form merges states that have different successors".to_owned());
         }
         lock(&self.pair).get_or_insert_with(|| (first.clone(), state.clone()));
@@ -285,6 +292,7 @@ where
         Some(false)
     }
 
+    /// Records an asymmetry for the report.
     fn note(&self, line: String) {
         let mut lines = lock(&self.asymmetries);
         if lines.len() < MAX_LINES {
@@ -293,6 +301,7 @@ where
     }
 }
 
+/// Whether a state claim has different values in the two states.
 fn differs<M: Model>(model: &M, claim: &Claim<M>, one: &M::State, other: &M::State) -> bool {
     let (Shape::Always(holds) | Shape::AtEnd(holds) | Shape::Sometimes(holds)) = claim.shape() else {
         return false;
@@ -313,7 +322,7 @@ where
 
     #[inline]
     fn fingerprint(&self, _: &M, state: &M::State) -> u128 {
-        self.print(state)
+        self.canonical_hash(state)
     }
 
     fn keep(&self, state: M::State) -> M::State {
@@ -332,27 +341,29 @@ where
     fn follow(
         &self,
         model: &M,
-        (depth, path): (usize, &[u32]),
+        depth: usize,
+        path: &[u32],
         buffers: &mut Buffers<M>,
         queue: &mut Self::Queue,
     ) -> Option<u128> {
         let state = buffers.ancestors.follow(model, depth, path)?;
-        let print = self.print(&state);
+        let hash = self.canonical_hash(&state);
         queue.push_back(self.keep(state));
-        Some(print)
+        Some(hash)
     }
 
     fn is_quotient(&self) -> bool {
         true
     }
 
-    fn arrive(&self, _: &M, print: u128, state: &M::State) {
-        self.compare_with_first(print, state);
+    fn compare_sampled(&self, _: &M, hash: u128, state: &M::State) {
+        self.compare_with_first(hash, state);
     }
 
-    fn flaws(&self) -> Flaws<M> {
+    fn take_flaws(&self) -> Flaws<M> {
         lock(&self.classes).clear();
         self.images.store(0, Relaxed);
+
         // Two states that behave differently are the better example, if there are any.
         let pair = lock(&self.pair).take();
         let unrelated = lock(&self.unrelated).take();

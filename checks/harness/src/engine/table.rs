@@ -16,11 +16,11 @@ use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::*};
 /// Slots per bucket: three slots of 8 + 8 + 4 bytes fit into a 64-byte cache line.
 const SLOTS: usize = 3;
 /// The number of buckets per piece. The table allocates and frees memory in pieces of 256 KiB.
-const PIECE: usize = 4096;
+const BUCKETS_PER_PIECE: usize = 4096;
 /// The number of parent links in one allocation (64 KiB).
-const LOG_PIECE: usize = 8192;
-/// The load factor at which the table grows. Above it, many lookups overflow into further buckets.
-const FULL: (u64, u64) = (11, 16);
+const LINKS_PER_PIECE: usize = 8192;
+/// The load factor, as a fraction, at which the table grows. Above it, many lookups overflow into further buckets.
+const MAX_LOAD: (u64, u64) = (11, 16);
 /// A table of up to this many pieces (48 MiB) already grows when it is half full. At this size the extra memory
 /// is cheap, and it saves probes and moves.
 const SMALL: usize = 192;
@@ -44,6 +44,12 @@ struct Bucket {
 }
 
 impl Bucket {
+    /// Whether `slot` holds the fingerprint with these halves.
+    #[inline(always)]
+    fn holds(&self, slot: usize, low: u64, high: u64) -> bool {
+        self.low[slot].load(Relaxed) == low && self.high[slot].load(Relaxed) == high
+    }
+
     /// Scans the bucket for a fingerprint. Returns its mark (the state id plus [`BASE`]), or [`EMPTY`] if it is
     /// absent. Also returns the number of leading slots that are completely written. The scan is branch-free,
     /// because the matching slot is unpredictable.
@@ -63,13 +69,13 @@ impl Bucket {
     }
 }
 
-fn piece() -> Box<[Bucket]> {
-    std::iter::repeat_with(Bucket::default).take(PIECE).collect()
+fn empty_piece() -> Box<[Bucket]> {
+    std::iter::repeat_with(Bucket::default).take(BUCKETS_PER_PIECE).collect()
 }
 
 /// The rule that selects which parent link to keep when a new state is reached more than once.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Keeping {
+pub(super) enum LinkRule {
     /// Keep the first link found. Used by a single thread, which processes a level in order.
     First,
     /// Keep the smallest link. Used by several threads, so that the result does not depend on their timing.
@@ -138,8 +144,9 @@ impl Table {
 
     /// Bytes of memory used.
     pub(super) fn bytes(&self) -> u64 {
-        (self.pieces.len() * PIECE * size_of::<Bucket>() + self.links.len() * LOG_PIECE * size_of::<u64>())
-            as u64
+        let buckets = self.pieces.len() * BUCKETS_PER_PIECE * size_of::<Bucket>();
+        let links = self.links.len() * LINKS_PER_PIECE * size_of::<u64>();
+        (buckets + links) as u64
     }
 
     /// Ensures that `ids` holds at least `count` ids. Returns `false` if the table must grow first.
@@ -148,10 +155,11 @@ impl Table {
         ids.0.len() >= count || self.reserve_block(ids, count)
     }
 
+    /// Takes at least `count` ids from the shared counter. Returns `false` if that would exceed the capacity.
     fn reserve_block(&self, ids: &mut Ids, count: usize) -> bool {
         let size = BLOCK.max(count as u32);
-        let grab = |next: u32| next.checked_add(size).filter(|end| *end <= self.capacity);
-        let Ok(start) = self.next.fetch_update(Relaxed, Relaxed, grab) else { return false };
+        let advance = |next: u32| next.checked_add(size).filter(|end| *end <= self.capacity);
+        let Ok(start) = self.next.fetch_update(Relaxed, Relaxed, advance) else { return false };
 
         if ids.0.end == start {
             // The new block directly follows this thread's previous one, so extend the range. A single thread
@@ -163,15 +171,22 @@ impl Table {
         true
     }
 
+    /// The index of the bucket in which the probing for `fingerprint` begins.
     #[inline]
     fn home(&self, fingerprint: u128) -> usize {
         let high = (fingerprint >> 64) as u64;
         ((u128::from(high) * u128::from(self.buckets)) >> 64) as usize
     }
 
+    /// The index of the bucket that is probed after the one at `index`.
+    #[inline(always)]
+    fn next_bucket(&self, index: usize) -> usize {
+        if index + 1 == self.buckets as usize { 0 } else { index + 1 }
+    }
+
     #[inline]
     fn bucket(&self, index: usize) -> &Bucket {
-        &self.pieces[index / PIECE][index % PIECE]
+        &self.pieces[index / BUCKETS_PER_PIECE][index % BUCKETS_PER_PIECE]
     }
 
     /// Prefetches the home bucket of a fingerprint, and the next bucket. Calling this for a batch before
@@ -179,13 +194,14 @@ impl Table {
     #[inline]
     pub(super) fn touch(&self, fingerprint: u128) -> u32 {
         let home = self.home(fingerprint);
-        let piece = &self.pieces[home / PIECE];
-        piece[home % PIECE].mark[0].load(Relaxed) ^ piece[(home + 1) % PIECE].mark[0].load(Relaxed)
+        let piece = &self.pieces[home / BUCKETS_PER_PIECE];
+        piece[home % BUCKETS_PER_PIECE].mark[0].load(Relaxed)
+            ^ piece[(home + 1) % BUCKETS_PER_PIECE].mark[0].load(Relaxed)
     }
 
     /// Inserts a fingerprint. If it is new, it gets an id from `ids`, and `link` becomes its parent link.
     #[inline(always)]
-    pub(super) fn insert(&self, fingerprint: u128, link: u64, ids: &mut Ids, keeping: Keeping) -> Seen {
+    pub(super) fn insert(&self, fingerprint: u128, link: u64, ids: &mut Ids, link_rule: LinkRule) -> Seen {
         let low = fingerprint as u64;
         let high = (fingerprint >> 64) as u64;
         let mut index = self.home(fingerprint);
@@ -193,32 +209,33 @@ impl Table {
             let bucket = self.bucket(index);
             let (found, filled) = bucket.scan(low, high);
             if found != EMPTY {
-                return self.seen_again(found - BASE, link, keeping);
+                return self.seen_again(found - BASE, link, link_rule);
             }
             // A single thread can write the slot directly, without compare-and-swap.
-            if keeping == Keeping::First && filled < SLOTS {
-                return self.publish(bucket, filled, (low, high), link, ids);
+            if link_rule == LinkRule::First && filled < SLOTS {
+                return self.publish(bucket, filled, low, high, link, ids);
             }
 
             for slot in filled..SLOTS {
                 let mut mark = bucket.mark[slot].load(Acquire);
                 if mark == EMPTY {
                     match bucket.mark[slot].compare_exchange(EMPTY, BUSY, Acquire, Acquire) {
-                        Ok(_) => return self.publish(bucket, slot, (low, high), link, ids),
+                        Ok(_) => return self.publish(bucket, slot, low, high, link, ids),
                         Err(other) => mark = other,
                     }
                 }
 
+                // Another thread is filling the slot, perhaps with the same fingerprint.
                 while mark == BUSY {
                     spin_loop();
                     mark = bucket.mark[slot].load(Acquire);
                 }
 
-                if bucket.low[slot].load(Relaxed) == low && bucket.high[slot].load(Relaxed) == high {
-                    return self.seen_again(mark - BASE, link, keeping);
+                if bucket.holds(slot, low, high) {
+                    return self.seen_again(mark - BASE, link, link_rule);
                 }
             }
-            index = if index + 1 == self.buckets as usize { 0 } else { index + 1 };
+            index = self.next_bucket(index);
         }
     }
 
@@ -233,55 +250,58 @@ impl Table {
                 match bucket.mark[slot].load(Acquire) {
                     EMPTY => return None,
                     BUSY => {}
-                    mark if bucket.low[slot].load(Relaxed) == low
-                        && bucket.high[slot].load(Relaxed) == high =>
-                    {
-                        return Some(mark - BASE);
-                    }
+                    mark if bucket.holds(slot, low, high) => return Some(mark - BASE),
                     _ => {}
                 }
             }
-            index = if index + 1 == self.buckets as usize { 0 } else { index + 1 };
+            index = self.next_bucket(index);
         }
     }
 
     /// The fingerprint of the state `id`. This scans the whole table.
-    pub(super) fn print_of(&self, id: u32) -> Option<u128> {
+    pub(super) fn fingerprint_of(&self, id: u32) -> Option<u128> {
         let mut entries = self.entries();
         let (low, high, _) = entries.find(|(_, _, mark)| *mark == id + BASE)?;
         Some(u128::from(high) << 64 | u128::from(low))
     }
 
+    /// Fills a slot that this thread owns. The mark is written last, because it reveals the slot to other threads.
     #[inline]
-    fn publish(&self, bucket: &Bucket, slot: usize, print: (u64, u64), link: u64, ids: &mut Ids) -> Seen {
+    fn publish(&self, bucket: &Bucket, slot: usize, low: u64, high: u64, link: u64, ids: &mut Ids) -> Seen {
         let id = ids.take();
-        bucket.low[slot].store(print.0, Relaxed);
-        bucket.high[slot].store(print.1, Relaxed);
+        bucket.low[slot].store(low, Relaxed);
+        bucket.high[slot].store(high, Relaxed);
         self.set_link(id, link);
         bucket.mark[slot].store(id + BASE, Release);
         Seen::New(id)
     }
 
+    /// Offers another parent link to the known state `id`.
     #[inline]
-    fn seen_again(&self, id: u32, link: u64, keeping: Keeping) -> Seen {
-        let Keeping::Least { fresh } = keeping else { return Seen::Known };
+    fn seen_again(&self, id: u32, link: u64, link_rule: LinkRule) -> Seen {
+        let LinkRule::Least { fresh } = link_rule else { return Seen::Known };
         if id < fresh || self.link(id) <= link {
             return Seen::Known;
         }
-        let before = self.links[id as usize / LOG_PIECE][id as usize % LOG_PIECE].fetch_min(link, Relaxed);
+        let before = self.link_cell(id).fetch_min(link, Relaxed);
         if before > link { Seen::Lowered(id) } else { Seen::Known }
+    }
+
+    #[inline(always)]
+    fn link_cell(&self, id: u32) -> &AtomicU64 {
+        &self.links[id as usize / LINKS_PER_PIECE][id as usize % LINKS_PER_PIECE]
     }
 
     /// The parent link of a state: its parent, and the index of the action taken in the parent.
     #[inline]
     pub(super) fn link(&self, id: u32) -> u64 {
-        self.links[id as usize / LOG_PIECE][id as usize % LOG_PIECE].load(Relaxed)
+        self.link_cell(id).load(Relaxed)
     }
 
     /// Sets the parent link of a state.
     #[inline]
     pub(super) fn set_link(&self, id: u32, link: u64) {
-        self.links[id as usize / LOG_PIECE][id as usize % LOG_PIECE].store(link, Relaxed);
+        self.link_cell(id).store(link, Relaxed);
     }
 
     /// Whether the table cannot grow further because it has run out of ids.
@@ -293,6 +313,7 @@ impl Table {
     pub(super) fn grow(&mut self) {
         let old = std::mem::take(&mut self.pieces);
         self.set_size(old.len() + old.len().div_ceil(2));
+
         for mut piece in old.into_iter().rev() {
             for bucket in piece.iter_mut().rev() {
                 let Bucket { low, high, mark } = std::mem::take(bucket);
@@ -314,12 +335,13 @@ impl Table {
     pub(super) fn insert_absent(&mut self, low: u64, high: u64, mark: u32) {
         let mut index = self.home(u128::from(high) << 64 | u128::from(low));
         loop {
-            let piece_of = &mut self.pieces[index / PIECE];
-            if piece_of.is_empty() {
-                *piece_of = self.spare.pop().unwrap_or_else(piece);
+            let piece = &mut self.pieces[index / BUCKETS_PER_PIECE];
+            if piece.is_empty() {
+                *piece = self.spare.pop().unwrap_or_else(empty_piece);
             }
 
-            let bucket = &mut piece_of[index % PIECE];
+            let bucket = &mut piece[index % BUCKETS_PER_PIECE];
+            // Slots fill from the front, so the number of occupied slots is the index of the first free one.
             let slot: usize = bucket.mark.iter_mut().map(|mark| usize::from(*mark.get_mut() != EMPTY)).sum();
             if slot < SLOTS {
                 *bucket.low[slot].get_mut() = low;
@@ -327,7 +349,7 @@ impl Table {
                 *bucket.mark[slot].get_mut() = mark;
                 return;
             }
-            index = if index + 1 == self.buckets as usize { 0 } else { index + 1 };
+            index = self.next_bucket(index);
         }
     }
 
@@ -356,22 +378,24 @@ impl Table {
         table
     }
 
+    /// Replaces the buckets by this many unallocated pieces, and makes room for as many links as they can hold states.
     fn set_size(&mut self, pieces: usize) {
         self.pieces = std::iter::repeat_with(|| Box::from([])).take(pieces).collect();
-        self.buckets = (pieces * PIECE) as u64;
-        let full = if pieces <= SMALL { (1, 2) } else { FULL };
-        let room = self.buckets * SLOTS as u64 * full.0 / full.1;
+        self.buckets = (pieces * BUCKETS_PER_PIECE) as u64;
+
+        let (numerator, denominator) = if pieces <= SMALL { (1, 2) } else { MAX_LOAD };
+        let room = self.buckets * SLOTS as u64 * numerator / denominator;
         self.capacity = room.min(u64::from(MAX_STATES)) as u32;
 
-        let log_pieces = (self.capacity as usize).div_ceil(LOG_PIECE);
-        self.links.resize_with(log_pieces, || {
-            std::iter::repeat_with(|| AtomicU64::new(0)).take(LOG_PIECE).collect()
+        let link_pieces = (self.capacity as usize).div_ceil(LINKS_PER_PIECE);
+        self.links.resize_with(link_pieces, || {
+            std::iter::repeat_with(|| AtomicU64::new(0)).take(LINKS_PER_PIECE).collect()
         });
     }
 
     fn allocate_all(&mut self) {
         for slot in self.pieces.iter_mut().filter(|slot| slot.is_empty()) {
-            *slot = self.spare.pop().unwrap_or_else(piece);
+            *slot = self.spare.pop().unwrap_or_else(empty_piece);
         }
     }
 }

@@ -59,7 +59,7 @@ impl Tally {
         }
         for (mine, theirs) in self.positions.iter_mut().zip(&mut other.positions) {
             if let Some(position) = theirs.take() {
-                note(mine, position);
+                keep_earliest(mine, position);
             }
         }
 
@@ -89,7 +89,7 @@ impl Tally {
 
             self.triggers[number] += 1;
             if truth == Truth::Broken || matches!(claim.shape(), Shape::Sometimes(_)) {
-                note(&mut self.positions[number], at);
+                keep_earliest(&mut self.positions[number], at);
             }
             violated |= truth == Truth::Broken;
         }
@@ -101,7 +101,9 @@ impl Tally {
         &mut self,
         model: &M,
         claims: &[Claim<M>],
-        (before, action, after): (&M::State, &M::Action, &M::State),
+        before: &M::State,
+        action: &M::Action,
+        after: &M::State,
         at: Position,
     ) {
         for (number, claim) in claims.iter().enumerate() {
@@ -116,16 +118,17 @@ impl Tally {
         }
     }
 
+    /// Records one evaluation of the claim with this index.
     #[inline]
     fn count(&mut self, claim: usize, truth: Truth, at: Position) {
         self.triggers[claim] += u64::from(truth != Truth::Silent);
         if truth == Truth::Broken {
-            note(&mut self.positions[claim], at);
+            keep_earliest(&mut self.positions[claim], at);
         }
     }
 }
 
-fn note(slot: &mut Option<Position>, position: Position) {
+fn keep_earliest(slot: &mut Option<Position>, position: Position) {
     if slot.is_none_or(|known| position < known) {
         *slot = Some(position);
     }

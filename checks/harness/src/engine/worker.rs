@@ -9,7 +9,7 @@ use super::options::Stop;
 use super::purity::{self, Examiner, Purity};
 use super::rebuilder::Rebuilder;
 use super::subject::Subject;
-use super::table::{Ids, Keeping, Seen, Table};
+use super::table::{Ids, LinkRule, Seen, Table};
 use super::tally::{Position, Tally};
 use crate::guard::panic_message;
 use quorate_spec::Claim;
@@ -26,11 +26,11 @@ pub(super) struct WorkerContext<'a, M: Model, K, S> {
     pub(super) subject: S,
     pub(super) claims: &'a [Claim<M>],
     /// Whether the model has a step claim. If so, each action is cloned so that the claim can be evaluated.
-    pub(super) steps: bool,
+    pub(super) has_step_claims: bool,
     /// Whether steps and terminal states are recorded, to find the states that can reach a terminal state.
-    pub(super) reach: bool,
+    pub(super) records_steps: bool,
     /// Whether the graph is recorded, to check liveness claims.
-    pub(super) graph: bool,
+    pub(super) records_graph: bool,
     /// The sample of states that are examined twice, to test that the model is deterministic.
     pub(super) purity: &'a Purity<M>,
     pub(super) stop: Stop,
@@ -50,6 +50,7 @@ where
     K: Keep<M>,
     S: Subject<M>,
 {
+    /// Adds `state` to the sample for the determinism test.
     fn examine(&self, state: &M::State) {
         let WorkerContext { model, keep, subject, claims, .. } = *self;
         self.purity.examine(&Examiner { model, keep, subject, claims }, state);
@@ -61,7 +62,7 @@ pub(super) struct Level<T> {
     /// For every thread, the chunks assigned to it that no thread has taken yet.
     pub(super) queues: Vec<Mutex<VecDeque<Chunk<T>>>>,
     /// The rule that selects which parent link to keep when a new state is reached more than once.
-    pub(super) keeping: Keeping,
+    pub(super) link_rule: LinkRule,
     /// Whether to generate successors in this level. If not, only the claims are evaluated.
     pub(super) expand: bool,
 }
@@ -70,13 +71,14 @@ pub(super) struct Level<T> {
 const BATCH: usize = 32;
 
 impl<T> Level<T> {
-    /// Distributes the chunks among `team` threads. Each chunk goes to the thread that produced it.
-    pub(super) fn new(chunks: Vec<Chunk<T>>, team: usize, keeping: Keeping, expand: bool) -> Self {
-        let mut queues: Vec<VecDeque<Chunk<T>>> = std::iter::repeat_with(VecDeque::new).take(team).collect();
+    /// Distributes the chunks among `thread_count` threads. Each chunk goes to the thread that produced it.
+    pub(super) fn new(chunks: Vec<Chunk<T>>, thread_count: usize, link_rule: LinkRule, expand: bool) -> Self {
+        let mut queues: Vec<VecDeque<Chunk<T>>> =
+            std::iter::repeat_with(VecDeque::new).take(thread_count).collect();
         for chunk in chunks {
-            queues[chunk.owner % team].push_back(chunk);
+            queues[chunk.owner % thread_count].push_back(chunk);
         }
-        Level { queues: queues.into_iter().map(Mutex::new).collect(), keeping, expand }
+        Level { queues: queues.into_iter().map(Mutex::new).collect(), link_rule, expand }
     }
 
     /// The next chunk for a thread: the first of its own, or else one stolen from the back of another
@@ -85,9 +87,12 @@ impl<T> Level<T> {
         let queue = |number: usize| {
             self.queues[number].lock().expect("expected an unpoisoned lock: no model code runs under it")
         };
-        let own = queue(number).pop_front();
-        let team = self.queues.len();
-        own.or_else(|| (1..team).find_map(|ahead| queue((number + ahead) % team).pop_back()))
+        if let Some(chunk) = queue(number).pop_front() {
+            return Some(chunk);
+        }
+
+        let thread_count = self.queues.len();
+        (1..thread_count).find_map(|ahead| queue((number + ahead) % thread_count).pop_back())
     }
 
     /// The chunks that no thread took.
@@ -99,6 +104,14 @@ impl<T> Level<T> {
     }
 }
 
+/// With symmetry reduction: a state that was reached by a smaller parent link than the stored member of its class, and
+/// must replace that member.
+pub(super) struct Replacement<S> {
+    pub(super) id: u32,
+    pub(super) link: u64,
+    pub(super) state: S,
+}
+
 /// The state of one worker thread.
 pub(super) struct Worker<M: Model, T> {
     number: usize,
@@ -107,9 +120,7 @@ pub(super) struct Worker<M: Model, T> {
     pub(super) produced: Vec<Chunk<T>>,
     /// States that were taken but not examined, because the search was halted.
     pub(super) left: Vec<Chunk<T>>,
-    /// With symmetry reduction: states that were reached by a smaller parent link than the stored member of
-    /// their class, and must replace that member.
-    pub(super) replaced: Vec<(u32, u64, M::State)>,
+    pub(super) replaced: Vec<Replacement<M::State>>,
     pub(super) ids: Ids,
     pub(super) rebuilder: Rebuilder,
     /// The number of states left in the initial phase, in which every state is examined twice. Later states are
@@ -118,7 +129,9 @@ pub(super) struct Worker<M: Model, T> {
     buffers: Buffers<M>,
     /// The result of inserting each state of the batch into the table.
     seen: Vec<Seen>,
-    reported: (u64, u64),
+    /// The parts of the tally that [`Control`] already knows.
+    reported_found: u64,
+    reported_examined: u64,
 }
 
 impl<M: Model, T: Queue> Worker<M, T> {
@@ -136,7 +149,8 @@ impl<M: Model, T: Queue> Worker<M, T> {
             early: purity::EARLY,
             buffers: Buffers::<M>::new(),
             seen: Vec::new(),
-            reported: (0, 0),
+            reported_found: 0,
+            reported_examined: 0,
         }
     }
 
@@ -149,10 +163,10 @@ impl<M: Model, T: Queue> Worker<M, T> {
         S: Subject<M>,
     {
         let mut table = Some(read(context.table));
-        self.notes.recent.prepare(context.control.found(), level.keeping != Keeping::First);
-        loop {
-            let Some(chunk) = level.take(self.number) else { break };
-            self.chunk(context, level, chunk, &mut table);
+        self.notes.recent.prepare(context.control.found(), level.link_rule != LinkRule::First);
+
+        while let Some(chunk) = level.take(self.number) {
+            self.process_chunk(context, level, chunk, &mut table);
             if context.control.is_halted() {
                 break;
             }
@@ -160,7 +174,8 @@ impl<M: Model, T: Queue> Worker<M, T> {
         self.report(context.control);
     }
 
-    fn chunk<'a, K, S>(
+    /// Visits the states of `chunk`. If the search is halted, the rest of them is moved to `left`.
+    fn process_chunk<'a, K, S>(
         &mut self,
         context: &WorkerContext<'a, M, K, S>,
         level: &Level<T>,
@@ -188,12 +203,11 @@ impl<M: Model, T: Queue> Worker<M, T> {
             last = at;
             let outcome =
                 catch_unwind(AssertUnwindSafe(|| self.visit(context, level, &mut chunk.kept, at, table)));
-
             if let Err(panic) = outcome {
                 control.panicked(Caught {
                     rank,
                     id,
-                    action: self.notes.doing,
+                    action: self.notes.current_action,
                     message: panic_message(&*panic),
                 });
             }
@@ -223,6 +237,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
         }
     }
 
+    /// Evaluates the claims in the next state of `queue`, and expands it. A state that was not stored is rebuilt first.
     fn visit<'a, K, S>(
         &mut self,
         context: &WorkerContext<'a, M, K, S>,
@@ -236,31 +251,35 @@ impl<M: Model, T: Queue> Worker<M, T> {
         K: Keep<M, Queue = T>,
         S: Subject<M>,
     {
-        self.notes.doing = None;
+        self.notes.current_action = None;
         self.notes.tally.examined += 1;
+
         if self.notes.policy.rebuilds {
-            let search = (context.model, context.keep, &**table.get_or_insert_with(|| read(context.table)));
+            let table: &Table = table.get_or_insert_with(|| read(context.table));
+            let search = (context.model, context.keep, table);
             let depth = context.control.level.load(Relaxed) as usize - 1;
-            if !self.rebuilder.rebuild(search, (at.id, depth), &mut self.buffers, queue) {
+            if !self.rebuilder.rebuild(search, at.id, depth, &mut self.buffers, queue) {
                 context.purity.note("the steps that led to a state did not lead there again".to_owned());
-                return context.control.halt("a state that could not be rebuilt".to_owned());
+                context.control.halt("a state that could not be rebuilt".to_owned());
+                return;
             }
         }
 
         let rules = Rules { model: context.model, subject: context.subject, claims: context.claims };
         let visit = Visit {
             at,
-            from: if level.keeping == Keeping::First { at.id } else { at.rank },
-            has_step_claims: context.steps,
-            records_steps: context.reach,
-            records_graph: context.graph,
+            // With several threads, ids depend on timing. So links hold ranks until the level is complete.
+            from: if level.link_rule == LinkRule::First { at.id } else { at.rank },
+            has_step_claims: context.has_step_claims,
+            records_steps: context.records_steps,
+            records_graph: context.records_graph,
             expands: level.expand,
             stops_at_violation: context.stop == Stop::FirstViolation,
             only_examine: &context.control.only_examine,
-            is_repeated: self.early > 0 || at.id & 0xff == 0xff,
+            is_reexamined: self.early > 0 || at.id % 256 == 255,
         };
 
-        if let Some(state) = context.keep.visit(&rules, (queue, &visit), &mut self.notes, &mut self.buffers) {
+        if let Some(state) = context.keep.visit(&rules, queue, &visit, &mut self.notes, &mut self.buffers) {
             self.early = self.early.saturating_sub(1);
             context.examine(&state);
         }
@@ -285,25 +304,29 @@ impl<M: Model, T: Queue> Worker<M, T> {
             let table = guard.as_ref().expect("expected the table to be locked unless it is growing");
             let batch = &self.notes.batch;
             // Prefetch the bucket of every fingerprint first, so that the memory accesses overlap.
-            std::hint::black_box(batch.iter().fold(0, |sum, (print, _)| sum ^ table.touch(*print)));
-            self.seen.extend(
-                batch.iter().map(|(print, link)| table.insert(*print, *link, &mut self.ids, level.keeping)),
+            std::hint::black_box(
+                batch.iter().fold(0, |sum, (fingerprint, _)| sum ^ table.touch(*fingerprint)),
             );
+            self.seen.extend(batch.iter().map(|(fingerprint, link)| {
+                table.insert(*fingerprint, *link, &mut self.ids, level.link_rule)
+            }));
         }
 
-        if let Some(table) = guard.as_ref().filter(|_| context.graph) {
+        if context.records_graph
+            && let Some(table) = guard
+        {
             self.notes.graph.resolve(table);
         }
         if context.keep.is_quotient() {
             for ((state, (_, link)), seen) in self.buffers.batch.iter().zip(&self.notes.batch).zip(&self.seen)
             {
                 if let Seen::Lowered(id) = seen {
-                    self.replaced.push((*id, *link, state.clone()));
+                    self.replaced.push(Replacement { id: *id, link: *link, state: state.clone() });
                 }
             }
         }
-
         self.notes.batch.clear();
+
         let new = self.seen.iter().filter(|seen| matches!(seen, Seen::New(_))).count();
         self.notes.tally.found += new as u64;
         if self.produced.last().is_none_or(|chunk| chunk.len() + new > CHUNK) {
@@ -338,6 +361,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
                 return false;
             }
 
+            // Growing needs the write lock, so this thread must release its read lock.
             *guard = None;
             let growing =
                 context.growing.lock().expect("expected an unpoisoned lock: no model code runs under it");
@@ -355,16 +379,19 @@ impl<M: Model, T: Queue> Worker<M, T> {
         }
     }
 
+    /// Tells `control` the progress since the last report.
     fn report(&mut self, control: &Control<'_>) {
-        let (found, examined) = self.reported;
-        control.report(self.notes.tally.found - found, self.notes.tally.examined - examined);
-        self.reported = (self.notes.tally.found, self.notes.tally.examined);
+        let Tally { found, examined, .. } = self.notes.tally;
+        control.report(found - self.reported_found, examined - self.reported_examined);
+        self.reported_found = found;
+        self.reported_examined = examined;
     }
 
     /// Moves the counts to `total`, and prepares for the next level.
     pub(super) fn hand_over(&mut self, total: &mut Tally) {
         total.absorb(&mut self.notes.tally);
-        self.reported = (0, 0);
+        self.reported_found = 0;
+        self.reported_examined = 0;
     }
 }
 

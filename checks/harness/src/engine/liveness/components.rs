@@ -11,7 +11,7 @@ use quorate_spec::Liveness;
 
 /// A liveness claim about a graph.
 #[derive(Clone, Copy)]
-pub(super) struct Question<'g> {
+pub(super) struct Query<'g> {
     pub(super) graph: &'g Graph,
     /// The effect of each label.
     pub(super) effects: &'g [Effect],
@@ -22,7 +22,7 @@ pub(super) struct Question<'g> {
     pub(super) form: Liveness,
 }
 
-impl Question<'_> {
+impl Query<'_> {
     pub(super) fn is_goal(&self, id: u32) -> bool {
         self.graph.is_goal(id, self.claim)
     }
@@ -46,6 +46,7 @@ impl Question<'_> {
             is_pending[id as usize] = self.begins_at(id);
         }
 
+        // If no other state could become pending, the edges need not be read.
         if self.graph.states().all(|id| is_pending[id as usize] || !self.stays_pending_at(id)) {
             return is_pending;
         }
@@ -66,7 +67,7 @@ impl Question<'_> {
     }
 }
 
-/// The mark of a state that is still to be visited. A state on the stack is marked with its number of visit.
+/// The mark of a state that is still to be visited. A state on the stack is marked with its visit number.
 const UNVISITED: u32 = 0;
 /// The mark of a state that is in no fair component.
 const EXCLUDED: u32 = 1 << 31;
@@ -80,25 +81,25 @@ pub(super) struct Components(Vec<u32>);
 
 impl Components {
     /// Finds the components among the pending states. Returns `None` if there is none.
-    pub(super) fn find(question: Question<'_>, is_pending: &[bool]) -> Option<Components> {
-        let may_see_goal = question.form == Liveness::EventuallyAlways;
-        let is_candidate = |id: usize| is_pending[id] && (may_see_goal || !question.is_goal(id as u32));
+    pub(super) fn find(query: Query<'_>, is_pending: &[bool]) -> Option<Components> {
+        let may_see_goal = query.form == Liveness::EventuallyAlways;
+        let is_candidate = |id: usize| is_pending[id] && (may_see_goal || !query.is_goal(id as u32));
         let marks = (0..is_pending.len()).map(|id| if is_candidate(id) { UNVISITED } else { EXCLUDED });
         let mut finder = Finder {
-            question,
+            query,
             marks: marks.collect(),
-            tallies: vec![Tally::default(); question.is_strong.len()],
+            tallies: vec![Tally::default(); query.is_strong.len()],
             touched: Vec::new(),
-            again: Vec::new(),
+            revisit: Vec::new(),
             is_found: false,
         };
 
         // Later states first: most of their successors are finished by then, so the graph is read almost in order.
         finder.split((0..is_pending.len() as u32).rev());
-        while !finder.again.is_empty() {
+        while !finder.revisit.is_empty() {
             // The remains of different components cannot form a new component together, so one pass serves them all.
-            let states = std::mem::take(&mut finder.again);
-            for id in states.iter() {
+            let states = std::mem::take(&mut finder.revisit);
+            for id in &states {
                 finder.marks[*id as usize] = UNVISITED;
             }
             finder.split(states.into_iter());
@@ -115,8 +116,9 @@ impl Components {
 /// What a component does for one constraint.
 #[derive(Clone, Copy, Default)]
 struct Tally {
-    /// The number of states that enable it, and the last of them.
+    /// The number of states that enable it.
     enabled: u32,
+    /// The last of those states, so that none is counted twice.
     last: Option<u32>,
     is_fulfilled: bool,
 }
@@ -124,19 +126,19 @@ struct Tally {
 /// A state on the path of the depth-first search.
 struct Frame<'g> {
     id: u32,
-    /// The lowest number of visit that is known to be reachable from it.
-    lowest: u32,
+    /// The lowest visit number that is known to be reachable from it.
+    lowlink: u32,
     edges: Edges<'g>,
 }
 
 struct Finder<'g> {
-    question: Question<'g>,
+    query: Query<'g>,
     marks: Vec<u32>,
     /// One tally for each constraint, and the constraints whose tallies are in use.
     tallies: Vec<Tally>,
     touched: Vec<u32>,
     /// The states that remain of components with an unfulfilled strong constraint.
-    again: Vec<u32>,
+    revisit: Vec<u32>,
     is_found: bool,
 }
 
@@ -149,91 +151,113 @@ impl<'g> Finder<'g> {
             if self.marks[root as usize] == UNVISITED {
                 path.push(self.enter(root, &mut stack));
             }
+
             while let Some(frame) = path.last_mut() {
-                match frame.edges.next().map(|edge| edge.to) {
-                    Some(None) => {}
-                    Some(Some(to)) if self.marks[to as usize] == UNVISITED => {
-                        path.push(self.enter(to, &mut stack));
+                if let Some(edge) = frame.edges.next() {
+                    let Some(to) = edge.to else { continue };
+                    match self.marks[to as usize] {
+                        UNVISITED => path.push(self.enter(to, &mut stack)),
+                        // The marks of finished states are higher than all visit numbers.
+                        mark => frame.lowlink = frame.lowlink.min(mark),
                     }
-                    // The marks of finished states are higher than all numbers of visit.
-                    Some(Some(to)) => frame.lowest = frame.lowest.min(self.marks[to as usize]),
-                    None => {
-                        let id = frame.id;
-                        let lowest = frame.lowest;
-                        path.pop();
-                        if lowest == self.marks[id as usize] {
-                            self.judge(&stack[lowest as usize - 1..]);
-                            stack.truncate(lowest as usize - 1);
-                        } else if let Some(parent) = path.last_mut() {
-                            parent.lowest = parent.lowest.min(lowest);
-                        }
-                    }
+                    continue;
+                }
+
+                let Frame { id, lowlink, .. } = *frame;
+                path.pop();
+                let is_component_root = lowlink == self.marks[id as usize];
+                if is_component_root {
+                    let start = lowlink as usize - 1;
+                    self.judge(&stack[start..]);
+                    stack.truncate(start);
+                } else if let Some(parent) = path.last_mut() {
+                    parent.lowlink = parent.lowlink.min(lowlink);
                 }
             }
         }
     }
 
-    /// Visits a state. Its number of visit is its position on the stack, counted from 1.
+    /// Visits a state. Its visit number is its position on the stack, counted from 1.
     fn enter(&mut self, id: u32, stack: &mut Vec<u32>) -> Frame<'g> {
         stack.push(id);
         self.marks[id as usize] = stack.len() as u32;
-        Frame { id, lowest: stack.len() as u32, edges: self.question.graph.edges(id) }
+        Frame { id, lowlink: stack.len() as u32, edges: self.query.graph.edges(id) }
     }
 
+    /// Marks `component` as fair if a fair run can visit all of it forever and miss the goal, and as excluded otherwise.
     fn judge(&mut self, component: &[u32]) {
-        let question = self.question;
-        let misses_goal = component.iter().any(|id| !question.is_goal(*id));
-        for id in component.iter() {
-            self.marks[*id as usize] = if misses_goal { CURRENT } else { EXCLUDED };
-        }
-
-        if !misses_goal {
+        if component.iter().all(|id| self.query.is_goal(*id)) {
+            self.mark(component, EXCLUDED);
             return;
         }
 
-        for id in component.iter() {
+        self.mark(component, CURRENT);
+        for id in component {
             self.count(*id);
         }
-        let is_neglected = |constraint: &u32, strong: bool| {
-            let Tally { enabled, is_fulfilled, .. } = self.tallies[*constraint as usize];
-            let is_due = if strong { enabled > 0 } else { enabled as usize == component.len() };
-            question.is_strong[*constraint as usize] == strong && is_due && !is_fulfilled
-        };
 
-        let is_hopeless = self.touched.iter().any(|constraint| is_neglected(constraint, false));
-        let is_fair = !is_hopeless && !self.touched.iter().any(|constraint| is_neglected(constraint, true));
-        if !is_hopeless && !is_fair {
-            let must_be_avoided = |id: u32| {
-                let mut steps = question.graph.edges(id).filter(|edge| edge.to != Some(id));
-                steps.any(|edge| {
-                    question.effects[edge.label as usize]
-                        .serves
-                        .iter()
-                        .any(|constraint| is_neglected(constraint, true))
-                })
-            };
-            self.again.extend(component.iter().filter(|id| !must_be_avoided(**id)));
+        if self.touched.iter().any(|constraint| self.neglects_weak(*constraint, component.len())) {
+            self.mark(component, EXCLUDED);
+        } else if self.touched.iter().any(|constraint| self.neglects_strong(*constraint)) {
+            self.mark(component, EXCLUDED);
+            for id in component {
+                if !self.must_be_avoided(*id) {
+                    self.revisit.push(*id);
+                }
+            }
+        } else {
+            self.mark(component, FAIR + component[0]);
+            self.is_found = true;
         }
 
-        self.is_found |= is_fair;
-        let mark = if is_fair { FAIR + component[0] } else { EXCLUDED };
-        for id in component.iter() {
-            self.marks[*id as usize] = mark;
-        }
         for constraint in self.touched.drain(..) {
             self.tallies[constraint as usize] = Tally::default();
         }
     }
 
+    #[inline]
+    fn mark(&mut self, component: &[u32], mark: u32) {
+        for id in component {
+            self.marks[*id as usize] = mark;
+        }
+    }
+
+    /// Whether `constraint` is weak, enabled in all `size` states of the current component, and never fulfilled there.
+    fn neglects_weak(&self, constraint: u32, size: usize) -> bool {
+        let tally = self.tallies[constraint as usize];
+        !self.query.is_strong[constraint as usize] && tally.enabled as usize == size && !tally.is_fulfilled
+    }
+
+    /// Whether `constraint` is strong, enabled somewhere in the current component, and never fulfilled there.
+    fn neglects_strong(&self, constraint: u32) -> bool {
+        let tally = self.tallies[constraint as usize];
+        self.query.is_strong[constraint as usize] && tally.enabled > 0 && !tally.is_fulfilled
+    }
+
+    /// Whether the state `id` enables a strong constraint that the current component neglects.
+    fn must_be_avoided(&self, id: u32) -> bool {
+        let Query { graph, effects, .. } = self.query;
+        graph
+            .edges(id)
+            .filter(|edge| edge.to != Some(id))
+            .flat_map(|edge| &effects[edge.label as usize].serves)
+            .any(|constraint| self.neglects_strong(*constraint))
+    }
+
     /// Enters the steps from the state `id` of the current component into the tallies.
     fn count(&mut self, id: u32) {
-        let Question { graph, effects, .. } = self.question;
+        let Query { graph, effects, .. } = self.query;
         for edge in graph.edges(id) {
             let effect = &effects[edge.label as usize];
             let changes_state = edge.to != Some(id);
-            for constraint in effect.serves.iter().filter(|_| changes_state) {
-                let tally = self.tally(*constraint);
-                tally.enabled += u32::from(tally.last.replace(id) != Some(id));
+            if changes_state {
+                for constraint in &effect.serves {
+                    let tally = self.tally(*constraint);
+                    if tally.last != Some(id) {
+                        tally.last = Some(id);
+                        tally.enabled += 1;
+                    }
+                }
             }
 
             if edge.to.is_some_and(|to| self.marks[to as usize] == CURRENT) {
@@ -244,6 +268,7 @@ impl<'g> Finder<'g> {
         }
     }
 
+    /// The tally of `constraint`. The first use enters the constraint into `touched`.
     fn tally(&mut self, constraint: u32) -> &mut Tally {
         let tally = &mut self.tallies[constraint as usize];
         if tally.last.is_none() && !tally.is_fulfilled {

@@ -37,7 +37,8 @@ pub(super) struct Effect {
 impl Effect {
     /// The constraints that are fulfilled by taking the step.
     pub(super) fn fulfils(&self, changes_state: bool) -> impl Iterator<Item = u32> {
-        self.serves.iter().filter(move |_| changes_state).chain(&self.excuses).copied()
+        let served: &[u32] = if changes_state { &self.serves } else { &[] };
+        served.iter().chain(&self.excuses).copied()
     }
 }
 
@@ -49,6 +50,7 @@ pub(crate) fn assumptions(stated: Vec<Fairness>) -> Vec<Fairness> {
 /// Numbers the constraints of a model as its steps reveal them.
 pub(super) struct Constraints {
     assumptions: Vec<Fairness>,
+    /// The number of each constraint, by the index of its assumption and its owner.
     numbers: HashMap<(usize, Option<u64>), u32>,
     /// For each constraint: whether it is strong.
     pub(super) is_strong: Vec<bool>,
@@ -60,7 +62,8 @@ impl Constraints {
     /// The constraints of a model with the assumptions `stated` and these kinds of action.
     pub(super) fn new(stated: Vec<Fairness>, kinds: &[Kind]) -> Constraints {
         let mut named = stated.iter().flat_map(Fairness::kinds);
-        let mistake = named.find(|kind| !kinds.is_empty() && !kinds.contains(kind)).map(|kind| {
+        let undeclared = named.find(|kind| !kinds.is_empty() && !kinds.contains(kind));
+        let mistake = undeclared.map(|kind| {
             let all: Vec<&str> = kinds.iter().map(|kind| kind.0).collect();
             format!("fairness is assumed of the kind {kind}, but the model has only {}", all.join(", "))
         });
@@ -78,13 +81,14 @@ impl Constraints {
         self.assumptions.iter().map(Fairness::to_string).collect::<Vec<_>>().join(", ")
     }
 
+    /// The constraints that a step with this label serves or postpones.
     pub(super) fn effect(&mut self, label: &Label) -> Effect {
-        let excuses = label.postpones.iter().flat_map(|class| self.of(*class)).collect();
-        Effect { serves: self.of(label.class), excuses }
+        let excuses = label.postpones.iter().flat_map(|class| self.covering(*class)).collect();
+        Effect { serves: self.covering(label.class), excuses }
     }
 
     /// The constraints that include the actions of `class`.
-    fn of(&mut self, class: Class) -> Vec<u32> {
+    fn covering(&mut self, class: Class) -> Vec<u32> {
         let mut constraints = Vec::new();
         for (index, fairness) in self.assumptions.iter().enumerate() {
             if class.is_fault || !fairness.covers(class.kind) {
@@ -98,11 +102,12 @@ impl Constraints {
                 continue;
             }
 
-            let key = (index, class.owner.filter(|_| fairness.is_per_owner()));
-            constraints.push(*self.numbers.entry(key).or_insert_with(|| {
+            let owner = if fairness.is_per_owner() { class.owner } else { None };
+            let number = self.numbers.entry((index, owner)).or_insert_with(|| {
                 self.is_strong.push(fairness.is_strong());
                 self.is_strong.len() as u32 - 1
-            }));
+            });
+            constraints.push(*number);
         }
         constraints
     }
@@ -111,9 +116,12 @@ impl Constraints {
     pub(super) fn require_owners<'l>(&mut self, mut labels: impl Iterator<Item = &'l Label> + Clone) {
         let is_for_all = |fairness: &&Fairness| fairness.is_per_owner() && fairness.kinds().is_empty();
         let Some(fairness) = self.assumptions.iter().find(is_for_all) else { return };
+
         let is_covered = |label: &&Label| fairness.covers(label.class.kind) && !label.class.is_fault;
-        let kind = labels.clone().filter(is_covered).map(|label| label.class.kind).min();
-        if let Some(kind) = kind.filter(|_| labels.all(|label| label.class.owner.is_none())) {
+        let covered_kind = labels.clone().filter(is_covered).map(|label| label.class.kind).min();
+        if let Some(kind) = covered_kind
+            && labels.all(|label| label.class.owner.is_none())
+        {
             self.mistake.get_or_insert_with(|| ownerless(fairness, kind));
         }
     }

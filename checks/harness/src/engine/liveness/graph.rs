@@ -37,22 +37,37 @@ enum Target {
     Withheld,
 }
 
+/// A label that postpones nothing, without its kind, and the label's index.
+#[derive(Clone, Copy)]
+struct CachedLabel {
+    is_fault: bool,
+    owner: Option<u64>,
+    index: u32,
+}
+
+/// An expanded state whose successors may not have ids yet, with the ends of its steps and flags in the [`Recording`].
+struct PendingState {
+    id: u32,
+    steps_end: usize,
+    flags_end: usize,
+}
+
 /// The records that one thread writes during a level.
 #[derive(Default)]
 pub(in crate::engine) struct Recording {
     /// The thread's number, and the number of threads. They keep the threads' label indices apart.
-    thread: (u32, u32),
+    thread: u32,
+    threads: u32,
     indices: HashMap<Label, u32>,
     new_labels: Vec<(u32, Label)>,
-    /// For each kind of action: the last label that postpones nothing, without its kind, and the label's index.
-    recent: Vec<Option<(bool, Option<u64>, u32)>>,
+    /// The last label of each kind of action.
+    recent: Vec<Option<CachedLabel>>,
     /// Whether a step was disabled by a bound.
     has_withheld: bool,
-    /// The steps and flags of the states whose successors may not have ids yet.
+    /// The steps and flags of the pending states.
     steps: Vec<(u32, Target)>,
     flags: Vec<u8>,
-    /// Those states, each with the ends of its parts of `steps` and `flags`.
-    pending: Vec<(u32, usize, usize)>,
+    pending: Vec<PendingState>,
     bytes: Vec<u8>,
     /// The finished states, each with the length of its record in `bytes`.
     finished: Vec<(u32, u32)>,
@@ -60,12 +75,12 @@ pub(in crate::engine) struct Recording {
 
 impl Recording {
     pub(in crate::engine) fn new(thread: usize, threads: usize) -> Recording {
-        Recording { thread: (thread as u32, threads as u32), ..Recording::default() }
+        Recording { thread: thread as u32, threads: threads as u32, ..Recording::default() }
     }
 
     /// The index of `label`.
     pub(in crate::engine) fn index(&mut self, label: Label) -> u32 {
-        let next = self.indices.len() as u32 * self.thread.1 + self.thread.0;
+        let next = self.indices.len() as u32 * self.threads + self.thread;
         *self.indices.entry(label).or_insert_with_key(|label| {
             self.new_labels.push((next, label.clone()));
             next
@@ -75,17 +90,24 @@ impl Recording {
     /// Like [`Recording::index`], but usually without hashing. `kind` is a small number for the label's kind.
     #[inline]
     pub(in crate::engine) fn index_in_kind(&mut self, kind: usize, label: Label) -> u32 {
-        let Class { is_fault, owner, .. } = label.class;
-        match self.recent.get(kind) {
-            _ if !label.postpones.is_empty() => self.index(label),
-            Some(Some(recent)) if (recent.0, recent.1) == (is_fault, owner) => recent.2,
-            _ => {
-                let index = self.index(label);
-                self.recent.resize(self.recent.len().max(kind + 1), None);
-                self.recent[kind] = Some((is_fault, owner, index));
-                index
-            }
+        if !label.postpones.is_empty() {
+            return self.index(label);
         }
+
+        let Class { is_fault, owner, .. } = label.class;
+        if let Some(Some(cached)) = self.recent.get(kind)
+            && cached.is_fault == is_fault
+            && cached.owner == owner
+        {
+            return cached.index;
+        }
+
+        let index = self.index(label);
+        if self.recent.len() <= kind {
+            self.recent.resize(kind + 1, None);
+        }
+        self.recent[kind] = Some(CachedLabel { is_fault, owner, index });
+        index
     }
 
     /// Adds a step to the state with this fingerprint.
@@ -107,38 +129,43 @@ impl Recording {
 
     /// Notes whether the goal and the premise of the liveness claim `index` hold. Claims must come in order.
     pub(in crate::engine) fn claim(&mut self, index: usize, goal: bool, premise: bool) {
+        // A claim takes two bits, so four claims share a byte.
         if index.is_multiple_of(4) {
             self.flags.push(0);
         }
         let byte = self.flags.last_mut().expect("expected the claims in order");
-        *byte |= (u8::from(goal) | u8::from(premise) << 1) << (index % 4 * 2);
+        let bits = u8::from(goal) | (u8::from(premise) << 1);
+        *byte |= bits << (index % 4 * 2);
     }
 
     /// Assigns the steps and flags since the last call to the state `id`.
     pub(in crate::engine) fn close(&mut self, id: u32) {
-        self.pending.push((id, self.steps.len(), self.flags.len()));
+        self.pending.push(PendingState { id, steps_end: self.steps.len(), flags_end: self.flags.len() });
     }
 
     /// Writes the records of the pending states. A state with a successor that is not in `table`, because the table
     /// is full, gets no record.
     pub(in crate::engine) fn resolve(&mut self, table: &Table) {
         // Prefetch the bucket of every successor first, so that the memory accesses overlap.
-        let touch = |(_, target): &(u32, Target)| {
-            if let Target::State(print) = target { table.touch(*print) } else { 0 }
-        };
-        std::hint::black_box(self.steps.iter().fold(0, |sum, step| sum ^ touch(step)));
+        let mut touched = 0;
+        for (_, target) in &self.steps {
+            if let Target::State(fingerprint) = target {
+                touched ^= table.touch(*fingerprint);
+            }
+        }
+        std::hint::black_box(touched);
 
         let mut first_step = 0;
         let mut first_flag = 0;
-        for (id, steps, flags) in self.pending.drain(..) {
+        for PendingState { id, steps_end, flags_end } in self.pending.drain(..) {
             let start = self.bytes.len();
-            self.bytes.extend_from_slice(&self.flags[first_flag..flags]);
-            match write_edges(&mut self.bytes, id, &self.steps[first_step..steps], table) {
+            self.bytes.extend_from_slice(&self.flags[first_flag..flags_end]);
+            match write_edges(&mut self.bytes, id, &self.steps[first_step..steps_end], table) {
                 Some(()) => self.finished.push((id, (self.bytes.len() - start) as u32)),
                 None => self.bytes.truncate(start),
             }
-            first_step = steps;
-            first_flag = flags;
+            first_step = steps_end;
+            first_flag = flags_end;
         }
 
         self.steps.clear();
@@ -146,27 +173,41 @@ impl Recording {
     }
 }
 
+/// Appends the edges of the state `id` to its record. Returns `None` if a successor is not in `table`.
 fn write_edges(bytes: &mut Vec<u8>, id: u32, steps: &[(u32, Target)], table: &Table) -> Option<()> {
-    write(bytes, steps.len() as u32);
+    write_varint(bytes, steps.len() as u32);
     let mut previous = id;
     for (label, target) in steps {
         let to = match target {
-            Target::State(print) => Some(table.find(*print)?),
+            Target::State(fingerprint) => Some(table.find(*fingerprint)?),
             Target::Unchanged => Some(id),
             Target::Withheld => None,
         };
 
-        write(bytes, label << 1 | u32::from(to.is_some()));
+        // The low bit says whether a target follows.
+        write_varint(bytes, label << 1 | u32::from(to.is_some()));
         if let Some(to) = to {
             let distance = to.wrapping_sub(previous).cast_signed();
-            write(bytes, (distance << 1 ^ distance >> 31).cast_unsigned());
+            write_varint(bytes, zigzag(distance));
             previous = to;
         }
     }
     Some(())
 }
 
-fn write(bytes: &mut Vec<u8>, mut number: u32) {
+/// Maps 0, -1, 1, -2, … to 0, 1, 2, 3, …, so that a small negative number has a short encoding too.
+fn zigzag(number: i32) -> u32 {
+    ((number << 1) ^ (number >> 31)).cast_unsigned()
+}
+
+/// The inverse of [`zigzag`].
+#[inline]
+fn unzigzag(code: u32) -> i32 {
+    ((code >> 1) ^ (code & 1).wrapping_neg()).cast_signed()
+}
+
+/// Appends `number` in LEB128: seven bits per byte, with the high bit set in all bytes but the last.
+fn write_varint(bytes: &mut Vec<u8>, mut number: u32) {
     while number >= 0x80 {
         bytes.push(number as u8 | 0x80);
         number >>= 7;
@@ -174,8 +215,9 @@ fn write(bytes: &mut Vec<u8>, mut number: u32) {
     bytes.push(number as u8);
 }
 
+/// Takes a number in LEB128 from the front of `bytes`.
 #[inline]
-fn read(bytes: &mut &[u8]) -> u32 {
+fn read_varint(bytes: &mut &[u8]) -> u32 {
     let mut number = 0;
     let mut shift = 0;
     while let Some((byte, rest)) = bytes.split_first() {
@@ -207,17 +249,14 @@ pub(super) struct Graph {
 impl Graph {
     /// An empty graph for this many initial states and liveness claims.
     pub(super) fn new(initial: u32, claims: usize) -> Graph {
-        let labels = Vec::new();
-        let positions = Vec::new();
-        let pieces = vec![Vec::new()];
         Graph {
             initial,
-            labels,
+            labels: Vec::new(),
             is_full: false,
             has_withheld: false,
             flag_bytes: claims.div_ceil(4),
-            positions,
-            pieces,
+            positions: Vec::new(),
+            pieces: vec![Vec::new()],
         }
     }
 
@@ -230,11 +269,14 @@ impl Graph {
 
         self.has_withheld |= recording.has_withheld;
         self.positions.resize(ids as usize, UNEXPANDED);
+
         let mut bytes = recording.bytes.as_slice();
         for (id, length) in recording.finished.drain(..) {
             let (record, rest) = bytes.split_at(length as usize);
             bytes = rest;
-            self.is_full |= self.pieces.len() == MAX_PIECES || id > MAX_ID;
+            if self.pieces.len() == MAX_PIECES || id > MAX_ID {
+                self.is_full = true;
+            }
             if !self.is_full {
                 self.positions[id as usize] = self.append(record);
             }
@@ -248,6 +290,7 @@ impl Graph {
         if used > 0 && used + record.len() >= 1 << PIECE_BITS {
             self.pieces.push(Vec::with_capacity(1 << PIECE_BITS));
         }
+
         let number = self.pieces.len() - 1;
         let position = (number << PIECE_BITS | self.pieces[number].len()) as u32;
         self.pieces[number].extend_from_slice(record);
@@ -261,7 +304,8 @@ impl Graph {
 
     /// The bytes that the graph uses.
     pub(super) fn bytes(&self) -> u64 {
-        (self.pieces.iter().map(Vec::len).sum::<usize>() + 4 * self.positions.len()) as u64
+        let records: usize = self.pieces.iter().map(Vec::len).sum();
+        (records + size_of::<u32>() * self.positions.len()) as u64
     }
 
     #[inline]
@@ -277,33 +321,44 @@ impl Graph {
     /// Whether the goal of the liveness claim `claim` holds in the expanded state `id`.
     #[inline]
     pub(super) fn is_goal(&self, id: u32, claim: usize) -> bool {
-        self.record(id)[claim / 4] >> (claim % 4 * 2) & 1 == 1
+        self.flags(id, claim) & 0b01 != 0
     }
 
     /// Whether the premise of the liveness claim `claim` holds in the expanded state `id`.
     #[inline]
     pub(super) fn is_premise(&self, id: u32, claim: usize) -> bool {
-        self.record(id)[claim / 4] >> (claim % 4 * 2) & 2 == 2
+        self.flags(id, claim) & 0b10 != 0
+    }
+
+    /// The two bits that [`Recording::claim`] wrote.
+    #[inline]
+    fn flags(&self, id: u32, claim: usize) -> u8 {
+        let byte = self.record(id)[claim / 4];
+        (byte >> (claim % 4 * 2)) & 0b11
     }
 
     /// The steps from the expanded state `id`, in the order of the model's actions.
     #[inline]
     pub(super) fn edges(&self, id: u32) -> Edges<'_> {
         let mut bytes = &self.record(id)[self.flag_bytes..];
-        Edges { left: read(&mut bytes), previous: id, bytes }
+        let remaining = read_varint(&mut bytes);
+        Edges { remaining, previous: id, bytes }
     }
 
+    /// The bytes from the record of the state `id` to the end of its piece.
     #[inline]
     fn record(&self, id: u32) -> &[u8] {
         let position = self.positions[id as usize] as usize;
-        &self.pieces[position >> PIECE_BITS][position & ((1 << PIECE_BITS) - 1)..]
+        let piece = &self.pieces[position >> PIECE_BITS];
+        let offset = position & ((1 << PIECE_BITS) - 1);
+        &piece[offset..]
     }
 }
 
 /// The steps from one state.
 pub(super) struct Edges<'g> {
     bytes: &'g [u8],
-    left: u32,
+    remaining: u32,
     previous: u32,
 }
 
@@ -312,13 +367,16 @@ impl Iterator for Edges<'_> {
 
     #[inline]
     fn next(&mut self) -> Option<Edge> {
-        self.left = self.left.checked_sub(1)?;
-        let head = read(&mut self.bytes);
-        let to = (head & 1 == 1).then(|| {
-            let distance = read(&mut self.bytes);
-            self.previous = self.previous.wrapping_add(distance >> 1 ^ (distance & 1).wrapping_neg());
-            self.previous
-        });
-        Some(Edge { label: head >> 1, to })
+        self.remaining = self.remaining.checked_sub(1)?;
+        let head = read_varint(&mut self.bytes);
+        let label = head >> 1;
+        let has_target = head & 1 == 1;
+        if !has_target {
+            return Some(Edge { label, to: None });
+        }
+
+        let distance = unzigzag(read_varint(&mut self.bytes));
+        self.previous = self.previous.wrapping_add_signed(distance);
+        Some(Edge { label, to: Some(self.previous) })
     }
 }

@@ -4,12 +4,18 @@
 //! nearest step or state that fulfils one. All choices follow the order of the model's actions, never the ids, so the
 //! result is the same with any number of threads.
 
-use super::components::{Components, Question};
+use super::components::{Components, Query};
 use hashbrown::HashSet;
 use std::collections::VecDeque;
 
-/// A step of a lasso: the index of its label, and the next state.
-pub(super) type Step = (u32, u32);
+/// A step of a lasso.
+#[derive(Clone, Copy)]
+pub(super) struct Step {
+    /// The index of its label.
+    pub(super) label: u32,
+    /// The next state.
+    pub(super) to: u32,
+}
 
 /// A run whose last steps are a loop. If it has no loop, it stays in its last state.
 pub(super) struct Lasso {
@@ -18,78 +24,106 @@ pub(super) struct Lasso {
 }
 
 /// A state, and whether the claim applies to the run that has reached it.
-type Place = (u32, bool);
+#[derive(Clone, Copy)]
+struct Vertex {
+    id: u32,
+    applies: bool,
+}
+
+impl Vertex {
+    /// The vertex of a run that enters the state `id`; `None` if that state was not expanded.
+    fn enter(query: Query<'_>, id: u32, applied_before: bool) -> Option<Vertex> {
+        if !query.graph.is_expanded(id) {
+            return None;
+        }
+        let still_applies = applied_before && query.stays_pending_at(id);
+        Some(Vertex { id, applies: still_applies || query.begins_at(id) })
+    }
+
+    /// A dense index, with two entries per state.
+    fn index(self) -> usize {
+        self.id as usize * 2 + usize::from(self.applies)
+    }
+
+    fn from_index(index: usize) -> Vertex {
+        Vertex { id: (index / 2) as u32, applies: index % 2 == 1 }
+    }
+}
 
 /// A lasso through one of `components`.
-pub(super) fn build(question: Question<'_>, components: &Components) -> Option<Lasso> {
-    let graph = question.graph;
-    let arrive = |(_, applies): Place, to: u32| {
-        let applies =
-            graph.is_expanded(to) && ((applies && question.stays_pending_at(to)) || question.begins_at(to));
-        graph.is_expanded(to).then_some((to, applies))
+pub(super) fn build(query: Query<'_>, components: &Components) -> Option<Lasso> {
+    let starts: Vec<Vertex> =
+        (0..query.graph.initial).filter_map(|id| Vertex::enter(query, id, false)).collect();
+
+    // For `eventually`, a run that returns to an initial state after the goal has satisfied the claim.
+    let must_apply_throughout = query.form == quorate_spec::Liveness::Eventually;
+    let next = |from: Vertex, id: u32| {
+        let to = Vertex::enter(query, id, from.applies)?;
+        let is_allowed = !must_apply_throughout || (from.applies && to.applies);
+        is_allowed.then_some(to)
     };
 
-    let starts: Vec<Place> = (0..graph.initial).filter_map(|id| arrive((id, false), id)).collect();
-    // For `eventually`, a run that returns to an initial state after the goal has satisfied the claim.
-    let is_once = question.form == quorate_spec::Liveness::Eventually;
-    let next =
-        |from: Place, to: u32| arrive(from, to).filter(|(_, applies)| !is_once || (from.1 && *applies));
-    let is_entry = |(id, applies): Place| applies && components.of(id).is_some();
+    let is_entry = |vertex: Vertex| vertex.applies && components.of(vertex.id).is_some();
     let (init, mut steps) = match starts.iter().find(|start| is_entry(**start)) {
-        Some((init, _)) => (*init, Vec::new()),
-        None => shortest(question, &starts, &next, &|_, _, to| is_entry(to))?,
+        Some(start) => (start.id, Vec::new()),
+        None => shortest(query, &starts, &next, &|_, _, to| is_entry(to))?,
     };
-    let entry = steps.last().map_or(init, |(_, to)| *to);
-    steps.extend(Loop { question, components, entry }.steps()?);
+
+    let entry = steps.last().map_or(init, |step| step.to);
+    steps.extend(Loop { query, components, entry }.steps()?);
     Some(Lasso { init, steps })
 }
 
-/// A shortest path from one of `starts` whose last step satisfies `is_last`, with the state in which it begins. `next`
-/// says where a step to a state leads, or forbids the step.
+/// A shortest path from one of `starts` whose last step satisfies `is_last(from, label, to)`, with the state in which
+/// it begins. `next` says where a step to a state leads, or forbids the step.
 fn shortest(
-    question: Question<'_>,
-    starts: &[Place],
-    next: &dyn Fn(Place, u32) -> Option<Place>,
-    is_last: &dyn Fn(u32, u32, Place) -> bool,
+    query: Query<'_>,
+    starts: &[Vertex],
+    next: &dyn Fn(Vertex, u32) -> Option<Vertex>,
+    is_last: &dyn Fn(u32, u32, Vertex) -> bool,
 ) -> Option<(u32, Vec<Step>)> {
-    let graph = question.graph;
-    let index = |(id, applies): Place| id as usize * 2 + usize::from(applies);
-    // For each place: the index of the place before it, plus 1. A start is its own parent, and 0 is not visited.
+    let graph = query.graph;
+
+    // For each vertex: the index of its parent, plus 1. A start is its own parent, and 0 is not visited.
     let mut parents = vec![0_u32; graph.ids() * 2];
-    for start in starts.iter() {
-        parents[index(*start)] = index(*start) as u32 + 1;
+    for start in starts {
+        parents[start.index()] = start.index() as u32 + 1;
     }
 
     let mut queue = VecDeque::from_iter(starts.iter().copied());
-    let (mut at, last) = 'search: loop {
+    let (mut current, last_step) = 'search: loop {
         let from = queue.pop_front()?;
-        for edge in graph.edges(from.0) {
-            let Some(to) = edge.to.and_then(|to| next(from, to)) else { continue };
-            if is_last(from.0, edge.label, to) {
-                break 'search (index(from), (edge.label, to.0));
+        for edge in graph.edges(from.id) {
+            let Some(to) = edge.to.and_then(|id| next(from, id)) else { continue };
+            if is_last(from.id, edge.label, to) {
+                break 'search (from, Step { label: edge.label, to: to.id });
             }
-            if parents[index(to)] == 0 {
-                parents[index(to)] = index(from) as u32 + 1;
+            if parents[to.index()] == 0 {
+                parents[to.index()] = from.index() as u32 + 1;
                 queue.push_back(to);
             }
         }
     };
 
-    let mut steps = vec![last];
-    while parents[at] as usize - 1 != at {
-        let parent = parents[at] as usize - 1;
-        let to = (at / 2) as u32;
-        steps.push((graph.edges((parent / 2) as u32).find(|edge| edge.to == Some(to))?.label, to));
-        at = parent;
+    // Follow the parents back to a start.
+    let mut steps = vec![last_step];
+    loop {
+        let parent = Vertex::from_index(parents[current.index()] as usize - 1);
+        if parent.index() == current.index() {
+            break;
+        }
+        let edge = graph.edges(parent.id).find(|edge| edge.to == Some(current.id))?;
+        steps.push(Step { label: edge.label, to: current.id });
+        current = parent;
     }
 
     steps.reverse();
-    Some(((at / 2) as u32, steps))
+    Some((current.id, steps))
 }
 
 /// The loops through the state `entry` of a fair component.
 struct Loop<'g> {
-    question: Question<'g>,
+    query: Query<'g>,
     components: &'g Components,
     entry: u32,
 }
@@ -97,66 +131,81 @@ struct Loop<'g> {
 impl Loop<'_> {
     /// A fair loop that violates the claim.
     fn steps(&self) -> Option<Vec<Step>> {
-        let question = self.question;
+        let query = self.query;
         let mut walk: Vec<Step> = Vec::new();
         loop {
-            let here = walk.last().map_or(self.entry, |(_, to)| *to);
+            let here = walk.last().map_or(self.entry, |step| step.to);
             let mut closed = walk.clone();
             if here != self.entry {
                 closed.extend(self.path(here, &|_, _, to| to == self.entry)?);
             }
 
             let neglected = self.neglected(&closed);
-            let needs_miss = self.states(&closed).all(|id| question.is_goal(id));
+            let needs_miss = self.states(&closed).all(|id| query.is_goal(id));
             if neglected.is_empty() && !needs_miss {
                 return Some(closed);
             }
 
             let helps = |from: u32, label: u32, to: u32| {
-                let is_fulfilled = |constraint: u32| neglected.contains(&constraint);
-                let enabled = self.enabled(to);
-                let lapses = |constraint: &u32| {
-                    !question.is_strong[*constraint as usize] && !enabled.contains(constraint)
-                };
-                question.effects[label as usize].fulfils(from != to).any(is_fulfilled)
-                    || neglected.iter().any(lapses)
-                    || (needs_miss && !question.is_goal(to))
+                self.relieves(&neglected, from, Step { label, to }) || (needs_miss && !query.is_goal(to))
             };
             walk.extend(self.path(here, &helps)?);
         }
     }
 
-    /// A shortest path inside the component whose last step satisfies `is_last`.
-    fn path(&self, from: u32, is_last: &dyn Fn(u32, u32, u32) -> bool) -> Option<Vec<Step>> {
-        let own = self.components.of(self.entry);
-        let inside = |_: Place, to: u32| (self.components.of(to) == own).then_some((to, true));
-        let found =
-            shortest(self.question, &[(from, true)], &inside, &|from, label, to| is_last(from, label, to.0));
-        found.map(|(_, steps)| steps)
+    /// Whether `step` fulfils one of the `neglected` constraints, or leads to a state that disables a weak one.
+    fn relieves(&self, neglected: &HashSet<u32>, from: u32, step: Step) -> bool {
+        let Query { effects, is_strong, .. } = self.query;
+        let mut fulfilled = effects[step.label as usize].fulfils(from != step.to);
+        if fulfilled.any(|constraint| neglected.contains(&constraint)) {
+            return true;
+        }
+
+        let enabled = self.enabled(step.to);
+        neglected.iter().any(|constraint| !is_strong[*constraint as usize] && !enabled.contains(constraint))
     }
 
+    /// A shortest path inside the component whose last step satisfies `is_last`.
+    fn path(&self, from: u32, is_last: &dyn Fn(u32, u32, u32) -> bool) -> Option<Vec<Step>> {
+        let component = self.components.of(self.entry);
+        let start = Vertex { id: from, applies: true };
+        let stay_inside = |_: Vertex, id: u32| {
+            let is_inside = self.components.of(id) == component;
+            is_inside.then_some(Vertex { id, applies: true })
+        };
+        let ends_path = |source: u32, label: u32, to: Vertex| is_last(source, label, to.id);
+
+        let (_, steps) = shortest(self.query, &[start], &stay_inside, &ends_path)?;
+        Some(steps)
+    }
+
+    /// The entry, and the state after each of `steps`.
     fn states(&self, steps: &[Step]) -> impl Iterator<Item = u32> {
-        std::iter::once(self.entry).chain(steps.iter().map(|(_, to)| *to))
+        std::iter::once(self.entry).chain(steps.iter().map(|step| step.to))
     }
 
     /// The constraints that the state `id` enables.
     fn enabled(&self, id: u32) -> HashSet<u32> {
-        let steps = self.question.graph.edges(id).filter(|edge| edge.to != Some(id));
-        steps.flat_map(|edge| &self.question.effects[edge.label as usize].serves).copied().collect()
+        let steps = self.query.graph.edges(id).filter(|edge| edge.to != Some(id));
+        steps.flat_map(|edge| &self.query.effects[edge.label as usize].serves).copied().collect()
     }
 
     /// The constraints that a run neglects if it repeats `steps` forever.
     fn neglected(&self, steps: &[Step]) -> HashSet<u32> {
-        let Question { effects, is_strong, .. } = self.question;
+        let Query { effects, is_strong, .. } = self.query;
+
+        // A weak constraint is due if every state enables it, a strong one if any state does.
         let mut due = self.enabled(self.entry);
-        for (_, to) in steps {
-            let enabled = self.enabled(*to);
+        for step in steps {
+            let enabled = self.enabled(step.to);
             due.retain(|constraint| is_strong[*constraint as usize] || enabled.contains(constraint));
             due.extend(enabled.into_iter().filter(|constraint| is_strong[*constraint as usize]));
         }
 
-        for (from, (label, to)) in self.states(steps).zip(steps) {
-            effects[*label as usize].fulfils(from != *to).for_each(|constraint| _ = due.remove(&constraint));
+        for (from, step) in self.states(steps).zip(steps) {
+            for constraint in effects[step.label as usize].fulfils(from != step.to) {
+                due.remove(&constraint);
+            }
         }
         due
     }

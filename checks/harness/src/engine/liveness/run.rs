@@ -14,48 +14,53 @@ use stateright::Model;
 pub(crate) type Steps<'r, M> = (&'r <M as Model>::State, &'r [(<M as Model>::Action, <M as Model>::State)]);
 
 /// If `run` is a fair lasso that violates the liveness claim `claim`, the index of the state in which its loop begins.
-/// That is the last state if the run stops there. `print` identifies states.
+/// That is the last state if the run stops there. `fingerprint` identifies states.
 pub(crate) fn loop_of<M>(
     model: &M,
     claim: &Claim<M>,
     run: Steps<'_, M>,
-    print: &dyn Fn(&M::State) -> u128,
+    fingerprint: &dyn Fn(&M::State) -> u128,
 ) -> Option<usize>
 where
     M: Spec<Action: Clone>,
 {
-    loop_by((model, BySpec), claim, run, print)
+    loop_by(model, BySpec, claim, run, fingerprint)
 }
 
 /// Like [`loop_of`], for a model whose fairness comes from `subject`.
 pub(super) fn loop_by<M: Model<Action: Clone>, S: Subject<M>>(
-    (model, subject): (&M, S),
+    model: &M,
+    subject: S,
     claim: &Claim<M>,
     (init, steps): Steps<'_, M>,
-    print: &dyn Fn(&M::State) -> u128,
+    fingerprint: &dyn Fn(&M::State) -> u128,
 ) -> Option<usize> {
-    let (form, Shape::Always(goal)) = (claim.liveness()?, claim.shape()) else { return None };
-    let last = print(steps.last().map_or(init, |(_, state)| state));
+    let form = claim.liveness()?;
+    let Shape::Always(goal) = claim.shape() else { return None };
+
+    let last = fingerprint(steps.last().map_or(init, |(_, state)| state));
     let mut visits = Vec::new();
     let mut may_repeat = false;
-
     for index in 0..=steps.len() {
-        let state = index.checked_sub(1).map_or(init, |before| &steps[before].1);
+        let state = steps[..index].last().map_or(init, |(_, state)| state);
         let mut visit = Visit {
-            print: print(state),
+            fingerprint: fingerprint(state),
             is_goal: goal.holds(model, state),
             is_premise: claim.premise_at(model, state),
             enabled: Vec::new(),
             taken: None,
         };
 
-        may_repeat |= visit.print == last;
+        // The loop cannot begin before the first occurrence of the last state.
+        if visit.fingerprint == last {
+            may_repeat = true;
+        }
         if may_repeat {
             visit.enabled = subject.withheld(model, state);
             for action in steps::offers(model, state) {
                 let label = subject.label(model, state, &action);
                 match steps::attempt(model, state, action) {
-                    Attempt::To(next) if print(&next) == visit.print => {}
+                    Attempt::To(next) if fingerprint(&next) == visit.fingerprint => {}
                     Attempt::To(_) | Attempt::Outside(_) => visit.enabled.push(label),
                     Attempt::Ignored => {}
                 }
@@ -64,12 +69,13 @@ pub(super) fn loop_by<M: Model<Action: Clone>, S: Subject<M>>(
         }
         visits.push(visit);
     }
+
     last_fair_loop(form, &visits, Constraints::new(subject.fairness(model), &[]))
 }
 
 /// One state of a run. Its steps are listed only if it can be part of the loop.
 struct Visit {
-    print: u128,
+    fingerprint: u128,
     is_goal: bool,
     is_premise: bool,
     enabled: Vec<Label>,
@@ -78,11 +84,12 @@ struct Visit {
 
 /// The start of the shortest loop at the end of `visits` that is fair and violates a claim of this form.
 fn last_fair_loop(form: Liveness, visits: &[Visit], mut constraints: Constraints) -> Option<usize> {
-    let last = visits.last()?.print;
-    let mut starts = (0..visits.len()).rev().filter(|start| visits[*start].print == last);
+    let last = visits.last()?.fingerprint;
+    let mut starts = (0..visits.len()).rev().filter(|start| visits[*start].fingerprint == last);
     starts.find(|start| violates(form, visits, *start) && is_fair(&visits[*start..], &mut constraints))
 }
 
+/// Whether the run that repeats `visits[start..]` forever violates a claim of this form.
 fn violates(form: Liveness, visits: &[Visit], start: usize) -> bool {
     let never_from = |index: usize| visits[index..].iter().all(|visit| !visit.is_goal);
     let last_premise = visits.iter().rposition(|visit| visit.is_premise);
@@ -102,13 +109,14 @@ fn is_fair(visits: &[Visit], constraints: &mut Constraints) -> bool {
     let mut fulfilled = HashSet::new();
     for pair in visits.windows(2) {
         let effect = pair[0].taken.as_ref().map(|label| constraints.effect(label)).unwrap_or_default();
-        fulfilled.extend(effect.fulfils(pair[0].print != pair[1].print));
+        fulfilled.extend(effect.fulfils(pair[0].fingerprint != pair[1].fingerprint));
     }
 
     let mut enabled_in = |visit: &Visit| -> HashSet<u32> {
         visit.enabled.iter().flat_map(|label| constraints.effect(label).serves).collect()
     };
     let enabled: Vec<HashSet<u32>> = visits.iter().map(&mut enabled_in).collect();
+
     let is_due = |constraint: &u32| {
         constraints.is_strong[*constraint as usize] || enabled.iter().all(|set| set.contains(constraint))
     };

@@ -1,9 +1,9 @@
 //! Decides the liveness claims of a search from its graph.
 
-use super::components::{Components, Question};
+use super::components::{Components, Query};
 use super::constraints::{Constraints, Effect};
 use super::graph::{Graph, Recording};
-use super::lasso::{self, Lasso};
+use super::lasso::{self, Lasso, Step};
 use super::run::loop_by;
 use crate::engine::keep::Keep;
 use crate::engine::subject::Subject;
@@ -46,15 +46,21 @@ impl Cycles {
     /// Returns `None` if none of `forms`, which has one entry for each claim, is a liveness form.
     pub(in crate::engine) fn new(
         forms: &[Option<Liveness>],
-        (fairness, kinds): (Vec<Fairness>, &[Kind]),
+        fairness: Vec<Fairness>,
+        kinds: &[Kind],
         initial: u64,
     ) -> Option<Cycles> {
-        let entry = |(number, form): (usize, &Option<Liveness>)| {
-            Some(Entry { number, form: (*form)?, lasso: None, is_awaited: false, withheld: None })
-        };
-        let entries: Vec<Entry> = forms.iter().enumerate().filter_map(entry).collect();
+        let mut entries = Vec::new();
+        for (number, form) in forms.iter().enumerate() {
+            if let Some(form) = *form {
+                entries.push(Entry { number, form, lasso: None, is_awaited: false, withheld: None });
+            }
+        }
+        if entries.is_empty() {
+            return None;
+        }
 
-        (!entries.is_empty()).then(|| Cycles {
+        Some(Cycles {
             graph: Graph::new(initial as u32, entries.len()),
             constraints: Constraints::new(fairness, kinds),
             entries,
@@ -82,32 +88,38 @@ impl Cycles {
     }
 
     /// Looks for lassos if the search, which has found `states` states, has grown enough since the last look.
-    pub(in crate::engine) fn look_early(&mut self, states: u64) {
+    pub(in crate::engine) fn find_lassos_if_due(&mut self, states: u64) {
         if states >= self.next_look {
             self.next_look = states.saturating_mul(GROWTH);
-            self.look();
+            self.find_lassos();
         }
     }
 
     /// Looks for a lasso for each claim that has none. A lasso among the expanded states is a real counterexample even
     /// if the search is incomplete.
-    pub(in crate::engine) fn look(&mut self) {
+    pub(in crate::engine) fn find_lassos(&mut self) {
         let graph = &self.graph;
         self.constraints.require_owners(graph.labels.iter().flatten());
-        let effect = |label: &Option<_>| {
-            label.as_ref().map(|label| self.constraints.effect(label)).unwrap_or_default()
+
+        let effect = |label: &Option<_>| match label {
+            Some(label) => self.constraints.effect(label),
+            None => Effect::default(),
         };
         let effects: Vec<Effect> = graph.labels.iter().map(effect).collect();
         let withheld = withheld(graph, &effects);
 
-        for (claim, entry) in self.entries.iter_mut().enumerate().filter(|(_, entry)| entry.lasso.is_none()) {
+        for (claim, entry) in self.entries.iter_mut().enumerate() {
+            if entry.lasso.is_some() {
+                continue;
+            }
+
             let is_strong = self.constraints.is_strong.as_slice();
             let form = entry.form;
-            let question = Question { graph, effects: &effects, is_strong, claim, form };
-            let is_pending = question.pending_states();
+            let query = Query { graph, effects: &effects, is_strong, claim, form };
+            let is_pending = query.pending_states();
             entry.is_awaited = is_pending.contains(&true);
-            entry.lasso = Components::find(question, &is_pending).map(|components| {
-                lasso::build(question, &components).expect("expected a fair component to have a lasso")
+            entry.lasso = Components::find(query, &is_pending).map(|components| {
+                lasso::build(query, &components).expect("expected a fair component to have a lasso")
             });
 
             // Only `eventually` is settled for good. Beyond a bound, any other claim may apply anew.
@@ -130,12 +142,17 @@ impl Cycles {
 
 /// Each state in which a bound disables a fair action, with the kind of the first one.
 fn withheld(graph: &Graph, effects: &[Effect]) -> Vec<(u32, Kind)> {
-    let first = |id: u32| {
+    if !graph.has_withheld {
+        return Vec::new();
+    }
+
+    let first_withheld = |id: u32| {
         let mut edges = graph.edges(id);
         let edge = edges.find(|edge| edge.to.is_none() && !effects[edge.label as usize].serves.is_empty())?;
-        Some((id, graph.labels[edge.label as usize].as_ref()?.class.kind))
+        let label = graph.labels[edge.label as usize].as_ref()?;
+        Some((id, label.class.kind))
     };
-    if graph.has_withheld { graph.states().filter_map(first).collect() } else { Vec::new() }
+    graph.states().filter_map(first_withheld).collect()
 }
 
 /// A model, with the means to recognise its states in the graph.
@@ -156,7 +173,8 @@ where
     /// counterexample would have.
     pub(in crate::engine) fn verdict(
         &self,
-        (number, claim): (usize, &Claim<M>),
+        number: usize,
+        claim: &Claim<M>,
         cycles: &Cycles,
         plain: Verdict<M>,
     ) -> Verdict<M> {
@@ -165,24 +183,37 @@ where
         }
 
         let entry = cycles.entries.iter().find(|entry| entry.number == number);
-        let Some(lasso) = entry.and_then(|entry| entry.lasso.as_ref()) else {
-            return match cycles.limit(number).filter(|_| plain.is_green()) {
-                _ if plain.is_green() && !entry.is_some_and(|entry| entry.is_awaited) => Verdict::Vacuous,
-                Some((limit, frontier)) => Verdict::Bounded { limit, frontier },
-                None => plain,
-            };
-        };
+        if let Some(lasso) = entry.and_then(|entry| entry.lasso.as_ref()) {
+            return self.confirm(claim, lasso, &cycles.graph);
+        }
 
-        let replay = || self.replay(lasso, &cycles.graph).filter(|run| self.is_lasso(claim, run));
-        catch_unwind(AssertUnwindSafe(replay)).ok().flatten().map(Verdict::Violated).unwrap_or_else(|| {
-            let why = format!("claim {} gave a different result when its loop was replayed", claim.id());
-            Verdict::Unsound { why }
-        })
+        if !plain.is_green() {
+            return plain;
+        }
+        if !entry.is_some_and(|entry| entry.is_awaited) {
+            return Verdict::Vacuous;
+        }
+        match cycles.limit(number) {
+            Some((limit, frontier)) => Verdict::Bounded { limit, frontier },
+            None => plain,
+        }
+    }
+
+    /// The verdict of a claim with a lasso. The lasso must violate the claim again when it is replayed in the model.
+    fn confirm(&self, claim: &Claim<M>, lasso: &Lasso, graph: &Graph) -> Verdict<M> {
+        let replay = || self.replay(lasso, graph).filter(|run| self.is_lasso(claim, run));
+        match catch_unwind(AssertUnwindSafe(replay)) {
+            Ok(Some(run)) => Verdict::Violated(run),
+            Ok(None) | Err(_) => {
+                let why = format!("claim {} gave a different result when its loop was replayed", claim.id());
+                Verdict::Unsound { why }
+            }
+        }
     }
 
     fn is_lasso(&self, claim: &Claim<M>, run: &Run<M>) -> bool {
-        let print = |state: &M::State| self.keep.fingerprint(self.model, state);
-        loop_by((self.model, self.subject), claim, (&run.init, &run.steps), &print).is_some()
+        let fingerprint = |state: &M::State| self.keep.fingerprint(self.model, state);
+        loop_by(self.model, self.subject, claim, (&run.init, &run.steps), &fingerprint).is_some()
     }
 
     /// Takes the steps of `lasso` in the model.
@@ -192,7 +223,7 @@ where
         let (_, init) = steps::initial(model).into_iter().find(|(_, state)| has_id(state, lasso.init))?;
         let mut run = Run { init, steps: Vec::new() };
 
-        for (label, to) in &lasso.steps {
+        for Step { label, to } in &lasso.steps {
             let state = run.last();
             let label = graph.labels[*label as usize].as_ref()?;
             let step = steps::offers(model, state).into_iter().find_map(|action| {

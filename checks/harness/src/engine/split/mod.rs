@@ -16,7 +16,7 @@ use super::options::{Options, Store};
 use super::path::{self, ROOT};
 use super::report::{Ended, Report};
 use super::subject::Subject;
-use super::table::{Ids, Keeping, Table};
+use super::table::{Ids, LinkRule, Table};
 use crate::distributed::{Ending, label_counts, take_peers};
 use crate::guard::quietly;
 use crate::verdict::Run;
@@ -51,7 +51,9 @@ where
                 _ => peers.decline("the coordinator could not confirm the findings"),
             }
         }
-        keep.flaws();
+
+        // The local search below must not inherit the samples of this one.
+        keep.take_flaws();
     }
     conclude(model, keep, subject, options)
 }
@@ -63,7 +65,7 @@ where
     K: Keep<M, Kept = M::State>,
     S: Subject<M> + Send,
 {
-    let Share { search, control, progress, merged, flaws, began, .. } = share;
+    let Share { search, control, progress, merged, flaws, cpu_start, .. } = share;
     let model = search.model;
     let mut progress = progress.or_else(|| search.begin().ok())?;
 
@@ -78,7 +80,8 @@ where
     let table = progress.table.get_mut().ok()?;
     let mut follow = |path: &[u32]| quietly(|| enter(model, search.keep, table, path)).ok().flatten();
     for decision in progress.decisions.iter_mut().flatten() {
-        decision.at.id = follow(&merged.paths[decision.at.id as usize])?.0;
+        let (id, _) = follow(&merged.paths[decision.at.id as usize])?;
+        decision.at.id = id;
     }
 
     let ended = match (ending, merged.end) {
@@ -87,7 +90,7 @@ where
         (_, Some(End::Stopped)) => Ended::Stopped,
         (_, Some(End::Bounded(limit, frontier))) => Ended::Bounded { limit, frontier },
         (_, Some(End::Panicked(at, message))) => {
-            let run = follow(&at.path)?.1;
+            let (_, run) = follow(&at.path)?;
             let action = |number| quietly(|| path::action(model, run.last(), number)).ok()?;
             Ended::Panicked { message, during: at.action.and_then(action), run }
         }
@@ -97,17 +100,17 @@ where
     for says in flaws.impure {
         search.purity.note(says);
     }
-    let mut report = report(&search, &mut progress, &control, ended, (began, flaws.nanoseconds as f64 / 1e9));
+    let worker_seconds = flaws.nanoseconds as f64 / 1e9;
+    let mut report = report(&search, &mut progress, &control, ended, cpu_start, worker_seconds);
     report.sample.hash_broken += flaws.hash_broken;
     report.sample.eq_broken += flaws.eq_broken;
 
     // A worker may describe the same failure with another example, so its failures count only if they are the first.
-    for (own, others) in
-        [(&mut report.asymmetries, flaws.merged), (&mut report.remarks.failures, flaws.failures)]
-    {
-        if own.is_empty() {
-            *own = others;
-        }
+    if report.asymmetries.is_empty() {
+        report.asymmetries = flaws.merged;
+    }
+    if report.remarks.failures.is_empty() {
+        report.remarks.failures = flaws.failures;
     }
 
     label_counts(&mut report.remarks.lines);
@@ -123,7 +126,8 @@ where
     K: Keep<M>,
 {
     let (first, actions) = path.split_first()?;
-    let mut run = Run::<M> { init: model.init_states().into_iter().nth(*first as usize)?, steps: Vec::new() };
+    let init = model.init_states().into_iter().nth(*first as usize)?;
+    let mut run = Run::<M> { init, steps: Vec::new() };
     for number in actions {
         let action = path::action(model, run.last(), *number)?;
         run.steps.push((action.clone(), model.next_state(run.last(), action)?));
@@ -132,12 +136,12 @@ where
     let mut id = ROOT;
     let mut ids = Ids::default();
     for (state, number) in run.states().zip(path) {
-        let print = keep.fingerprint(model, state);
+        let fingerprint = keep.fingerprint(model, state);
         while !table.reserve(&mut ids, 1) {
             table.grow();
         }
-        table.insert(print, link(id, *number), &mut ids, Keeping::First);
-        id = table.find(print)?;
+        table.insert(fingerprint, link(id, *number), &mut ids, LinkRule::First);
+        id = table.find(fingerprint)?;
     }
     Some((id, run))
 }

@@ -1,13 +1,13 @@
 //! Repeats steps that another process has taken.
 
 use crate::engine::keep::Keep;
-use crate::engine::path;
 use crate::engine::purity::Examiner;
 use crate::engine::rebuild::Ancestors;
 use crate::engine::search::Search;
 use crate::engine::subject::Subject;
 use crate::expansion::Expansion;
 use crate::guard::quietly;
+use crate::steps;
 use stateright::Model;
 
 /// Expands the states at `paths` without counting them, so that this process's model sees their steps.
@@ -17,10 +17,11 @@ where
     K: Keep<M, Kept = M::State>,
     S: Subject<M>,
 {
-    let Search { model, keep, subject, .. } = search;
-    let mut previous = &[][..];
+    let Search { model, keep, subject, .. } = *search;
+    let examiner = Examiner { model, keep, subject, claims: &search.claims };
     let mut ancestors = Ancestors::new();
-    let examiner = Examiner { model: *model, keep: *keep, subject: *subject, claims: &search.claims };
+    // The path of the states in `ancestors`. It is empty after a failure, which leaves them unknown.
+    let mut previous: &[u32] = &[];
 
     for path in paths {
         let shared = path.iter().zip(previous).take_while(|(one, other)| one == other).count();
@@ -30,16 +31,18 @@ where
         // The process that found the path has reported any panic.
         drop(quietly(|| {
             let _expansion = Expansion::of(&());
-            let state = keep.keep(ancestors.follow(*model, shared, &suffix)?);
-            previous = path.split_last()?.1;
+            let state = keep.keep(ancestors.follow(model, shared, &suffix)?);
+            (_, previous) = path.split_last()?;
             examiner.exercise(&state);
 
             // The test of a symmetry looks one step further.
-            let actions = (0..).map_while(|number| path::action(*model, &state, number));
-            for action in actions.take_while(|_| keep.is_quotient()) {
-                let next = model.next_state(&state, action).filter(|next| model.within_boundary(next));
-                for next in next.iter() {
-                    examiner.exercise(next);
+            if keep.is_quotient() {
+                for action in steps::offers(model, &state) {
+                    if let Some(next) = model.next_state(&state, action)
+                        && model.within_boundary(&next)
+                    {
+                        examiner.exercise(&next);
+                    }
                 }
             }
             Some(())

@@ -4,7 +4,7 @@ use super::replay::repeat;
 use super::summary::{End, Flaws, Location, Merged, Summary};
 use crate::distributed::{Next, SearchShare, decode, encode, take_evidence};
 use crate::engine::clock::thread_nanoseconds;
-use crate::engine::conclude::{MAX_SEARCHES, once};
+use crate::engine::conclude::{MAX_SEARCHES, search_once};
 use crate::engine::control::Control;
 use crate::engine::expand::{Buffers, Notes, Rules, Visit};
 use crate::engine::frontier::{Queue, unlink};
@@ -29,14 +29,26 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 struct Level {
     queued: u32,
     visited: u32,
+    /// The sum of the fingerprints of the rebuilt states.
     checksum: u128,
+    /// The indices of the states that the coordinator must expand too.
     evidence: Vec<u32>,
-    panic: Option<(u32, Option<u32>, String)>,
+    panic: Option<Panic>,
+    /// Whether a state could not be rebuilt.
     has_diverged: bool,
+    /// Whether the expanded states are kept, as parents of the next level.
     retains: bool,
     only_examine: AtomicBool,
 }
 
+/// A panic of the model at the state with this index in the level.
+struct Panic {
+    index: u32,
+    action: Option<u32>,
+    message: String,
+}
+
+/// This process's part of a distributed search.
 pub(super) struct Share<'a, M: Model, K: Keep<M>, S> {
     pub(super) search: Search<'a, M, K, S>,
     pub(super) control: Control<'a>,
@@ -45,7 +57,7 @@ pub(super) struct Share<'a, M: Model, K: Keep<M>, S> {
     pub(super) merged: Merged,
     pub(super) flaws: Flaws,
     /// The CPU time of this thread before the search.
-    pub(super) began: Option<u64>,
+    pub(super) cpu_start: Option<u64>,
     process: usize,
     attempts: usize,
     level: Level,
@@ -75,7 +87,7 @@ where
             progress: None,
             merged: Merged::new(tally),
             flaws: Flaws::default(),
-            began: thread_nanoseconds(),
+            cpu_start: thread_nanoseconds(),
             process,
             attempts: 1,
             level: Level::default(),
@@ -87,6 +99,7 @@ where
         }
     }
 
+    /// Whether the depth limit allows the current level to be expanded.
     fn expands(&self) -> bool {
         self.search.options.limits.depth.is_none_or(|max| self.merged.levels.len() as u32 <= max)
     }
@@ -112,6 +125,7 @@ where
         }
     }
 
+    /// Evaluates the claims in each queued state, and expands it.
     fn visit_queued(&mut self) {
         let expands = self.expands();
         let Search { model, keep, subject, ref claims, options, ref purity } = self.search;
@@ -122,7 +136,7 @@ where
         while level.visited < level.queued {
             let index = level.visited;
             let number = self.merged.total.examined + u64::from(index);
-            let is_sampled = number < u64::from(purity::EARLY) || number & 0xff == 0xff;
+            let is_sampled = number < u64::from(purity::EARLY) || number % 256 == 255;
             let visit = Visit {
                 at: Position { rank: index, action: None, id: index },
                 from: index,
@@ -133,18 +147,20 @@ where
                 stops_at_violation: options.stop == Stop::FirstViolation,
                 only_examine: &level.only_examine,
                 // This makes the visit return the state.
-                is_repeated: is_sampled || level.retains,
+                is_reexamined: is_sampled || level.retains,
             };
 
             level.visited += 1;
-            self.notes.doing = None;
+            self.notes.current_action = None;
             if let Some(state) =
-                keep.visit(&rules, (&mut self.queue, &visit), &mut self.notes, &mut self.buffers)
+                keep.visit(&rules, &mut self.queue, &visit, &mut self.notes, &mut self.buffers)
             {
                 if is_sampled {
                     purity.examine(&Examiner { model, keep, subject, claims }, &state);
                 }
-                self.parents.extend(level.retains.then_some(state));
+                if level.retains {
+                    self.parents.push_back(state);
+                }
             }
 
             if take_evidence() {
@@ -159,6 +175,7 @@ where
         let options = self.search.options;
         let Merged { total, decisions, levels, is_partial, .. } = &mut self.merged;
         let is_violated = self.search.decide(levels.len() as u32, total, decisions);
+
         let too_many =
             options.limits.states.filter(|max| total.found >= *max).map(|max| plural(max, "state"));
         if let Some(limit) = limit.or(too_many) {
@@ -168,7 +185,10 @@ where
             return Some(End::Bounded(format!("depth {}", levels.len() - 1), *levels.last()?));
         }
 
-        levels.extend((found > 0).then_some(found));
+        if found > 0 {
+            levels.push(found);
+        }
+
         let stops = match options.stop {
             Stop::Exhausted => false,
             Stop::FirstViolation => is_violated,
@@ -177,8 +197,10 @@ where
 
         if stops && (*is_partial || found > 0) {
             Some(End::Stopped)
+        } else if found == 0 {
+            Some(End::Complete)
         } else {
-            (found == 0).then_some(End::Complete)
+            None
         }
     }
 }
@@ -200,9 +222,14 @@ where
 
             let initial = model.init_states();
             let table = progress.table.get_mut().ok()?;
-            let numbers = progress.frontier.order.iter().map(|id| unlink(table.link(*id)).1);
-            Some(numbers.map(|number| (keep.fingerprint(model, &initial[number as usize]), number)).collect())
+            let mut roots = Vec::new();
+            for id in &progress.frontier.order {
+                let (_, index) = unlink(table.link(*id));
+                roots.push((keep.fingerprint(model, &initial[index as usize]), index));
+            }
+            Some(roots)
         });
+
         let roots = roots.ok().flatten();
         self.level.has_diverged = roots.is_none();
         roots.unwrap_or_default()
@@ -214,20 +241,24 @@ where
 
     fn push_children(&mut self, actions: &[u32]) {
         let parent = self.parents.pop_front();
-        if !actions.is_empty() {
-            self.rebuild(actions.len(), |Share { search, queue, .. }| {
-                let parent = parent?;
-                let mut offered = Vec::new();
-                let mut sum = 0;
-                search.model.actions(&parent, &mut offered);
-                for number in actions {
-                    let state = search.model.next_state(&parent, offered.get(*number as usize)?.clone())?;
-                    sum = search.keep.fingerprint(search.model, &state).wrapping_add(sum);
-                    queue.push(search.keep.keep(state));
-                }
-                Some(sum)
-            });
+        if actions.is_empty() {
+            return;
         }
+
+        self.rebuild(actions.len(), |Share { search, queue, .. }| {
+            let parent = parent?;
+            let mut offered = Vec::new();
+            search.model.actions(&parent, &mut offered);
+
+            let mut sum = 0;
+            for index in actions {
+                let action = offered.get(*index as usize)?.clone();
+                let state = search.model.next_state(&parent, action)?;
+                sum = search.keep.fingerprint(search.model, &state).wrapping_add(sum);
+                queue.push(search.keep.keep(state));
+            }
+            Some(sum)
+        });
     }
 
     fn push_path(&mut self, shared: usize, path: &[u32]) {
@@ -236,10 +267,11 @@ where
             for number in path[shared..].iter().rev() {
                 suffix.push(*number);
             }
-            let print = search.keep.follow(search.model, (shared, suffix), buffers, queue)?;
+
+            let fingerprint = search.keep.follow(search.model, shared, suffix, buffers, queue)?;
             // A step that leads back to this state then needs no lookup.
-            notes.recent.knew(print, 0);
-            Some(print)
+            notes.recent.check_and_insert(fingerprint, 0);
+            Some(fingerprint)
         });
     }
 
@@ -248,9 +280,13 @@ where
         if self.level.panic.is_none()
             && let Err(message) = caught(|| self.visit_queued())
         {
-            self.level.panic = Some((self.level.visited - 1, self.notes.doing, message));
+            self.level.panic =
+                Some(Panic { index: self.level.visited - 1, action: self.notes.current_action, message });
         }
-        self.control.report((self.merged.total.found + stored).saturating_sub(self.control.found()), 0);
+
+        let found = self.merged.total.found + stored;
+        let unreported = found.saturating_sub(self.control.found());
+        self.control.report(unreported, 0);
         &self.notes.batch
     }
 
@@ -259,9 +295,15 @@ where
     }
 
     fn marked(&self) -> Vec<u32> {
-        let claims = self.notes.tally.positions.iter().zip(&self.merged.decisions);
-        let decided = claims.filter_map(|(at, earlier)| Some(at.filter(|_| earlier.is_none())?.id));
-        let mut marked: Vec<u32> = decided.chain(self.level.panic.as_ref().map(|panic| panic.0)).collect();
+        let mut marked = Vec::new();
+        for (position, earlier_decision) in self.notes.tally.positions.iter().zip(&self.merged.decisions) {
+            if let (Some(position), None) = (position, earlier_decision) {
+                marked.push(position.id);
+            }
+        }
+        if let Some(panic) = &self.level.panic {
+            marked.push(panic.index);
+        }
         if self.process > 0 {
             marked.extend(&self.level.evidence);
         }
@@ -274,29 +316,30 @@ where
     fn summary(&mut self, paths: Vec<Vec<u32>>, found: u64, checksum: u128) -> Vec<u8> {
         let marked = self.marked();
         let level = take(&mut self.level);
-        let path = |index| Some(paths[marked.binary_search(&index).ok()?].clone());
-        let locate = |index, action| Some(Location { path: path(index)?, action });
         let mut tally = Tally::new(self.search.claims.len(), &[]);
         tally.absorb(&mut self.notes.tally);
 
-        let positions = tally.positions.iter().map(|at| at.and_then(|at| locate(at.id, at.action)));
-        let own = format!("process {}", self.process);
+        // `paths` has one entry for each marked state, in the same order.
+        let path = |index| {
+            let slot = marked.binary_search(&index).ok()?;
+            Some(paths[slot].clone())
+        };
+        let locate = |index, action| Some(Location { path: path(index)?, action });
+
+        let locations = tally.positions.iter().map(|decided| decided.and_then(|at| locate(at.id, at.action)));
+        let coverage = tally.coverage.counts().iter().map(|(kind, count)| (kind.0.to_owned(), *count));
+        let process_name = format!("process {}", self.process);
         encode(&Summary {
-            claims: tally.triggers.iter().copied().zip(positions).collect(),
-            coverage: tally
-                .coverage
-                .counts()
-                .iter()
-                .map(|(kind, count)| (kind.0.to_owned(), *count))
-                .collect(),
+            claims: tally.triggers.iter().copied().zip(locations).collect(),
+            coverage: coverage.collect(),
             transitions: tally.transitions,
             outside: tally.outside,
             examined: level.visited.into(),
             found,
             checksum: level.checksum.wrapping_sub(checksum),
             evidence: level.evidence.iter().copied().filter_map(path).collect(),
-            panic: level.panic.and_then(|(index, action, message)| Some((locate(index, action)?, message))),
-            limit: self.control.reason().map(|limit| limit.replace("this process", &own)),
+            panic: level.panic.and_then(|panic| Some((locate(panic.index, panic.action)?, panic.message))),
+            limit: self.control.reason().map(|limit| limit.replace("this process", &process_name)),
             is_partial: level.only_examine.into_inner(),
             is_void: self.search.subject.is_void(self.search.model),
             has_diverged: level.has_diverged,
@@ -306,39 +349,43 @@ where
     fn merge(&mut self, summaries: &[Vec<u8>]) -> Next {
         let summaries: Vec<Summary> = summaries.iter().map(|bytes| decode(bytes)).collect();
         let any = |test: fn(&Summary) -> bool| summaries.iter().any(test);
-        if any(|one| one.is_void) {
+        if any(|summary| summary.is_void) {
             return Next::Restart;
         }
 
-        let limit = summaries.iter().find_map(|one| one.limit.clone());
-        let is_whole = limit.is_none() && !any(|one| one.panic.is_some());
-        let checksum = summaries.iter().fold(0, |sum, one| one.checksum.wrapping_add(sum));
-        if any(|one| one.has_diverged) || (is_whole && checksum != 0) {
+        let limit = summaries.iter().find_map(|summary| summary.limit.clone());
+        let is_whole = limit.is_none() && !any(|summary| summary.panic.is_some());
+        let checksum = summaries.iter().fold(0, |sum, summary| summary.checksum.wrapping_add(sum));
+        if any(|summary| summary.has_diverged) || (is_whole && checksum != 0) {
             return Next::Diverged;
         }
 
         let before = self.merged.total.found;
+        let is_about_states = |claim: usize| {
+            matches!(self.search.claims[claim].shape(), Shape::Always(_) | Shape::Sometimes(_))
+        };
         for (process, summary) in (0..).zip(summaries) {
             if self.process == 0 && process > 0 && !self.merged.is_partial {
                 repeat(&self.search, &summary.evidence);
             }
-            let shape = |claim: usize| self.search.claims[claim].shape();
-            self.merged.add(process, summary, &|claim| {
-                matches!(shape(claim), Shape::Always(_) | Shape::Sometimes(_))
-            });
+            self.merged.add(process, summary, &is_about_states);
         }
 
         let found = self.merged.total.found - before;
-        self.merged.end = self.merged.end.take().or_else(|| self.end_level(found, limit));
+        if self.merged.end.is_none() {
+            self.merged.end = self.end_level(found, limit);
+        }
+
         let Merged { total, levels, end, .. } = &self.merged;
         self.notes.recent.prepare(total.found, false);
         self.control.level.store(levels.len() as u32, Relaxed);
         self.control.open.store(found, Relaxed);
 
         let successors: u64 = total.coverage.counts().iter().map(|(_, count)| count).sum();
+        let is_sampling_all = successors < sample::EARLY.into() || total.examined < purity::EARLY.into();
         match end {
             Some(_) => Next::End,
-            None if successors < sample::EARLY.into() || total.examined < purity::EARLY.into() => Next::Stay,
+            None if is_sampling_all => Next::Stay,
             None => Next::Balance,
         }
     }
@@ -350,27 +397,30 @@ where
 
         // The coordinator makes these tests when it builds the report.
         if self.process > 0 {
-            flaws.impure =
-                self.search.impurities(&Initial::default()).0.into_iter().map(|one| one.says).collect();
-            let own = keep.flaws();
-            flaws.hash_broken = own.audit.hash_broken;
-            flaws.eq_broken = own.audit.eq_broken;
-            flaws.merged = own.merged;
+            let (impurities, _) = self.search.impurities(&Initial::default());
+            flaws.impure = impurities.into_iter().map(|impurity| impurity.says).collect();
+
+            let sampled = keep.take_flaws();
+            flaws.hash_broken = sampled.audit.hash_broken;
+            flaws.eq_broken = sampled.audit.eq_broken;
+            flaws.merged = sampled.merged;
 
             // A worker has seen only a part of the steps, so to its model the search is incomplete.
             match caught(|| subject.after(model, false)) {
                 Ok(remarks) => {
-                    (flaws.failures, flaws.is_void) = (remarks.failures, flaws.is_void || remarks.again)
+                    flaws.failures = remarks.failures;
+                    flaws.is_void |= remarks.again;
                 }
                 Err(message) => flaws.failures.push(format!("`after_search` panicked: {message}")),
             }
-            flaws.nanoseconds = thread_nanoseconds().zip(self.began).map_or(0, |(now, began)| now - began);
+            flaws.nanoseconds =
+                thread_nanoseconds().zip(self.cpu_start).map_or(0, |(now, cpu_start)| now - cpu_start);
         }
         encode(&flaws)
     }
 
     fn merge_flaws(&mut self, flaws: &[Vec<u8>]) -> Next {
-        for bytes in flaws.iter() {
+        for bytes in flaws {
             self.flaws.add(decode(bytes));
         }
         if self.flaws.is_void { Next::Restart } else { Next::End }
@@ -380,12 +430,13 @@ where
         let Search { model, keep, subject, options, .. } = self.search;
         self.control.finish();
         let fresh = Share::new(model, keep, subject, options, self.process);
-        *self = Share { attempts: self.attempts + 1, began: self.began, ..fresh };
-        keep.flaws();
+        *self = Share { attempts: self.attempts + 1, cpu_start: self.cpu_start, ..fresh };
+        keep.take_flaws();
 
+        // A local search runs into the same unsound reduction, so that this process's model corrects it.
         let claims = subject.claims(model);
         let options = &Options { threads: 1, ..options.clone() };
         let search = Search { model, keep, subject, claims, options, purity: Purity::new() };
-        self.attempts < MAX_SEARCHES && caught(|| once(&search).remarks.again) == Ok(true)
+        self.attempts < MAX_SEARCHES && caught(|| search_once(&search).remarks.again) == Ok(true)
     }
 }

@@ -47,12 +47,16 @@ pub(super) struct Flaws {
 }
 
 impl Flaws {
+    /// Adds another worker's results. Of each kind of message, only the first worker's are kept.
     pub(super) fn add(&mut self, other: Flaws) {
-        let own = [&mut self.impure, &mut self.merged, &mut self.failures];
-        for (own, other) in own.into_iter().zip([other.impure, other.merged, other.failures]) {
-            if own.is_empty() {
-                *own = other;
-            }
+        if self.impure.is_empty() {
+            self.impure = other.impure;
+        }
+        if self.merged.is_empty() {
+            self.merged = other.merged;
+        }
+        if self.failures.is_empty() {
+            self.failures = other.failures;
         }
 
         self.hash_broken += other.hash_broken;
@@ -92,19 +96,21 @@ impl Merged {
     /// Adds the summary of the next process, except for the work that one thread would have skipped: everything after
     /// a panic, and all steps after a violation that stops the search.
     pub(super) fn add(&mut self, process: u32, summary: Summary, is_about_states: &dyn Fn(usize) -> bool) {
-        let total = &mut self.total;
-        let expands = !self.is_partial;
         if self.end.is_some() {
             return;
         }
 
-        for (claim, (triggers, at)) in summary.claims.into_iter().enumerate() {
+        let total = &mut self.total;
+        let expands = !self.is_partial;
+        for (claim, (triggers, location)) in summary.claims.into_iter().enumerate() {
             if !expands && !is_about_states(claim) {
                 continue;
             }
 
             total.triggers[claim] += triggers;
-            if let (Some(Location { path, action }), None) = (at, total.positions[claim]) {
+            if total.positions[claim].is_none()
+                && let Some(Location { path, action }) = location
+            {
                 total.positions[claim] =
                     Some(Position { rank: process, action, id: self.paths.len() as u32 });
                 self.paths.push(path);
@@ -112,8 +118,10 @@ impl Merged {
         }
 
         total.examined += summary.examined;
-        if let Some((at, message)) = summary.panic.filter(|(at, _)| expands || at.action.is_none()) {
-            self.end = Some(End::Panicked(at, message));
+        if let Some((location, message)) = summary.panic
+            && (expands || location.action.is_none())
+        {
+            self.end = Some(End::Panicked(location, message));
         }
 
         if expands {
