@@ -45,8 +45,11 @@ impl Model for Counting {
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Step>) {
-        let is_busy = |thread: &usize| state.threads[*thread] != Thread::Done;
-        actions.extend((0..self.threads).filter(is_busy).map(Step));
+        for (index, thread) in state.threads.iter().enumerate() {
+            if *thread != Thread::Done {
+                actions.push(Step(index));
+            }
+        }
     }
 
     fn next_state(&self, state: &State, Step(thread): Step) -> Option<State> {

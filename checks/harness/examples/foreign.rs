@@ -58,12 +58,18 @@ impl Live {
 
     fn send(&mut self, is_lazy: bool) -> io::Result<()> {
         let is_idle = self.sender.get_ref().is_empty();
-        self.sender.write_all(MESSAGES[self.count(Event::Send)].as_bytes())?;
-        if is_idle || !is_lazy { self.sender.flush() } else { Ok(()) }
+        let message = MESSAGES[self.count(Event::Send)];
+        self.sender.write_all(message.as_bytes())?;
+
+        if is_idle || !is_lazy {
+            self.sender.flush()?;
+        }
+        Ok(())
     }
 
     fn deliver(&mut self, bytes: usize) -> io::Result<()> {
-        self.receiver.write_all(self.sender.get_mut().drain(..bytes).as_slice())?;
+        let packet = self.sender.get_mut().drain(..bytes);
+        self.receiver.write_all(packet.as_slice())?;
         self.receiver.flush()
     }
 }
@@ -79,13 +85,19 @@ impl Foreign for Connection {
     }
 
     fn events(&self, live: &Live) -> Vec<Event> {
-        let bytes = live.sender.get_ref().len();
-        let offers = [
-            (Event::Send, live.count(Event::Send) < MESSAGES.len()),
-            (Event::Deliver, bytes > 0),
-            (Event::DeliverHalf, bytes > 1 && live.count(Event::DeliverHalf) < SPLITS),
-        ];
-        offers.into_iter().filter_map(|(event, is_possible)| is_possible.then_some(event)).collect()
+        let bytes_in_flight = live.sender.get_ref().len();
+
+        let mut events = Vec::new();
+        if live.count(Event::Send) < MESSAGES.len() {
+            events.push(Event::Send);
+        }
+        if bytes_in_flight > 0 {
+            events.push(Event::Deliver);
+        }
+        if bytes_in_flight > 1 && live.count(Event::DeliverHalf) < SPLITS {
+            events.push(Event::DeliverHalf);
+        }
+        events
     }
 
     fn apply(&self, live: &mut Live, event: &Event) {
@@ -110,12 +122,15 @@ impl Foreign for Connection {
     }
 
     fn kind(&self, event: &Event) -> Kind {
-        Kind(if *event == Event::Send { "send" } else { "deliver" })
+        match event {
+            Event::Send => Kind("send"),
+            Event::Deliver | Event::DeliverHalf => Kind("deliver"),
+        }
     }
 
     fn claims(&self, claims: &mut Claims<Replayed<Self>>) {
-        claims.at_end("arrives", "every message arrives", |_, past| {
-            let received = &past.projection().received;
+        claims.at_end("arrives", "every message arrives", |_, state| {
+            let received = &state.projection().received;
             let sent = MESSAGES.concat();
             if *received == sent {
                 return Ok(());

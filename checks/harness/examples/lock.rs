@@ -96,8 +96,8 @@ impl Machine for Party {
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match self {
-            Party::Server { disk, is_hasty } => serve(disk, *is_hasty, input, effects),
-            Party::Client { asked, phase } => act(asked, phase, input, effects),
+            Party::Server { disk, is_hasty } => handle_server(disk, *is_hasty, input, effects),
+            Party::Client { asked, phase } => handle_client(asked, phase, input, effects),
         }
     }
 
@@ -106,15 +106,21 @@ impl Machine for Party {
     }
 }
 
-fn serve(disk: &mut Disk, is_hasty: bool, input: Input<Party>, effects: &mut Effects<Party>) {
+/// Handles an input of the server.
+fn handle_server(disk: &mut Disk, is_hasty: bool, input: Input<Party>, effects: &mut Effects<Party>) {
     let Input::Message { from, message } = input else { return };
     let last = disk.granted.get(&from).copied().unwrap_or(0);
+    // A holder that asks again has released the lock, even if that message is still in flight.
+    let is_available = disk.holder.is_none_or(|holder| holder == from);
+
     match message {
-        Message::Ask(number) if disk.holder.is_none_or(|holder| holder == from) && number > last => {
+        Message::Ask(number) if is_available && number > last => {
             disk.holder = Some(from);
             disk.token += 1;
             disk.granted.insert(from, number);
             effects.persist(disk.clone());
+
+            // The barrier holds the grant back until the write is synced.
             if !is_hasty {
                 effects.barrier();
             }
@@ -129,7 +135,8 @@ fn serve(disk: &mut Disk, is_hasty: bool, input: Input<Party>, effects: &mut Eff
     }
 }
 
-fn act(asked: &mut u8, phase: &mut Phase, input: Input<Party>, effects: &mut Effects<Party>) {
+/// Handles an input of a client. `asked` is the number of its latest request.
+fn handle_client(asked: &mut u8, phase: &mut Phase, input: Input<Party>, effects: &mut Effects<Party>) {
     match (input, &*phase) {
         (Input::Request { id, request: UseIt }, Phase::Idle) => {
             *asked += 1;
@@ -165,13 +172,13 @@ fn act(asked: &mut u8, phase: &mut Phase, input: Input<Party>, effects: &mut Eff
 struct Holders(BTreeSet<NodeId>);
 
 impl Ghost<Party> for Holders {
-    fn observe(&mut self, at: NodeId, seen: &Observation<Party>) {
+    fn observe(&mut self, node: NodeId, seen: &Observation<Party>) {
         match seen {
             Observation::Published(Notice::Holds) => {
-                self.0.insert(at);
+                self.0.insert(node);
             }
             Observation::Published(Notice::GivesBack) => {
-                self.0.remove(&at);
+                self.0.remove(&node);
             }
             _ => {}
         }
@@ -233,8 +240,9 @@ impl Model for Lock {
 
     fn next_state(&self, holder: &Option<u16>, step: Move) -> Option<Option<u16>> {
         match step {
-            Move::Take(client) => holder.is_none().then_some(Some(client)),
-            Move::Return(client) => (*holder == Some(client)).then_some(None),
+            Move::Take(client) if holder.is_none() => Some(Some(client)),
+            Move::Return(client) if *holder == Some(client) => Some(None),
+            _ => None,
         }
     }
 }
@@ -245,7 +253,10 @@ impl Spec for Lock {
     }
 
     fn kind(&self, step: &Move) -> Kind {
-        Kind(if matches!(step, Move::Take(_)) { "Take" } else { "Return" })
+        match step {
+            Move::Take(_) => Kind("Take"),
+            Move::Return(_) => Kind("Return"),
+        }
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
@@ -269,10 +280,10 @@ impl Refines for RefinesLock {
         holders.0.first().map(|client| client.0)
     }
 
-    fn witness(&self, at: NodeId, seen: &Observation<Party>, _: &Holders, walk: &mut Walk<'_, Lock>) {
+    fn witness(&self, node: NodeId, seen: &Observation<Party>, _: &Holders, walk: &mut Walk<'_, Lock>) {
         match seen {
-            Observation::Published(Notice::Holds) => walk.take(Move::Take(at.0)),
-            Observation::Published(Notice::GivesBack) => walk.take(Move::Return(at.0)),
+            Observation::Published(Notice::Holds) => walk.take(Move::Take(node.0)),
+            Observation::Published(Notice::GivesBack) => walk.take(Move::Return(node.0)),
             _ => {}
         }
     }
@@ -288,12 +299,12 @@ fn refinement(scope: Scope<Party, Holders>) -> Refinement<OnWorld<RefinesLock>> 
 
 // ---- Random runs, for scopes that are too large to search. ---------------------------------------------------------
 
-fn random(is_hasty: bool) -> Sampling<Refinement<OnWorld<RefinesLock>>> {
+fn random_runs(is_hasty: bool) -> Sampling<Refinement<OnWorld<RefinesLock>>> {
     Sampling::new("lock", "server", refinement(scope(is_hasty, 12)), Form::serde()).scope("many", "12 uses")
 }
 
 /// Random runs that proptest generates and shrinks.
-fn chosen(is_hasty: bool) -> ProptestCheck<Refinement<OnWorld<RefinesLock>>> {
+fn proptest_runs(is_hasty: bool) -> ProptestCheck<Refinement<OnWorld<RefinesLock>>> {
     ProptestCheck::new("lock", "server", refinement(scope(is_hasty, 4)), Form::serde()).scope("few", "4 uses")
 }
 
@@ -340,16 +351,20 @@ const BOUNDS: &str = "two clients use the lock twice in all, and the server cras
 
 /// Expects the planted defect to violate two properties, each in seven steps.
 fn hasty() -> Check {
-    let search = Search::refinement("lock", "server", world(scope(true, 2)), RefinesLock);
-    let search = search.scope("hasty", BOUNDS).planted("hasty").waive("sync", "nothing waits for the disk");
-    search.violated("exclusion", 7).violated("refines", 7).into()
+    Search::refinement("lock", "server", world(scope(true, 2)), RefinesLock)
+        .scope("hasty", BOUNDS)
+        .planted("hasty")
+        .waive("sync", "nothing waits for the disk")
+        .violated("exclusion", 7)
+        .violated("refines", 7)
+        .into()
 }
 
 fn main() -> ExitCode {
     let mut registry = Registry::new("lock", "A lock server and its clients");
     let search = Search::refinement("lock", "server", world(scope(false, 2)), RefinesLock);
     registry.add(search.scope("one-crash", BOUNDS));
-    registry.add(random(false)).add(chosen(false)).add(lockstep());
+    registry.add(random_runs(false)).add(proptest_runs(false)).add(lockstep());
     registry.add(Search::new("lock", "server", history(false), Form::serde()).scope("history", BOUNDS));
     registry.add(hasty());
     quorate::cli::main(registry)
@@ -377,14 +392,14 @@ fn the_code_can_take_every_step_of_the_model() {
 
 #[test]
 fn random_runs_pass_without_the_defect_and_find_it_when_planted() {
-    quorate::test::check(random(false));
-    quorate::test::check(random(true).planted("hasty"));
+    quorate::test::check(random_runs(false));
+    quorate::test::check(random_runs(true).planted("hasty"));
 }
 
 #[test]
 fn proptest_runs_pass_without_the_defect_and_find_it_when_planted() {
-    quorate::test::check(chosen(false));
-    quorate::test::check(chosen(true).planted("hasty"));
+    quorate::test::check(proptest_runs(false));
+    quorate::test::check(proptest_runs(true).planted("hasty"));
 }
 
 #[test]

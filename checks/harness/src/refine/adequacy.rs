@@ -52,6 +52,7 @@ impl fmt::Display for Adequacy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let hit = self.hits.iter().filter(|(_, hits)| *hits > 0).count();
         write!(f, "{hit} of {} hit", plural(self.hits.len(), "action"))?;
+
         let is_hit = |kind| self.hits.iter().any(|(known, hits)| *known == kind && *hits > 0);
         for waiver in self.waived.iter().filter(|waiver| !is_hit(waiver.kind)) {
             write!(f, ", {} waived ({})", waiver.kind, waiver.reason)?;
@@ -59,6 +60,7 @@ impl fmt::Display for Adequacy {
         for kind in self.missed() {
             write!(f, ", {kind} NEVER HIT")?;
         }
+
         write!(f, ", image {}, {:.0} % stutters", plural(self.image, "state"), 100.0 * self.stutter_share())
     }
 }
@@ -93,6 +95,8 @@ impl Tally {
             }
             shard.get()
         });
+
+        // In a distributed search, the coordinator must see the first hit of each counter.
         if self.shards[shard].0[counter].fetch_add(1, Ordering::Relaxed) == 0 {
             crate::distributed::note_evidence();
         }

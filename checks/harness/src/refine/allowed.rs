@@ -16,7 +16,9 @@ impl Counters {
     /// These counters and one more; `None` if it does not fit.
     #[inline]
     pub(super) fn with(self, counter: usize) -> Option<Counters> {
-        Some(Counters(self.0.checked_mul(256)? | u64::from(u8::try_from(counter + 1).ok()?)))
+        let byte = u8::try_from(counter + 1).ok()?;
+        let shifted = self.0.checked_mul(256)?;
+        Some(Counters(shifted | u64::from(byte)))
     }
 }
 
@@ -32,7 +34,11 @@ impl Iterator for Counters {
 }
 
 /// A key and its value. An entry without counters is vacant.
-type Entry = ([u8; 16], Counters);
+#[derive(Clone, Copy, Default)]
+struct Entry {
+    key: [u8; 16],
+    counters: Counters,
+}
 
 /// A shard is allocated on first use, because small searches and random runs need none.
 #[derive(Default)]
@@ -44,14 +50,16 @@ impl Allowed {
     }
 
     pub(super) fn get(&self, key: u128) -> Option<Counters> {
-        let (known, counters) = *self.shard(key as usize / ENTRIES).get(key as usize % ENTRIES)?;
-        (known == key.to_le_bytes() && counters.0 != 0).then_some(counters)
+        let shard = self.shard(key as usize / ENTRIES);
+        let entry = shard.get(key as usize % ENTRIES)?;
+        let is_hit = entry.key == key.to_le_bytes() && entry.counters.0 != 0;
+        is_hit.then_some(entry.counters)
     }
 
     pub(super) fn keep(&self, key: u128, counters: Counters) {
         let mut shard = self.shard(key as usize / ENTRIES);
         shard.resize(ENTRIES, Entry::default());
-        shard[key as usize % ENTRIES] = (key.to_le_bytes(), counters);
+        shard[key as usize % ENTRIES] = Entry { key: key.to_le_bytes(), counters };
     }
 
     pub(super) fn clear(&self) {

@@ -17,15 +17,18 @@ impl<A: Debug, S: Debug> fmt::Display for Mismatch<A, S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Mismatch::Refused { action, why, allowed, .. } => {
-                write!(f, "the specification does not allow {}: {why}", action_of(action))?;
-                allowed.as_ref().map_or(Ok(()), |allowed| write!(f, "; {}", instead(action, allowed)))
+                write!(f, "the specification does not allow {}: {why}", describe_action(action))?;
+                if let Some(allowed) = allowed {
+                    write!(f, "; {}", suggest(action, allowed))?;
+                }
+                Ok(())
             }
             Mismatch::Differs { taken, expected, found } => {
                 let mut actions = Vec::new();
                 for action in taken {
-                    actions.push(action_of(action));
+                    actions.push(describe_action(action));
                 }
-                f.write_str(&differs(&actions, expected, found))
+                f.write_str(&describe_difference(&actions, expected, found))
             }
         }
     }
@@ -33,16 +36,17 @@ impl<A: Debug, S: Debug> fmt::Display for Mismatch<A, S> {
 
 /// Describes the mismatch between the state that the specification reaches by `actions` and the abstraction of
 /// the code's state.
-fn differs(actions: &[String], expected: &dyn Debug, found: &dyn Debug) -> String {
+fn describe_difference(actions: &[String], expected: &dyn Debug, found: &dyn Debug) -> String {
     let differences = changes(&from_debug(&expected), &from_debug(&found));
     let described: Vec<String> = match actions {
-        [] => differences.iter().take(MAX_DIFFERENCES).map(changed).collect(),
-        _ => differences.iter().take(MAX_DIFFERENCES).map(would_be).collect(),
+        [] => differences.iter().take(MAX_DIFFERENCES).map(describe_change).collect(),
+        _ => differences.iter().take(MAX_DIFFERENCES).map(describe_expected).collect(),
     };
     let more = match differences.len().saturating_sub(MAX_DIFFERENCES) {
         0 => String::new(),
         more => format!("; {}", plural(more, "more difference")),
     };
+
     let described = described.join("; ");
     match actions {
         [] => format!("the step performs no action of the specification, but {described}{more}"),
@@ -52,42 +56,42 @@ fn differs(actions: &[String], expected: &dyn Debug, found: &dyn Debug) -> Strin
 
 /// Formats an action without the type names of its fields. For example, `Accept { acceptor: Acceptor(0),
 /// ballot: Ballot(1) }` becomes `Accept {acceptor: 0, ballot: 1}`.
-fn action_of(action: &dyn Debug) -> String {
+fn describe_action(action: &dyn Debug) -> String {
     let text = show(&from_debug(&action));
-    let part = |part: &str| match part.split_once(": ") {
-        Some((name, value)) => match value.split_once('(') {
-            Some((tag, inner))
-                if tag.eq_ignore_ascii_case(name.trim_start_matches(|c: char| !c.is_alphabetic())) =>
-            {
-                format!("{name}: {}", inner.replacen(')', "", 1))
-            }
-            _ => part.to_owned(),
-        },
-        None => part.to_owned(),
-    };
+    let Some((kind, fields)) = text.split_once(" {") else { return text };
 
-    match text.split_once(" {") {
-        Some((kind, fields)) => {
-            format!("{kind} {{{}", fields.split(", ").map(part).collect::<Vec<_>>().join(", "))
+    let fields: Vec<String> = fields.split(", ").map(without_type_name).collect();
+    format!("{kind} {{{}", fields.join(", "))
+}
+
+/// Turns `ballot: Ballot(1)` into `ballot: 1`. A field that is not named after its type is left unchanged.
+fn without_type_name(field: &str) -> String {
+    if let Some((name, value)) = field.split_once(": ")
+        && let Some((type_name, inner)) = value.split_once('(')
+    {
+        let bare_name = name.trim_start_matches(|c: char| !c.is_alphabetic());
+        if type_name.eq_ignore_ascii_case(bare_name) {
+            return format!("{name}: {}", inner.replacen(')', "", 1));
         }
-        None => text,
     }
+    field.to_owned()
 }
 
 /// Describes how the `allowed` action differs from the `refused` one, for example `it would allow value 2`.
-fn instead(refused: &dyn Debug, allowed: &dyn Debug) -> String {
+fn suggest(refused: &dyn Debug, allowed: &dyn Debug) -> String {
     let differences = changes(&from_debug(&refused), &from_debug(&allowed));
     // The fields of a tuple have no names, so the whole action is shown.
     let part = |change: &Change| {
-        let after = change.after.as_deref().filter(|_| change.path.starts_with(char::is_alphabetic))?;
-        Some(format!("{} {}", change.path, cut(after)))
+        let after = change.after.as_deref()?;
+        let is_named = change.path.starts_with(char::is_alphabetic);
+        is_named.then(|| format!("{} {}", change.path, truncated(after)))
     };
 
     match differences.iter().map(part).collect::<Option<Vec<_>>>() {
         Some(parts) if (1..=MAX_DIFFERENCES).contains(&parts.len()) => {
             format!("it would allow {}", parts.join(" and "))
         }
-        _ => format!("it would allow {}", cut(&action_of(allowed))),
+        _ => format!("it would allow {}", truncated(&describe_action(allowed))),
     }
 }
 
@@ -97,16 +101,14 @@ fn instead(refused: &dyn Debug, allowed: &dyn Debug) -> String {
 pub(super) fn disabling_changes(step: usize, [before, after, now]: [Value; 3]) -> String {
     let of_step = changes(&before, &after);
     let since = changes(&before, &now);
-    let (mut differences, when) = match of_step.iter().all(|change| lasts(change, &since)) {
-        true => (of_step, "in which"),
-        false => (since, "and since then"),
-    };
+    let all_last = of_step.iter().all(|change| lasts(change, &since));
+    let (mut differences, when) = if all_last { (of_step, "in which") } else { (since, "and since then") };
 
     // List replaced values first: they disable an action more often than an element added to a set.
     differences.shared_sort_by_key(|change| change.before.is_none() || change.after.is_none());
-    let mut described: Vec<String> = differences.iter().take(MAX_DIFFERENCES).map(changed).collect();
-    if let more @ 1.. = differences.len().saturating_sub(MAX_DIFFERENCES) {
-        described.push(plural(more, "more change"));
+    let mut described: Vec<String> = differences.iter().take(MAX_DIFFERENCES).map(describe_change).collect();
+    if differences.len() > MAX_DIFFERENCES {
+        described.push(plural(differences.len() - MAX_DIFFERENCES, "more change"));
     }
     format!("this action was allowed until step {step}, {when} {}", described.join(" and "))
 }
@@ -119,9 +121,9 @@ fn lasts(change: &Change, lasting: &[Change]) -> bool {
 }
 
 /// Describes one difference between the state that the specification expects and the code's abstract state.
-fn would_be(change: &Change) -> String {
+fn describe_expected(change: &Change) -> String {
     let path = &change.path;
-    match (change.before.as_deref().map(cut), change.after.as_deref().map(cut)) {
+    match (change.before.as_deref().map(truncated), change.after.as_deref().map(truncated)) {
         (Some(expected), Some(found)) => format!("{path} should be {expected}, but is {found}"),
         (Some(expected), None) => format!("{path} should contain {expected}, but does not"),
         (None, Some(found)) => format!("{path} should not contain {found}, but does"),
@@ -129,9 +131,9 @@ fn would_be(change: &Change) -> String {
     }
 }
 
-fn changed(change: &Change) -> String {
+fn describe_change(change: &Change) -> String {
     let path = &change.path;
-    match (change.before.as_deref().map(cut), change.after.as_deref().map(cut)) {
+    match (change.before.as_deref().map(truncated), change.after.as_deref().map(truncated)) {
         (Some(before), Some(after)) => format!("{path} changes from {before} to {after}"),
         (Some(before), None) => format!("{path} loses {before}"),
         (None, Some(after)) => format!("{path} gets {after}"),
@@ -139,7 +141,7 @@ fn changed(change: &Change) -> String {
     }
 }
 
-fn cut(text: &str) -> String {
+fn truncated(text: &str) -> String {
     match text.char_indices().nth(WIDTH) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text.to_owned(),
@@ -161,9 +163,9 @@ mod tests {
     #[test]
     fn a_mismatch_reports_only_the_differences() {
         let (expected, found) = (promised([3, 1]), promised([2, 1]));
-        let differs = Mismatch::Differs { taken: vec![Promise], expected, found };
+        let describe_difference = Mismatch::Differs { taken: vec![Promise], expected, found };
         assert_eq!(
-            differs.to_string(),
+            describe_difference.to_string(),
             "after the specification's Promise, promised.0 should be 3, but is 2"
         );
         let (expected, found) = (promised([3, 1]), promised([2, 1]));
@@ -211,7 +213,7 @@ mod tests {
         assert_eq!(refused(None).to_string(), says);
         let other = refused(Some(Propose { ballot: 7, value: Some(2) }));
         assert_eq!(other.to_string(), format!("{says}; it would allow value 2"));
-        assert_eq!(instead(&(0, 1), &(0, 0)), "it would allow (0, 0)");
+        assert_eq!(suggest(&(0, 1), &(0, 0)), "it would allow (0, 0)");
     }
 
     #[test]
@@ -225,6 +227,9 @@ mod tests {
             ballot: Ballot,
             value: Option<u8>,
         }
-        assert_eq!(action_of(&Accept { ballot: Ballot(3), value: Some(1) }), "Accept {ballot: 3, value: 1}");
+        assert_eq!(
+            describe_action(&Accept { ballot: Ballot(3), value: Some(1) }),
+            "Accept {ballot: 3, value: 1}"
+        );
     }
 }

@@ -9,21 +9,24 @@ const BITS: usize = u64::BITS as usize;
 impl IndexSet {
     /// The indices of the `items` that satisfy `predicate`.
     pub(super) fn of<T>(items: &[T], mut predicate: impl FnMut(&T) -> bool) -> IndexSet {
-        IndexSet::below(items.len(), &mut |at| predicate(&items[at]))
+        IndexSet::below(items.len(), &mut |index| predicate(&items[index]))
     }
 
+    /// The indices below `count` that satisfy `predicate`.
     fn below(count: usize, predicate: &mut dyn FnMut(usize) -> bool) -> IndexSet {
         let mut words = vec![0; count.div_ceil(BITS)];
-        for at in 0..count {
-            words[at / BITS] |= u64::from(predicate(at)) << (at % BITS);
+        for index in 0..count {
+            if predicate(index) {
+                words[index / BITS] |= 1 << (index % BITS);
+            }
         }
         IndexSet(words.into())
     }
 
-    /// Whether `at` is in the set.
+    /// Whether `index` is in the set.
     #[inline]
-    pub(super) fn contains(&self, at: usize) -> bool {
-        self.0.get(at / BITS).is_some_and(|word| word & (1 << (at % BITS)) != 0)
+    pub(super) fn contains(&self, index: usize) -> bool {
+        self.0.get(index / BITS).is_some_and(|word| word & (1 << (index % BITS)) != 0)
     }
 }
 
@@ -37,7 +40,7 @@ mod tests {
             let items: Vec<usize> = (0..length).collect();
             for chosen in 0..length {
                 let set = IndexSet::of(&items, |item| *item == chosen);
-                let found: Vec<usize> = (0..length + BITS).filter(|at| set.contains(*at)).collect();
+                let found: Vec<usize> = (0..length + BITS).filter(|index| set.contains(*index)).collect();
                 assert_eq!(found, [chosen], "of {length}");
             }
         }

@@ -14,90 +14,112 @@ type State<R> = <<R as Mapping>::Concrete as Model>::State;
 type Action<R> = <<R as Mapping>::Concrete as Model>::Action;
 
 /// The result of a claim: `Ok` if it holds, otherwise `Err` with an optional reason.
-type Says = Result<(), Option<Reason>>;
+type Evaluation = Result<(), Option<Reason>>;
 
-fn or_silent(holds: bool) -> Says {
+fn without_reason(holds: bool) -> Evaluation {
     if holds { Ok(()) } else { Err(None) }
 }
 
-fn lifted<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> Says {
-    let image = m.image(state);
-    if !image.broken.contains(at) {
+/// Evaluates an invariant of the specification on the abstraction of `state`.
+fn lifted_invariant<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, index: usize) -> Evaluation {
+    let image = refinement.image(state);
+    if !image.broken.contains(index) {
         return Ok(());
     }
-    let Shape::Always(says) = m.abstract_claims()[at].shape() else { return Err(None) };
-    Err(says.why(m.mapping().specification(), &image.state))
+
+    let Shape::Always(predicate) = refinement.abstract_claims()[index].shape() else { return Err(None) };
+    Err(predicate.why(refinement.mapping().specification(), &image.state))
 }
 
-fn is_reached<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> Says {
-    or_silent(!m.image(state).broken.contains(at))
+/// Evaluates a `sometimes` claim of the specification on the abstraction of `state`.
+fn is_reached<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, index: usize) -> Evaluation {
+    without_reason(!refinement.image(state).broken.contains(index))
 }
 
-fn is_triggered<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> Says {
-    or_silent(m.image(state).triggered.contains(at))
+fn is_triggered<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, index: usize) -> Evaluation {
+    without_reason(refinement.image(state).triggered.contains(index))
 }
 
-fn lifted_end<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> Says {
-    let claim = m.abstract_claims()[at];
-    let model = m.mapping().specification();
-    let image = m.image(state);
-    let Shape::AtEnd(says) = claim.shape() else { return Ok(()) };
-    if says.holds(model, &image.state) { Ok(()) } else { Err(says.why(model, &image.state)) }
+/// Evaluates an `at_end` claim of the specification on the abstraction of `state`.
+fn lifted_end<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, index: usize) -> Evaluation {
+    let claim = refinement.abstract_claims()[index];
+    let model = refinement.mapping().specification();
+    let image = refinement.image(state);
+    let Shape::AtEnd(predicate) = claim.shape() else { return Ok(()) };
+    if predicate.holds(model, &image.state) { Ok(()) } else { Err(predicate.why(model, &image.state)) }
 }
 
-fn is_end_triggered<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> Says {
-    or_silent(m.abstract_claims()[at].triggered_at(m.mapping().specification(), &m.image(state).state))
+fn is_end_triggered<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, index: usize) -> Evaluation {
+    let claim = refinement.abstract_claims()[index];
+    let image = refinement.image(state);
+    without_reason(claim.triggered_at(refinement.mapping().specification(), &image.state))
 }
 
-fn own<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> Says {
-    let claim = m.concrete_claims()[at];
-    let (Shape::Always(says) | Shape::AtEnd(says) | Shape::Sometimes(says)) = claim.shape() else {
+fn concrete_holds<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, index: usize) -> Evaluation {
+    let claim = refinement.concrete_claims()[index];
+    let (Shape::Always(predicate) | Shape::AtEnd(predicate) | Shape::Sometimes(predicate)) = claim.shape()
+    else {
         return Ok(());
     };
-    if says.holds(m.concrete(), state) { Ok(()) } else { Err(says.why(m.concrete(), state)) }
+    if predicate.holds(refinement.concrete(), state) {
+        Ok(())
+    } else {
+        Err(predicate.why(refinement.concrete(), state))
+    }
 }
 
-fn own_triggered<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> Says {
-    or_silent(m.concrete_claims()[at].premise_at(m.concrete(), state))
+fn concrete_triggered<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, index: usize) -> Evaluation {
+    without_reason(refinement.concrete_claims()[index].premise_at(refinement.concrete(), state))
 }
 
-fn own_step<R: Mapping>(
-    m: &Refinement<R>,
+fn concrete_step_holds<R: Mapping>(
+    refinement: &Refinement<R>,
     before: &State<R>,
     action: &Action<R>,
     after: &State<R>,
-    at: usize,
-) -> Says {
-    let Shape::AlwaysStep(says) = m.concrete_claims()[at].shape() else { return Ok(()) };
-    if says.holds(m.concrete(), before, action, after) {
+    index: usize,
+) -> Evaluation {
+    let Shape::AlwaysStep(predicate) = refinement.concrete_claims()[index].shape() else { return Ok(()) };
+    if predicate.holds(refinement.concrete(), before, action, after) {
         return Ok(());
     }
-    Err(says.why(m.concrete(), before, action, after))
+    Err(predicate.why(refinement.concrete(), before, action, after))
 }
 
-fn own_step_triggered<R: Mapping>(
-    m: &Refinement<R>,
+fn concrete_step_triggered<R: Mapping>(
+    refinement: &Refinement<R>,
     before: &State<R>,
     action: &Action<R>,
     after: &State<R>,
-    at: usize,
-) -> Says {
-    or_silent(m.concrete_claims()[at].triggered_by(m.concrete(), before, action, after))
+    index: usize,
+) -> Evaluation {
+    without_reason(refinement.concrete_claims()[index].triggered_by(
+        refinement.concrete(),
+        before,
+        action,
+        after,
+    ))
 }
 
-fn lifted_reason<R: Mapping>(run: &Violation<Refinement<R>>, at: usize) -> Option<String> {
-    let m = run.model;
-    let images: Vec<_> = run.states().into_iter().map(|state| m.abstraction(state)).collect();
+/// The specification's reason for the abstraction of `run`, in the terms of the code.
+fn lifted_reason<R: Mapping>(run: &Violation<Refinement<R>>, index: usize) -> Option<String> {
+    let refinement = run.model;
+    let images: Vec<_> = run.states().into_iter().map(|state| refinement.abstraction(state)).collect();
     let states: Vec<_> = images.iter().collect();
-    let reason = m.abstract_claims()[at].reason(&run.in_model(m.mapping().specification(), &states, None))?;
-    Some(m.mapping().translate(reason.text))
+    let abstract_run = run.in_model(refinement.mapping().specification(), &states, None);
+
+    let reason = refinement.abstract_claims()[index].reason(&abstract_run)?;
+    Some(refinement.mapping().translate(reason.text))
 }
 
-fn own_reason<R: Mapping>(run: &Violation<Refinement<R>>, at: usize) -> Option<String> {
-    let m = run.model;
+fn concrete_reason<R: Mapping>(run: &Violation<Refinement<R>>, index: usize) -> Option<String> {
+    let refinement = run.model;
     let states = run.states();
     let action = run.step().map(|step| step.event);
-    Some(m.concrete_claims()[at].reason(&run.in_model(m.concrete(), &states, action))?.text)
+    let concrete_run = run.in_model(refinement.concrete(), &states, action);
+
+    let reason = refinement.concrete_claims()[index].reason(&concrete_run)?;
+    Some(reason.text)
 }
 
 /// Whether a claim demands progress, which code may lack within the bounds of a scope.
@@ -106,33 +128,44 @@ fn is_about_progress<M: Model>(claim: &Claim<M>) -> bool {
 }
 
 /// The reason why the specification's progress claim `id` is not evaluated; `None` if it is evaluated.
-fn exclusion<R: Mapping>(m: &Refinement<R>, id: &str) -> Option<&'static str> {
-    let excluded = m.mapping().unevaluated().into_iter().find(|(other, _)| *other == id);
-    let is_restated = m.concrete_claims().iter().any(|own| own.id() == id);
-    excluded.map(|(_, why)| why).or(is_restated.then_some("the code's claim with this id replaces it"))
+fn exclusion<R: Mapping>(refinement: &Refinement<R>, id: &str) -> Option<&'static str> {
+    let excluded = refinement.mapping().unevaluated().into_iter().find(|(other, _)| *other == id);
+    if let Some((_, why)) = excluded {
+        return Some(why);
+    }
+
+    let is_restated = refinement.concrete_claims().iter().any(|claim| claim.id() == id);
+    is_restated.then_some("the code's claim with this id replaces it")
 }
 
 /// One line for each property of the specification or of the concrete model that the refinement does not evaluate.
-pub(super) fn gaps<R: Mapping>(m: &Refinement<R>) -> Vec<String> {
+pub(super) fn gaps<R: Mapping>(refinement: &Refinement<R>) -> Vec<String> {
     let mut lines = Vec::new();
-    for claim in m.abstract_claims().iter().filter(|claim| is_about_progress(claim)) {
-        let why = exclusion(m, claim.id());
-        lines.extend(why.map(|why| format!("not evaluated: {} of the specification ({why})", claim.id())));
+    for claim in refinement.abstract_claims().iter().filter(|claim| is_about_progress(claim)) {
+        if let Some(why) = exclusion(refinement, claim.id()) {
+            lines.push(format!("not evaluated: {} of the specification ({why})", claim.id()));
+        }
     }
-    lines.extend(stated::replaced(m.mapping().specification()));
-    lines.extend(stated::replaced(m.concrete()));
+
+    lines.extend(stated::replaced(refinement.mapping().specification()));
+    lines.extend(stated::replaced(refinement.concrete()));
     lines
 }
 
 /// Adds the claims of the specification and of the concrete model to those of the refinement.
-pub(super) fn claims<R: Mapping>(m: &Refinement<R>, claims: &mut Claims<Refinement<R>>) {
-    for (at, claim) in m.abstract_claims().iter().enumerate() {
-        let in_state = OfState::at(at, is_triggered);
+pub(super) fn claims<R: Mapping>(refinement: &Refinement<R>, claims: &mut Claims<Refinement<R>>) {
+    for (index, claim) in refinement.abstract_claims().iter().enumerate() {
+        if is_about_progress(claim) && exclusion(refinement, claim.id()).is_some() {
+            continue;
+        }
+
+        let state_trigger = OfState::at(index, is_triggered);
         let (shape, trigger) = match claim.shape() {
-            _ if is_about_progress(claim) && exclusion(m, claim.id()).is_some() => continue,
-            Shape::Always(_) => (Shape::Always(OfState::at(at, lifted)), in_state),
-            Shape::Sometimes(_) => (Shape::Sometimes(OfState::at(at, is_reached)), in_state),
-            Shape::AtEnd(_) => (Shape::AtEnd(OfState::at(at, lifted_end)), OfState::at(at, is_end_triggered)),
+            Shape::Always(_) => (Shape::Always(OfState::at(index, lifted_invariant)), state_trigger),
+            Shape::Sometimes(_) => (Shape::Sometimes(OfState::at(index, is_reached)), state_trigger),
+            Shape::AtEnd(_) => {
+                (Shape::AtEnd(OfState::at(index, lifted_end)), OfState::at(index, is_end_triggered))
+            }
             // Step claims are checked while the specification's actions are taken.
             Shape::AlwaysStep(_) => continue,
         };
@@ -141,24 +174,24 @@ pub(super) fn claims<R: Mapping>(m: &Refinement<R>, claims: &mut Claims<Refineme
         claims.add(id, claim.text(), shape).triggered(Trigger::State(trigger)).stated_at(claim.place());
         claims.with_liveness(claim.liveness());
         if claim.gives_reason() {
-            claims.because_at(at, lifted_reason);
+            claims.because_at(index, lifted_reason);
         }
     }
-    own_claims(m, claims);
+    add_concrete_claims(refinement, claims);
 }
 
 /// Adds the concrete model's own claims.
-fn own_claims<R: Mapping>(m: &Refinement<R>, claims: &mut Claims<Refinement<R>>) {
-    for (at, claim) in m.concrete_claims().iter().enumerate() {
-        let state = OfState::at(at, own::<R>);
-        let at_state = Trigger::State(OfState::at(at, own_triggered));
+fn add_concrete_claims<R: Mapping>(refinement: &Refinement<R>, claims: &mut Claims<Refinement<R>>) {
+    for (index, claim) in refinement.concrete_claims().iter().enumerate() {
+        let state = OfState::at(index, concrete_holds::<R>);
+        let state_trigger = Trigger::State(OfState::at(index, concrete_triggered));
         let (shape, trigger) = match claim.shape() {
-            Shape::Always(_) => (Shape::Always(state), at_state),
-            Shape::Sometimes(_) => (Shape::Sometimes(state), at_state),
-            Shape::AtEnd(_) => (Shape::AtEnd(state), at_state),
+            Shape::Always(_) => (Shape::Always(state), state_trigger),
+            Shape::Sometimes(_) => (Shape::Sometimes(state), state_trigger),
+            Shape::AtEnd(_) => (Shape::AtEnd(state), state_trigger),
             Shape::AlwaysStep(_) => (
-                Shape::AlwaysStep(OfStep::at(at, own_step)),
-                Trigger::Step(OfStep::at(at, own_step_triggered)),
+                Shape::AlwaysStep(OfStep::at(index, concrete_step_holds)),
+                Trigger::Step(OfStep::at(index, concrete_step_triggered)),
             ),
         };
 
@@ -166,7 +199,7 @@ fn own_claims<R: Mapping>(m: &Refinement<R>, claims: &mut Claims<Refinement<R>>)
         claims.add(id, claim.text(), shape).triggered(trigger).stated_at(claim.place());
         claims.with_liveness(claim.liveness());
         if claim.gives_reason() {
-            claims.because_at(at, own_reason);
+            claims.because_at(index, concrete_reason);
         }
     }
 }

@@ -27,7 +27,7 @@ use std::{
 
 /// The first this many steps all check that [`Mapping::view`] covers everything that the abstraction reads.
 /// After that, one view in 256 is checked.
-const TRIED: u64 = 10_000;
+const EARLY_VIEW_CHECKS: u64 = 10_000;
 
 type Abstract<R> = <R as Mapping>::Abstract;
 type AbstractState<R> = <Abstract<R> as Model>::State;
@@ -41,6 +41,12 @@ pub(super) struct Image<S> {
     pub(super) broken: IndexSet,
     /// The indices of the specification's state claims that are triggered in this state.
     pub(super) triggered: IndexSet,
+}
+
+/// The view of a concrete state (see [`Mapping::view`]), and its image.
+struct Viewed<S> {
+    view: u128,
+    image: Arc<Image<S>>,
 }
 
 /// `R::Concrete`, with the claim that it refines `R::Abstract`.
@@ -65,13 +71,13 @@ pub struct Refinement<R: Mapping> {
     allowed: Allowed,
     /// The fingerprints of the distinct abstract states in `images`. Several cache entries may hold the same
     /// state.
-    different: Mutex<HashSet<u128>>,
+    distinct_images: Mutex<HashSet<u128>>,
     /// The number of different abstract states reached before the cache was last cleared.
-    met: AtomicU64,
+    earlier_image_count: AtomicU64,
     /// One counter for each kind of specification action, then one for stutters, then one for all steps.
     tally: Tally,
     /// The number of steps that checked a cached abstract state by recomputing the abstraction.
-    tried: AtomicU64,
+    view_checks: AtomicU64,
     /// Whether a step was found that the specification does not allow. A run ends at such a step, so the action
     /// counts are then incomplete.
     refuted: AtomicBool,
@@ -97,12 +103,12 @@ impl<R: Mapping> Refinement<R> {
         let concrete_claims = stated::claims(&concrete);
         let kinds = mapping.specification().kinds();
         let tally = Tally::new(kinds.len() + 2);
-        let initial = mapping.specification().init_states();
 
+        let initial = mapping.specification().init_states();
         for state in concrete.init_states() {
-            let alike = initial.contains(&mapping.abstraction(&concrete, &state));
+            let is_initial = initial.contains(&mapping.abstraction(&concrete, &state));
             assert!(
-                alike,
+                is_initial,
                 "an initial state of the code corresponds to no initial state of the specification"
             );
         }
@@ -116,10 +122,10 @@ impl<R: Mapping> Refinement<R> {
             images: Memo::default(),
             current: PerState::default(),
             allowed: Allowed::default(),
-            different: Mutex::default(),
-            met: AtomicU64::new(0),
+            distinct_images: Mutex::default(),
+            earlier_image_count: AtomicU64::new(0),
             tally,
-            tried: AtomicU64::new(0),
+            view_checks: AtomicU64::new(0),
             refuted: AtomicBool::new(false),
             place: std::panic::Location::caller(),
         }
@@ -142,21 +148,31 @@ impl<R: Mapping> Refinement<R> {
 
     /// Clears the cache of abstract states. They are computed again when needed.
     pub fn forget(&self) {
-        self.met.fetch_max(self.different().len() as u64, Relaxed);
+        self.earlier_image_count.fetch_max(self.distinct_images().len() as u64, Relaxed);
         self.allowed.clear();
         self.images.clear();
-        *self.different() = HashSet::new();
+        *self.distinct_images() = HashSet::new();
     }
 
-    fn different(&self) -> MutexGuard<'_, HashSet<u128>> {
-        self.different.lock().unwrap_or_else(PoisonError::into_inner)
+    fn distinct_images(&self) -> MutexGuard<'_, HashSet<u128>> {
+        self.distinct_images.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The index in `tally` of the counter of stutters.
+    fn stutter_counter(&self) -> usize {
+        self.kinds.len()
+    }
+
+    /// The index in `tally` of the counter of all steps.
+    fn step_counter(&self) -> usize {
+        self.kinds.len() + 1
     }
 
     /// Resets all counts.
     pub(super) fn reset(&self) {
         self.forget();
-        self.met.store(0, Relaxed);
-        self.tried.store(0, Relaxed);
+        self.earlier_image_count.store(0, Relaxed);
+        self.view_checks.store(0, Relaxed);
         self.refuted.store(false, Relaxed);
         self.tally.reset();
     }
@@ -172,12 +188,12 @@ impl<R: Mapping> Refinement<R> {
 
     /// The coverage of the specification's actions in the most recent search or random runs.
     pub fn adequacy(&self) -> Adequacy {
-        let hits = self.kinds.iter().enumerate().map(|(at, kind)| (*kind, self.tally.total(at)));
+        let hits = self.kinds.iter().enumerate().map(|(index, kind)| (*kind, self.tally.total(index)));
         Adequacy {
             hits: hits.collect(),
-            stutters: self.tally.total(self.kinds.len()),
-            steps: self.tally.total(self.kinds.len() + 1),
-            image: self.met.load(Relaxed).max(self.different().len() as u64),
+            stutters: self.tally.total(self.stutter_counter()),
+            steps: self.tally.total(self.step_counter()),
+            image: self.earlier_image_count.load(Relaxed).max(self.distinct_images().len() as u64),
             waived: self.mapping.waived(),
         }
     }
@@ -196,14 +212,16 @@ impl<R: Mapping> Refinement<R> {
     ) -> Option<Mismatch<<Abstract<R> as Model>::Action, AbstractState<R>>> {
         let walk = self.walk(before, action, after);
         let taken = walk.taken().to_vec();
-        if let Some((action, why)) = walk.refused() {
-            let action = action.clone();
-            let why = why.clone();
-            return Some(Mismatch::Refused { taken, allowed: walk.nearest_to(&action), action, why });
+        if let Some((refused, why)) = walk.refused() {
+            let allowed = walk.nearest_to(refused);
+            return Some(Mismatch::Refused { taken, action: refused.clone(), why: why.clone(), allowed });
         }
 
         let found = self.abstraction(after);
-        (*walk.state() != found).then(|| Mismatch::Differs { taken, expected: walk.state().clone(), found })
+        if *walk.state() == found {
+            return None;
+        }
+        Some(Mismatch::Differs { taken, expected: walk.state().clone(), found })
     }
 
     /// If the specification refuses the last action of the run, finds the earlier step that disabled that
@@ -224,15 +242,17 @@ impl<R: Mapping> Refinement<R> {
             return None;
         }
 
-        let model = self.mapping.specification();
         let is_allowed = |state: &&State<R>| {
-            let mut walk = Walk::new(model, self.claims.as_slice(), Cow::Owned(self.abstraction(state)));
+            let mut walk = self.walk_from(Cow::Owned(self.abstraction(state)));
             walk.take(refused.clone());
             walk.refused().is_none()
         };
-        let last = earlier.iter().rposition(is_allowed)?;
-        let next = earlier.get(last + 1).unwrap_or(before);
-        Some((last + 1, [earlier[last], next, before].map(|state| self.abstraction(state))))
+
+        let last_allowed = earlier.iter().rposition(is_allowed)?;
+        let disabling_step = last_allowed + 1;
+        let first_refused = earlier.get(disabling_step).unwrap_or(before);
+        let images = [earlier[last_allowed], first_refused, before].map(|state| self.abstraction(state));
+        Some((disabling_step, images))
     }
 
     /// The specification actions that the step maps to, up to the first one that is not allowed.
@@ -246,10 +266,11 @@ impl<R: Mapping> Refinement<R> {
     }
 
     /// A text for traces: the specification's actions that the step performs, or the reason why it is not allowed.
-    pub(super) fn says(&self, before: &State<R>, action: &Action<R>, after: &State<R>) -> String {
+    pub(super) fn describe_step(&self, before: &State<R>, action: &Action<R>, after: &State<R>) -> String {
         let walk = self.walk(before, action, after);
         let kinds = walk.taken().iter().map(|taken| self.mapping.specification().kind(taken).to_string());
         let kinds: Vec<String> = kinds.collect();
+
         match walk.refused() {
             Some((refused, why)) => {
                 format!("{} refused: {why}", self.mapping.specification().kind(refused))
@@ -260,25 +281,27 @@ impl<R: Mapping> Refinement<R> {
         }
     }
 
+    fn walk_from<'a>(&'a self, start: Cow<'a, AbstractState<R>>) -> Walk<'a, Abstract<R>> {
+        Walk::new(self.mapping.specification(), self.claims.as_slice(), start)
+    }
+
+    /// Takes the specification actions that the mapping gives for a concrete step.
     fn walk(&self, before: &State<R>, action: &Action<R>, after: &State<R>) -> Walk<'_, Abstract<R>> {
-        let mut walk = Walk::new(
-            self.mapping.specification(),
-            self.claims.as_slice(),
-            Cow::Owned(self.abstraction(before)),
-        );
+        let mut walk = self.walk_from(Cow::Owned(self.abstraction(before)));
         self.mapping.witness(&self.concrete, before, action, after, &mut walk);
         walk
     }
 
     pub(super) fn image(&self, state: &State<R>) -> Arc<Image<AbstractState<R>>> {
-        Arc::clone(&self.viewed(state).1)
+        Arc::clone(&self.viewed(state).image)
     }
 
     /// The view of `state`, and its image.
-    fn viewed(&self, state: &State<R>) -> Rc<(u128, Arc<Image<AbstractState<R>>>)> {
+    fn viewed(&self, state: &State<R>) -> Rc<Viewed<AbstractState<R>>> {
         self.current.get(state, || {
             let view = self.mapping.view(&self.concrete, state);
-            (view, self.cached_image(view, state).0)
+            let (image, _) = self.cached_image(view, state);
+            Viewed { view, image }
         })
     }
 
@@ -288,11 +311,11 @@ impl<R: Mapping> Refinement<R> {
         self.images.get_or_with_hit(view, || {
             let model = self.mapping.specification();
             let state = self.mapping.abstraction(&self.concrete, state);
-            self.different().insert(fingerprint(&state));
+            self.distinct_images().insert(fingerprint(&state));
 
             let claims = self.claims.as_slice();
             let broken = IndexSet::of(claims, |claim| match claim.shape() {
-                Shape::Always(says) | Shape::Sometimes(says) => !says.holds(model, &state),
+                Shape::Always(predicate) | Shape::Sometimes(predicate) => !predicate.holds(model, &state),
                 Shape::AlwaysStep(_) | Shape::AtEnd(_) => false,
             });
             let triggered = IndexSet::of(claims, |claim| {
@@ -313,6 +336,7 @@ impl<R: Mapping> Refinement<R> {
         self.concrete_claims.as_slice()
     }
 
+    /// Evaluates the claim `refines` over a step, and remembers a violation.
     pub(super) fn refines(&self, before: &State<R>, action: &Action<R>, after: &State<R>) -> bool {
         let refines = self.performs(before, action, after);
         if !refines {
@@ -324,60 +348,77 @@ impl<R: Mapping> Refinement<R> {
     /// Whether the step refines the specification: it is a stutter, or matches the actions that the mapping
     /// gives for it. Also counts those actions.
     fn performs(&self, before: &State<R>, action: &Action<R>, after: &State<R>) -> bool {
-        let (from, image) = &*self.viewed(before);
-        let view = self.mapping.view(&self.concrete, after);
-        self.tally.raise(self.kinds.len() + 1);
+        let Viewed { view: view_before, image } = &*self.viewed(before);
+        let view_after = self.mapping.view(&self.concrete, after);
+        self.tally.raise(self.step_counter());
 
-        let key = self
-            .mapping
-            .witness_key(&self.concrete, before, action)
-            .map(|key| mix(mix(mix(0, key), *from), view));
-
-        // The cache must not hide the steps that `view_is_complete` samples.
-        let is_sampled = self.tried.load(Relaxed) < TRIED || view.is_multiple_of(256);
-        let key = key.filter(|_| !is_sampled && Expansion::is_active());
-        if let Some(counters) = key.and_then(|key| self.allowed.get(key)) {
+        let key = self.step_key(before, action, *view_before, view_after);
+        if let Some(key) = key
+            && let Some(counters) = self.allowed.get(key)
+        {
             for counter in counters {
                 self.tally.raise(counter);
             }
             return true;
         }
 
-        let mut walk =
-            Walk::new(self.mapping.specification(), self.claims.as_slice(), Cow::Borrowed(&image.state));
+        let mut walk = self.walk_from(Cow::Borrowed(&image.state));
         self.mapping.witness(&self.concrete, before, action, after, &mut walk);
-
         let is_stutter = walk.taken().is_empty() && walk.refused().is_none();
-        let mut counters = Some(Counters::default());
-        let mut raise = |counter| {
-            self.tally.raise(counter);
-            counters = counters.and_then(|counters| counters.with(counter));
-        };
-        if is_stutter {
-            raise(self.kinds.len());
-        }
+        let counters = self.count_actions(&walk, is_stutter);
 
-        for action in walk.taken() {
-            let kind = self.mapping.specification().kind(action);
-            if let Some(at) = self.kinds.iter().position(|known| *known == kind) {
-                raise(at);
-            }
-        }
-
-        let refines = if is_stutter && *from == view {
-            self.view_is_complete(after, view, image)
+        let refines = if is_stutter && *view_before == view_after {
+            self.view_is_complete(after, view_after, image)
         } else {
-            walk.refused().is_none() && self.looks_like(after, view, walk.state())
+            walk.refused().is_none() && self.maps_to(after, view_after, walk.state())
         };
 
-        if let (true, Some(key), Some(counters)) = (refines, key, counters) {
+        if refines && let (Some(key), Some(counters)) = (key, counters) {
             self.allowed.keep(key, counters);
         }
         refines
     }
 
+    /// The key of a step in the cache of allowed steps; `None` if the step must bypass the cache.
+    fn step_key(
+        &self,
+        before: &State<R>,
+        action: &Action<R>,
+        view_before: u128,
+        view_after: u128,
+    ) -> Option<u128> {
+        let witness_key = self.mapping.witness_key(&self.concrete, before, action)?;
+
+        // The cache must not hide the steps that `view_is_complete` samples.
+        let is_sampled = self.view_checks.load(Relaxed) < EARLY_VIEW_CHECKS || view_after.is_multiple_of(256);
+        if is_sampled || !Expansion::is_active() {
+            return None;
+        }
+        Some(mix(mix(mix(0, witness_key), view_before), view_after))
+    }
+
+    /// Counts the actions of `walk` for adequacy. Returns the counters that it raised, if they fit into a cache entry.
+    fn count_actions(&self, walk: &Walk<'_, Abstract<R>>, is_stutter: bool) -> Option<Counters> {
+        let mut counters = Some(Counters::default());
+        let mut raise = |counter| {
+            self.tally.raise(counter);
+            counters = counters.and_then(|counters| counters.with(counter));
+        };
+
+        if is_stutter {
+            raise(self.stutter_counter());
+        }
+        for action in walk.taken() {
+            let kind = self.mapping.specification().kind(action);
+            if let Some(index) = self.kinds.iter().position(|known| *known == kind) {
+                raise(index);
+            }
+        }
+        counters
+    }
+
     /// Whether the abstraction of `state` equals `wanted`. `view` is the cache key of `state`.
-    fn looks_like(&self, state: &State<R>, view: u128, wanted: &AbstractState<R>) -> bool {
+    fn maps_to(&self, state: &State<R>, view: u128, wanted: &AbstractState<R>) -> bool {
         let (image, is_cached) = self.cached_image(view, state);
         image.state == *wanted && (!is_cached || self.view_is_complete(state, view, &image))
     }
@@ -385,9 +426,10 @@ impl<R: Mapping> Refinement<R> {
     /// Checks that the cache key `view` covers everything that the abstraction reads, by recomputing the
     /// abstraction and comparing it with the cached `image`. Every early call checks; later only a sample does.
     fn view_is_complete(&self, state: &State<R>, view: u128, image: &Image<AbstractState<R>>) -> bool {
-        let is_early = self.tried.load(Relaxed) < TRIED && self.tried.fetch_add(1, Relaxed) < TRIED;
-        let is_tried = is_early || view.is_multiple_of(256);
-        !is_tried || image.state == self.mapping.abstraction(&self.concrete, state)
+        let is_early = self.view_checks.load(Relaxed) < EARLY_VIEW_CHECKS
+            && self.view_checks.fetch_add(1, Relaxed) < EARLY_VIEW_CHECKS;
+        let is_sampled = is_early || view.is_multiple_of(256);
+        !is_sampled || image.state == self.mapping.abstraction(&self.concrete, state)
     }
 }
 

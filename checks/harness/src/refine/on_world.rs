@@ -71,7 +71,7 @@ pub trait Refines: Sync {
 #[derive(Clone, Debug)]
 pub struct OnWorld<R>(pub R);
 
-type Of<R> = World<<R as Refines>::Machine, <R as Refines>::Ghost>;
+type WorldOf<R> = World<<R as Refines>::Machine, <R as Refines>::Ghost>;
 
 impl<R: Refines> Mapping for OnWorld<R> {
     type Concrete = WorldModel<R::Machine, R::Ghost>;
@@ -81,12 +81,12 @@ impl<R: Refines> Mapping for OnWorld<R> {
         self.0.specification()
     }
 
-    fn abstraction(&self, _concrete: &Self::Concrete, world: &Of<R>) -> <R::Abstract as Model>::State {
+    fn abstraction(&self, _concrete: &Self::Concrete, world: &WorldOf<R>) -> <R::Abstract as Model>::State {
         let disks: Vec<_> = world.nodes().iter().map(|node| &**node.durable()).collect();
         self.0.abstraction(&disks, world.ghost())
     }
 
-    fn view(&self, _concrete: &Self::Concrete, world: &Of<R>) -> u128 {
+    fn view(&self, _concrete: &Self::Concrete, world: &WorldOf<R>) -> u128 {
         let disks = world.nodes().iter().map(|node| node.durable().digest());
         disks.fold(world.ghost().digest(), mix)
     }
@@ -94,22 +94,25 @@ impl<R: Refines> Mapping for OnWorld<R> {
     fn witness(
         &self,
         concrete: &Self::Concrete,
-        before: &Of<R>,
+        before: &WorldOf<R>,
         event: &Event<R::Machine>,
-        _after: &Of<R>,
+        _after: &WorldOf<R>,
         walk: &mut Walk<'_, R::Abstract>,
     ) {
         let Some(node) = event.node() else { return };
+
         // The ghost passed with each observation must include the earlier observations of the same step. Most
         // steps have only one observation, so the ghost is cloned lazily.
         let mut ghost: Option<R::Ghost> = None;
-
-        concrete.with_observations(before, event, |all| {
-            for (at, seen) in all.iter().enumerate() {
-                if let Some(last) = at.checked_sub(1) {
-                    ghost.get_or_insert_with(|| R::Ghost::clone(before.ghost())).observe(node, &all[last]);
+        concrete.with_observations(before, event, |observations| {
+            for (index, seen) in observations.iter().enumerate() {
+                if index > 0 {
+                    let updated = ghost.get_or_insert_with(|| R::Ghost::clone(before.ghost()));
+                    updated.observe(node, &observations[index - 1]);
                 }
-                self.0.witness(node, seen, ghost.as_ref().unwrap_or(before.ghost()), walk);
+
+                let current = ghost.as_ref().unwrap_or(before.ghost());
+                self.0.witness(node, seen, current, walk);
             }
         });
     }
@@ -117,7 +120,7 @@ impl<R: Refines> Mapping for OnWorld<R> {
     fn witness_key(
         &self,
         concrete: &Self::Concrete,
-        before: &Of<R>,
+        before: &WorldOf<R>,
         event: &Event<R::Machine>,
     ) -> Option<u128> {
         concrete.observed(before, event)

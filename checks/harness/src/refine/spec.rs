@@ -18,33 +18,40 @@ type MismatchOf<M> = Mismatch<<M as Model>::Action, <M as Model>::State>;
 /// The id of the claim that every step of the code is a step of the specification.
 pub(crate) const REFINES: &str = "refines";
 
-fn refines<R: Mapping>(m: &Refinement<R>, before: &State<R>, action: &Action<R>, after: &State<R>) -> bool {
-    m.refines(before, action, after)
+fn refines<R: Mapping>(
+    refinement: &Refinement<R>,
+    before: &State<R>,
+    action: &Action<R>,
+    after: &State<R>,
+) -> bool {
+    refinement.refines(before, action, after)
 }
 
+/// The reason why a step violates the claim `refines`.
 fn why_not<R: Mapping>(
-    m: &Refinement<R>,
+    refinement: &Refinement<R>,
     before: &State<R>,
     action: &Action<R>,
     after: &State<R>,
 ) -> Option<Reason> {
-    let mismatch = m.explain(before, action, after)?;
-    Some(in_own_words(m, before, &mismatch).unwrap_or_else(|| mismatch.to_string()).into())
+    let mismatch = refinement.explain(before, action, after)?;
+    let text = specification_reason(refinement, before, &mismatch).unwrap_or_else(|| mismatch.to_string());
+    Some(text.into())
 }
 
 /// The specification's own sentence for a mismatch of a step from `before`, if it has one.
-fn in_own_words<R: Mapping>(
-    m: &Refinement<R>,
+fn specification_reason<R: Mapping>(
+    refinement: &Refinement<R>,
     before: &State<R>,
     mismatch: &MismatchOf<R::Abstract>,
 ) -> Option<String> {
-    let model = m.mapping().specification();
+    let model = refinement.mapping().specification();
     let reason = match mismatch {
         Mismatch::Differs { expected, found, .. } => model.difference(expected, found),
         Mismatch::Refused { taken, action, .. } => {
-            let mut state = m.abstraction(before);
-            for action in taken {
-                state = model.next_state(&state, action.clone())?;
+            let mut state = refinement.abstraction(before);
+            for earlier in taken {
+                state = model.next_state(&state, earlier.clone())?;
             }
 
             // An action that passes its guard was refused by a step claim, whose reason the mismatch has.
@@ -54,23 +61,25 @@ fn in_own_words<R: Mapping>(
             model.refusal(&state, action)
         }
     };
-    Some(m.mapping().translate(reason?))
+    Some(refinement.mapping().translate(reason?))
 }
 
 /// The specification's diagram of a step that stands for one of its actions.
-fn abstract_picture<R: Mapping>(
-    m: &Refinement<R>,
+fn abstract_diagram<R: Mapping>(
+    refinement: &Refinement<R>,
     before: &State<R>,
     action: &Action<R>,
     after: &State<R>,
 ) -> Option<Diagram> {
-    let mut actions = m.witness(before, action, after);
-    if let Some(Mismatch::Refused { action, .. }) = m.explain(before, action, after) {
-        actions.push(action);
+    let mut actions = refinement.witness(before, action, after);
+    if let Some(Mismatch::Refused { action: refused, .. }) = refinement.explain(before, action, after) {
+        actions.push(refused);
     }
-    let [action] = &actions[..] else { return None };
+    let [only_action] = &actions[..] else { return None };
+
     // The model may panic on a step that it does not allow.
-    quietly(|| m.mapping().specification().picture(&m.abstraction(before), action, &m.abstraction(after)))
+    let model = refinement.mapping().specification();
+    quietly(|| model.picture(&refinement.abstraction(before), only_action, &refinement.abstraction(after)))
         .ok()
 }
 
@@ -148,6 +157,7 @@ impl<R: Mapping> Spec for Refinement<R> {
         remarks.lines.push(format!("the code performed: {}", counts.collect::<Vec<_>>().join(", ")));
         remarks.lines.extend(self.gaps());
         remarks.failures.extend(self.missed());
+
         Spec::forget(self);
         remarks
     }
@@ -195,17 +205,27 @@ impl<R: Mapping> Spec for Refinement<R> {
 
     fn hindsight(&self, claim: &str, states: &[&Self::State], action: &Self::Action) -> Option<String> {
         let [.., before, after] = states else { return None };
-        if in_own_words(self, before, &self.explain(before, action, after)?).is_some() {
+        let mismatch = self.explain(before, action, after)?;
+        // The specification's own explanation needs no addition.
+        if specification_reason(self, before, &mismatch).is_some() {
             return None;
         }
-        let (step, states) = self.allowed_until(states, action).filter(|_| claim == REFINES)?;
-        Some(disabling_changes(step, states.map(|state| from_debug(&state))))
+
+        let (step, images) = self.allowed_until(states, action)?;
+        if claim != REFINES {
+            return None;
+        }
+        Some(disabling_changes(step, images.map(|image| from_debug(&image))))
     }
 
     /// Code without lanes of its own is drawn on those of the specification.
     fn actors(&self, init: &Self::State) -> Vec<Actor> {
-        let own = self.concrete.actors(init);
-        if own.is_empty() { self.mapping().specification().actors(&self.abstraction(init)) } else { own }
+        let actors = self.concrete.actors(init);
+        if actors.is_empty() {
+            self.mapping().specification().actors(&self.abstraction(init))
+        } else {
+            actors
+        }
     }
 
     fn initial_messages(&self, init: &Self::State) -> Vec<DiagramMessage> {
@@ -217,16 +237,18 @@ impl<R: Mapping> Spec for Refinement<R> {
         Self::Action: fmt::Debug,
     {
         let mut picture = self.concrete.picture(before, action, after);
+
+        // Code without lanes of its own is drawn on those of the specification.
         if picture.actor.is_none()
             && self.concrete.actors(before).is_empty()
             && let Some(Diagram { actor: Some(actor), label, .. }) =
-                abstract_picture(self, before, action, after)
+                abstract_diagram(self, before, action, after)
         {
             picture.actor = Some(actor);
             picture.label = label;
         }
 
-        picture.refines = Some(self.says(before, action, after));
+        picture.refines = Some(self.describe_step(before, action, after));
         picture
     }
 }

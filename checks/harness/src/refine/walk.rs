@@ -48,6 +48,7 @@ where
         if self.refused.is_some() {
             return;
         }
+
         let Some(next) = self.model.next_state(&self.state, action.clone()) else {
             self.refused = Some((action, format!("its guard does not hold in {}", name::<S>())));
             return;
@@ -93,18 +94,19 @@ where
         };
 
         // Catch panics: the model may panic when it builds the diagram of a step that was never taken.
-        let draw =
+        let actor_of =
             |action: &S::Action| quietly(|| self.model.picture(&self.state, action, &self.state).actor).ok();
-        let actor = draw(refused)?;
+        let actor = actor_of(refused)?;
         let wanted = from_debug(refused);
         offers.retain(|offer| self.model.kind(offer) == self.model.kind(refused) && is_allowed(offer));
-        offers.retain(|offer| draw(offer).as_ref() == Some(&actor));
+        offers.retain(|offer| actor_of(offer).as_ref() == Some(&actor));
 
         // An action that differs in several fields is not a useful hint.
         offers.into_iter().find(|offer| changes(&wanted, &from_debug(offer)).len() == 1)
     }
 }
 
+/// The id of the first claim that the step violates, with its reason if it gives one.
 fn broken_step_claim<S: Spec>(
     model: &S,
     claims: &[Claim<S>],

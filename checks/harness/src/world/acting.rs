@@ -1,6 +1,6 @@
 //! Determines which node handles an event, and with what input.
 
-use super::node::{Cut, Step};
+use super::node::{CrashPoint, Step};
 use super::{Checkable, Envelope, Event, Scope, Shared, World};
 use quorate_machine::{Connection, NodeId};
 
@@ -10,15 +10,13 @@ pub(super) fn step_of<M: Checkable, G>(
     scope: &Scope<M, G>,
     world: &World<M, G>,
     event: &Event<M>,
-) -> Option<(NodeId, Step<M>, Option<Cut>)> {
-    let (event, cut) = match event {
-        Event::CrashDuring { event, outputs, keep } => {
-            (&**event, Some(Cut { outputs: *outputs, keep: *keep }))
-        }
-        event => (event, None),
+) -> Option<(NodeId, Step<M>, Option<CrashPoint>)> {
+    let crash_point = match event {
+        Event::CrashDuring { outputs, keep, .. } => Some(CrashPoint { outputs: *outputs, keep: *keep }),
+        _ => None,
     };
 
-    let (id, step) = match event {
+    let (id, step) = match event.uninterrupted() {
         Event::Deliver(envelope) | Event::Duplicate(envelope) => {
             (envelope.to, Step::Message(envelope.clone()))
         }
@@ -29,7 +27,8 @@ pub(super) fn step_of<M: Checkable, G>(
         Event::Wipe { node } => (*node, Step::Wipe),
         Event::Restart { node } => (*node, Step::Restart),
         Event::Close { node, connection } => {
-            (*node, Step::Message(closed(scope, world, *node, *connection)?))
+            let envelope = close_message(scope, world, *node, *connection)?;
+            (*node, Step::Message(envelope))
         }
         Event::Drop(_)
         | Event::Partition(_)
@@ -38,12 +37,12 @@ pub(super) fn step_of<M: Checkable, G>(
         | Event::Cut { .. }
         | Event::CrashDuring { .. } => return None,
     };
-    Some((id, step, cut))
+    Some((id, step, crash_point))
 }
 
 /// Builds the close message that tells the node `end` that `connection` is closed. It appears to come from the
 /// peer.
-fn closed<M: Checkable, G>(
+fn close_message<M: Checkable, G>(
     scope: &Scope<M, G>,
     world: &World<M, G>,
     end: NodeId,

@@ -9,9 +9,9 @@ impl<M: Machine, G> Scope<M, G> {
     /// The index in [`RemainingBudgets::timers`] of the budget for this timer of node `id`: its role's
     /// budget, or else the shared one.
     pub(super) fn timer_budget(&self, id: NodeId, kind: M::TimerKind) -> Option<usize> {
-        for (at, (of, role)) in self.role_timers.keys().enumerate() {
-            if *of == kind && *role == self.role_of(id).name {
-                return Some(self.timers.len() + at);
+        for (index, (role_kind, role)) in self.role_timers.keys().enumerate() {
+            if *role_kind == kind && *role == self.role_of(id).name {
+                return Some(self.timers.len() + index);
             }
         }
         index_of(&self.timers, kind)
@@ -35,17 +35,18 @@ fn index_of<K: Copy + Ord>(timers: &Map<K, u8>, kind: K) -> Option<usize> {
     timers.keys().position(|known| *known == kind)
 }
 
-fn in_order<K>(timers: &Map<K, u8>, of_roles: &Map<(K, &'static str), u8>) -> Vec<u8> {
+fn in_order<K>(timers: &Map<K, u8>, role_timers: &Map<(K, &'static str), u8>) -> Vec<u8> {
     let mut budgets = Vec::new();
-    for budget in timers.values().chain(of_roles.values()) {
+    for budget in timers.values().chain(role_timers.values()) {
         budgets.push(*budget);
     }
     budgets
 }
 
-fn totals<K: Copy + Ord>(timers: &Map<K, u8>, of_roles: &Map<(K, &'static str), u8>) -> Map<K, u32> {
+fn totals<K: Copy + Ord>(timers: &Map<K, u8>, role_timers: &Map<(K, &'static str), u8>) -> Map<K, u32> {
     let mut totals = Map::new();
-    for (kind, budget) in timers.iter().chain(of_roles.iter().map(|((kind, _), budget)| (kind, budget))) {
+    let role_budgets = role_timers.iter().map(|((kind, _), budget)| (kind, budget));
+    for (kind, budget) in timers.iter().chain(role_budgets) {
         *totals.entry(*kind).or_default() += u32::from(*budget);
     }
     totals
@@ -70,8 +71,14 @@ impl RemainingBudgets {
             let exists = (0..scope.replicas).any(|id| scope.role_of(NodeId(id)).name == *role);
             assert!(exists, "{}: a timer has a budget for the role {role}, which no node has", scope.name);
         }
-
         assert!(scope.requests.len() <= 255, "{}: more than 255 requests", scope.name);
+        assert!(
+            scope.links == 0 || scope.replicas <= Links::REPLICAS,
+            "{}: link failures need at most {} replicas",
+            scope.name,
+            Links::REPLICAS
+        );
+
         let mut timers = [0; MAX_TIMER_BUDGETS];
         timers[..budgets.len()].copy_from_slice(&budgets);
 
@@ -79,20 +86,17 @@ impl RemainingBudgets {
             NetworkKind::Monotone => (0, 0),
             NetworkKind::Lossy { drops, duplicates } => (drops, duplicates),
         };
-        let many = Links::REPLICAS;
 
-        assert!(
-            scope.links == 0 || scope.replicas <= many,
-            "{}: link failures need at most {many} replicas",
-            scope.name
-        );
-
-        let partitions = scope.partitions;
-        let links = scope.links;
-        let cuts = scope.cuts;
-        let crashes = Crashes::Any(scope.crashes);
-        let left =
-            RemainingBudgets { timers, crashes, drops, duplicates, partitions, links, cuts, next_request: 0 };
+        let left = RemainingBudgets {
+            timers,
+            crashes: Crashes::Any(scope.crashes),
+            drops,
+            duplicates,
+            partitions: scope.partitions,
+            links: scope.links,
+            cuts: scope.cuts,
+            next_request: 0,
+        };
         if !scope.foretold {
             return vec![left];
         }
@@ -111,22 +115,24 @@ impl RemainingBudgets {
         may_crash: &dyn Fn(NodeId) -> bool,
     ) -> Vec<RemainingBudgets> {
         let ids: Vec<_> = (0..replicas).filter(|id| may_crash(NodeId(*id))).map(usize::from).collect();
-        let mut ways = vec![[0; MAX_PROPHECY_REPLICAS]];
+        let mut distributions = vec![[0; MAX_PROPHECY_REPLICAS]];
         for _ in 0..crashes {
-            ways = ways.into_iter().flat_map(|way| ids.iter().map(move |id| one_more(way, *id))).collect();
+            // Each distribution so far gets one more crash, at each replica in turn.
+            for distribution in std::mem::take(&mut distributions) {
+                for id in &ids {
+                    let mut extended = distribution;
+                    extended[*id] += 1;
+                    distributions.push(extended);
+                }
+            }
         }
+        distributions.sort_unstable();
+        distributions.dedup();
 
-        ways.sort_unstable();
-        ways.dedup();
-        let mut all = vec![self; ways.len()];
-        for (left, way) in all.iter_mut().zip(ways) {
-            left.crashes = Crashes::Foretold(way);
+        let mut budgets = Vec::new();
+        for counts in distributions {
+            budgets.push(RemainingBudgets { crashes: Crashes::Foretold(counts), ..self });
         }
-        all
+        budgets
     }
-}
-
-fn one_more(mut way: [u8; MAX_PROPHECY_REPLICAS], id: usize) -> [u8; MAX_PROPHECY_REPLICAS] {
-    way[id] += 1;
-    way
 }

@@ -46,17 +46,21 @@ impl<O, R> AsRef<Calls<O, R>> for Calls<O, R> {
 
 impl<M: Machine> Ghost<M> for Calls<M::Request, M::Response> {
     fn observe(&mut self, _: NodeId, seen: &Observation<M>) {
-        let asked = self.0.len();
+        let sent_count = self.0.len();
         match seen {
             Observation::Requested { id, request } => {
                 self.0.insert(*id, Call { request: request.clone(), reply: None, later: Vec::new() });
             }
             Observation::Replied { id, response } => {
-                if let Some(call) = self.0.get_mut(id) {
-                    let (_, first) = call.reply.get_or_insert_with(|| (asked, response.clone()));
-                    if first != response && call.later.iter().all(|(_, other)| other != response) {
-                        call.later.push((asked, response.clone()));
-                    }
+                let Some(call) = self.0.get_mut(id) else { return };
+                let Some((_, first)) = &call.reply else {
+                    call.reply = Some((sent_count, response.clone()));
+                    return;
+                };
+
+                let is_new = first != response && call.later.iter().all(|(_, other)| other != response);
+                if is_new {
+                    call.later.push((sent_count, response.clone()));
                 }
             }
             _ => {}
@@ -93,24 +97,29 @@ impl<O: Clone, R: Clone> Calls<O, R> {
     pub fn history(&self, is_open: impl Fn(&R) -> bool) -> History<O, R> {
         let mut history = History::default();
         let mut waiting = Vec::new();
-        for (asked, (RequestId(client), call)) in self.0.iter().enumerate() {
-            let is_answered = |(until, _, _): &mut (usize, _, &R)| *until <= asked;
+        for (sent_count, (RequestId(client), call)) in self.0.iter().enumerate() {
+            // The replies that arrived before this request was sent precede it in the history.
+            let is_answered =
+                |(sent_before_reply, _, _): &mut (usize, _, &R)| *sent_before_reply <= sent_count;
             for (_, id, response) in waiting.extract_if(.., is_answered) {
-                settle(&mut history, id, response, &is_open);
+                record_reply(&mut history, id, response, &is_open);
             }
+
             let id = history.invoke(*client, call.request.clone());
-            waiting.extend(call.reply.as_ref().map(|(until, response)| (*until, id, response)));
+            if let Some((sent_before_reply, response)) = &call.reply {
+                waiting.push((*sent_before_reply, id, response));
+            }
         }
 
         for (_, id, response) in waiting {
-            settle(&mut history, id, response, &is_open);
+            record_reply(&mut history, id, response, &is_open);
         }
         history
     }
 }
 
 /// Records the reply to `id`, which has none yet.
-fn settle<O, R: Clone>(
+fn record_reply<O, R: Clone>(
     history: &mut History<O, R>,
     id: OperationId,
     response: &R,

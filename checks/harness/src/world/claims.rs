@@ -22,14 +22,15 @@ fn some_suffix_is_lost<M: Checkable, G: Ghost<M>>(step: &Step<M, G>) -> bool {
 fn loses_the_suffix<M: Checkable, G: Ghost<M>>(step: &Step<M, G>) -> bool {
     let Event::Crash { node, keep } = step.event else { return true };
     let persist = step.model.scope().persist;
+
     let mut expected = <M as Machine>::Durable::clone(step.before.node(*node).durable());
     for write in step.before.node(*node).unsynced().iter().take(*keep) {
         persist(&mut expected, write);
     }
 
     // The disk may also hold what the replica wrote when it restarted.
-    let seen = step.seen();
-    for seen in seen.iter().skip_while(|seen| !matches!(seen, Observation::Restarted)) {
+    let observations = step.seen();
+    for seen in observations.iter().skip_while(|seen| !matches!(seen, Observation::Restarted)) {
         if let Observation::Durable(write) = seen {
             persist(&mut expected, write);
         }
@@ -152,10 +153,15 @@ where
         let history = calls.history(|_| false);
         check(&S::default(), &history, BUDGET).explained(&history)
     };
+
     let calls = G::as_ref(world.ghost());
     explain(calls)?;
-    let later = calls.alternatives().try_for_each(|calls| explain(&calls));
-    later.map_err(|why| format!("a request was answered twice, and with the later reply: {why}"))
+    for alternative in calls.alternatives() {
+        if let Err(why) = explain(&alternative) {
+            return Err(format!("a request was answered twice, and with the later reply: {why}"));
+        }
+    }
+    Ok(())
 }
 
 fn has_replied<M, G>(_: &WorldModel<M, G>, world: &World<M, G>) -> bool

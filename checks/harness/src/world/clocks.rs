@@ -22,7 +22,7 @@ impl<K: Ord> Default for Clocks<K> {
 
 impl<K: Copy + Ord> Clocks<K> {
     /// Whether this timer is blocked because a shorter timer must fire first.
-    pub(super) fn holds(&self, node: NodeId, kind: K) -> bool {
+    pub(super) fn is_blocked(&self, node: NodeId, kind: K) -> bool {
         self.0.iter().any(|(longer, _)| *longer == (node, kind))
     }
 
@@ -37,34 +37,45 @@ impl<K: Copy + Ord> Clocks<K> {
         Clocks(self.0.iter().map(|(longer, shorter)| (timer(*longer), timer(*shorter))).collect())
     }
 
-    /// The ordering constraints after a step in which node `id` set the timers in `set`, in that order. `runs`
+    /// The ordering constraints after a step in which node `id` set the timers in `set`, in that order. `is_running`
     /// says which timers are running after the step. Only timers of the nodes in `nodes` can block the new
     /// timers. `outlasts` lists the (longer, shorter) pairs of timer kinds.
     pub(super) fn after(
         &self,
-        (id, set): (NodeId, &[K]),
+        id: NodeId,
+        set: &[K],
         nodes: std::ops::Range<u16>,
-        runs: &dyn Fn(NodeId, K) -> bool,
+        is_running: &dyn Fn(NodeId, K) -> bool,
         outlasts: &[(K, K)],
     ) -> Self {
-        let begins = |kind| set.iter().rposition(|begun| *begun == kind);
-        let runs_on = |(node, kind): Timer<K>| runs(node, kind) && !(node == id && begins(kind).is_some());
+        let last_set_at = |kind| set.iter().rposition(|other| *other == kind);
+        let keeps_running = |(node, kind): Timer<K>| {
+            let is_reset = node == id && last_set_at(kind).is_some();
+            is_running(node, kind) && !is_reset
+        };
+
+        // A constraint lasts while both of its timers keep running.
         let mut after = Set::new();
         for (longer, shorter) in &self.0 {
-            if runs_on(*longer) && runs_on(*shorter) {
+            if keeps_running(*longer) && keeps_running(*shorter) {
                 after.insert((*longer, *shorter));
             }
         }
 
+        // A timer that this step set waits for each shorter timer that is already running.
         for (longer, shorter) in outlasts {
-            let Some(begun) = begins(*longer).filter(|_| runs(id, *longer)) else { continue };
-            // Among timers set in the same step, a timer waits only for earlier ones. This rules out cycles.
-            let is_before = |node| node != id || begins(*shorter).is_none_or(|at| at < begun);
-            for node in nodes.clone() {
-                let own = (id, *longer);
-                let other = (NodeId(node), *shorter);
-                if runs(other.0, other.1) && is_before(other.0) && own != other {
-                    after.insert((own, other));
+            let Some(position) = last_set_at(*longer) else { continue };
+            if !is_running(id, *longer) {
+                continue;
+            }
+
+            for node in nodes.clone().map(NodeId) {
+                // Among timers set in the same step, a timer waits only for earlier ones. This rules out cycles.
+                let is_earlier = node != id || last_set_at(*shorter).is_none_or(|other| other < position);
+                let blocked = (id, *longer);
+                let blocker = (node, *shorter);
+                if is_running(node, *shorter) && is_earlier && blocked != blocker {
+                    after.insert((blocked, blocker));
                 }
             }
         }

@@ -42,6 +42,7 @@ impl<M: Machine> Codec<M> for Postcard {
 
     fn recover(&self, log: &[u8]) -> (Vec<M::Write>, usize) {
         let mut records = Records::new(log);
-        (records.by_ref().collect(), records.whole())
+        let writes = records.by_ref().collect();
+        (writes, records.whole())
     }
 }

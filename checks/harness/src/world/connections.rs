@@ -23,7 +23,8 @@ use std::collections::VecDeque;
 ///
 /// fn with_clients<M: Connected>(config: M::Config) -> Scope<M, ()> {
 ///     let mut scope = Scope::new("reconnect", 3, config);
-///     (scope.streams, scope.cuts) = (Some(Streams::of()), 1);
+///     scope.streams = Some(Streams::of());
+///     scope.cuts = 1;
 ///     scope
 /// }
 /// ```
@@ -115,6 +116,7 @@ impl<M: Machine> Stream<M> {
         if end == self.connection.client { self.server } else { self.connection.client }
     }
 
+    /// The messages that `end` has yet to read; `None` if it has stopped reading.
     fn queue(&mut self, end: NodeId) -> &mut Option<Queue<M>> {
         if end == self.connection.client { &mut self.to_client } else { &mut self.to_server }
     }
@@ -141,8 +143,11 @@ impl<M: Machine> Stream<M> {
 
     /// Whether the connection is intact and a cut would have an effect.
     pub(super) fn may_be_cut(&self) -> bool {
+        if self.is_cut {
+            return false;
+        }
+
         match (&self.to_server, &self.to_client) {
-            _ if self.is_cut => false,
             (Some(_), Some(_)) => true,
             // One end has closed, so the last queued message is its close message. A cut matters only if other
             // messages are queued too.
@@ -210,26 +215,37 @@ impl<M: Checkable> Connections<M> {
         let connection = (streams.connection)(&sent.message)?;
         let mut next = self.clone();
         let queue = next.stream_mut(connection)?.queue(sent.to);
-        (queue.as_mut()?.pop_front()? == *sent).then_some(())?;
+        let head = queue.as_mut()?.pop_front()?;
+        if head != *sent {
+            return None;
+        }
+
+        // The receiver of a close message stops reading.
         if sent.message == (streams.closed)(connection) {
             *queue = None;
-            next.tidy();
+            next.remove_finished();
         }
         Some(next)
     }
 
     /// The connections after `end` learns that `connection` was cut; `None` if it cannot learn that now.
     pub(super) fn close(&self, end: NodeId, connection: Connection) -> Option<Connections<M>> {
-        self.stream(connection)?.may_close(end).then_some(())?;
+        if !self.stream(connection)?.may_close(end) {
+            return None;
+        }
+
         let mut next = self.clone();
         *next.stream_mut(connection)?.queue(end) = None;
-        next.tidy();
+        next.remove_finished();
         Some(next)
     }
 
     /// The connections after `connection` is cut; `None` if it cannot be cut.
     pub(super) fn cut(&self, connection: Connection, streams: Streams<M>) -> Option<Connections<M>> {
-        self.stream(connection)?.may_be_cut().then_some(())?;
+        if !self.stream(connection)?.may_be_cut() {
+            return None;
+        }
+
         let mut next = self.clone();
         next.stream_mut(connection)?.cut(&(streams.closed)(connection));
         Some(next)
@@ -241,11 +257,12 @@ impl<M: Checkable> Connections<M> {
         if let Some(number) = self.latest.get(&node) {
             self.over.insert(node, *number);
         }
+
         for stream in self.streams.iter_mut().filter(|stream| stream.ends().contains(&node)) {
             stream.cut(&(streams.closed)(stream.connection));
             *stream.queue(node) = None;
         }
-        self.tidy();
+        self.remove_finished();
     }
 
     /// Sends a message on its connection. If that opens a new connection to a node that is down, the connection
@@ -262,13 +279,14 @@ impl<M: Checkable> Connections<M> {
             is_client || to == connection.client,
             "node {from} sends to node {to} on {connection}, but neither is its client"
         );
+
         if is_client && self.latest.get(&from).is_none_or(|latest| *latest < connection.number) {
             self.open(connection, to, is_up, streams);
         }
 
-        let is_over = is_client && self.over.get(&from).is_some_and(|over| connection.number <= *over);
+        let predates_crash = is_client && self.over.get(&from).is_some_and(|over| connection.number <= *over);
         assert!(
-            !is_over,
+            !predates_crash,
             "node {from} crashed, and uses {connection} again: a restarted client must use a higher connection number"
         );
 
@@ -278,6 +296,8 @@ impl<M: Checkable> Connections<M> {
             stream.peer(from) == to,
             "node {from} sends to node {to} on {connection}, which leads to another node"
         );
+
+        // An end that has stopped reading sends nothing either.
         if stream.queue(from).is_none() {
             return;
         }
@@ -290,7 +310,7 @@ impl<M: Checkable> Connections<M> {
 
         if sent.message == (streams.closed)(connection) {
             *stream.queue(from) = None;
-            self.tidy();
+            self.remove_finished();
         }
     }
 
@@ -298,25 +318,25 @@ impl<M: Checkable> Connections<M> {
     /// until it gets the close message.
     fn open(&mut self, connection: Connection, server: NodeId, is_up: bool, streams: Streams<M>) {
         let client = connection.client;
-        let is_given_up = |stream: &&mut Stream<M>| stream.connection.client == client;
-        for stream in self.streams.iter_mut().filter(is_given_up) {
+        for stream in self.streams.iter_mut().filter(|stream| stream.connection.client == client) {
             let message = (streams.closed)(stream.connection);
             let closed = Shared::new(Envelope { to: stream.server, from: client, message });
-            if stream.to_client.take().is_some()
+            let was_reading = stream.to_client.take().is_some();
+            if was_reading
                 && !stream.is_cut
                 && let Some(queue) = &mut stream.to_server
             {
                 queue.push_back(closed);
             }
         }
+        self.remove_finished();
 
-        self.tidy();
         self.latest.insert(client, connection.number);
         let to_server = is_up.then(VecDeque::new);
         let stream =
             Stream { connection, server, is_cut: !is_up, to_server, to_client: Some(VecDeque::new()) };
-        let at = self.streams.partition_point(|stream| stream.connection < connection);
-        self.streams.insert(at, stream);
+        let index = self.streams.partition_point(|stream| stream.connection < connection);
+        self.streams.insert(index, stream);
     }
 
     fn stream_mut(&mut self, connection: Connection) -> Option<&mut Stream<M>> {
@@ -324,7 +344,7 @@ impl<M: Checkable> Connections<M> {
     }
 
     /// Removes connections on which both ends have stopped reading.
-    fn tidy(&mut self) {
+    fn remove_finished(&mut self) {
         self.streams.retain(|stream| stream.to_server.is_some() || stream.to_client.is_some());
     }
 }
@@ -332,18 +352,20 @@ impl<M: Checkable> Connections<M> {
 impl<M: Symmetric> Connections<M> {
     /// These connections, with the node ids permuted by `ids`.
     pub(super) fn renamed(&self, ids: &Renaming) -> Self {
-        let queue = |queue: &Queue<M>| queue.iter().map(|sent| Shared::new(sent.renamed::<M>(ids))).collect();
-        let stream = |stream: &Stream<M>| Stream {
+        let rename_queue =
+            |queue: &Queue<M>| queue.iter().map(|sent| Shared::new(sent.renamed::<M>(ids))).collect();
+        let rename_stream = |stream: &Stream<M>| Stream {
             connection: Connection { client: ids.of(stream.connection.client), ..stream.connection },
             server: ids.of(stream.server),
             is_cut: stream.is_cut,
-            to_server: stream.to_server.as_ref().map(queue),
-            to_client: stream.to_client.as_ref().map(queue),
+            to_server: stream.to_server.as_ref().map(rename_queue),
+            to_client: stream.to_client.as_ref().map(rename_queue),
         };
+        let rename_keys =
+            |numbers: &Map<NodeId, u32>| numbers.iter().map(|(id, number)| (ids.of(*id), *number)).collect();
 
-        let mut streams: Vec<Stream<M>> = self.streams.iter().map(stream).collect();
+        let mut streams: Vec<Stream<M>> = self.streams.iter().map(rename_stream).collect();
         streams.sort_unstable_by_key(|stream| stream.connection);
-        let numbers = |of: &Map<NodeId, u32>| of.iter().map(|(id, number)| (ids.of(*id), *number)).collect();
-        Connections { streams, latest: numbers(&self.latest), over: numbers(&self.over) }
+        Connections { streams, latest: rename_keys(&self.latest), over: rename_keys(&self.over) }
     }
 }

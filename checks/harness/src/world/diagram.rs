@@ -29,7 +29,10 @@ fn request_label(request: &dyn Debug) -> String {
 }
 
 fn message_label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, message: &M::Message) -> String {
-    model.scope().call.map_or_else(|| short(message), |call| call(message))
+    match model.scope().call {
+        Some(custom_label) => custom_label(message),
+        None => short(message),
+    }
 }
 
 fn diagram_message<M: Checkable, G: Ghost<M>>(
@@ -63,14 +66,14 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
     after: &World<M, G>,
 ) -> Diagram {
     let mut diagram = Diagram { kind: model.kind(event).0.to_owned(), ..Diagram::default() };
-    let whole = if let Event::CrashDuring { event, .. } = event { event } else { event };
-    if let Event::Deliver(envelope) | Event::Duplicate(envelope) = whole {
+    if let Event::Deliver(envelope) | Event::Duplicate(envelope) = event.uninterrupted() {
         diagram.receives = Some(diagram_message(model, envelope));
     }
 
     let mut merged = Vec::new();
     if model.scope().is_fifo() || model.scope().merges_messages() {
         let lost = lost_on_links(model, before, event, after);
+        // Without a fault, a message is lost only by merging with its copy.
         if !model.is_fault(event) {
             merged.extend(lost.iter().map(|envelope| message_label(model, &envelope.message)));
         }
@@ -88,32 +91,20 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
         }
 
         let (closing, lost) = on_connections(model, before, event, after);
-        for (list, envelopes) in [(&mut diagram.sends, &closing), (&mut diagram.drops, &lost)] {
-            for envelope in envelopes {
-                list.push(diagram_message(model, envelope));
-            }
+        for envelope in &closing {
+            diagram.sends.push(diagram_message(model, envelope));
+        }
+        for envelope in &lost {
+            diagram.drops.push(diagram_message(model, envelope));
         }
     }
 
-    let is_back = |node| after.node(node).driver().is_some();
-    diagram.fault = match event {
-        Event::Crash { node, .. } if is_back(*node) => Some("crash and restart".to_owned()),
-        Event::CrashDuring { .. } if event.node().is_some_and(is_back) => {
-            Some("crash and restart".to_owned())
-        }
-        Event::Crash { .. } | Event::CrashDuring { .. } => Some("crash".to_owned()),
-        Event::Wipe { .. } => Some("disk lost".to_owned()),
-        Event::Restart { .. } => Some("restart".to_owned()),
-        Event::Drop(_) => Some("loss".to_owned()),
-        Event::Partition(_) => Some("partition".to_owned()),
-        Event::LinkDown { .. } => Some("link".to_owned()),
-        Event::Cut { .. } => Some("cut".to_owned()),
-        _ => None,
-    };
+    diagram.fault = fault_label(event, after).map(str::to_owned);
+
+    let is_down =
+        |id: NodeId| before.nodes.get(usize::from(id.0)).is_some_and(|node| node.driver().is_none());
     diagram.label = match event {
-        Event::Deliver(sent)
-            if before.nodes.get(usize::from(sent.to.0)).is_some_and(|to| to.driver().is_none()) =>
-        {
+        Event::Deliver(sent) if is_down(sent.to) => {
             format!(
                 "{} is down, and misses {}",
                 model.scope().name_of(sent.to),
@@ -126,6 +117,23 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
     diagram
 }
 
+/// The name under which a diagram marks `event` as a fault; `None` if it does not.
+fn fault_label<M: Checkable, G>(event: &Event<M>, after: &World<M, G>) -> Option<&'static str> {
+    match event {
+        Event::Crash { .. } | Event::CrashDuring { .. } => {
+            let has_restarted = event.node().is_some_and(|node| after.is_up(node));
+            Some(if has_restarted { "crash and restart" } else { "crash" })
+        }
+        Event::Wipe { .. } => Some("disk lost"),
+        Event::Restart { .. } => Some("restart"),
+        Event::Drop(_) => Some("loss"),
+        Event::Partition(_) => Some("partition"),
+        Event::LinkDown { .. } => Some("link"),
+        Event::Cut { .. } => Some("cut"),
+        _ => None,
+    }
+}
+
 type Envelopes<M> = Vec<Shared<Envelope<<M as Machine>::Message>>>;
 
 /// Finds the messages that a step loses on FIFO links, or by merging. A crash, or the loss of a suffix after it, may
@@ -136,15 +144,23 @@ fn lost_on_links<M: Checkable, G: Ghost<M>>(
     event: &Event<M>,
     after: &World<M, G>,
 ) -> Envelopes<M> {
+    // Begin with every message that was in flight or is sent, and remove those that remain or are delivered.
     let mut lost = before.network.messages().to_vec();
-    let sends = model.transition(before, event).map_or_else(Vec::new, |step| step.sends.clone());
-    lost.extend(sends.into_iter().filter(|sent| !model.scope().is_on_stream(&sent.message)));
+    if let Some(step) = model.transition(before, event) {
+        for sent in &step.sends {
+            if !model.scope().is_on_stream(&sent.message) {
+                lost.push(sent.clone());
+            }
+        }
+    }
 
-    let whole = if let Event::CrashDuring { event, .. } = event { event } else { event };
-    let read = if let Event::Deliver(read) = whole { Some(read) } else { None };
-    for left in after.network.messages().iter().chain(read) {
-        if let Some(at) = lost.iter().position(|sent| sent == left) {
-            lost.remove(at);
+    let delivered = match event.uninterrupted() {
+        Event::Deliver(envelope) => Some(envelope),
+        _ => None,
+    };
+    for survivor in after.network.messages().iter().chain(delivered) {
+        if let Some(index) = lost.iter().position(|sent| sent == survivor) {
+            lost.remove(index);
         }
     }
     lost
@@ -163,7 +179,7 @@ fn on_connections<M: Checkable, G: Ghost<M>>(
         return (Vec::new(), Vec::new());
     };
 
-    let mut closing = Vec::new();
+    // Begin with every message that was in flight or is sent, and remove those that remain or are delivered.
     let mut lost = Vec::new();
     for sent in old.messages() {
         lost.push(sent.clone());
@@ -177,23 +193,25 @@ fn on_connections<M: Checkable, G: Ghost<M>>(
         }
     }
 
-    let whole = if let Event::CrashDuring { event, .. } = event { event } else { event };
     let mut remaining = new.messages();
-    if let Event::Deliver(read) = whole
-        && model.scope().is_on_stream(&read.message)
+    if let Event::Deliver(delivered) = event.uninterrupted()
+        && model.scope().is_on_stream(&delivered.message)
     {
-        remaining.push(read);
+        remaining.push(delivered);
     }
 
-    for left in remaining {
-        match lost.iter().position(|sent| sent == left) {
-            Some(at) => drop(lost.remove(at)),
-            None => closing.push(left.clone()),
+    let mut closing = Vec::new();
+    for survivor in remaining {
+        if let Some(index) = lost.iter().position(|sent| sent == survivor) {
+            lost.remove(index);
+        } else {
+            closing.push(survivor.clone());
         }
     }
     (closing, lost)
 }
 
+/// Describes `event` in a sentence.
 fn label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, event: &Event<M>) -> String {
     let message_label = |envelope: &Envelope<M::Message>| message_label(model, &envelope.message);
     let name = |node: &NodeId| model.scope().name_of(*node);
@@ -213,7 +231,10 @@ fn label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, event: &Event<M>) 
         Event::Heal => "the network heals".to_owned(),
         Event::Timer { node, kind } => format!("{}: {kind:?} timer fires", name(node)),
         Event::Request { node, request, .. } => {
-            let asked = model.scope().ask.map_or_else(|| request_label(request), |ask| ask(request));
+            let asked = match model.scope().ask {
+                Some(custom_label) => custom_label(request),
+                None => request_label(request),
+            };
             format!("{} is asked to {asked}", name(node))
         }
         Event::Sync { node } => format!("{}: the disk syncs", name(node)),

@@ -113,6 +113,15 @@ impl<M: Machine> Event<M> {
             | Event::Close { node, .. } => Some(*node),
         }
     }
+
+    /// The event that a crash interrupts, or else this event itself.
+    #[inline]
+    pub(super) fn uninterrupted(&self) -> &Self {
+        match self {
+            Event::CrashDuring { event, .. } => event,
+            event => event,
+        }
+    }
 }
 
 /// One externally visible effect of an event. Ghosts and refinement mappings may use only these.

@@ -29,8 +29,9 @@ pub(super) struct ExcludedKinds(AtomicU32);
 impl ExcludedKinds {
     /// Records that the bound excluded a step of this kind.
     pub(super) fn note(&self, kind: Kind) {
-        let bit = KINDS.iter().position(|known| *known == kind.0).map_or(0, |at| 1 << at);
-        if self.0.load(Relaxed) & bit != bit {
+        let Some(index) = KINDS.iter().position(|known| *known == kind.0) else { return };
+        let bit = 1 << index;
+        if self.0.load(Relaxed) & bit == 0 {
             self.0.fetch_or(bit, Relaxed);
             crate::distributed::note_evidence();
         }
@@ -41,12 +42,19 @@ impl ExcludedKinds {
         self.0.store(0, Relaxed);
     }
 
-    /// One line that lists the excluded kinds, if there are any. `words` is the description of the bound.
-    pub(super) fn line(&self, words: &str) -> Option<String> {
+    /// One line that lists the excluded kinds, if there are any. `description` is the description of the bound.
+    pub(super) fn line(&self, description: &str) -> Option<String> {
         let bits = self.0.load(Relaxed);
-        let kinds = KINDS.iter().enumerate().filter(|(at, _)| bits >> at & 1 == 1).map(|(_, kind)| *kind);
-        let kinds: Vec<&str> = kinds.collect();
-        (!kinds.is_empty())
-            .then(|| format!("the bound `{words}` excludes steps of these kinds: {}", kinds.join(", ")))
+        if bits == 0 {
+            return None;
+        }
+
+        let mut kinds = Vec::new();
+        for (index, kind) in KINDS.iter().enumerate() {
+            if bits & (1 << index) != 0 {
+                kinds.push(*kind);
+            }
+        }
+        Some(format!("the bound `{description}` excludes steps of these kinds: {}", kinds.join(", ")))
     }
 }

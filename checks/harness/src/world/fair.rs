@@ -30,6 +30,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self
     }
 
+    /// The default assumptions for the kinds of event that can occur, except those that the user has dropped.
     pub(super) fn assumptions(&self) -> Vec<Fairness> {
         // An idle timer is disabled whenever a message is in flight, although a real timer keeps running. Under weak
         // fairness, the messages that one such timer causes could starve another forever.
@@ -46,7 +47,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         let mut kinds = self.kinds();
         let may_never_arrive = self.scope().network == NetworkKind::Monotone;
-        kinds.retain(|kind| !(self.unfair.contains(kind) || (may_never_arrive && kind.0 == "deliver")));
+        kinds.retain(|kind| {
+            let is_unfair = self.unfair.contains(kind) || (may_never_arrive && kind.0 == "deliver");
+            !is_unfair
+        });
 
         let assumed: Vec<_> =
             all.into_iter().filter(|fairness| kinds.contains(&fairness.kinds()[0])).collect();
@@ -68,8 +72,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let mut events = Vec::new();
         self.push_deliveries(world, &mut events);
         self.push_streams(world, &mut events);
-        !events.iter().any(|event| matches!(event, Event::Deliver(_) | Event::Close { .. }))
-            && world.nodes.iter().all(|node| node.next_sync().is_none())
+
+        let can_arrive = events.iter().any(|event| matches!(event, Event::Deliver(_) | Event::Close { .. }));
+        !can_arrive && world.nodes.iter().all(|node| node.next_sync().is_none())
     }
 
     /// The events that only a used-up budget of timers or the custom bound disables.
@@ -85,7 +90,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         for id in self.ids() {
             let Some(driver) = world.node(id).driver() else { continue };
             for kind in driver.armed() {
-                if self.is_used_up(world, id, *kind) && !world.waits(id, *kind) {
+                if self.is_used_up(world, id, *kind) && !world.is_timer_blocked(id, *kind) {
                     self.out_of_scope.note_used_up(*kind);
                     events.push(Event::Timer { node: id, kind: *kind });
                 }
@@ -97,14 +102,16 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Whether a timer that must fire in the end has spent its budget. A budget of 0 excludes a timer on purpose.
     fn is_used_up(&self, world: &World<M, G>, id: NodeId, kind: M::TimerKind) -> bool {
         let scope = self.scope();
-        let is_spent = |at: usize| world.left.timers[at] == 0 && scope.timer_budgets()[at] > 0;
+        let is_spent = |index: usize| world.left.timers[index] == 0 && scope.timer_budgets()[index] > 0;
         scope.pace_at(id, kind).is_none() && scope.timer_budget(id, kind).is_some_and(is_spent)
     }
 
     /// The timers that `event` resets.
     pub(super) fn reset_timers(&self, world: &World<M, G>, event: &Event<M>) -> Vec<Event<M>> {
         let mut timers = Vec::new();
-        if let Some((node, step)) = event.node().zip(self.transition(world, event)) {
+        if let Some(node) = event.node()
+            && let Some(step) = self.transition(world, event)
+        {
             for kind in &step.set {
                 timers.push(Event::Timer { node, kind: *kind });
             }
@@ -113,12 +120,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     /// What the node `id` waits for in a world in which no fair event is enabled.
-    pub(super) fn wait_of(&self, world: &World<M, G>, id: NodeId) -> String {
+    pub(super) fn describe_wait(&self, world: &World<M, G>, id: NodeId) -> String {
         let name = self.scope().name_of(id);
         let Some(driver) = world.node(id).driver() else { return format!("{name} is down") };
+
         let mut waits = Vec::new();
         let on_connections = world.connections().map_or_else(Vec::new, |connections| connections.messages());
-
         for sent in world.network.messages().iter().chain(on_connections).filter(|sent| sent.to == id) {
             let why = if world.is_cut(sent.from, id) {
                 "the network blocks"
@@ -144,9 +151,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             waits.push(format!("the sync of {}", plural(world.node(id).unsynced().len(), "write")));
         }
 
-        match waits.is_empty() {
-            true => format!("{name} waits for a message, but none is on its way and it has set no timer"),
-            false => format!("{name} waits for {}", waits.join(", and for ")),
+        if waits.is_empty() {
+            format!("{name} waits for a message, but none is on its way and it has set no timer")
+        } else {
+            format!("{name} waits for {}", waits.join(", and for "))
         }
     }
 
@@ -156,9 +164,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             "has used up its budget (`.retry_timer` has none)"
         } else if scope.pace_at(id, kind) == Some(Pace::Optional) || self.unfair.contains(&Kind("timer")) {
             "need not fire"
-        } else if scope.timer_budget(id, kind).is_none_or(|at| world.left.timers[at] == 0) {
+        } else if scope.timer_budget(id, kind).is_none_or(|index| world.left.timers[index] == 0) {
             "never fires in this scope"
-        } else if world.waits(id, kind) {
+        } else if world.is_timer_blocked(id, kind) {
             "outlasts another timer"
         } else {
             "changes nothing"

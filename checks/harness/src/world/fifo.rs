@@ -20,6 +20,7 @@ impl<M: Checkable> Network<M> {
     /// Queues the messages that node `id` sends in `step`, which the network already contains. Breaks the node's
     /// connections if it crashes.
     pub(super) fn enqueue<G>(&mut self, scope: &Scope<M, G>, id: NodeId, step: &Transition<M>) {
+        // `sends` has one envelope for each `Sent` observation, in the same order.
         let mut sends = step.sends.iter();
         for seen in &step.seen {
             match seen {
@@ -28,7 +29,9 @@ impl<M: Checkable> Network<M> {
                     self.order.crash(id, scope.replicas);
                 }
                 Observation::Sent { to, message } => {
-                    if let Some(sent) = sends.next().filter(|_| !scope.is_on_stream(message)) {
+                    if let Some(sent) = sends.next()
+                        && !scope.is_on_stream(message)
+                    {
                         self.order.send((id, *to), sent.clone());
                     }
                 }
@@ -41,7 +44,10 @@ impl<M: Checkable> Network<M> {
     /// whether the receiver is up. A duplicate leaves the message in the network.
     pub(super) fn after_arrival(&self, sent: &Sent<M>, is_up: bool, is_duplicate: bool) -> Option<Self> {
         let ends = (sent.from, sent.to);
-        (self.order.oldest(ends)? == sent).then_some(())?;
+        if self.order.oldest(ends)? != sent {
+            return None;
+        }
+
         let mut next = if is_duplicate { self.clone() } else { self.without(sent)? };
         if !is_duplicate {
             next.order.take(ends);
@@ -55,10 +61,16 @@ impl<M: Checkable> Network<M> {
     /// The network after the link of `sent` loses it; see [`Order::lose`]. `None` if it is not the oldest message.
     pub(super) fn after_loss(&self, sent: &Sent<M>, is_blocked: bool, cuts: &mut u8) -> Option<Self> {
         let ends = (sent.from, sent.to);
-        (self.order.oldest(ends)? == sent).then_some(())?;
+        if self.order.oldest(ends)? != sent {
+            return None;
+        }
+
         let mut next = self.clone();
         let lost = next.order.lose(ends, is_blocked, cuts)?;
-        lost.iter().try_fold(next, |network, sent| network.without(sent))
+        for envelope in &lost {
+            next = next.without(envelope)?;
+        }
+        Some(next)
     }
 }
 

@@ -49,11 +49,17 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         None
     }
 
+    /// Whether [`REPEATS`] deliveries in a row each lead to a new state.
     fn always_has_effect(&self, world: &World<M, G>, delivery: &Event<M>) -> bool {
         let mut seen = HashSet::from([digest(world)]);
-        let again = |world: World<M, G>, _| {
-            self.after(&world, delivery, None).filter(|next| seen.insert(digest(next)))
-        };
-        (0..REPEATS).try_fold(world.clone(), again).is_some()
+        let mut current = world.clone();
+        for _ in 0..REPEATS {
+            let Some(next) = self.after(&current, delivery, None) else { return false };
+            if !seen.insert(digest(&next)) {
+                return false;
+            }
+            current = next;
+        }
+        true
     }
 }

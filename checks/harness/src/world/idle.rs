@@ -9,8 +9,11 @@ use std::sync::{PoisonError, RwLock};
 /// The answers for 64 messages with consecutive serial numbers.
 struct Block {
     context: u64,
+    /// The serial number of the first message, divided by 64.
     number: u64,
+    /// One bit for each message whose delivery was tried.
     known: u64,
+    /// One bit for each message whose delivery had no effect.
     idle: u64,
 }
 
@@ -20,9 +23,10 @@ struct Block {
 pub(super) struct IdleMessages(RwLock<Vec<Block>>);
 
 impl IdleMessages {
+    /// Whether the message with this serial number is ignored; `None` if its delivery was not tried.
     pub(super) fn get(&self, context: u64, serial: u64) -> Option<bool> {
         let blocks = self.0.read().unwrap_or_else(PoisonError::into_inner);
-        let block = blocks.iter().find(|block| (block.number, block.context) == (serial / 64, context))?;
+        let block = blocks.iter().find(|block| block.number == serial / 64 && block.context == context)?;
         let bit = 1 << (serial % 64);
         (block.known & bit != 0).then_some(block.idle & bit != 0)
     }
@@ -32,8 +36,12 @@ impl IdleMessages {
         let number = serial / 64;
         let known = 1 << (serial % 64);
         let idle = u64::from(is_idle) << (serial % 64);
-        match blocks.iter_mut().find(|block| (block.number, block.context) == (number, context)) {
-            Some(block) => (block.known, block.idle) = (block.known | known, block.idle | idle),
+
+        match blocks.iter_mut().find(|block| block.number == number && block.context == context) {
+            Some(block) => {
+                block.known |= known;
+                block.idle |= idle;
+            }
             None => blocks.push(Block { context, number, known, idle }),
         }
     }

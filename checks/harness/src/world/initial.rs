@@ -34,13 +34,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             if scope.is_fifo() {
                 network.enqueue(scope, id, &booted);
             }
+
             // The nodes start in any order, so an initial timer can be blocked only by other timers of the same
             // node.
-            let runs = |node: NodeId, kind| {
-                let node = if node == id { &booted.node } else { &nodes[usize::from(node.0)] };
+            let is_running = |owner: NodeId, kind| {
+                let node = if owner == id { &booted.node } else { &nodes[usize::from(owner.0)] };
                 node.driver().is_some_and(|driver: &Driver<M>| driver.armed().contains(&kind))
             };
-            clocks = clocks.after((id, &booted.set), id.0..id.0 + 1, &runs, &scope.outlasts);
+            clocks = clocks.after(id, &booted.set, id.0..id.0 + 1, &is_running, &scope.outlasts);
             nodes.push(booted.node);
         }
 

@@ -30,25 +30,30 @@ pub(super) enum Operation {
     Send,
     DropDead,
     Read,
-    Carry,
+    SendOnConnections,
 }
 
 /// An operation with all its arguments.
 #[derive(Clone, Copy)]
-pub(super) struct Key(Operation, u128);
+pub(super) struct Key {
+    operation: Operation,
+    digest: u128,
+}
 
 impl Operation {
     /// This operation on `value`.
     #[inline]
     pub(super) fn on<T>(self, value: &Shared<T>) -> Key {
-        Key(self, mix(0, (self as u128) << 64 | u128::from(value.serial())))
+        let operation_and_value = ((self as u128) << 64) | u128::from(value.serial());
+        Key { operation: self, digest: mix(0, operation_and_value) }
     }
 
+    /// The kind of value that this operation returns.
     fn result(self) -> Part {
         match self {
             Operation::Observe => Part::Ghost,
             Operation::Remove | Operation::Send | Operation::DropDead => Part::Network,
-            Operation::Read | Operation::Carry => Part::Connections,
+            Operation::Read | Operation::SendOnConnections => Part::Connections,
         }
     }
 }
@@ -57,7 +62,7 @@ impl Key {
     /// Adds an argument.
     #[inline]
     pub(super) fn and(self, argument: impl Into<u128>) -> Key {
-        Key(self.0, mix(self.1, argument.into()))
+        Key { digest: mix(self.digest, argument.into()), ..self }
     }
 }
 
@@ -97,6 +102,7 @@ impl Interner {
 
         let key = new.digest() ^ part as u128;
         if let Some(known) = self.values.get(key).map(Shared::from_any) {
+            // A faulty `Hash` can give different values the same digest.
             return if known == new { known } else { new };
         }
 
@@ -110,18 +116,18 @@ impl Interner {
     /// The cached result of an operation.
     #[inline]
     pub(super) fn result<T: Any + Send + Sync>(&self, key: Key) -> Option<Shared<T>> {
-        if self.is_active() { self.results.get(key.1).map(Shared::from_any) } else { None }
+        if self.is_active() { self.results.get(key.digest).map(Shared::from_any) } else { None }
     }
 
     /// Interns and caches the result of an operation.
     pub(super) fn computed<T: Eq + Hash + Any + Send + Sync>(&self, key: Key, value: T) -> Shared<T> {
-        self.remember(key, self.share(key.0.result(), value))
+        self.remember(key, self.share(key.operation.result(), value))
     }
 
     /// Caches the result of an operation.
     pub(super) fn remember<T: Any + Send + Sync>(&self, key: Key, value: Shared<T>) -> Shared<T> {
         if self.is_active() {
-            self.results.keep(key.1, value.to_any());
+            self.results.keep(key.digest, value.to_any());
         }
         value
     }

@@ -70,8 +70,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         for id in self.ids() {
             self.try_step(&mut world, Event::Restart { node: id });
         }
+
         for round in 0..timers.rounds {
-            if !self.delivers_all(&mut world) {
+            if !self.deliver_all(&mut world) {
                 return None;
             }
             if (timers.is_settled)(self, &world) {
@@ -83,19 +84,28 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 self.try_step(&mut world, Event::Timer { node: id, kind });
             }
         }
-        (self.delivers_all(&mut world) && (timers.is_settled)(self, &world)).then_some(world)
+
+        let is_settled = self.deliver_all(&mut world) && (timers.is_settled)(self, &world);
+        is_settled.then_some(world)
     }
 
     /// The timers that fire in a round. `turn` is the replica whose `seldom` timer may fire.
     fn armed(&self, world: &World<M, G>, seldom: M::TimerKind, turn: NodeId) -> Vec<(NodeId, M::TimerKind)> {
-        let up = self.ids().filter_map(|id| Some((id, world.node(id).driver()?)));
-        let armed = up.flat_map(|(id, driver)| driver.armed().iter().map(move |kind| (id, *kind)));
-        armed.filter(|(id, kind)| *kind != seldom || *id == turn).collect()
+        let mut timers = Vec::new();
+        for id in self.ids() {
+            let Some(driver) = world.node(id).driver() else { continue };
+            for kind in driver.armed() {
+                if *kind != seldom || id == turn {
+                    timers.push((id, *kind));
+                }
+            }
+        }
+        timers
     }
 
     /// Delivers every message once and syncs every disk, until the world is quiescent. A node is notified of a
     /// cut connection after it has read the messages in flight. Returns `false` if the world does not quiesce.
-    fn delivers_all(&self, world: &mut World<M, G>) -> bool {
+    fn deliver_all(&self, world: &mut World<M, G>) -> bool {
         for _ in 0..MAX_DELIVERIES {
             let mut events: Vec<_> = self.ids().map(|id| Event::Sync { node: id }).collect();
             self.push_deliveries(world, &mut events);
@@ -105,7 +115,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 Event::Close { node, connection } => self.has_read_all(world, *node, *connection),
                 _ => false,
             });
-            if !events.into_iter().any(|event| self.try_step(world, event)) {
+
+            // Only the first enabled event is taken, because it changes which others are enabled.
+            let has_stepped = events.into_iter().any(|event| self.try_step(world, event));
+            if !has_stepped {
                 // Delivering the remaining messages has no effect. Keep only those that a failed link blocks.
                 self.retain_messages(world, |world, sent| world.is_cut(sent.from, sent.to));
                 return true;
@@ -119,14 +132,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         stream.and_then(|stream| stream.under_way_to(end)).is_some_and(VecDeque::is_empty)
     }
 
-    /// Keeps only the in-flight messages for which `waits` holds.
+    /// Keeps only the in-flight messages for which `keep` holds.
     fn retain_messages(
         &self,
         world: &mut World<M, G>,
-        waits: impl Fn(&World<M, G>, &Envelope<M::Message>) -> bool,
+        keep: impl Fn(&World<M, G>, &Envelope<M::Message>) -> bool,
     ) {
         let mut network = Network::clone(&world.network);
-        network.retain(|sent| waits(world, sent));
+        network.retain(|sent| keep(world, sent));
         world.network = Shared::new(network);
     }
 
@@ -134,16 +147,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// network.
     fn try_step(&self, world: &mut World<M, G>, event: Event<M>) -> bool {
         world.left = RemainingBudgets { timers: [u8::MAX; MAX_TIMER_BUDGETS], ..world.left };
-        let outcome = self.outcome(world, &event, None);
-        let has_next = outcome.is_some();
-        if let Some(outcome) = outcome {
-            *world = outcome.next;
-            if let Event::Deliver(envelope) = &event
-                && self.scope().network == NetworkKind::Monotone
-            {
-                self.retain_messages(world, |_, sent| *sent != **envelope);
-            }
+        let Some(outcome) = self.outcome(world, &event, None) else { return false };
+        *world = outcome.next;
+
+        if let Event::Deliver(envelope) = &event
+            && self.scope().network == NetworkKind::Monotone
+        {
+            self.retain_messages(world, |_, sent| *sent != **envelope);
         }
-        has_next
+        true
     }
 }

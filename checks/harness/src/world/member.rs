@@ -21,7 +21,8 @@ use serde::{Deserialize, Serialize};
 /// {
 ///     let mut scope = Scope::new("moved", 3, Members { servers: 2, server, client });
 ///     scope.role = Members::role;
-///     (scope.streams, scope.cuts) = (Some(Streams::of()), 1);
+///     scope.streams = Some(Streams::of());
+///     scope.cuts = 1;
 ///     scope.timers = [(Member::Client(retry), 1)].into();
 ///     scope
 /// }
@@ -88,10 +89,11 @@ impl<S: Machine, C: Machine<Message = S::Message>> Machine for Member<S, C> {
     type TimerKind = Member<S::TimerKind, C::TimerKind>;
 
     fn recover(config: &Self::Config, id: NodeId, durable: &Self::Durable) -> Self {
+        let (server_disk, client_disk) = durable;
         if id.0 < config.servers {
-            Member::Server(S::recover(&config.server, id, &durable.0))
+            Member::Server(S::recover(&config.server, id, server_disk))
         } else {
-            Member::Client(C::recover(&config.client, id, &durable.1))
+            Member::Client(C::recover(&config.client, id, client_disk))
         }
     }
 
@@ -99,40 +101,41 @@ impl<S: Machine, C: Machine<Message = S::Message>> Machine for Member<S, C> {
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match self {
             Member::Server(machine) => {
-                let mut own = Effects::default();
+                let mut inner_effects = Effects::default();
                 if let Some(input) = input_of(input, Member::server, Member::server) {
-                    machine.handle(input, &mut own);
+                    machine.handle(input, &mut inner_effects);
                 }
 
-                let of = Wrap {
+                let wrap = Wrap {
                     write: Member::Server,
                     response: Member::Server,
                     notice: Member::Server,
                     timer: Member::Server,
                 };
-                of.pass_on(own, effects);
+                wrap.forward(inner_effects, effects);
             }
             Member::Client(machine) => {
-                let mut own = Effects::default();
+                let mut inner_effects = Effects::default();
                 if let Some(input) = input_of(input, Member::client, Member::client) {
-                    machine.handle(input, &mut own);
+                    machine.handle(input, &mut inner_effects);
                 }
 
-                let of = Wrap {
+                let wrap = Wrap {
                     write: Member::Client,
                     response: Member::Client,
                     notice: Member::Client,
                     timer: Member::Client,
                 };
-                of.pass_on(own, effects);
+                wrap.forward(inner_effects, effects);
             }
         }
     }
 
     fn persist(durable: &mut Self::Durable, write: &Self::Write) {
+        let (server_disk, client_disk) = durable;
         match write {
-            Member::Server(write) => S::persist(&mut durable.0, write),
-            Member::Client(write) => C::persist(&mut durable.1, write),
+            Member::Server(write) => S::persist(server_disk, write),
+            Member::Client(write) => C::persist(client_disk, write),
         }
     }
 
@@ -185,14 +188,14 @@ impl<S: Symmetric, C: Symmetric<Message = S::Message>> Symmetric for Member<S, C
 /// Converts an input for the inner machine; `None` if it is meant for the other role.
 fn input_of<A: Machine<Message = M::Message>, M: Machine>(
     input: Input<M>,
-    timer: fn(M::TimerKind) -> Option<A::TimerKind>,
-    request: fn(M::Request) -> Option<A::Request>,
+    unwrap_timer: fn(M::TimerKind) -> Option<A::TimerKind>,
+    unwrap_request: fn(M::Request) -> Option<A::Request>,
 ) -> Option<Input<A>> {
     Some(match input {
         Input::Start => Input::Start,
         Input::Message { from, message } => Input::Message { from, message },
-        Input::Timer(kind) => Input::Timer(timer(kind)?),
-        Input::Request { id, request: asked } => Input::Request { id, request: request(asked)? },
+        Input::Timer(kind) => Input::Timer(unwrap_timer(kind)?),
+        Input::Request { id, request } => Input::Request { id, request: unwrap_request(request)? },
     })
 }
 
@@ -205,8 +208,8 @@ struct Wrap<A: Machine, M: Machine> {
 }
 
 impl<A: Machine<Message = M::Message>, M: Machine> Wrap<A, M> {
-    fn pass_on(&self, mut own: Effects<A>, effects: &mut Effects<M>) {
-        for effect in own.drain() {
+    fn forward(&self, mut inner_effects: Effects<A>, effects: &mut Effects<M>) {
+        for effect in inner_effects.drain() {
             match effect {
                 Effect::Send { to, message } => effects.send(to, message),
                 Effect::Persist(write) => effects.persist((self.write)(write)),

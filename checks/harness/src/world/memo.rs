@@ -41,7 +41,8 @@ impl<V: Any + Send + Sync> Memo<V> {
     /// # Panics
     /// If `make` panics. Nothing is cached then.
     pub(crate) fn get_or(&self, key: u128, make: impl FnOnce() -> V) -> Arc<V> {
-        self.get_or_with_hit(key, make).0
+        let (value, _) = self.get_or_with_hit(key, make);
+        value
     }
 
     /// Like [`Memo::get_or`], and also returns whether the value was already cached.
@@ -93,7 +94,8 @@ struct Shard {
 /// Spreads a key, because a mapping's view may be a small number.
 #[inline]
 fn spread(key: u128) -> usize {
-    let product = u128::from(key as u64 ^ ((key >> 64) as u64).rotate_left(32)) * 0x9e37_79b9_7f4a_7c15;
+    let folded = key as u64 ^ ((key >> 64) as u64).rotate_left(32);
+    let product = u128::from(folded) * 0x9e37_79b9_7f4a_7c15;
     (product ^ (product >> 64)) as usize
 }
 
@@ -102,13 +104,17 @@ impl Shard {
     #[inline]
     fn position(&self, key: u128) -> usize {
         let mask = self.slots.len().saturating_sub(1);
-        let mut at = (spread(key) / SHARDS) & mask;
-        while matches!(self.slots.get(at), Some(Some((other, _))) if *other != key) {
-            at = (at + 1) & mask;
+        // The low bits have already selected the shard.
+        let mut index = (spread(key) / SHARDS) & mask;
+        while let Some(Some((other, _))) = self.slots.get(index)
+            && *other != key
+        {
+            index = (index + 1) & mask;
         }
-        at
+        index
     }
 
+    /// Evicts entries, and rehashes the others into a shard that is at most half full.
     fn make_room(&mut self, eviction: Eviction) {
         let mut entries = std::mem::take(&mut self.slots);
         let size = entries.len();
@@ -119,11 +125,12 @@ impl Shard {
                 Eviction::WhenFull => size < MAX_SLOTS,
             })
         });
+
         self.len = entries.len();
         self.slots = vec![None; (self.len * 2).next_power_of_two().max(size).max(8)];
         for (key, value) in entries.into_iter().flatten() {
-            let at = self.position(key);
-            self.slots[at] = Some((key, value));
+            let index = self.position(key);
+            self.slots[index] = Some((key, value));
         }
     }
 }
@@ -141,18 +148,24 @@ impl Table {
 
     pub(super) fn get(&self, key: u128) -> Option<Value> {
         let shard = self.shards[spread(key) % SHARDS].read().unwrap_or_else(PoisonError::into_inner);
-        shard.slots.get(shard.position(key))?.as_ref().map(|(_, value)| Arc::clone(value))
+        let (_, value) = shard.slots.get(shard.position(key))?.as_ref()?;
+        Some(Arc::clone(value))
     }
 
     /// Inserts and returns `value`, or returns the value that another thread inserted in the meantime.
     pub(super) fn keep(&self, key: u128, value: Value) -> Value {
         let mut shard = self.shards[spread(key) % SHARDS].write().unwrap_or_else(PoisonError::into_inner);
-        if shard.len * 8 >= shard.slots.len() * 6 {
+        let is_three_quarters_full = shard.len * 4 >= shard.slots.len() * 3;
+        if is_three_quarters_full {
             shard.make_room(self.eviction);
         }
-        let at = shard.position(key);
-        shard.len += usize::from(shard.slots[at].is_none());
-        Arc::clone(&shard.slots[at].get_or_insert((key, value)).1)
+
+        let index = shard.position(key);
+        if shard.slots[index].is_none() {
+            shard.len += 1;
+        }
+        let (_, stored) = shard.slots[index].get_or_insert((key, value));
+        Arc::clone(stored)
     }
 
     pub(super) fn clear(&self) {

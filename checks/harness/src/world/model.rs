@@ -91,7 +91,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Frees the step cache. Steps are recomputed when they are needed.
     pub fn forget(&self) {
-        self.steps.iter().for_each(Memo::clear);
+        if let Some(steps) = &self.steps {
+            steps.clear();
+        }
         self.interner.clear();
         self.orbits.digests.clear();
     }
@@ -140,9 +142,11 @@ impl<M: Checkable, G: Ghost<M>> Model for WorldModel<M, G> {
 
     fn actions(&self, world: &Self::State, events: &mut Vec<Self::Action>) {
         let reduction = self.reducing.current();
+        // A search whose reduction is refuted gets no more events, so that it ends and restarts.
         if reduction.as_ref().is_some_and(|reduction| reduction.is_over()) {
             return;
         }
+
         self.push_events(world, events);
         if reduction.is_some() {
             self.note_network_reads(world);

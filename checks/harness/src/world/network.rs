@@ -63,7 +63,9 @@ impl Partition {
 
     /// Whether this is a valid partition of a network of `replicas` nodes.
     pub(crate) fn is_of(self, replicas: u16) -> bool {
-        !self.is_none() && self.0 & 1 == 0 && self.0.checked_shr(replicas.into()).unwrap_or(0) == 0
+        let keeps_replica_0 = self.0 & 1 == 0;
+        let unknown_replicas = self.0.checked_shr(replicas.into()).unwrap_or(0);
+        !self.is_none() && keeps_replica_0 && unknown_replicas == 0
     }
 
     /// Whether the network is not partitioned.
@@ -81,9 +83,16 @@ impl Partition {
 
     /// This partition, with the node ids permuted by `ids`.
     pub(super) fn renamed(self, ids: &Renaming) -> Partition {
+        // The bit of replica 0 must stay clear, so sides are relative to the node that gets the id 0.
         let first = ids.pairs().find(|(_, new)| new.0 == 0).map_or(NodeId(0), |(old, _)| old);
-        let apart = ids.pairs().filter(|(old, _)| self.parts(first, *old));
-        Partition(apart.fold(0, |side, (_, new)| side | 1_u64.checked_shl(new.0.into()).unwrap_or(0)))
+
+        let mut other_side = 0;
+        for (old, new) in ids.pairs() {
+            if self.parts(first, old) {
+                other_side |= 1_u64.checked_shl(new.0.into()).unwrap_or(0);
+            }
+        }
+        Partition(other_side)
     }
 }
 
@@ -127,10 +136,16 @@ impl Links {
 
     /// These failed links, with the node ids permuted by `ids`.
     pub(super) fn renamed(self, ids: &Renaming) -> Links {
-        let down = Links::all(Links::REPLICAS).filter(|(from, to)| self.is_down(*from, *to));
-        down.fold(Links::NONE, |links, (from, to)| links.with(ids.of(from), ids.of(to)))
+        let mut renamed = Links::NONE;
+        for (from, to) in Links::all(Links::REPLICAS) {
+            if self.is_down(from, to) {
+                renamed = renamed.with(ids.of(from), ids.of(to));
+            }
+        }
+        renamed
     }
 
+    /// The bit of a link; 0 if one of its ends is beyond [`Links::REPLICAS`].
     #[inline]
     fn bit(from: NodeId, to: NodeId) -> u64 {
         let is_known = from.0.max(to.0) < Links::REPLICAS;
@@ -223,15 +238,15 @@ impl<M: Machine> Network<M> {
     pub(crate) fn add(&mut self, envelope: Shared<Envelope<M::Message>>, kind: NetworkKind) {
         match self.messages.binary_search(&envelope) {
             Ok(_) if kind == NetworkKind::Monotone => {}
-            Ok(at) | Err(at) => self.messages.insert(at, envelope),
+            Ok(index) | Err(index) => self.messages.insert(index, envelope),
         }
     }
 
     /// The network without one copy of a message; `None` if the message is not in flight.
     pub(crate) fn without(&self, envelope: &Shared<Envelope<M::Message>>) -> Option<Network<M>> {
-        let at = self.messages.binary_search(envelope).ok()?;
+        let index = self.messages.binary_search(envelope).ok()?;
         let mut messages = self.messages.clone();
-        messages.remove(at);
+        messages.remove(index);
         Some(Network { messages, order: self.order.clone(), read: ReadFlag::default() })
     }
 

@@ -64,19 +64,22 @@ impl<M: Machine> Node<M> {
     /// The number of writes that the next sync makes durable: those before the next pending write barrier, or
     /// all writes if there is no barrier. `None` if there is nothing to sync.
     pub(crate) fn next_sync(&self) -> Option<usize> {
-        let waited = self.driver.as_ref()?.writes_to_next_release();
-        waited.or_else(|| (!self.unsynced.is_empty()).then_some(self.unsynced.len()))
+        match self.driver.as_ref()?.writes_to_next_release() {
+            Some(before_barrier) => Some(before_barrier),
+            None if self.unsynced.is_empty() => None,
+            None => Some(self.unsynced.len()),
+        }
     }
 }
 
 impl<M: Checkable + Symmetric> Node<M> {
     /// This replica, with all node ids (including its own) permuted by `ids`.
     pub(super) fn renamed<G>(&self, scope: &Scope<M, G>, ids: &Renaming) -> Self {
-        let machine = |mut machine: M| {
+        let rename_machine = |mut machine: M| {
             machine.rename(ids);
             machine
         };
-        let effect = |effect: &mut Effect<M>| match effect {
+        let rename_effect = |effect: &mut Effect<M>| match effect {
             Effect::Send { to, message } => {
                 *to = ids.of(*to);
                 M::rename_message(message, ids);
@@ -85,18 +88,23 @@ impl<M: Checkable + Symmetric> Node<M> {
             Effect::Publish(notice) => M::rename_notice(notice, ids),
             Effect::Persist(_) | Effect::Barrier | Effect::SetTimer(_) | Effect::CancelTimer(_) => {}
         };
+        let driver = self
+            .driver
+            .as_ref()
+            .map(|old| old.clone().renamed(ids.of(old.id()), rename_machine, rename_effect));
 
-        let driver = self.driver.as_ref().map(|old| old.clone().renamed(ids.of(old.id()), machine, effect));
         let mut durable = M::Durable::clone(&self.durable);
-        let mut unsynced = self.unsynced.clone();
         M::rename_durable(&mut durable, ids);
-        for write in unsynced.iter_mut() {
+
+        let mut unsynced = self.unsynced.clone();
+        for write in &mut unsynced {
             M::rename_write(write, ids);
         }
 
         let mut log = Vec::new();
         if let Some(codec) = &scope.codec {
-            for mut write in codec.recover(&self.log).0 {
+            let (writes, _) = codec.recover(&self.log);
+            for mut write in writes {
                 M::rename_write(&mut write, ids);
                 codec.append(&mut log, &write);
             }
@@ -135,7 +143,7 @@ pub(crate) struct Writes {
 /// The point at which a crash interrupts a step: how many outputs were performed, and how many unsynced writes
 /// survive.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct Cut {
+pub(crate) struct CrashPoint {
     pub(crate) outputs: usize,
     pub(crate) keep: usize,
 }

@@ -19,14 +19,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let mut requests = Vec::new();
         if let Some(request) = scope.requests.get(usize::from(next)) {
             requests.push(request.clone());
-        }
-
-        let asked = usize::from(next).saturating_sub(scope.requests.len());
-        if let Some((asks, ask)) = scope.clients
-            && requests.is_empty()
-            && asked < usize::from(asks)
-        {
-            ask(world, &mut requests);
+        } else if let Some((max_requests, list_requests)) = scope.clients {
+            let sent_after_script = usize::from(next) - scope.requests.len();
+            if sent_after_script < usize::from(max_requests) {
+                list_requests(world, &mut requests);
+            }
         }
         (RequestId(next.into()), requests)
     }
@@ -38,12 +35,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     /// Like [`WorldModel::asks`], but computed once for the state that is being expanded.
-    fn cached_asks(&self, world: &World<M, G>) -> Rc<(RequestId, Vec<M::Request>)> {
+    fn cached_requests(&self, world: &World<M, G>) -> Rc<(RequestId, Vec<M::Request>)> {
         self.offered.get(world, || self.asks(world))
     }
 
-    pub(super) fn may_ask(&self, world: &World<M, G>, id: RequestId, request: &M::Request) -> bool {
-        let (next, requests) = &*self.cached_asks(world);
+    /// Whether a client may send `request` under this id now.
+    pub(super) fn may_request(&self, world: &World<M, G>, id: RequestId, request: &M::Request) -> bool {
+        let (next, requests) = &*self.cached_requests(world);
         id == *next && requests.contains(request)
     }
 
@@ -65,7 +63,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         let event = match event {
             Event::Request { node, request, .. } => {
-                Event::Request { node: *node, id: self.asks(world).0, request: request.clone() }
+                let (id, _) = self.asks(world);
+                Event::Request { node: *node, id, request: request.clone() }
             }
             Event::CrashDuring { event, outputs, keep } => {
                 let Counterpart::Here(event) = self.event_again(world, event) else {
@@ -73,10 +72,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 };
 
                 let unsynced = self.outputs(world, &event).get(*outputs).copied();
-                if *outputs == 0
-                    || unsynced.is_none_or(|unsynced| *keep > unsynced)
-                    || !self.scope().crash_within
-                {
+                let is_crash_point = *outputs > 0 && unsynced.is_some_and(|count| *keep <= count);
+                if !is_crash_point || !self.scope().crash_within {
                     return Counterpart::Gone;
                 }
                 Event::CrashDuring { event: Box::new(event), outputs: *outputs, keep: *keep }
@@ -84,10 +81,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             event => event.clone(),
         };
 
-        let is_on_offer = self.possible(world, &event)
+        let is_enabled = self.possible(world, &event)
             && self.spend(world, &event).is_some()
             && !matches!(&event, Event::Duplicate(envelope) if self.hides_duplicate(world, envelope));
-        if is_on_offer { Counterpart::Here(event) } else { Counterpart::Gone }
+        if is_enabled { Counterpart::Here(event) } else { Counterpart::Gone }
     }
 
     /// Lists every enabled event.
@@ -98,12 +95,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             self.push_local_events(world, id, events);
         }
 
-        self.push_partitions(world, events);
+        self.push_network_faults(world, events);
         if self.ids().any(|id| world.left.crashes.of(id) > 0) {
             self.push_crashes(world, events);
         }
     }
 
+    /// Lists the restart, timers, requests and sync of the node `id`.
     fn push_local_events(&self, world: &World<M, G>, id: NodeId, events: &mut Vec<Event<M>>) {
         let node = world.node(id);
         let Some(driver) = node.driver() else {
@@ -115,13 +113,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         for kind in driver.armed() {
             let budget = self.scope().timer_budget(id, *kind);
-            if budget.is_some_and(|at| world.left.timers[at] > 0) && self.is_due(world, id, *kind) {
+            if budget.is_some_and(|index| world.left.timers[index] > 0) && self.is_due(world, id, *kind) {
                 events.push(Event::Timer { node: id, kind: *kind });
             }
         }
 
         if self.scope().role_of(id).is_asked {
-            let (number, requests) = &*self.cached_asks(world);
+            let (number, requests) = &*self.cached_requests(world);
             for request in requests {
                 events.push(Event::Request { node: id, id: *number, request: request.clone() });
             }
@@ -132,6 +130,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
+    /// Lists the deliveries, duplications and losses of the messages that travel on no connection.
     pub(super) fn push_deliveries(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
         if self.scope().network == NetworkKind::Monotone {
             // The message stays in the network, so a delivery that its receiver ignores is no step.
@@ -147,11 +146,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         let mut last = None;
         for envelope in world.network.messages() {
-            if last.is_some_and(|last: &Shared<Envelope<M::Message>>| last == envelope) {
+            // Copies of a message are adjacent, and have the same events.
+            if last == Some(envelope) {
                 continue;
             }
-
             last = Some(envelope);
+
             if !world.network.is_next(envelope) {
                 continue;
             }
@@ -170,7 +170,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    fn push_partitions(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
+    /// Lists the cuts of connections, the healing of the network, partitions and link failures.
+    fn push_network_faults(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
         if let Some(connections) = world.connections()
             && world.left.cuts > 0
         {
@@ -182,7 +183,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
 
         let is_lossy = self.scope().network != NetworkKind::Monotone;
-        if is_lossy && !(world.split.is_none() && world.down.is_none()) {
+        if is_lossy && world.has_network_fault() {
             events.push(Event::Heal);
         }
 
@@ -201,11 +202,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
+    /// Lists the crashes between steps, and those that interrupt an event that is already in `events`.
     fn push_crashes(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
-        let whole = events.len();
+        let interruptible = events.len();
+        let may_crash = |id: NodeId| world.left.crashes.of(id) > 0 && self.scope().may_crash(id);
+
         for id in self.ids() {
             let node = world.node(id);
-            if node.driver().is_some() && world.left.crashes.of(id) > 0 && self.scope().may_crash(id) {
+            if node.driver().is_some() && may_crash(id) {
                 if self.scope().crash_takes != CrashLoss::Disk {
                     for keep in 0..=node.unsynced().len() {
                         events.push(Event::Crash { node: id, keep });
@@ -221,11 +225,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return;
         }
 
-        for at in 0..whole {
-            let event = events[at].clone();
-            let may_crash =
-                event.node().is_some_and(|id| world.left.crashes.of(id) > 0 && self.scope().may_crash(id));
-            if !may_crash {
+        for index in 0..interruptible {
+            let event = events[index].clone();
+            if !event.node().is_some_and(may_crash) {
                 continue;
             }
 

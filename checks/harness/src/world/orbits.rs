@@ -25,21 +25,26 @@ impl Group {
     pub(super) fn of(scope: &str, roles: &[Role]) -> Group {
         let identity = Renaming::identity(roles.len() as u16);
         let mut group = Group { members: vec![identity.clone()], swaps: Vec::new() };
-        let nodes = || (0..).map(NodeId).zip(roles);
-        for (id, role) in nodes().filter(|(_, role)| role.is_symmetric) {
-            let equals = nodes().take(id.0.into()).filter(|(_, other)| *other == role);
-            let equals: Vec<NodeId> = equals.map(|(other, _)| other).collect();
-            let count = group.members.len() * (equals.len() + 1);
+        for (id, role) in (0..).map(NodeId).zip(roles) {
+            if !role.is_symmetric {
+                continue;
+            }
+
+            let earlier_peers: Vec<NodeId> =
+                (0..id.0).filter(|other| roles[usize::from(*other)] == *role).map(NodeId).collect();
+            let count = group.members.len() * (earlier_peers.len() + 1);
             assert!(
                 count <= MAX_PERMUTATIONS,
                 "{scope}: the symmetric nodes have more than {MAX_PERMUTATIONS} permutations; mark fewer nodes as symmetric"
             );
 
-            let placed =
-                equals.iter().flat_map(|other| group.members.iter().map(|ids| ids.swapped(*other, id)));
-            let placed: Vec<Renaming> = placed.collect();
-            group.members.extend(placed);
-            group.swaps.extend(equals.iter().map(|other| identity.swapped(*other, id)));
+            // Each permutation of the earlier nodes either leaves this node in place, or swaps it with a peer.
+            let mut extended = Vec::new();
+            for peer in earlier_peers {
+                extended.extend(group.members.iter().map(|member| member.swapped(peer, id)));
+                group.swaps.push(identity.swapped(peer, id));
+            }
+            group.members.extend(extended);
         }
 
         assert!(

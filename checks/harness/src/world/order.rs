@@ -26,18 +26,26 @@ enum Gap {
     Crash,
 }
 
+/// A message in flight on a link.
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct Queued<T> {
+    message: T,
+    /// Whether it is the last message before a crash of the sender.
+    precedes_crash: bool,
+}
+
 /// The link from one node to another.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Link<T> {
-    /// The messages in flight, oldest first. The flag marks the last message before a crash of the sender.
-    queue: VecDeque<(T, bool)>,
+    /// The messages in flight, oldest first.
+    queue: VecDeque<Queued<T>>,
     gap: Option<Gap>,
 }
 
 impl<T> Link<T> {
     /// The number of messages up to the sender's first crash; `None` if it has not crashed since it sent them.
     fn until_crash(&self) -> Option<usize> {
-        self.queue.iter().position(|(_, is_last)| *is_last).map(|at| at + 1)
+        self.queue.iter().position(|queued| queued.precedes_crash).map(|index| index + 1)
     }
 }
 
@@ -60,7 +68,7 @@ impl<T> Order<T> {
 
     /// The oldest message of a link.
     pub(super) fn oldest(&self, ends: Ends) -> Option<&T> {
-        self.0.get(&ends)?.queue.front().map(|(message, _)| message)
+        self.0.get(&ends)?.queue.front().map(|queued| &queued.message)
     }
 
     /// Whether a link can lose its oldest message without using the budget.
@@ -69,44 +77,45 @@ impl<T> Order<T> {
     }
 
     pub(super) fn send(&mut self, ends: Ends, message: T) {
-        self.link(ends).queue.push_back((message, false));
+        self.link(ends).queue.push_back(Queued { message, precedes_crash: false });
     }
 
     /// Removes the oldest message of a link.
     pub(super) fn take(&mut self, ends: Ends) {
         self.link(ends).queue.pop_front();
-        self.tidy();
+        self.remove_empty_links();
     }
 
     /// Ends the gap of a link, because a message has reached its receiver.
     pub(super) fn reconnect(&mut self, ends: Ends) {
         self.link(ends).gap = None;
-        self.tidy();
+        self.remove_empty_links();
     }
 
     /// Loses the oldest message of a link, and returns every message that is lost with it; `None` if it cannot be
     /// lost. `cuts` is the remaining budget. `is_blocked` says whether a partition or a failure blocks the link.
     pub(super) fn lose(&mut self, ends: Ends, is_blocked: bool, cuts: &mut u8) -> Option<Vec<T>> {
         let link = self.0.get_mut(&ends).filter(|link| !link.queue.is_empty())?;
+
         let mut count = 1;
         if !is_blocked && link.gap.is_none() {
-            match cuts.checked_sub(1) {
-                Some(left) => {
-                    *cuts = left;
-                    link.gap = Some(Gap::Cut);
-                }
-                None => count = link.until_crash()?,
+            if *cuts > 0 {
+                *cuts -= 1;
+                link.gap = Some(Gap::Cut);
+            } else {
+                // Without a cut, only the whole suffix before a crash of the sender can be lost.
+                count = link.until_crash()?;
             }
         }
 
         // A gap that extends to the sender's crash is a lost suffix, so it was no cut after all.
         if link.gap == Some(Gap::Cut) && link.until_crash() == Some(count) {
-            *cuts = *cuts + 1;
+            *cuts += 1;
             link.gap = None;
         }
 
-        let lost = link.queue.drain(..count).map(|(message, _)| message).collect();
-        self.tidy();
+        let lost = link.queue.drain(..count).map(|queued| queued.message).collect();
+        self.remove_empty_links();
         Some(lost)
     }
 
@@ -114,8 +123,10 @@ impl<T> Order<T> {
     pub(super) fn crash(&mut self, id: NodeId, nodes: u16) {
         for peer in (0..nodes).map(NodeId).filter(|peer| *peer != id) {
             self.0.insert((peer, id), Link { queue: VecDeque::new(), gap: Some(Gap::Crash) });
-            if let Some((_, is_last)) = self.0.get_mut(&(id, peer)).and_then(|link| link.queue.back_mut()) {
-                *is_last = true;
+            if let Some(outgoing) = self.0.get_mut(&(id, peer))
+                && let Some(newest) = outgoing.queue.back_mut()
+            {
+                newest.precedes_crash = true;
             }
         }
     }
@@ -125,30 +136,39 @@ impl<T> Order<T> {
     where
         T: PartialEq,
     {
-        for (_, Link { queue, .. }) in self.0.iter_mut().filter(|((from, to), _)| is_merged(*from, *to)) {
-            for at in (1..queue.len()).rev() {
-                if queue.range(..at).any(|(older, _)| *older == queue[at].0) {
-                    queue[at - 1].1 |= queue[at].1;
-                    queue.remove(at);
+        for ((from, to), Link { queue, .. }) in &mut self.0 {
+            if !is_merged(*from, *to) {
+                continue;
+            }
+
+            for index in (1..queue.len()).rev() {
+                let is_copy = queue.range(..index).any(|older| older.message == queue[index].message);
+                if is_copy {
+                    if queue[index].precedes_crash {
+                        queue[index - 1].precedes_crash = true;
+                    }
+                    queue.remove(index);
                 }
             }
         }
     }
 
     /// This order, with every node id and every message replaced.
-    pub(super) fn mapped(&self, id: impl Fn(NodeId) -> NodeId, message: impl Fn(&T) -> T) -> Self {
-        let link = |((from, to), link): (&Ends, &Link<T>)| {
-            let queue = link.queue.iter().map(|(sent, is_last)| (message(sent), *is_last)).collect();
-            ((id(*from), id(*to)), Link { queue, gap: link.gap })
-        };
-        Order(self.0.iter().map(link).collect())
+    pub(super) fn mapped(&self, map_id: impl Fn(NodeId) -> NodeId, map_message: impl Fn(&T) -> T) -> Self {
+        let mut links = BTreeMap::new();
+        for ((from, to), link) in &self.0 {
+            let queue =
+                link.queue.iter().map(|queued| Queued { message: map_message(&queued.message), ..*queued });
+            links.insert((map_id(*from), map_id(*to)), Link { queue: queue.collect(), gap: link.gap });
+        }
+        Order(links)
     }
 
     fn link(&mut self, ends: Ends) -> &mut Link<T> {
         self.0.entry(ends).or_insert_with(|| Link { queue: VecDeque::new(), gap: None })
     }
 
-    fn tidy(&mut self) {
+    fn remove_empty_links(&mut self) {
         self.0.retain(|_, link| link.gap.is_some() || !link.queue.is_empty());
     }
 }

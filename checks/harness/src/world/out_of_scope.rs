@@ -96,8 +96,9 @@ impl<M: Checkable> OutOfScope<M> {
         let Some(driver) = step.node.driver() else { return };
         for kind in driver.armed() {
             if scope.timer_budget(id, *kind).is_none() {
-                let fires_elsewhere = scope.role_timers.keys().any(|(of, _)| of == kind);
-                if lock(&self.timers).insert((*kind, fires_elsewhere.then_some(scope.role_of(id).name))) {
+                let fires_elsewhere = scope.role_timers.keys().any(|(role_kind, _)| role_kind == kind);
+                let role = fires_elsewhere.then_some(scope.role_of(id).name);
+                if lock(&self.timers).insert((*kind, role)) {
                     note_evidence();
                 }
             }
@@ -113,13 +114,12 @@ impl<M: Checkable> OutOfScope<M> {
         left: &RemainingBudgets,
     ) {
         for ((node, longer), (other, shorter)) in clocks.pairs() {
-            let budgets = (scope.timer_budget(*node, *longer), scope.timer_budget(*other, *shorter));
-            let (Some(own), Some(awaited)) = budgets else { continue };
-            let bit = 1 << (own * MAX_TIMER_BUDGETS + awaited);
-            if left.timers[own] > 0
-                && left.timers[awaited] == 0
-                && self.stuck_budgets.load(Relaxed) & bit == 0
-            {
+            let Some(blocked) = scope.timer_budget(*node, *longer) else { continue };
+            let Some(awaited) = scope.timer_budget(*other, *shorter) else { continue };
+
+            let is_stuck = left.timers[blocked] > 0 && left.timers[awaited] == 0;
+            let bit = 1 << (blocked * MAX_TIMER_BUDGETS + awaited);
+            if is_stuck && self.stuck_budgets.load(Relaxed) & bit == 0 {
                 lock(&self.stuck).insert((*longer, *shorter));
                 self.stuck_budgets.fetch_or(bit, Relaxed);
                 note_evidence();
@@ -154,11 +154,15 @@ impl<M: Checkable> OutOfScope<M> {
 
         for (longer, shorter) in &scope.outlasts {
             for kind in [longer, shorter] {
-                failures.extend(stopped(scope, *kind));
+                if let Some(failure) = missing_budget_error(scope, *kind) {
+                    failures.push(failure);
+                }
             }
         }
 
-        if let (Some(line), false) = (self.timers(), scope.omits_timers) {
+        if !scope.omits_timers
+            && let Some(line) = self.unbudgeted_timers()
+        {
             failures.push(line + "; add `.timer(kind, times)`, with 0 times to exclude the timer on purpose, or `.retry_timer(kind)` for liveness");
         }
         failures
@@ -166,7 +170,11 @@ impl<M: Checkable> OutOfScope<M> {
 
     /// One line for each class of defect that this scope cannot detect.
     pub(super) fn blind_spots<G>(&self, scope: &Scope<M, G>) -> Vec<String> {
-        let mut lines = Vec::from_iter(self.timers());
+        let mut lines = Vec::new();
+        if let Some(line) = self.unbudgeted_timers() {
+            lines.push(line);
+        }
+
         for (longer, shorter) in &*lock(&self.stuck) {
             lines.push(format!(
                 "scope limit: once the budget of {shorter:?} is used up, a {longer:?} cannot fire while it waits for a {shorter:?}"
@@ -187,7 +195,7 @@ impl<M: Checkable> OutOfScope<M> {
     }
 
     /// One line that lists the timers that were set but have no budget.
-    fn timers(&self) -> Option<String> {
+    fn unbudgeted_timers(&self) -> Option<String> {
         let mut names = Vec::new();
         for (kind, role) in &*lock(&self.timers) {
             names.push(match role {
@@ -196,27 +204,33 @@ impl<M: Checkable> OutOfScope<M> {
             });
         }
 
-        (!names.is_empty())
-            .then(|| format!("timers that are set but have no budget in this scope: {}", names.join(", ")))
+        if names.is_empty() {
+            return None;
+        }
+        Some(format!("timers that are set but have no budget in this scope: {}", names.join(", ")))
     }
 }
 
 /// An error message if a timer kind named in `outlasts` has no budget, either overall or for one role. The
 /// longer timer could then be blocked forever.
-fn stopped<M: Machine, G>(scope: &Scope<M, G>, kind: M::TimerKind) -> Option<String> {
+fn missing_budget_error<M: Machine, G>(scope: &Scope<M, G>, kind: M::TimerKind) -> Option<String> {
     let mut has_budget = scope.timers.get(&kind).is_some_and(|times| *times > 0);
-    for ((of, role), times) in &scope.role_timers {
-        if (*of, *times) == (kind, 0) {
+    for ((role_kind, role), times) in &scope.role_timers {
+        if *role_kind != kind {
+            continue;
+        }
+        if *times == 0 {
             return Some(format!(
                 "`outlasts` names {kind:?}, which never fires at a {role}: give `.timer_of` a budget above 0"
             ));
         }
-        has_budget |= *of == kind;
+        has_budget = true;
     }
 
-    (!has_budget).then(|| {
-        format!("`outlasts` names {kind:?}, which needs a budget above 0: write `.timer({kind:?}, 1)`")
-    })
+    if has_budget {
+        return None;
+    }
+    Some(format!("`outlasts` names {kind:?}, which needs a budget above 0: write `.timer({kind:?}, 1)`"))
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

@@ -5,7 +5,6 @@ use super::{
     Shared, World, WorldModel, digest, interner::Operation, local::MessageStatus, node::Transition,
     pace::Pace, reducing::Reducer, remaining::Spent,
 };
-use quorate_machine::NodeId;
 use quorate_spec::Spec;
 use std::sync::Arc;
 
@@ -34,8 +33,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         if next.left.next_request != world.left.next_request {
             self.sent_requests.note(next.left.next_request);
-            let whole = if let Event::CrashDuring { event, .. } = event { event } else { event };
-            if let Event::Request { request, .. } = whole {
+            if let Event::Request { request, .. } = event.uninterrupted() {
                 self.sent_variants.note(request);
             }
         }
@@ -43,10 +41,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if let Some(step) = &step {
             self.out_of_scope.note(self.scope(), step.id, step, next.left.next_request);
         }
+
         if let Some(reduction) = &reduction {
             self.note_network_reads(world);
             if let Some(step) = &step {
-                self.check_step(reduction, world, event, &next, (step.id, step));
+                self.check_step(reduction, world, event, &next, step);
             }
             self.drop_dead(reduction, world, &mut next, &mut dropped);
             self.check_drops(world, event, &next, &dropped);
@@ -58,9 +57,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// reduction drops messages from it.
     pub(super) fn note_network_reads(&self, world: &World<M, G>) {
         if world.network.was_read() {
-            let looks =
+            let problem =
                 "a claim, a bound or a client reads the network, from which dead messages are dropped";
-            self.reducing.fail(format!("{looks}: search the scope with `reduced: false`"));
+            self.reducing.fail(format!("{problem}: search the scope with `reduced: false`"));
         }
     }
 
@@ -78,12 +77,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         let spent = self.spend(world, event)?;
         let step = self.transition(world, event);
-        let mut dropped = Vec::new();
+
+        // An event that has no effect and consumes nothing is not a step.
         let is_free = || spent.network.is_none() && spent.connections.is_none() && spent.left == world.left;
         if step.as_ref().is_some_and(|step| step.idle && is_free()) {
             return None;
         }
 
+        let mut dropped = Vec::new();
         let mut next = self.apply(world, spent, step.as_deref(), reduction, &mut dropped);
         match event {
             Event::Partition(split) => next.split = *split,
@@ -115,7 +116,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             network: network.unwrap_or_else(|| world.network.clone()),
             connections: connections.or_else(|| world.connections.clone()),
             clocks: world.clocks.clone(),
-            ghost: step.map_or_else(|| world.ghost.clone(), |step| self.remember(&world.ghost, step)),
+            ghost: match step {
+                Some(step) => self.ghost_after(&world.ghost, step),
+                None => world.ghost.clone(),
+            },
             left,
             ..*world
         };
@@ -130,17 +134,28 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 Some(_) => node.digest() == step.node.digest() && *node == step.node,
                 None => node.same(&step.node),
             };
-
             if !is_equal {
                 *node = step.node.clone();
             }
-            uses_network |= self.send(&mut next, step, uses_network, reduction, dropped);
-            uses_connections |= self.carry(&mut next, step);
+
+            let has_received = uses_network;
+            if self.send_on_network(&mut next, step, has_received, reduction, dropped) {
+                uses_network = true;
+            }
+            if self.send_on_connections(&mut next, step) {
+                uses_connections = true;
+            }
+
             if let Some(clocks) = &world.clocks {
-                let runs =
+                let is_running =
                     |id, kind| next.node(id).driver().is_some_and(|driver| driver.armed().contains(&kind));
-                let clocks =
-                    clocks.after((id, &step.set), 0..self.scope().replicas, &runs, &self.scope().outlasts);
+                let clocks = clocks.after(
+                    id,
+                    &step.set,
+                    0..self.scope().replicas,
+                    &is_running,
+                    &self.scope().outlasts,
+                );
                 self.out_of_scope.note_clocks(self.scope(), &clocks, &left);
                 next.clocks = Some(Shared::wrap(clocks, self.steps.is_some()));
             }
@@ -151,8 +166,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             next.network = Shared::new(Network::clone(&world.network));
         }
 
-        if let (true, Some(before), Some(after)) =
-            (uses_connections, &world.connections, &mut next.connections)
+        if uses_connections
+            && let (Some(before), Some(after)) = (&world.connections, &mut next.connections)
             && before.same(after)
         {
             *after = Shared::new(Connections::clone(before));
@@ -161,7 +176,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     /// Adds the messages of `step` that travel on no connection to the network. Returns whether the network was used.
-    fn send(
+    fn send_on_network(
         &self,
         next: &mut World<M, G>,
         step: &Transition<M>,
@@ -188,10 +203,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
 
         let merges = scope.merges_messages();
-        if added.is_empty() && !scope.is_fifo() && !(merges && has_received) {
+        let may_change = !added.is_empty() || scope.is_fifo() || (merges && has_received);
+        if !may_change {
             return false;
         }
 
+        // The cache key must cover everything on which the new network depends.
         if scope.is_fifo() {
             key = key.and(step.outputs.serial());
         }
@@ -220,17 +237,18 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Enqueues the messages that `step` sends on connections, and cuts the node's connections if it crashes. Returns
     /// whether it did either.
-    fn carry(&self, next: &mut World<M, G>, step: &Transition<M>) -> bool {
+    fn send_on_connections(&self, next: &mut World<M, G>, step: &Transition<M>) -> bool {
         let (Some(streams), Some(before)) = (&self.scope().streams, &next.connections) else { return false };
-        let is_up = |to: NodeId| next.nodes.get(usize::from(to.0)).is_some_and(|to| to.driver().is_some());
-        let mut key = Operation::Carry.on(before).and(step.outputs.serial());
-        let mut is_used = false;
 
+        // The cache key must cover everything on which the new connections depend.
+        let mut key = Operation::SendOnConnections.on(before).and(step.outputs.serial());
+        let mut is_used = false;
         for seen in &step.seen {
             match seen {
                 Observation::Crashed => is_used = true,
                 Observation::Sent { to, message } if self.scope().is_on_stream(message) => {
-                    (key, is_used) = (key.and(is_up(*to)), true)
+                    key = key.and(next.is_up(*to));
+                    is_used = true;
                 }
                 _ => {}
             }
@@ -249,17 +267,18 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 } else if let Observation::Sent { to, .. } = seen
                     && let Some(sent) = sends.next()
                 {
-                    after.send(sent, is_up(*to), *streams);
+                    after.send(sent, next.is_up(*to), *streams);
                 }
             }
             self.interner.computed(key, after)
         });
+
         next.connections = Some(after);
         true
     }
 
     /// The ghost after the observations of `step`. Returns the same allocation if the ghost did not change.
-    fn remember(&self, ghost: &Shared<G>, step: &Transition<M>) -> Shared<G> {
+    fn ghost_after(&self, ghost: &Shared<G>, step: &Transition<M>) -> Shared<G> {
         if step.seen.is_empty() || size_of::<G>() == 0 {
             return ghost.clone();
         }

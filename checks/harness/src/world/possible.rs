@@ -10,31 +10,30 @@ use super::{
 };
 use quorate_machine::NodeId;
 
-fn is_up<M: Checkable, G>(world: &World<M, G>, id: NodeId) -> bool {
-    world.nodes.get(usize::from(id.0)).is_some_and(|node| node.driver().is_some())
-}
-
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Consumes the budget and the message that `event` needs; `None` if they are not available.
     pub(super) fn spend(&self, world: &World<M, G>, event: &Event<M>) -> Option<Spent<M>> {
         let mut spent = Spent { left: world.left, network: None, connections: None };
         let left = &mut spent.left;
-        let network = |network| Some(self.interner.share(Part::Network, network));
-        let connections = |connections| Some(self.interner.share(Part::Connections, connections));
+        let share_network = |network| self.interner.share(Part::Network, network);
+        let share_connections = |connections| self.interner.share(Part::Connections, connections);
 
         match event {
             Event::Deliver(envelope) => self.take_message(world, envelope, &mut spent)?,
             Event::Duplicate(envelope) => {
-                world.network.contains(envelope).then_some(())?;
+                if !world.network.contains(envelope) {
+                    return None;
+                }
                 left.duplicates = left.duplicates.checked_sub(1)?;
                 if self.scope().is_fifo() {
-                    spent.network =
-                        network(world.network.after_arrival(envelope, is_up(world, envelope.to), true)?);
+                    let network = world.network.after_arrival(envelope, world.is_up(envelope.to), true)?;
+                    spent.network = Some(share_network(network));
                 }
             }
             Event::Drop(envelope) if self.scope().is_fifo() => {
                 let is_blocked = world.is_cut(envelope.from, envelope.to);
-                spent.network = network(world.network.after_loss(envelope, is_blocked, &mut left.drops)?);
+                let network = world.network.after_loss(envelope, is_blocked, &mut left.drops)?;
+                spent.network = Some(share_network(network));
             }
             Event::Drop(envelope) => {
                 // Losing a message across a partition or a failed link is not an extra fault, so it costs no
@@ -42,15 +41,17 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 if !world.is_cut(envelope.from, envelope.to) {
                     left.drops = left.drops.checked_sub(1)?;
                 }
-                spent.network = network(world.network.without(envelope)?);
+                spent.network = Some(share_network(world.network.without(envelope)?));
             }
             Event::Timer { node, kind } if self.scope().is_endless(*node, *kind) => {}
             Event::Timer { node, kind } => {
-                let at = self.scope().timer_budget(*node, *kind)?;
-                left.timers[at] = left.timers[at].checked_sub(1)?;
+                let index = self.scope().timer_budget(*node, *kind)?;
+                left.timers[index] = left.timers[index].checked_sub(1)?;
             }
             Event::Request { id, request, .. } => {
-                self.may_ask(world, *id, request).then_some(())?;
+                if !self.may_request(world, *id, request) {
+                    return None;
+                }
                 left.next_request += 1;
             }
             Event::Partition(_) => left.partitions = left.partitions.checked_sub(1)?,
@@ -64,11 +65,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             Event::Cut { connection } => {
                 left.cuts = left.cuts.checked_sub(1)?;
-                spent.connections =
-                    connections(world.connections()?.cut(*connection, self.scope().streams?)?);
+                let connections = world.connections()?.cut(*connection, self.scope().streams?)?;
+                spent.connections = Some(share_connections(connections));
             }
             Event::Close { node, connection } => {
-                spent.connections = connections(world.connections()?.close(*node, *connection)?);
+                let connections = world.connections()?.close(*node, *connection)?;
+                spent.connections = Some(share_connections(connections));
             }
             Event::Sync { .. } | Event::Restart { .. } | Event::Heal => {}
         }
@@ -91,10 +93,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 None => self.interner.computed(key, before.read(envelope, self.scope().streams?)?),
             });
         } else if self.scope().network == NetworkKind::Monotone {
-            world.network.contains(envelope).then_some(())?;
+            if !world.network.contains(envelope) {
+                return None;
+            }
         } else {
             let before = &world.network;
-            let is_up = is_up(world, envelope.to);
+            let is_up = world.is_up(envelope.to);
             let key = Operation::Remove.on(before).and(envelope.serial()).and(is_up);
             spent.network = Some(match self.interner.result(key) {
                 Some(known) => known,
@@ -115,7 +119,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let Some(id) = event.node() else {
             return match event {
                 Event::Partition(split) => world.split.is_none() && split.is_of(scope.replicas),
-                Event::Heal => lossy && !(world.split.is_none() && world.down.is_none()),
+                Event::Heal => lossy && world.has_network_fault(),
                 Event::LinkDown { from, to } => {
                     from != to && from.0.max(to.0) < scope.replicas && !world.down.is_down(*from, *to)
                 }
@@ -123,10 +127,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 _ => true,
             };
         };
-        let Some(node) = world.nodes.get(usize::from(id.0)) else { return false };
 
+        let Some(node) = world.nodes.get(usize::from(id.0)) else { return false };
+        let is_up = node.driver().is_some();
         match event {
-            Event::Restart { .. } => node.driver().is_none() && scope.role_of(id).comes_back,
+            Event::Restart { .. } => !is_up && scope.role_of(id).comes_back,
             Event::Timer { kind, .. } => {
                 node.driver().is_some_and(|driver| driver.armed().contains(kind))
                     && self.is_due(world, id, *kind)
@@ -134,23 +139,16 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             Event::Sync { .. } => node.next_sync().is_some(),
             Event::Crash { keep, .. } => {
                 let takes_memory = scope.crash_takes != CrashLoss::Disk;
-                takes_memory
-                    && scope.may_crash(id)
-                    && node.driver().is_some()
-                    && *keep <= node.unsynced().len()
+                takes_memory && scope.may_crash(id) && is_up && *keep <= node.unsynced().len()
             }
-            Event::Wipe { .. } => {
-                scope.crash_takes != CrashLoss::Memory && scope.may_crash(id) && node.driver().is_some()
-            }
-            Event::CrashDuring { event, .. } => {
-                scope.may_crash(id) && node.driver().is_some() && self.possible(world, event)
-            }
-            Event::Request { .. } => scope.role_of(id).is_asked && node.driver().is_some(),
+            Event::Wipe { .. } => scope.crash_takes != CrashLoss::Memory && scope.may_crash(id) && is_up,
+            Event::CrashDuring { event, .. } => scope.may_crash(id) && is_up && self.possible(world, event),
+            Event::Request { .. } => scope.role_of(id).is_asked && is_up,
             // On a lossy network a message to a replica that is down is lost; a monotone one keeps it.
             Event::Deliver(envelope) | Event::Duplicate(envelope) => {
-                (node.driver().is_some() || lossy) && !world.is_cut(envelope.from, envelope.to)
+                (is_up || lossy) && !world.is_cut(envelope.from, envelope.to)
             }
-            Event::Close { .. } => node.driver().is_some(),
+            Event::Close { .. } => is_up,
             Event::Drop(_)
             | Event::Partition(_)
             | Event::LinkDown { .. }
@@ -161,7 +159,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Whether an armed timer may fire before the other timers and the messages in flight.
     pub(super) fn is_due(&self, world: &World<M, G>, id: NodeId, kind: M::TimerKind) -> bool {
-        !world.waits(id, kind) && (self.scope().pace_at(id, kind) != Some(Pace::Idle) || self.is_idle(world))
+        if world.is_timer_blocked(id, kind) {
+            return false;
+        }
+        let needs_idle_world = self.scope().pace_at(id, kind) == Some(Pace::Idle);
+        !needs_idle_world || self.is_idle(world)
     }
 
     /// Lists the enabled connection events: delivering the head of a queue, and notifying a node that its

@@ -17,7 +17,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 /// The first this many dropped messages are all tested, to confirm that no claim or bound depends on them.
 /// After that, one in 256 is tested.
-const ALL_DROPS: u64 = 2_000;
+const EARLY_DROPS: u64 = 2_000;
 
 thread_local! {
     /// Whether this thread is evaluating claims with a dropped message restored.
@@ -30,7 +30,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.forget();
         self.reducing.set(None);
         self.reducing.failures.lock().unwrap_or_else(PoisonError::into_inner).clear();
-        self.reducing.remembered.store(0, Relaxed);
+        self.reducing.cache_hits.store(0, Relaxed);
         if !self.scope().is_reduced() || self.steps.is_none() {
             return;
         }
@@ -40,8 +40,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         for (variant, _) in &*refuted {
             kept.push(*variant);
         }
-
         drop(refuted);
+
         self.reducing.dropped.store(0, Relaxed);
         self.reducing.tried.store(0, Relaxed);
         self.reducing.set(match self.scope().dead {
@@ -68,19 +68,17 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 let mut missing_steps = graph.missing_steps();
                 remarks.again = !missing_steps.is_empty();
                 remarks.reductions.push(describe(graph.describe()));
-                self.reducing
-                    .learned
-                    .lock()
-                    .unwrap_or_else(PoisonError::into_inner)
-                    .append(&mut missing_steps);
+
+                let mut learned = self.reducing.learned.lock().unwrap_or_else(PoisonError::into_inner);
+                learned.append(&mut missing_steps);
             }
             Some(Reducer::Stated(checked)) => {
                 let (states, pairs) = checked.tried();
                 remarks.again = checked.is_refuted();
                 let mut refuted = self.reducing.refuted.lock().unwrap_or_else(PoisonError::into_inner);
-                for (_, shown) in &*refuted {
+                for (_, example) in &*refuted {
                     remarks.lines.push(format!(
-                        "declared dead but has an effect, so messages of this variant are kept: {shown}"
+                        "declared dead but has an effect, so messages of this variant are kept: {example}"
                     ));
                 }
 
@@ -103,23 +101,25 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         remarks
     }
 
+    /// Builds the local graph; `None` if the scope's budgets do not fit into a label, or it has no initial state.
     pub(super) fn local_graph(&self) -> Option<Reduction<M>> {
         let scope = self.scope();
         let learned = self.reducing.learned.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let requests = self.requests(&learned);
-        let mut asked = 0;
+        let mut request_count = 0;
         for (id, _) in &requests {
-            asked = asked.max(id.0 as usize + 1);
+            request_count = request_count.max(id.0 as usize + 1);
         }
 
-        let budgets = Budgets::of(scope, asked)?;
+        let budgets = Budgets::of(scope, request_count)?;
         let worlds = self.init_states();
         let first = worlds.first()?;
-        let perform = |id, node: &_, step: &_, crashes, cut| {
-            let step = || self.local(id, node, step, self.writes(crashes), cut);
-            catch_unwind(AssertUnwindSafe(step)).ok()
+        let perform = |id, node: &_, step: &_, crashes, crash_point| {
+            let transition = || self.local_transition(id, node, step, self.writes(crashes), crash_point);
+            catch_unwind(AssertUnwindSafe(transition)).ok()
         };
         let within = |id, transition: &_| self.is_within_alone(first, id, transition);
+
         let mut builder = Builder::new(budgets, scope.replicas, &perform, &within);
         builder.timers = scope.timer_totals();
         builder.requests = requests;
@@ -127,6 +127,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         builder.crash_takes = scope.crash_takes;
         builder.shares_crashes = !scope.foretold;
         builder.max_steps = self.max_local_steps;
+
         for world in &worlds {
             for (id, node) in self.ids().zip(world.nodes()) {
                 builder.root(id, node, world.left());
@@ -170,24 +171,24 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// a pruned step anyway, it reports the step as missing.
     fn is_within_alone(&self, first: &World<M, G>, id: NodeId, step: &Transition<M>) -> bool {
         let Some((_, within)) = self.scope().bound else { return true };
-        let judge = || {
+        let evaluate_bound = || {
             let mut world = first.clone();
             let mut network = Network::default();
             for sent in &step.sends {
                 network.add(sent.clone(), NetworkKind::Monotone);
             }
-
             world.network = Shared::new(network);
             world.nodes[usize::from(id.0)] = step.node.clone();
+
             let mut ghost = G::clone(&world.ghost);
             for seen in &step.seen {
                 ghost.observe(id, seen);
             }
-
             world.ghost = Shared::new(ghost);
+
             within(&world)
         };
-        catch_unwind(AssertUnwindSafe(judge)).unwrap_or(true)
+        catch_unwind(AssertUnwindSafe(evaluate_bound)).unwrap_or(true)
     }
 
     /// Checks a step of the search against the reduction. If the step is missing from the local graph, the
@@ -198,18 +199,24 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         world: &World<M, G>,
         event: &Event<M>,
         next: &World<M, G>,
-        taken: (NodeId, &Transition<M>),
+        taken: &Transition<M>,
     ) {
-        let (id, taken) = taken;
+        let id = taken.id;
         let reduction = match reducer {
             Reducer::Graph(reduction) => reduction,
             Reducer::Stated(checked) => {
-                let shares = world.left.crashes != next.left.crashes;
-                for at in self.ids().filter(|at| *at == id || shares) {
-                    let of = |world: &'_ World<M, G>| (world.node(at).clone(), world.left.crashes.of(at));
-                    let before = of(world);
-                    let after = of(next);
-                    checked.step(at.0, (&before.0, before.1), (&after.0, after.1));
+                // The remaining crashes are part of a local state, so a crash may change that of every replica.
+                let has_crashed = world.left.crashes != next.left.crashes;
+                for replica in self.ids().filter(|replica| *replica == id || has_crashed) {
+                    let crashes_before = world.left.crashes.of(replica);
+                    let crashes_after = next.left.crashes.of(replica);
+                    checked.step(
+                        replica.0,
+                        world.node(replica),
+                        crashes_before,
+                        next.node(replica),
+                        crashes_after,
+                    );
                 }
                 return;
             }
@@ -221,8 +228,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return;
         }
 
-        if let Some((id, step, cut)) = step_of(self.scope(), world, event) {
-            reduction.note_missing(MissingStep { id, node: node.clone(), crashes, step, cut });
+        if let Some((id, step, crash_point)) = step_of(self.scope(), world, event) {
+            reduction.note_missing(MissingStep { id, node: node.clone(), crashes, step, crash_point });
         }
     }
 
@@ -252,15 +259,17 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         dropped: &mut Vec<Shared<Envelope<M::Message>>>,
     ) {
         let crashed = world.left.crashes != next.left.crashes;
-        let changed = |to: NodeId| -> bool {
+        let has_changed = |to: NodeId| -> bool {
             let to = usize::from(to.0);
             crashed || to >= next.nodes.len() || !world.nodes[to].same(&next.nodes[to])
         };
-        let before = dropped.len();
-        let mut key = Operation::DropDead.on(&next.network);
 
+        let first_dead = dropped.len();
+        let mut key = Operation::DropDead.on(&next.network);
         for sent in next.network.messages() {
-            if !changed(sent.to) && (world.network.same(&next.network) || world.network.contains(sent)) {
+            // A message that was alive stays alive until its receiver changes.
+            let was_in_flight = || world.network.same(&next.network) || world.network.contains(sent);
+            if !has_changed(sent.to) && was_in_flight() {
                 continue;
             }
 
@@ -276,13 +285,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                     let node = next.node(id).clone();
                     let crashes = next.left.crashes.of(id);
                     if let Reducer::Graph(graph) = reducer {
-                        graph.note_missing(MissingStep { id, node, crashes, step, cut: None });
+                        graph.note_missing(MissingStep { id, node, crashes, step, crash_point: None });
                     }
                 }
             }
         }
 
-        let dead = &dropped[before..];
+        let dead = &dropped[first_dead..];
         if dead.is_empty() {
             return;
         }
@@ -310,8 +319,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         for envelope in dropped {
             let number = self.reducing.dropped.fetch_add(1, Relaxed);
-            let odd = (envelope.digest() ^ next.ghost.digest()) as u64 ^ number;
-            if number >= ALL_DROPS && !odd.is_multiple_of(256) {
+            let hash = (envelope.digest() ^ next.ghost.digest()) as u64 ^ number;
+            let is_sampled = number < EARLY_DROPS || hash.is_multiple_of(256);
+            if !is_sampled {
                 continue;
             }
 
@@ -319,22 +329,22 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             let mut network = Network::clone(&next.network);
             network.add(envelope.clone(), NetworkKind::Monotone);
 
-            let whole = World { network: Shared::new(network), ..next.clone() };
+            let restored = World { network: Shared::new(network), ..next.clone() };
             TRYING.set(true);
-            let differs = catch_unwind(AssertUnwindSafe(|| self.differs(world, event, next, &whole)));
+            let differs = catch_unwind(AssertUnwindSafe(|| self.differs(world, event, next, &restored)));
             TRYING.set(false);
 
             // Ignore a panicking claim here: it also panics in the search, which reports it.
-            if let Ok(Some(reads)) = differs {
+            if let Ok(Some(reader)) = differs {
                 self.reducing.fail(format!(
-                    "{reads} depends on a dead message, {envelope:?}: search the scope \
+                    "{reader} depends on a dead message, {envelope:?}: search the scope \
                      with `reduced: false`"
                 ));
             }
         }
     }
 
-    /// Compares the world `next` with `whole`, which is the same world with the dropped message restored.
+    /// Compares the world `next` with `restored`, which is the same world with the dropped message restored.
     /// Returns a description of the bound, client function or claim that gives different results in the two, if
     /// any.
     fn differs(
@@ -342,21 +352,21 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         world: &World<M, G>,
         event: &Event<M>,
         next: &World<M, G>,
-        whole: &World<M, G>,
+        restored: &World<M, G>,
     ) -> Option<String> {
-        if let Some((words, within)) = self.scope().bound
-            && within(next) != within(whole)
+        if let Some((description, within)) = self.scope().bound
+            && within(next) != within(restored)
         {
-            return Some(format!("the bound `{words}`"));
+            return Some(format!("the bound `{description}`"));
         }
-        if self.scope().clients.is_some() && self.asks(next) != self.asks(whole) {
+        if self.scope().clients.is_some() && self.asks(next) != self.asks(restored) {
             return Some("the choice of client requests".to_owned());
         }
 
         let differs = |claim: &&Claim<Self>| {
-            claim.at_state(self, next) != claim.at_state(self, whole)
-                || claim.at_end(self, next) != claim.at_end(self, whole)
-                || claim.over_step(self, world, event, next) != claim.over_step(self, world, event, whole)
+            claim.at_state(self, next) != claim.at_state(self, restored)
+                || claim.at_end(self, next) != claim.at_end(self, restored)
+                || claim.over_step(self, world, event, next) != claim.over_step(self, world, event, restored)
         };
         self.own_claims().iter().find(differs).map(|claim| format!("claim {}", claim.id()))
     }

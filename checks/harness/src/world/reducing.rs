@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 /// The first this many hits in the step cache are all recomputed, to test that the machine is deterministic.
 /// Later hits are sampled.
-const ALL_OF: u64 = 10_000;
+const EARLY_HITS: u64 = 10_000;
 
 /// How messages are dropped in the search that is running.
 pub(crate) enum Reducer<M: Machine> {
@@ -47,8 +47,10 @@ pub(crate) struct Reducing<M: Machine> {
     pub(super) refuted: Mutex<Vec<Refuted<M>>>,
     /// Steps that earlier searches found missing from their local graphs.
     pub(super) learned: Mutex<Vec<MissingStep<M>>>,
-    pub(super) remembered: AtomicU64,
+    /// The number of hits in the step cache, up to [`EARLY_HITS`].
+    pub(super) cache_hits: AtomicU64,
     pub(super) dropped: AtomicU64,
+    /// The number of dropped messages that were checked against claims and bounds.
     pub(super) tried: AtomicU64,
     pub(super) failures: Mutex<BTreeSet<String>>,
 }
@@ -59,7 +61,7 @@ impl<M: Machine> Default for Reducing<M> {
             now: RwLock::default(),
             refuted: Mutex::default(),
             learned: Mutex::default(),
-            remembered: AtomicU64::new(0),
+            cache_hits: AtomicU64::new(0),
             dropped: AtomicU64::new(0),
             tried: AtomicU64::new(0),
             failures: Mutex::default(),
@@ -85,8 +87,10 @@ impl<M: Checkable> Reducing<M> {
     /// 1,000 after that.
     #[inline]
     pub(super) fn is_sampled(&self, key: u128) -> bool {
-        (self.remembered.load(Relaxed) < ALL_OF && self.remembered.fetch_add(1, Relaxed) < ALL_OF)
-            || ((key >> 64) as u64).is_multiple_of(1_000)
+        // The load spares all later hits a contended write.
+        let is_early =
+            self.cache_hits.load(Relaxed) < EARLY_HITS && self.cache_hits.fetch_add(1, Relaxed) < EARLY_HITS;
+        is_early || ((key >> 64) as u64).is_multiple_of(1_000)
     }
 
     /// Records a failure if a cached step differs from its recomputation.

@@ -61,8 +61,12 @@ pub(super) fn next_serial() -> u64 {
     const BLOCK: u64 = 1 << 16;
     static RESERVED: AtomicU64 = AtomicU64::new(0);
     thread_local!(static NEXT: Cell<u64> = const { Cell::new(0) });
-    let serial =
-        if NEXT.get().is_multiple_of(BLOCK) { RESERVED.fetch_add(BLOCK, Relaxed) } else { NEXT.get() };
+
+    let mut serial = NEXT.get();
+    let is_block_used_up = serial.is_multiple_of(BLOCK);
+    if is_block_used_up {
+        serial = RESERVED.fetch_add(BLOCK, Relaxed);
+    }
     NEXT.set(serial + 1);
     serial
 }

@@ -15,23 +15,24 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
 
     fn kinds(&self) -> Vec<Kind> {
         let scope = self.scope();
-        let lossy = |pick: fn(u8, u8) -> u8| match scope.network {
-            NetworkKind::Monotone => false,
-            NetworkKind::Lossy { drops, duplicates } => pick(drops, duplicates) > 0,
+        let (drops, duplicates) = match scope.network {
+            NetworkKind::Monotone => (0, 0),
+            NetworkKind::Lossy { drops, duplicates } => (drops, duplicates),
         };
 
         // A message that a partition or a failed link blocks may be lost, even without a budget for losses.
         let can_disconnect = scope.partitions.max(scope.links) > 0 && scope.network != NetworkKind::Monotone;
         // A crash breaks FIFO links, which then lose messages.
         let can_break = scope.is_fifo() && scope.crashes > 0 && scope.replicas > 1;
+
         let possible = [
             (scope.replicas > 1, "deliver"),
-            (lossy(|_, duplicates| duplicates), "duplicate"),
-            (lossy(|drops, _| drops) || can_disconnect || can_break, "drop"),
+            (duplicates > 0, "duplicate"),
+            (drops > 0 || can_disconnect || can_break, "drop"),
             (scope.partitions > 0 && scope.network != NetworkKind::Monotone, "partition"),
             (scope.links > 0, "link-down"),
             (can_disconnect, "heal"),
-            (scope.timer_budgets().into_iter().max() > Some(0), "timer"),
+            (scope.timer_budgets().iter().any(|budget| *budget > 0), "timer"),
             (!scope.requests.is_empty() || scope.clients.is_some(), "request"),
             (scope.persistence == Persistence::Asynchronous, "sync"),
             (scope.crashes > 0 && scope.crash_takes != CrashLoss::Disk, "crash"),
@@ -41,7 +42,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             (scope.has_connections() && scope.cuts > 0, "cut"),
             (scope.has_connections() && scope.cuts.max(scope.crashes) > 0, "close"),
         ];
-        among(&possible)
+        possible_kinds(&possible)
     }
 
     fn kind(&self, event: &Self::Action) -> Kind {
@@ -83,17 +84,14 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     fn before_search(&self) {
-        self.sent_requests.reset();
-        self.sent_variants.reset();
-        self.excluded.reset();
+        self.reset_coverage();
         self.begin_reduction();
     }
 
     fn after_search(&self, complete: bool) -> Remarks {
         let mut remarks = self.end_reduction();
-        remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
-        remarks.lines.extend(self.scope().bound.and_then(|(words, _)| self.excluded.line(words)));
-        remarks.failures.extend(self.out_of_scope.failures(self.scope()));
+        self.report_scope_limits(&mut remarks);
+
         if self.scope().network == NetworkKind::Monotone
             && self.scope().replicas > 1
             && stated::has_liveness(self)
@@ -105,8 +103,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
 
         // Report unsent requests only after a complete search: a longer search might still send them.
         if complete && !remarks.again {
-            remarks.lines.extend(self.sent_variants.line::<M::Request>());
-            remarks.failures.extend(self.unsent_request());
+            self.report_unsent_requests(&mut remarks);
         }
         remarks
     }
@@ -121,18 +118,13 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     fn before_runs(&self) {
-        self.sent_requests.reset();
-        self.sent_variants.reset();
-        self.excluded.reset();
+        self.reset_coverage();
     }
 
     fn after_runs(&self) -> Remarks {
-        let mut remarks =
-            Remarks { failures: self.out_of_scope.failures(self.scope()), ..Remarks::default() };
-        remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
-        remarks.lines.extend(self.scope().bound.and_then(|(words, _)| self.excluded.line(words)));
-        remarks.lines.extend(self.sent_variants.line::<M::Request>());
-        remarks.failures.extend(self.unsent_request());
+        let mut remarks = Remarks::default();
+        self.report_scope_limits(&mut remarks);
+        self.report_unsent_requests(&mut remarks);
         remarks
     }
 
@@ -179,23 +171,26 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     fn waits(&self, world: &Self::State) -> Vec<String> {
         let mut waits = Vec::new();
         for id in self.ids() {
-            waits.push(self.wait_of(world, id));
+            waits.push(self.describe_wait(world, id));
         }
         waits
     }
 
     fn is_stutter(&self, before: &Self::State, after: &Self::State) -> bool {
+        let same_connections = || match (&before.connections, &after.connections) {
+            (Some(old), Some(new)) => old.same(new),
+            (None, None) => true,
+            _ => false,
+        };
+
         before.left == after.left
             && before.split == after.split
             && before.down == after.down
             && before.network.same(&after.network)
             && before.ghost.same(&after.ghost)
             && before.clocks == after.clocks
-            && match (&before.connections, &after.connections) {
-                (Some(before), Some(after)) => before.same(after),
-                (before, after) => before.is_none() && after.is_none(),
-            }
-            && before.nodes.iter().zip(&after.nodes).all(|(before, after)| before.same(after))
+            && same_connections()
+            && before.nodes.iter().zip(&after.nodes).all(|(old, new)| old.same(new))
     }
 
     fn actors(&self, _init: &Self::State) -> Vec<Actor> {
@@ -208,23 +203,53 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
 }
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+    /// Forgets which requests were sent, and which steps the custom bound excluded.
+    fn reset_coverage(&self) {
+        self.sent_requests.reset();
+        self.sent_variants.reset();
+        self.excluded.reset();
+    }
+
+    /// Adds what the scope does not model, and what its custom bound excluded.
+    fn report_scope_limits(&self, remarks: &mut Remarks) {
+        remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
+        if let Some((description, _)) = self.scope().bound
+            && let Some(line) = self.excluded.line(description)
+        {
+            remarks.lines.push(line);
+        }
+        remarks.failures.extend(self.out_of_scope.failures(self.scope()));
+    }
+
+    fn report_unsent_requests(&self, remarks: &mut Remarks) {
+        if let Some(line) = self.sent_variants.line::<M::Request>() {
+            remarks.lines.push(line);
+        }
+        if let Some(failure) = self.unsent_request() {
+            remarks.failures.push(failure);
+        }
+    }
+
     /// A failure message if a scripted request was never sent in this search or these random runs. It names the
     /// first such request, and counts the requests after it.
     fn unsent_request(&self) -> Option<String> {
         let scope = self.scope();
-        let at = self.sent_requests.count();
-        let request = short(scope.requests.get(at)?);
-        let within =
-            scope.bound.map_or_else(String::new, |(words, _)| format!(" within the bound `{words}`"));
-        let others = match scope.requests.len() - at - 1 {
+        let index = self.sent_requests.count();
+        let request = short(scope.requests.get(index)?);
+
+        let within = match scope.bound {
+            Some((description, _)) => format!(" within the bound `{description}`"),
+            None => String::new(),
+        };
+        let others = match scope.requests.len() - index - 1 {
             0 => String::new(),
             others => format!(", nor the {} after it", plural(others, "request")),
         };
-        Some(format!("request {at} of the script, {request}, is never sent{within}{others}"))
+        Some(format!("request {index} of the script, {request}, is never sent{within}{others}"))
     }
 }
 
 /// The kinds of event whose flag in `kinds` is set.
-fn among(kinds: &[(bool, &'static str)]) -> Vec<Kind> {
+fn possible_kinds(kinds: &[(bool, &'static str)]) -> Vec<Kind> {
     kinds.iter().filter(|(is_possible, _)| *is_possible).map(|(_, kind)| Kind(kind)).collect()
 }

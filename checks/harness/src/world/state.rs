@@ -79,10 +79,22 @@ impl<M: Machine, G> World<M, G> {
         self.split.parts(from, to) || self.down.is_down(from, to)
     }
 
+    /// Whether the network is partitioned, or a link has failed.
+    #[inline]
+    pub(super) fn has_network_fault(&self) -> bool {
+        !self.split.is_none() || !self.down.is_none()
+    }
+
+    /// Whether the node `id` exists and is up.
+    #[inline]
+    pub(super) fn is_up(&self, id: NodeId) -> bool {
+        self.nodes.get(usize::from(id.0)).is_some_and(|node| node.driver().is_some())
+    }
+
     /// Whether this timer is blocked by a shorter timer that was set earlier and must fire first.
     #[inline]
-    pub(super) fn waits(&self, id: NodeId, kind: M::TimerKind) -> bool {
-        self.clocks.as_ref().is_some_and(|clocks| clocks.holds(id, kind))
+    pub(super) fn is_timer_blocked(&self, id: NodeId, kind: M::TimerKind) -> bool {
+        self.clocks.as_ref().is_some_and(|clocks| clocks.is_blocked(id, kind))
     }
 
     /// The remaining budgets.

@@ -43,7 +43,8 @@ use quorate_spec::Observable;
 ///
 /// fn keeps_count(step: &Step<Dispenser>) -> Result<(), String> {
 ///     let next = |world: &World<Dispenser, ()>| world.machine(NodeId(0)).map_or(0, |dispenser| dispenser.next);
-///     let (before, after) = (next(step.before), next(step.after));
+///     let before = next(step.before);
+///     let after = next(step.after);
 ///     if before == after { Ok(()) } else { Err(format!("the count goes from {before} to {after}")) }
 /// }
 ///

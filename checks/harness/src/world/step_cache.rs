@@ -7,7 +7,7 @@ use super::{
     Checkable, Envelope, Event, Ghost, Persistence, Shared, World, WorldModel,
     acting::step_of,
     digest, mix,
-    node::{self, Cut, Node, Step, Transition, Writes},
+    node::{self, CrashPoint, Node, Step, Transition, Writes},
 };
 use quorate_machine::NodeId;
 use std::sync::Arc;
@@ -19,10 +19,12 @@ fn delivery_key(node: u128, envelope: u128, writes: Writes) -> u128 {
 }
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+    /// The result of the replica's step in `event`; `None` if no replica handles the event.
     pub(super) fn transition(&self, world: &World<M, G>, event: &Event<M>) -> Option<Arc<Transition<M>>> {
-        let (id, step, cut) = step_of(self.scope(), world, event)?;
+        let (id, step, crash_point) = step_of(self.scope(), world, event)?;
         let node = world.nodes.get(usize::from(id.0))?;
-        Some(self.local(id, node, &step, self.writes(world.left.crashes.of(id)), cut))
+        let writes = self.writes(world.left.crashes.of(id));
+        Some(self.local_transition(id, node, &step, writes, crash_point))
     }
 
     /// When the writes of a replica become durable, given that it may crash `crashes` more times. Writes are
@@ -35,22 +37,24 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         Writes { now: persistence(crashes), after_crash: persistence(crashes.saturating_sub(1)) }
     }
 
-    pub(super) fn local(
+    /// Performs `step` on `node`, or looks its result up in the cache.
+    pub(super) fn local_transition(
         &self,
         id: NodeId,
         node: &Shared<Node<M>>,
         step: &Step<M>,
         writes: Writes,
-        cut: Option<Cut>,
+        crash_point: Option<CrashPoint>,
     ) -> Arc<Transition<M>> {
         let compute = || {
-            node::perform(self.scope(), &self.interner, id, Node::clone(node), step, writes, cut).finish(node)
+            node::perform(self.scope(), &self.interner, id, Node::clone(node), step, writes, crash_point)
+                .finish(node)
         };
         let Some(steps) = &self.steps else { return Arc::new(compute()) };
 
-        let key = match (step, cut) {
+        let key = match (step, crash_point) {
             (Step::Message(envelope), None) => delivery_key(node.digest(), envelope.digest(), writes),
-            _ => digest(&(id, node, step, writes, cut)),
+            _ => digest(&(id, node, step, writes, crash_point)),
         };
         let Some(transition) = steps.get(key) else { return steps.keep(key, compute()) };
 
@@ -70,12 +74,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     ) -> bool {
         let id = envelope.to;
         let Some(node) = world.nodes.get(usize::from(id.0)) else { return true };
-        let Some(steps) = self.steps.as_ref().filter(|_| envelope.is_numbered_densely()) else {
-            return self.idle_delivery(world, envelope);
+        let steps = match &self.steps {
+            Some(steps) if envelope.is_numbered_densely() => steps,
+            _ => return self.idle_delivery(world, envelope),
         };
 
         let writes = self.writes(world.left.crashes.of(id));
         let key = delivery_key(node.digest(), envelope.digest(), writes);
+        // The answer also depends on the model, and on whether writes are atomic.
         let context = self.serial * 2 + u64::from(writes.now == Persistence::Atomic);
         let known = node.ignored.get(context, envelope.serial());
         if let Some(is_idle) = known
@@ -86,12 +92,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         let step = Step::Message(envelope.clone());
         let copy = match spare.take() {
-            Some((of, copy)) if of == id => copy,
+            Some((owner, copy)) if owner == id => copy,
             _ => Node::clone(node),
         };
         let stage = node::perform(self.scope(), &self.interner, id, copy, &step, writes, None);
         let is_idle = stage.is_idle(node);
 
+        // A delivery with an effect is about to be taken, so its result goes into the step cache.
         if is_idle {
             *spare = Some((id, stage.node));
         } else if let Some(cached) = steps.get(key) {
@@ -110,9 +117,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Identifies the history in `world` together with the outputs of `event`; `None` unless both are interned.
     pub(crate) fn observed(&self, world: &World<M, G>, event: &Event<M>) -> Option<u128> {
-        self.interner.is_active().then(|| {
-            let outputs = self.transition(world, event).map_or(u64::MAX, |step| step.outputs.serial());
-            u128::from(world.ghost.serial()) << 64 | u128::from(outputs)
-        })
+        if !self.interner.is_active() {
+            return None;
+        }
+
+        let outputs = self.transition(world, event).map_or(u64::MAX, |step| step.outputs.serial());
+        Some((u128::from(world.ghost.serial()) << 64) | u128::from(outputs))
     }
 }

@@ -44,10 +44,12 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
     /// permuted only once per search, and the order of messages does not matter.
     fn class(&self, world: &World<M, G>) -> u128 {
         let members = &self.group().members;
+
+        // One sum for each permutation. `add` adds a component's digest under that permutation to each.
         let mut sums = vec![0_u128; members.len()];
-        let mut add = |part: Part, key: u128, renamed: &dyn Fn(&Renaming) -> u128| {
-            let all = || members.iter().map(|ids| mix(part as u128, renamed(ids))).collect();
-            let digests = self.orbits.digests.get_or(mix(part as u128, key), all);
+        let mut add = |part: Part, key: u128, digest_under: &dyn Fn(&Renaming) -> u128| {
+            let compute = || members.iter().map(|ids| mix(part as u128, digest_under(ids))).collect();
+            let digests = self.orbits.digests.get_or(mix(part as u128, key), compute);
             for (sum, digest) in sums.iter_mut().zip(digests.iter()) {
                 *sum = sum.wrapping_add(*digest);
             }
@@ -77,6 +79,7 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
             let clocks = clocks.as_ref().map(|clocks| clocks.renamed(ids));
             digest(&(split.renamed(ids), down.renamed(ids), clocks, renamed_left(*left, ids)))
         });
+
         sums.into_iter().min().unwrap_or_default()
     }
 
@@ -90,8 +93,8 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
         for sent in world.network.messages() {
             network.add(Shared::new(sent.renamed::<M>(ids)), self.scope().network);
         }
-
         network.order = world.network.renamed_order(ids);
+
         World {
             nodes,
             network: Shared::new(network),

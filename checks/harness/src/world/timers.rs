@@ -41,12 +41,15 @@ impl<M: Machine, G> Scope<M, G> {
             return self;
         }
 
-        let kind = digest(&kind);
+        let key = digest(&kind);
         let paces = &mut self.streams.get_or_insert_with(Streams::none).paces;
-        let own = paces.iter().position(|slot| slot.is_some_and(|(other, _)| other == kind));
-        let at = own.or_else(|| paces.iter().position(Option::is_none));
-        let at = at.unwrap_or_else(|| panic!("{}: more than {MAX_TIMER_BUDGETS} timer budgets", self.name));
-        paces[at] = pace.map(|pace| (kind, pace));
+        let existing = paces.iter().position(|slot| slot.is_some_and(|(other, _)| other == key));
+        let vacant = paces.iter().position(Option::is_none);
+        let Some(index) = existing.or(vacant) else {
+            panic!("{}: more than {MAX_TIMER_BUDGETS} timer budgets", self.name);
+        };
+
+        paces[index] = pace.map(|pace| (key, pace));
         self
     }
 
@@ -61,7 +64,9 @@ impl<M: Machine, G> Scope<M, G> {
 
     /// The pace of a timer of the node `id`; `None` if the node's role has its own budget.
     pub(super) fn pace_at(&self, id: NodeId, kind: M::TimerKind) -> Option<Pace> {
-        self.pace(kind).filter(|_| self.timer_budget(id, kind).is_some_and(|at| at < self.timers.len()))
+        let pace = self.pace(kind)?;
+        let uses_shared_budget = self.timer_budget(id, kind)? < self.timers.len();
+        uses_shared_budget.then_some(pace)
     }
 
     /// Whether a timer of the node `id` fires without using a budget.

@@ -70,14 +70,24 @@ impl SentVariants {
         self.note_erased(digest(request), &|| serde_json::to_value(request), reread::<R>);
     }
 
-    fn note_erased(&self, key: u128, json: &dyn Fn() -> serde_json::Result<Value>, reread: Reread) {
+    /// Enters `key` among the recent digests, and returns whether it was there already.
+    fn touch_recent(&self, key: u128) -> bool {
         let slot = &self.recent[(key >> 64) as usize % SLOTS];
+        // A tag is never 0, which marks an empty slot.
         let tag = key as u64 | 1;
-        if slot.load(Relaxed) == tag {
+        let is_recent = slot.load(Relaxed) == tag;
+        if !is_recent {
+            slot.store(tag, Relaxed);
+        }
+        is_recent
+    }
+
+    /// The part of [`SentVariants::note`] that is compiled once. `key` is the digest of the request.
+    fn note_erased(&self, key: u128, to_json: &dyn Fn() -> serde_json::Result<Value>, reread: Reread) {
+        if self.touch_recent(key) {
             return;
         }
 
-        slot.store(tag, Relaxed);
         let mut found = self.found();
         if found.known.len() >= MAX_KNOWN {
             found.known.clear();
@@ -85,15 +95,19 @@ impl SentVariants {
         if found.is_opaque || !found.known.insert(key) {
             return;
         }
-        let Ok(Ok(json)) = quietly(json) else {
+
+        let Ok(Ok(json)) = quietly(to_json) else {
             found.is_opaque = true;
             return;
         };
-        if !found.known.insert(digest(&("shape", shape(&json)))) {
+        let is_new_shape = found.known.insert(digest(&("shape", shape(&json))));
+        if !is_new_shape {
             return;
         }
 
-        found.is_opaque = count_names(&json) > MAX_NAMES || !matches!(quietly(|| reread(&json)), Ok(Ok(_)));
+        let can_be_reread = || matches!(quietly(|| reread(&json)), Ok(Ok(_)));
+        found.is_opaque = count_names(&json) > MAX_NAMES || !can_be_reread();
+
         let before = found.root.size();
         if !found.is_opaque {
             Request { json: &json, reread }.visit(&json, "", &mut found.root);
@@ -105,7 +119,7 @@ impl SentVariants {
 
     /// Forgets all requests.
     pub(super) fn reset(&self) {
-        for slot in self.recent.iter() {
+        for slot in &self.recent {
             slot.store(0, Relaxed);
         }
         *self.found() = Found::default();
@@ -120,9 +134,12 @@ impl SentVariants {
         let mut found = self.found();
         // This finds the outermost enum even if no request was sent.
         found.root.names.extend(expected_variants(&Value::from(PROBE), reread));
+
         let unsent = found.root.unsent();
-        (!unsent.is_empty() && !found.is_opaque)
-            .then(|| format!("request variants that no run sends: {}", unsent.join(", ")))
+        if unsent.is_empty() || found.is_opaque {
+            return None;
+        }
+        Some(format!("request variants that no run sends: {}", unsent.join(", ")))
     }
 
     fn found(&self) -> MutexGuard<'_, Found> {
@@ -138,11 +155,15 @@ impl Level {
 
     /// The variants that were not sent, as patterns such as `Read` and `Write(Delete | Rename)`.
     fn unsent(&self) -> Vec<String> {
-        let pattern = |name: &String| match self.sent.get(name).map(Level::unsent) {
-            None => Some(name.clone()),
-            Some(inner) => (!inner.is_empty()).then(|| format!("{name}({})", inner.join(" | "))),
-        };
-        self.names.iter().filter_map(pattern).collect()
+        let mut patterns = Vec::new();
+        for name in &self.names {
+            match self.sent.get(name).map(Level::unsent) {
+                None => patterns.push(name.clone()),
+                Some(inner) if inner.is_empty() => {}
+                Some(inner) => patterns.push(format!("{name}({})", inner.join(" | "))),
+            }
+        }
+        patterns
     }
 }
 
@@ -153,19 +174,22 @@ struct Request<'a> {
 }
 
 impl Request<'_> {
-    /// Adds the variants in `part`, which lies at the JSON pointer `at`, to `level`.
-    fn visit(&self, part: &Value, at: &str, level: &mut Level) {
+    /// Adds the variants in `part`, which lies at the JSON pointer `pointer`, to `level`.
+    fn visit(&self, part: &Value, pointer: &str, level: &mut Level) {
         match part {
-            Value::String(name) => drop(self.note_variant(at, name, level)),
+            Value::String(name) => {
+                self.note_variant(pointer, name, level);
+            }
             Value::Array(items) => {
                 for (index, item) in items.iter().enumerate() {
-                    self.visit(item, &format!("{at}/{index}"), level);
+                    self.visit(item, &format!("{pointer}/{index}"), level);
                 }
             }
             Value::Object(fields) => {
                 for (name, field) in fields {
-                    let inner = format!("{at}/{}", name.replace('~', "~0").replace('/', "~1"));
-                    match self.note_variant(at, name, level) {
+                    let escaped_name = name.replace('~', "~0").replace('/', "~1");
+                    let inner = format!("{pointer}/{escaped_name}");
+                    match self.note_variant(pointer, name, level) {
                         Some(variant) => self.visit(field, &inner, variant),
                         None => self.visit(field, &inner, level),
                     }
@@ -175,9 +199,9 @@ impl Request<'_> {
         }
     }
 
-    /// If the string or key `name` at `at` is a variant, records it in `level`, and returns its own level.
-    fn note_variant<'l>(&self, at: &str, name: &str, level: &'l mut Level) -> Option<&'l mut Level> {
-        let names = expected_variants(&self.renamed(at, name, PROBE), self.reread);
+    /// If the string or key `name` at `pointer` is a variant, records it in `level`, and returns its own level.
+    fn note_variant<'l>(&self, pointer: &str, name: &str, level: &'l mut Level) -> Option<&'l mut Level> {
+        let names = expected_variants(&self.renamed(pointer, name, PROBE), self.reread);
         if !names.iter().any(|known| known == name) {
             return None;
         }
@@ -185,7 +209,7 @@ impl Request<'_> {
         if !level.sent.contains_key(name) {
             // Serde lists aliases too. An alias is read as the variant that it stands for.
             for other in &names {
-                let again = quietly(|| (self.reread)(&self.renamed(at, name, other)));
+                let again = quietly(|| (self.reread)(&self.renamed(pointer, name, other)));
                 if matches!(again, Ok(Ok(again)) if again == *self.json) {
                     level.sent.entry(other.clone()).or_default();
                 }
@@ -196,10 +220,10 @@ impl Request<'_> {
         Some(level.sent.entry(name.to_owned()).or_default())
     }
 
-    /// The request with `new` in place of the string or key `old` at `at`.
-    fn renamed(&self, at: &str, old: &str, new: &str) -> Value {
+    /// The request with `new` in place of the string or key `old` at `pointer`.
+    fn renamed(&self, pointer: &str, old: &str, new: &str) -> Value {
         let mut json = self.json.clone();
-        match json.pointer_mut(at) {
+        match json.pointer_mut(pointer) {
             Some(Value::Object(fields)) => {
                 let field = fields.remove(old).unwrap_or_default();
                 fields.insert(new.to_owned(), field);
@@ -216,9 +240,11 @@ fn expected_variants(json: &Value, reread: Reread) -> Vec<String> {
     let Ok(Err(error)) = quietly(|| reread(json)) else { return Vec::new() };
     let message = error.to_string();
     let list = message.strip_prefix(&format!("unknown variant `{PROBE}`, expected")).unwrap_or_default();
+    // The names stand between backticks.
     list.split('`').skip(1).step_by(2).map(str::to_owned).collect()
 }
 
+/// The number of strings and keys in `json`.
 fn count_names(json: &Value) -> usize {
     match json {
         Value::String(_) => 1,
@@ -234,6 +260,7 @@ fn shape(json: &Value) -> u128 {
     match json {
         Value::String(text) => digest(text),
         Value::Array(items) => {
+            // Items without any string or key have the shape 0, and are skipped.
             let shapes = items.iter().map(shape).enumerate().filter(|(_, shape)| *shape != 0);
             shapes.fold(0, |all, item| digest(&(all, item)))
         }

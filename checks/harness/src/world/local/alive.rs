@@ -23,12 +23,13 @@ pub(super) fn alive(acting: Acting) -> Vec<Box<[u64]>> {
     let mut queue: Vec<u32> = (0..alive.len() as u32).collect();
     let mut queued = vec![true; alive.len()];
 
-    while let Some(at) = queue.pop() {
-        queued[at as usize] = false;
-        for &before in &predecessors[at as usize] {
-            if before != at && absorb(&mut alive, before as usize, at as usize) && !queued[before as usize] {
-                queued[before as usize] = true;
-                queue.push(before);
+    while let Some(state) = queue.pop() {
+        queued[state as usize] = false;
+        for &predecessor in &predecessors[state as usize] {
+            let has_grown = predecessor != state && absorb(&mut alive, predecessor as usize, state as usize);
+            if has_grown && !queued[predecessor as usize] {
+                queued[predecessor as usize] = true;
+                queue.push(predecessor);
             }
         }
     }
@@ -37,11 +38,12 @@ pub(super) fn alive(acting: Acting) -> Vec<Box<[u64]>> {
 
 /// Adds the bits of `from` to those of `into`. Returns whether any were new.
 fn absorb(bits: &mut [Box<[u64]>], into: usize, from: usize) -> bool {
-    let from = bits[from].clone();
+    let source = bits[from].clone();
     let mut grew = false;
-    for (into, from) in bits[into].iter_mut().zip(&from) {
-        grew |= *from & !*into != 0;
-        *into |= from;
+    for (word, source_word) in bits[into].iter_mut().zip(&source) {
+        let new_bits = *source_word & !*word;
+        grew |= new_bits != 0;
+        *word |= new_bits;
     }
     grew
 }

@@ -10,7 +10,7 @@
 
 use super::super::{Checkable, Envelope, Node, Shared};
 use super::parts::is_idle;
-use super::{Dead, StateKey};
+use super::{Dead, StateKey, bits};
 use foldhash::fast::FixedState;
 use quorate_machine::Machine;
 use std::collections::{HashMap, HashSet};
@@ -40,7 +40,8 @@ pub(crate) struct Checked<M: Machine> {
     seen: Vec<Set>,
     record: Mutex<Record<M>>,
     /// The number of steps since the first refutation, including that step.
-    since: AtomicU64,
+    steps_since_refutation: AtomicU64,
+    /// The number of (local state, dropped message) pairs that were tested.
     pairs: AtomicU64,
 }
 
@@ -56,10 +57,12 @@ struct Record<M: Machine> {
 /// A message variant for which the predicate was refuted, with an example message.
 pub(crate) type Refuted<M> = (Discriminant<<M as Machine>::Message>, String);
 
+/// The record of one local state.
 struct Dropped<M: Machine> {
     node: Shared<Node<M>>,
+    /// A bit set of the messages that were dropped here or in an earlier state.
     messages: Vec<u64>,
-    next: Vec<u32>,
+    successors: Vec<u32>,
 }
 
 impl<M: Checkable> Checked<M> {
@@ -77,7 +80,7 @@ impl<M: Checkable> Checked<M> {
             kept,
             seen: std::iter::repeat_with(Set::default).take(SHARDS).collect(),
             record: Mutex::new(record),
-            since: AtomicU64::new(0),
+            steps_since_refutation: AtomicU64::new(0),
             pairs: AtomicU64::new(0),
         }
     }
@@ -95,44 +98,58 @@ impl<M: Checkable> Checked<M> {
             return false;
         }
 
-        if self.is_new(key(node, crashes) ^ envelope.digest().wrapping_mul(MIX)) {
+        let pair_key = key(node, crashes) ^ envelope.digest().wrapping_mul(MIX);
+        if self.is_new(pair_key) {
             let mut record = self.record.lock().unwrap_or_else(PoisonError::into_inner);
-            let state = record.state(envelope.to.0, node, crashes);
-            let number = record.number(envelope);
-            let tried = record.spread(vec![(state, number)]);
+            let state = record.intern_state(envelope.to.0, node, crashes);
+            let number = record.intern_message(envelope);
+            let tried = record.test_deliver(vec![(state, number)]);
             self.account(&record, tried);
         }
         true
     }
 
     /// Records a step of the search from one local state of replica `id` to another.
-    pub(crate) fn step(&self, id: u16, from: (&Shared<Node<M>>, u8), to: (&Shared<Node<M>>, u8)) {
-        let before = key(from.0, from.1);
-        let after = key(to.0, to.1);
-        if before == after || !self.is_new(before.rotate_left(1) ^ after.wrapping_mul(MIX)) {
+    pub(crate) fn step(
+        &self,
+        id: u16,
+        before: &Shared<Node<M>>,
+        crashes_before: u8,
+        after: &Shared<Node<M>>,
+        crashes_after: u8,
+    ) {
+        let key_before = key(before, crashes_before);
+        let key_after = key(after, crashes_after);
+        let step_key = key_before.rotate_left(1) ^ key_after.wrapping_mul(MIX);
+        if key_before == key_after || !self.is_new(step_key) {
             return;
         }
 
         let mut record = self.record.lock().unwrap_or_else(PoisonError::into_inner);
-        let from = record.state(id, from.0, from.1);
-        let to = record.state(id, to.0, to.1);
-        if from != to && !record.states[from as usize].next.contains(&to) {
-            record.states[from as usize].next.push(to);
-            let dropped = record.states[from as usize].messages.clone();
-            let pairs = bits(&dropped).map(|number| (to, number)).collect();
-            let tried = record.spread(pairs);
-            self.account(&record, tried);
+        let from = record.intern_state(id, before, crashes_before);
+        let to = record.intern_state(id, after, crashes_after);
+        let source = &mut record.states[from as usize];
+        if from == to || source.successors.contains(&to) {
+            return;
         }
+        source.successors.push(to);
+
+        // A message that was dropped before the step must be dead after it too.
+        let pairs = bits::iter(&source.messages).map(|number| (to, number)).collect();
+        let tried = record.test_deliver(pairs);
+        self.account(&record, tried);
     }
 
+    /// Counts `tried` test deliveries, and notes if the predicate is refuted.
     fn account(&self, record: &Record<M>, tried: u64) {
         crate::distributed::note_evidence();
         self.pairs.fetch_add(tried, Relaxed);
         if !record.refuted.is_empty() {
-            self.since.fetch_max(1, Relaxed);
+            self.steps_since_refutation.fetch_max(1, Relaxed);
         }
     }
 
+    /// Adds `key` to the `seen` set, and returns whether it was absent.
     fn is_new(&self, key: u128) -> bool {
         let shard = &self.seen[(key >> 7) as usize % SHARDS];
         if shard.read().unwrap_or_else(PoisonError::into_inner).contains(&key) {
@@ -143,13 +160,13 @@ impl<M: Checkable> Checked<M> {
 
     /// Whether a dropped message turned out to have an effect, which refutes the predicate.
     pub(crate) fn is_refuted(&self) -> bool {
-        self.since.load(Relaxed) > 0
+        self.steps_since_refutation.load(Relaxed) > 0
     }
 
     /// Whether the predicate was refuted and the search has since taken [`AFTER_REFUTATION`] steps, so that it
     /// should stop.
     pub(crate) fn is_over(&self) -> bool {
-        self.is_refuted() && self.since.fetch_add(1, Relaxed) > AFTER_REFUTATION
+        self.is_refuted() && self.steps_since_refutation.fetch_add(1, Relaxed) > AFTER_REFUTATION
     }
 
     /// The message variants that were wrongly dropped although their delivery has an effect, each with an
@@ -165,29 +182,24 @@ impl<M: Checkable> Checked<M> {
     }
 }
 
+/// A hash of a local state.
 fn key<M: Checkable>(node: &Shared<Node<M>>, crashes: u8) -> u128 {
     node.digest().wrapping_add(u128::from(crashes).wrapping_mul(MIX))
 }
 
-fn bits(words: &[u64]) -> impl Iterator<Item = u32> {
-    let numbers = |(at, word): (usize, &u64)| {
-        let word = *word;
-        (0..64).filter(move |bit| word >> bit & 1 == 1).map(move |bit| at as u32 * 64 + bit)
-    };
-    words.iter().enumerate().flat_map(numbers)
-}
-
 impl<M: Checkable> Record<M> {
-    fn state(&mut self, id: u16, node: &Shared<Node<M>>, crashes: u8) -> u32 {
+    /// The index of a local state, which is added if it is new.
+    fn intern_state(&mut self, id: u16, node: &Shared<Node<M>>, crashes: u8) -> u32 {
         let number = self.states.len() as u32;
         let state = *self.index.entry((id, node.digest(), crashes)).or_insert(number);
         if state == number {
-            self.states.push(Dropped { node: node.clone(), messages: Vec::new(), next: Vec::new() });
+            self.states.push(Dropped { node: node.clone(), messages: Vec::new(), successors: Vec::new() });
         }
         state
     }
 
-    fn number(&mut self, envelope: &Shared<Envelope<M::Message>>) -> u32 {
+    /// The index of a message, which is added if it is new.
+    fn intern_message(&mut self, envelope: &Shared<Envelope<M::Message>>) -> u32 {
         let next = self.envelopes.len() as u32;
         let number = *self.numbers.entry(envelope.digest()).or_insert(next);
         if number == next {
@@ -198,19 +210,15 @@ impl<M: Checkable> Record<M> {
 
     /// Test-delivers each message in its local state, then in all recorded successors of that state. Returns
     /// the number of (local state, message) pairs that had not been tested before.
-    fn spread(&mut self, mut pairs: Vec<(u32, u32)>) -> u64 {
+    fn test_deliver(&mut self, mut pairs: Vec<(u32, u32)>) -> u64 {
         let mut tried = 0;
         while let Some((state, number)) = pairs.pop() {
             let dropped = &mut self.states[state as usize];
-            let word = number as usize / 64;
-            if dropped.messages.len() <= word {
-                dropped.messages.resize(word + 1, 0);
-            }
-            if dropped.messages[word] >> (number % 64) & 1 == 1 {
+            if bits::contains(&dropped.messages, number) {
                 continue;
             }
 
-            dropped.messages[word] |= 1 << (number % 64);
+            bits::insert(&mut dropped.messages, number);
             tried += 1;
             let envelope = &self.envelopes[number as usize];
 
@@ -221,7 +229,7 @@ impl<M: Checkable> Record<M> {
                     self.refuted.push((variant, format!("{envelope:?}")));
                 }
             }
-            pairs.extend(dropped.next.iter().map(|next| (*next, number)));
+            pairs.extend(dropped.successors.iter().map(|next| (*next, number)));
         }
         tried
     }

@@ -3,7 +3,7 @@
 
 use super::super::{
     Checkable, Envelope, Node, Shared,
-    node::{Cut, Step, Transition},
+    node::{CrashPoint, Step, Transition},
     scope::CrashLoss,
 };
 use super::Reduction;
@@ -20,10 +20,27 @@ pub(in super::super) const MAX_STEPS: usize = 2_000_000;
 
 /// Performs a step on a node with the given number of crashes left; `None` if it panicked.
 pub(in super::super) type Perform<'a, M> =
-    &'a dyn Fn(NodeId, &Shared<Node<M>>, &Step<M>, u8, Option<Cut>) -> Option<Arc<Transition<M>>>;
+    &'a dyn Fn(NodeId, &Shared<Node<M>>, &Step<M>, u8, Option<CrashPoint>) -> Option<Arc<Transition<M>>>;
 
 /// A predicate that says whether the scope's custom bound allows a step, ignoring the rest of the run.
 pub(in super::super) type Within<'a, M> = &'a dyn Fn(NodeId, &Transition<M>) -> bool;
+
+/// How a step is explored. By default it uses no budget, delivers no message and runs to its end.
+#[derive(Clone, Copy, Default)]
+struct StepOptions {
+    used: Used,
+    /// The index of the delivered message in its receiver's inbox.
+    message: Option<u32>,
+    crash_point: Option<CrashPoint>,
+    /// See [`Edge::is_forced`].
+    is_forced: bool,
+}
+
+impl StepOptions {
+    fn using(used: Used) -> Self {
+        StepOptions { used, ..StepOptions::default() }
+    }
+}
 
 /// A local graph under construction.
 pub(crate) struct Builder<'a, M: Machine> {
@@ -84,22 +101,22 @@ impl<'a, M: Checkable> Builder<'a, M> {
         left: &super::super::RemainingBudgets,
     ) {
         let label = self.graph.budgets.start(id, left);
-        let state = self.state(id, node, left.crashes.of(id));
+        let state = self.intern_state(id, node, left.crashes.of(id));
         self.graph.reach(state, label);
     }
 
     /// Adds a message that is in flight in the initial state.
     pub(in super::super) fn sent_at_start(&mut self, envelope: &Shared<Envelope<M::Message>>) {
-        let nothing = self.graph.budgets.nothing();
+        let empty_label = self.graph.budgets.empty_label();
         let number = self.intern_message(envelope);
-        self.graph.send(envelope.to, number, nothing);
+        self.graph.send(envelope.to, number, empty_label);
     }
 
     /// Adds a step that a search really took, even if the labels (causal pasts) say that it is impossible.
     pub(in super::super) fn force(&mut self, missing: &MissingStep<M>) {
-        let nothing = self.graph.budgets.nothing();
-        let state = self.state(missing.id, &missing.node, missing.crashes);
-        self.graph.reach(state, nothing);
+        let empty_label = self.graph.budgets.empty_label();
+        let state = self.intern_state(missing.id, &missing.node, missing.crashes);
+        self.graph.reach(state, empty_label);
 
         let message = match &missing.step {
             Step::Message(envelope) => {
@@ -108,7 +125,9 @@ impl<'a, M: Checkable> Builder<'a, M> {
             }
             _ => None,
         };
-        self.take(state, &missing.step, Used::default(), message, missing.cut, true);
+        let options =
+            StepOptions { used: Used::default(), message, crash_point: missing.crash_point, is_forced: true };
+        self.explore_step(state, &missing.step, options);
     }
 
     /// Explores until the graph reaches a fixed point or its step limit.
@@ -121,12 +140,17 @@ impl<'a, M: Checkable> Builder<'a, M> {
             }
         }
 
-        let (missing_steps, since_missing) = Default::default();
-        Reduction { graph: self.graph.finish(), steps: self.steps, missing_steps, since_missing }
+        Reduction {
+            graph: self.graph.finish(),
+            steps: self.steps,
+            missing_steps: Default::default(),
+            since_missing: Default::default(),
+        }
     }
 
-    fn state(&mut self, id: NodeId, node: &Shared<Node<M>>, crashes: u8) -> u32 {
-        let state = self.graph.state(id, node.digest(), crashes);
+    /// The index of a local state, which is added if it is new.
+    fn intern_state(&mut self, id: NodeId, node: &Shared<Node<M>>, crashes: u8) -> u32 {
+        let state = self.graph.intern_state(id, node.digest(), crashes);
         if state as usize == self.nodes.len() {
             self.nodes.push(node.clone());
         }
@@ -148,68 +172,77 @@ impl<'a, M: Checkable> Builder<'a, M> {
         (id, self.nodes[state as usize].clone(), crashes)
     }
 
+    /// Explores a local state that has a new label.
     fn visit(&mut self, state: u32) {
-        if !std::mem::replace(&mut self.graph.states[state as usize].is_begun, true) {
-            self.begin(state);
+        let local = &mut self.graph.states[state as usize];
+        if !local.is_begun {
+            local.is_begun = true;
+            self.explore_local_steps(state);
         }
+
         let (id, node, _) = self.local(state);
         let mut scratch = node.driver().cloned();
         for number in 0..self.inboxes[usize::from(id.0)].len() as u32 {
             self.deliver(state, number, &mut scratch);
         }
-        self.graph.follow_from(state);
+        self.graph.propagate_from(state);
     }
 
     /// Explores every step from a local state except message deliveries.
-    fn begin(&mut self, state: u32) {
+    fn explore_local_steps(&mut self, state: u32) {
         let (id, node, crashes) = self.local(state);
+
+        // The crash of another replica lowers a shared budget, and leaves this node unchanged.
         if self.shares_crashes && crashes > 0 {
-            let to = self.state(id, &node, crashes - 1);
+            let to = self.intern_state(id, &node, crashes - 1);
             let edge =
                 Edge { message: None, used: Used::default(), to, sends: Box::default(), is_forced: false };
             self.graph.add(state, edge);
         }
 
         let Some(driver) = node.driver() else {
-            self.take(state, &Step::Restart, Used::default(), None, None, false);
+            self.explore_step(state, &Step::Restart, StepOptions::default());
             return;
         };
 
-        for (at, (kind, _)) in self.timers.clone().into_iter().enumerate() {
+        for (index, (kind, _)) in self.timers.clone().into_iter().enumerate() {
             if driver.armed().contains(&kind) {
-                let used = Used { timer: Some(at), ..Used::default() };
-                self.take(state, &Step::Timer(kind), used, None, None, false);
+                let used = Used { timer: Some(index), ..Used::default() };
+                self.explore_step(state, &Step::Timer(kind), StepOptions::using(used));
             }
         }
 
         for (id, request) in self.requests.clone() {
             let used = Used { request: Some(id.0 as usize), ..Used::default() };
-            self.take(state, &Step::Request { id, request }, used, None, None, false);
+            self.explore_step(state, &Step::Request { id, request }, StepOptions::using(used));
         }
 
         if node.next_sync().is_some() {
-            self.take(state, &Step::Sync, Used::default(), None, None, false);
+            self.explore_step(state, &Step::Sync, StepOptions::default());
         }
+
         if crashes > 0 {
-            let used = || Used { crash: true, ..Used::default() };
+            let options = StepOptions::using(Used { crash: true, ..Used::default() });
             if self.crash_takes != CrashLoss::Disk {
                 for keep in 0..=node.unsynced().len() {
-                    self.take(state, &Step::Crash { keep }, used(), None, None, false);
+                    self.explore_step(state, &Step::Crash { keep }, options);
                 }
             }
 
             if self.crash_takes != CrashLoss::Memory {
-                self.take(state, &Step::Wipe, used(), None, None, false);
+                self.explore_step(state, &Step::Wipe, options);
             }
         }
     }
 
+    /// Delivers a message that has a new label in every known local state of its receiver.
     fn deliver_everywhere(&mut self, to: NodeId, number: u32) {
-        for at in 0..self.graph.of[usize::from(to.0)].len() {
-            let state = self.graph.of[usize::from(to.0)][at];
+        let replica = usize::from(to.0);
+        for index in 0..self.graph.by_replica[replica].len() {
+            let state = self.graph.by_replica[replica][index];
             self.deliver(state, number, &mut None);
         }
-        self.graph.follow_message(to, number);
+        self.graph.propagate_message(to, number);
     }
 
     /// Delivers a message in a local state, unless the pair was already tried or their labels (causal pasts)
@@ -224,37 +257,31 @@ impl<'a, M: Checkable> Builder<'a, M> {
         let envelope = self.inboxes[usize::from(id.0)][number as usize].clone();
         if is_idle(node, &envelope, scratch) {
             self.steps += 1;
-            self.graph.tried(state, number);
+            self.graph.mark_tried(state, number);
         } else {
-            self.take(state, &Step::Message(envelope), Used::default(), Some(number), None, false);
+            let options = StepOptions { message: Some(number), ..StepOptions::default() };
+            self.explore_step(state, &Step::Message(envelope), options);
         }
     }
 
     /// Performs one step from a local state, including every crash between its outputs, and records the
     /// edges.
-    fn take(
-        &mut self,
-        state: u32,
-        step: &Step<M>,
-        used: Used,
-        message: Option<u32>,
-        cut: Option<Cut>,
-        is_forced: bool,
-    ) {
+    fn explore_step(&mut self, state: u32, step: &Step<M>, options: StepOptions) {
+        let StepOptions { used, message, crash_point, is_forced } = options;
         self.steps += 1;
         let (id, node, crashes) = self.local(state);
         if let Some(number) = message {
-            self.graph.tried(state, number);
+            self.graph.mark_tried(state, number);
         }
 
-        let transition = (self.perform)(id, &node, step, crashes, cut);
+        let transition = (self.perform)(id, &node, step, crashes, crash_point);
         let possible = transition.filter(|transition| is_forced || (self.within)(id, transition));
         let Some(transition) = possible else {
             // The step panics or violates the custom bound, so it gets no edge. Still count the delivery as
             // having an effect. If a search takes the step anyway, it reports the step as missing from the
             // graph.
             if let Some(number) = message {
-                self.graph.acts(state, number);
+                self.graph.mark_effective(state, number);
             }
             return;
         };
@@ -264,8 +291,9 @@ impl<'a, M: Checkable> Builder<'a, M> {
             return;
         }
 
-        let crashes_after = crashes - u8::from(used.crash || cut.is_some()).min(crashes);
-        let to = self.state(id, &transition.node, crashes_after);
+        let has_crashed = used.crash || crash_point.is_some();
+        let crashes_after = if has_crashed { crashes.saturating_sub(1) } else { crashes };
+        let to = self.intern_state(id, &transition.node, crashes_after);
         let mut sends = Vec::new();
         for sent in &transition.sends {
             // A message to a node outside the scope is never delivered.
@@ -275,16 +303,23 @@ impl<'a, M: Checkable> Builder<'a, M> {
         }
 
         let edge = self.graph.add(state, Edge { message, used, to, sends: sends.into(), is_forced });
-        if let (Some(number), false) = (message, transition.idle) {
-            self.graph.acts(state, number);
+        if !transition.idle
+            && let Some(number) = message
+        {
+            self.graph.mark_effective(state, number);
         }
+        self.graph.propagate(state, edge);
 
-        self.graph.follow(state, edge);
-        if self.crash_within && crashes > 0 && cut.is_none() && !used.crash {
+        if self.crash_within && crashes > 0 && !has_crashed {
             let used = Used { crash: true, ..used };
             for (outputs, unsynced) in transition.unsynced_at.iter().enumerate().skip(1) {
                 for keep in 0..=*unsynced {
-                    self.take(state, step, used, message, Some(Cut { outputs, keep }), false);
+                    let crash_point = Some(CrashPoint { outputs, keep });
+                    self.explore_step(
+                        state,
+                        step,
+                        StepOptions { used, message, crash_point, is_forced: false },
+                    );
                 }
             }
         }

@@ -41,14 +41,40 @@ impl Budgets {
         let replicas = usize::from(scope.replicas);
         let mut budgets =
             Budgets { replicas, timers, crashes: scope.crashes, foretold: scope.foretold, fields: 0 };
-        budgets.fields = budgets.fixed() + replicas + requests;
-        (budgets.fields <= FIELDS && replicas < 255).then_some(budgets)
+        budgets.fields = budgets.request_field(requests);
+
+        let fits = budgets.fields <= FIELDS && replicas < 255;
+        fits.then_some(budgets)
+    }
+
+    /// The field that counts how often a kind of timer has fired at `replica`.
+    #[inline]
+    fn timer_field(&self, replica: usize, kind: usize) -> usize {
+        replica * self.timers.len() + kind
+    }
+
+    /// The field that counts the crashes of `replica`.
+    #[inline]
+    fn crash_field(&self, replica: usize) -> usize {
+        self.replicas * self.timers.len() + replica
+    }
+
+    /// The field that holds 1 plus the number of crashes chosen in advance for `replica`, or 0.
+    #[inline]
+    fn prophecy_field(&self, replica: usize) -> usize {
+        self.first_choice() + replica
+    }
+
+    /// The field that holds 1 plus the id of the replica that received `request`, or 0.
+    #[inline]
+    fn request_field(&self, request: usize) -> usize {
+        self.first_choice() + self.replicas + request
     }
 
     /// The index of the first label field that holds a fixed choice instead of a counter. These fields record
     /// the crashes chosen in advance, and the receiver of each request. Two labels are compatible only if each
     /// of these fields is equal in both, or unset in one.
-    fn fixed(&self) -> usize {
+    fn first_choice(&self) -> usize {
         self.replicas * (self.timers.len() + 1)
     }
 
@@ -56,78 +82,79 @@ impl Budgets {
     pub(super) fn start(&self, id: NodeId, left: &RemainingBudgets) -> Label {
         let mut label = Label([0; FIELDS]);
         if self.foretold {
-            label.0[self.fixed() + usize::from(id.0)] = 1 + left.crashes.of(id);
+            label.0[self.prophecy_field(usize::from(id.0))] = 1 + left.crashes.of(id);
         }
         label
     }
 
     /// The empty label, which allows every step.
-    pub(super) fn nothing(&self) -> Label {
+    pub(super) fn empty_label(&self) -> Label {
         Label([0; FIELDS])
     }
 
     /// Joins two labels into one that includes both causal pasts, for a replica that may crash `crashes_left`
     /// more times. Returns `None` if both cannot occur in the same run.
     pub(super) fn join(&self, one: &Label, other: &Label, crashes_left: u8) -> Option<Label> {
-        let mut both = *one;
-        let fixed = self.fixed();
-        for at in fixed..self.fields {
-            let mine = one.0[at];
-            let theirs = other.0[at];
+        let mut joined = *one;
+        let first_choice = self.first_choice();
+        for field in first_choice..self.fields {
+            let mine = one.0[field];
+            let theirs = other.0[field];
             if mine != 0 && theirs != 0 && mine != theirs {
                 return None;
             }
-            both.0[at] = mine.max(theirs);
+            joined.0[field] = mine.max(theirs);
         }
 
-        for (mine, theirs) in both.0[..fixed].iter_mut().zip(&other.0) {
+        for (mine, theirs) in joined.0[..first_choice].iter_mut().zip(&other.0) {
             *mine = (*mine).max(*theirs);
         }
-        self.fits(&both, crashes_left).then_some(both)
+        self.fits(&joined, crashes_left).then_some(joined)
     }
 
     /// The label after replica `id` uses the budgets in `used`; `None` if that exceeds them.
     pub(super) fn spend(&self, label: &Label, id: NodeId, used: &Used, crashes_left: u8) -> Option<Label> {
         let mut label = *label;
-        let id = usize::from(id.0);
-        let kinds = self.timers.len();
+        let replica = usize::from(id.0);
         if let Some(kind) = used.timer {
-            label.0[id * kinds + kind] = label.0[id * kinds + kind].saturating_add(1);
+            let fired = &mut label.0[self.timer_field(replica, kind)];
+            *fired = fired.saturating_add(1);
         }
         if used.crash {
-            label.0[self.replicas * kinds + id] += 1;
+            label.0[self.crash_field(replica)] += 1;
         }
 
         if let Some(request) = used.request {
-            let asked = label.0[..self.fields].get_mut(self.fixed() + self.replicas + request)?;
-            if *asked != 0 {
+            let receiver = label.0[..self.fields].get_mut(self.request_field(request))?;
+            // Each request is sent only once.
+            if *receiver != 0 {
                 return None;
             }
-            *asked = id as u8 + 1;
+            *receiver = replica as u8 + 1;
         }
         self.fits(&label, crashes_left).then_some(label)
     }
 
+    /// Whether the timer firings and crashes in `label`, and `crashes_left` further crashes, are within the budgets.
     fn fits(&self, label: &Label, crashes_left: u8) -> bool {
-        let kinds = self.timers.len();
-        assert!(kinds <= MAX_TIMER_BUDGETS);
+        assert!(self.timers.len() <= MAX_TIMER_BUDGETS);
         let mut fired = [0; MAX_TIMER_BUDGETS];
         let mut crashes = 0;
-        let fixed = self.fixed();
 
-        for id in 0..self.replicas {
+        for replica in 0..self.replicas {
             for (kind, budget) in self.timers.iter().enumerate() {
-                fired[kind] += u32::from(label.0[id * kinds + kind]);
+                fired[kind] += u32::from(label.0[self.timer_field(replica, kind)]);
                 if fired[kind] > *budget {
                     return false;
                 }
             }
 
-            let suffered = label.0[self.replicas * kinds + id];
-            let foretold = label.0[fixed + id].saturating_sub(1);
+            let suffered = label.0[self.crash_field(replica)];
+            let foretold = label.0[self.prophecy_field(replica)].saturating_sub(1);
             crashes += u32::from(suffered.max(foretold));
         }
 
+        // Crashes that were chosen in advance already include the remaining ones.
         let left = if self.foretold { 0 } else { u32::from(crashes_left) };
         crashes + left <= u32::from(self.crashes)
     }
@@ -135,9 +162,10 @@ impl Budgets {
     /// The greatest lower bound of two labels. It allows every step that either label allows.
     fn common(&self, one: &Label, other: &Label) -> Label {
         let mut common = *one;
-        let fixed = self.fixed();
-        for (at, (mine, theirs)) in common.0.iter_mut().zip(&other.0).enumerate() {
-            *mine = if at < fixed || mine == theirs { (*mine).min(*theirs) } else { 0 };
+        let first_choice = self.first_choice();
+        for (field, (mine, theirs)) in common.0.iter_mut().zip(&other.0).enumerate() {
+            let is_conflicting_choice = field >= first_choice && mine != theirs;
+            *mine = if is_conflicting_choice { 0 } else { (*mine).min(*theirs) };
         }
         common
     }
@@ -164,17 +192,19 @@ impl Budgets {
 
     /// Whether `one` allows every step that `other` allows.
     fn allows(&self, one: &Label, other: &Label) -> bool {
-        let fixed = self.fixed();
-        let mine = one.0.as_chunks::<8>().0;
-        let theirs = other.0.as_chunks::<8>().0;
+        let first_choice = self.first_choice();
+        let (mine, _) = one.0.as_chunks::<8>();
+        let (theirs, _) = other.0.as_chunks::<8>();
 
         // Few fields differ, so compare eight at a time.
         for word in 0..self.fields.div_ceil(8) {
             let mut different = u64::from_le_bytes(mine[word]) ^ u64::from_le_bytes(theirs[word]);
             while different != 0 {
                 let byte = different.trailing_zeros() as usize / 8;
-                let at = word * 8 + byte;
-                if one.0[at] > if at < fixed { other.0[at] } else { 0 } {
+                let field = word * 8 + byte;
+                // A counter that differs must be lower, and a choice that differs must be unset.
+                let max = if field < first_choice { other.0[field] } else { 0 };
+                if one.0[field] > max {
                     return false;
                 }
                 different &= !(0xff << (byte * 8));

@@ -23,6 +23,7 @@
 //! and observations.
 
 mod alive;
+mod bits;
 mod checked;
 #[cfg(test)]
 mod cut;
@@ -87,10 +88,6 @@ pub(crate) enum MessageStatus {
     Unforeseen,
 }
 
-fn bit(bits: &[u64], at: u32) -> bool {
-    bits.get(at as usize / 64).is_some_and(|word| word >> (at % 64) & 1 == 1)
-}
-
 impl<M: Checkable> Reduction<M> {
     /// The status of `envelope` while its receiver is in the local state `node` and may crash `crashes` more
     /// times.
@@ -100,7 +97,9 @@ impl<M: Checkable> Reduction<M> {
         crashes: u8,
         envelope: &Shared<Envelope<M::Message>>,
     ) -> MessageStatus {
-        self.graph.status((envelope.to.0, node.digest(), crashes), envelope.digest(), node.driver().is_none())
+        let state = (envelope.to.0, node.digest(), crashes);
+        let is_down = node.driver().is_none();
+        self.graph.status(state, envelope.digest(), is_down)
     }
 
     /// Whether all successors of this local state are known.
@@ -145,16 +144,17 @@ impl<M: Checkable> Reduction<M> {
 impl Closed {
     /// The index of a local state, if all its successors are known.
     fn closed(&self, state: StateKey) -> Option<usize> {
-        self.states.get(&state).map(|at| *at as usize).filter(|at| !self.open[*at])
+        let index = *self.states.get(&state)? as usize;
+        if self.open[index] { None } else { Some(index) }
     }
 
     /// The status of the message with this digest in a local state. `is_down` says whether the replica is
     /// down there.
     fn status(&self, state: StateKey, message: u128, is_down: bool) -> MessageStatus {
-        let Some(at) = self.closed(state) else { return MessageStatus::Alive };
+        let Some(index) = self.closed(state) else { return MessageStatus::Alive };
         match self.messages.get(&message) {
-            Some(&message) if bit(&self.alive[at], message) => MessageStatus::Alive,
-            Some(&message) if is_down || bit(&self.tried[at], message) => MessageStatus::Dead,
+            Some(&message) if bits::contains(&self.alive[index], message) => MessageStatus::Alive,
+            Some(&message) if is_down || bits::contains(&self.tried[index], message) => MessageStatus::Dead,
             _ => MessageStatus::Unforeseen,
         }
     }

@@ -2,7 +2,7 @@
 
 use super::super::{
     Checkable, Envelope, Node, Shared,
-    node::{Cut, Step},
+    node::{CrashPoint, Step},
 };
 use quorate_machine::{Driver, Machine, NodeId, Output};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -14,7 +14,7 @@ pub(crate) struct MissingStep<M: Machine> {
     pub(crate) node: Shared<Node<M>>,
     pub(crate) crashes: u8,
     pub(crate) step: Step<M>,
-    pub(crate) cut: Option<Cut>,
+    pub(crate) crash_point: Option<CrashPoint>,
 }
 
 /// Whether delivering the message has no effect at all. This is a fast path: most deliveries in a local graph
@@ -26,17 +26,19 @@ pub(super) fn is_idle<M: Checkable>(
     scratch: &mut Option<Driver<M>>,
 ) -> bool {
     let Some(driver) = node.driver() else { return true };
-    let mut own = scratch.take().unwrap_or_else(|| driver.clone());
+    let mut copy = scratch.take().unwrap_or_else(|| driver.clone());
     let mut out: Vec<Output<M>> = Vec::new();
     let handled = catch_unwind(AssertUnwindSafe(|| {
-        own.message(envelope.from, envelope.message.clone(), &mut out);
-        own == *driver
+        copy.message(envelope.from, envelope.message.clone(), &mut out);
+        copy == *driver
     }));
 
     // A world has no real clock, so setting or cancelling a timer matters only if it changes the driver's set
     // of armed timers.
-    let shows = |output: &Output<M>| !matches!(output, Output::SetTimer(_) | Output::CancelTimer(_));
-    let is_idle = !out.iter().any(shows) && matches!(handled, Ok(true));
-    *scratch = is_idle.then_some(own);
+    let is_observable = |output: &Output<M>| !matches!(output, Output::SetTimer(_) | Output::CancelTimer(_));
+    let is_idle = !out.iter().any(is_observable) && matches!(handled, Ok(true));
+    if is_idle {
+        *scratch = Some(copy);
+    }
     is_idle
 }

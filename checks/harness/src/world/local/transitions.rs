@@ -3,7 +3,7 @@
 
 use super::alive::{Acting, alive};
 use super::label::{Budgets, Dated, Label, Used};
-use super::{Closed, StateKey, bit};
+use super::{Closed, StateKey, bits};
 use foldhash::fast::FixedState;
 use quorate_machine::NodeId;
 use std::collections::{HashMap, VecDeque};
@@ -14,6 +14,7 @@ pub(super) struct Local {
     pub(super) crashes: u8,
     labels: Vec<Dated>,
     is_dirty: bool,
+    /// Whether its steps other than deliveries have been explored.
     pub(super) is_begun: bool,
     /// Bit sets of the messages that were delivered here, and of those whose delivery had an effect.
     tried: Vec<u64>,
@@ -53,7 +54,7 @@ pub(super) struct LocalGraph {
     pub(super) budgets: Budgets,
     pub(super) states: Vec<Local>,
     /// The local states of each replica.
-    pub(super) of: Vec<Vec<u32>>,
+    pub(super) by_replica: Vec<Vec<u32>>,
     index: HashMap<StateKey, u32, FixedState>,
     inboxes: Vec<Vec<Incoming>>,
     message_index: HashMap<u128, u32, FixedState>,
@@ -63,20 +64,12 @@ pub(super) struct LocalGraph {
     now: u64,
 }
 
-fn set(bits: &mut Vec<u64>, at: u32) {
-    let word = at as usize / 64;
-    if bits.len() <= word {
-        bits.resize(word + 1, 0);
-    }
-    bits[word] |= 1 << (at % 64);
-}
-
 impl LocalGraph {
     pub(super) fn new(budgets: Budgets, replicas: usize) -> Self {
         LocalGraph {
             budgets,
             states: Vec::new(),
-            of: vec![Vec::new(); replicas],
+            by_replica: vec![Vec::new(); replicas],
             index: HashMap::default(),
             inboxes: vec![Vec::new(); replicas],
             message_index: HashMap::default(),
@@ -87,11 +80,11 @@ impl LocalGraph {
     }
 
     /// The index of a local state, which is added if it is new.
-    pub(super) fn state(&mut self, id: NodeId, digest: u128, crashes: u8) -> u32 {
+    pub(super) fn intern_state(&mut self, id: NodeId, digest: u128, crashes: u8) -> u32 {
         let number = self.states.len() as u32;
         let state = *self.index.entry((id.0, digest, crashes)).or_insert(number);
         if state == number {
-            self.of[usize::from(id.0)].push(number);
+            self.by_replica[usize::from(id.0)].push(number);
             self.states.push(Local {
                 id,
                 crashes,
@@ -117,6 +110,7 @@ impl LocalGraph {
         known
     }
 
+    /// Records that a local state is reachable with the causal past `label`, and queues the state if that is new.
     pub(super) fn reach(&mut self, state: u32, label: Label) {
         let local = &mut self.states[state as usize];
         if self.budgets.add(&mut local.labels, label, self.now) && !local.is_dirty {
@@ -125,6 +119,7 @@ impl LocalGraph {
         }
     }
 
+    /// Records that a message can be sent with the causal past `label`, and queues the message if that is new.
     pub(super) fn send(&mut self, to: NodeId, number: u32, label: Label) {
         let incoming = &mut self.inboxes[usize::from(to.0)][number as usize];
         if self.budgets.add(&mut incoming.labels, label, self.now) && !incoming.is_dirty {
@@ -139,6 +134,7 @@ impl LocalGraph {
             self.states[state as usize].is_dirty = false;
             return Some(Dirty::State(state));
         }
+
         let (to, number) = self.dirty_messages.pop_front()?;
         self.inboxes[usize::from(to.0)][number as usize].is_dirty = false;
         Some(Dirty::Message(to, number))
@@ -148,112 +144,133 @@ impl LocalGraph {
     /// their labels (causal pasts) are compatible.
     pub(super) fn is_due(&self, state: u32, number: u32) -> bool {
         let Local { id, crashes, labels, tried, .. } = &self.states[state as usize];
-        let sent = &self.inboxes[usize::from(id.0)][number as usize].labels;
-        let meets = |(here, _): &Dated| {
-            sent.iter().any(|(sent, _)| self.budgets.join(here, sent, *crashes).is_some())
-        };
-        !bit(tried, number) && labels.iter().any(meets)
+        if bits::contains(tried, number) {
+            return false;
+        }
+
+        let message_labels = &self.inboxes[usize::from(id.0)][number as usize].labels;
+        labels.iter().any(|(state_past, _)| {
+            message_labels
+                .iter()
+                .any(|(message_past, _)| self.budgets.join(state_past, message_past, *crashes).is_some())
+        })
     }
 
     /// Records that the message was delivered in this local state.
-    pub(super) fn tried(&mut self, state: u32, number: u32) {
-        set(&mut self.states[state as usize].tried, number);
+    pub(super) fn mark_tried(&mut self, state: u32, number: u32) {
+        bits::insert(&mut self.states[state as usize].tried, number);
     }
 
     /// Records that the delivery of the message has an effect in this local state.
-    pub(super) fn acts(&mut self, state: u32, number: u32) {
-        set(&mut self.states[state as usize].acts, number);
+    pub(super) fn mark_effective(&mut self, state: u32, number: u32) {
+        bits::insert(&mut self.states[state as usize].acts, number);
     }
 
     /// Adds an edge from a local state, and returns its index among that state's edges.
     pub(super) fn add(&mut self, state: u32, edge: Edge) -> usize {
         let local = &mut self.states[state as usize];
-        let at = local.edges.len();
+        let position = local.edges.len();
         if let Some(number) = edge.message {
-            self.inboxes[usize::from(local.id.0)][number as usize].acts_at.push((state, at as u32));
+            self.inboxes[usize::from(local.id.0)][number as usize].acts_at.push((state, position as u32));
         }
         local.edges.push((edge, 0));
-        at
+        position
     }
 
     /// Propagates the labels of a local state along all its edges.
-    pub(super) fn follow_from(&mut self, state: u32) {
+    pub(super) fn propagate_from(&mut self, state: u32) {
         for edge in 0..self.states[state as usize].edges.len() {
-            self.follow(state, edge);
+            self.propagate(state, edge);
         }
     }
 
     /// Propagates the labels of a message along all edges that deliver it.
-    pub(super) fn follow_message(&mut self, to: NodeId, number: u32) {
-        for at in 0..self.inboxes[usize::from(to.0)][number as usize].acts_at.len() {
-            let (state, edge) = self.inboxes[usize::from(to.0)][number as usize].acts_at[at];
-            self.follow(state, edge as usize);
+    pub(super) fn propagate_message(&mut self, to: NodeId, number: u32) {
+        for position in 0..self.inboxes[usize::from(to.0)][number as usize].acts_at.len() {
+            let (state, edge) = self.inboxes[usize::from(to.0)][number as usize].acts_at[position];
+            self.propagate(state, edge as usize);
         }
     }
 
     /// Propagates the labels of a local state along one of its edges, except those that have passed it before.
-    pub(super) fn follow(&mut self, state: u32, edge: usize) {
+    pub(super) fn propagate(&mut self, state: u32, edge_index: usize) {
         self.now += 1;
-        let since = std::mem::replace(&mut self.states[state as usize].edges[edge].1, self.now);
-        let Local { id, crashes, labels, edges, .. } = &self.states[state as usize];
-        let Edge { message, used, to, is_forced, .. } = &edges[edge].0;
-        let id = *id;
-        let to = *to;
-        let crashes = *crashes;
-        let after = self.states[to as usize].crashes;
-        let mut pasts = Vec::new();
-        let mut add = |past: &Label| {
-            pasts.extend(self.budgets.spend(past, id, used, after));
-        };
+        let (edge, last_propagated) = &mut self.states[state as usize].edges[edge_index];
+        let since = std::mem::replace(last_propagated, self.now);
+        let target = edge.to;
+        let send_count = edge.sends.len();
 
-        match message {
-            _ if *is_forced => add(&self.budgets.nothing()),
-            None => {
-                for (past, _) in labels.iter().filter(|(_, added)| *added >= since) {
-                    add(past);
-                }
+        for past in self.labels_after(state, edge_index, since) {
+            if target != state {
+                self.reach(target, past);
             }
-            Some(number) => {
-                let sent = &self.inboxes[usize::from(id.0)][*number as usize].labels;
-                for (here, reached) in labels {
-                    let new = sent.iter().filter(|(_, added)| *added.max(reached) >= since);
-                    let joins = new.filter_map(|(sent, _)| self.budgets.join(here, sent, crashes));
-                    for past in joins {
-                        add(&past);
-                    }
-                }
-            }
-        }
-
-        for past in pasts {
-            if to != state {
-                self.reach(to, past);
-            }
-            for at in 0..self.states[state as usize].edges[edge].0.sends.len() {
-                let (to, number) = self.states[state as usize].edges[edge].0.sends[at];
-                self.send(to, number, past);
+            for send_index in 0..send_count {
+                let (edge, _) = &self.states[state as usize].edges[edge_index];
+                let (receiver, number) = edge.sends[send_index];
+                self.send(receiver, number, past);
             }
         }
     }
 
+    /// The labels at the end of an edge that stem from labels added at the time `since` or later.
+    fn labels_after(&self, state: u32, edge_index: usize, since: u64) -> Vec<Label> {
+        let source = &self.states[state as usize];
+        let (edge, _) = &source.edges[edge_index];
+        let crashes_after = self.states[edge.to as usize].crashes;
+
+        let mut labels = Vec::new();
+        let mut take_edge = |past: &Label| {
+            if let Some(label) = self.budgets.spend(past, source.id, &edge.used, crashes_after) {
+                labels.push(label);
+            }
+        };
+
+        if edge.is_forced {
+            take_edge(&self.budgets.empty_label());
+        } else if let Some(number) = edge.message {
+            let message = &self.inboxes[usize::from(source.id.0)][number as usize];
+            for (state_past, state_added) in &source.labels {
+                for (message_past, message_added) in &message.labels {
+                    let is_new = *state_added >= since || *message_added >= since;
+                    if is_new && let Some(past) = self.budgets.join(state_past, message_past, source.crashes)
+                    {
+                        take_edge(&past);
+                    }
+                }
+            }
+        } else {
+            for (past, added) in &source.labels {
+                if *added >= since {
+                    take_edge(past);
+                }
+            }
+        }
+        labels
+    }
+
+    /// Computes in which local states each message is alive.
     pub(super) fn finish(self) -> Closed {
         // If the graph was truncated, treat the successors of every state as unknown: unexplored states may
         // send messages that were never test-delivered.
-        let is_cut = !self.dirty_states.is_empty() || !self.dirty_messages.is_empty();
-        let open = vec![is_cut; self.states.len()];
+        let is_truncated = !self.dirty_states.is_empty() || !self.dirty_messages.is_empty();
+        let open = vec![is_truncated; self.states.len()];
+
+        // All bit sets of one replica get the same number of words.
         let widths: Vec<usize> = self.inboxes.iter().map(|inbox| inbox.len().div_ceil(64)).collect();
-        let wide = |mut bits: Vec<u64>, id: NodeId| -> Box<[u64]> {
+        let padded = |mut bits: Vec<u64>, id: NodeId| -> Box<[u64]> {
             bits.resize(widths[usize::from(id.0)], 0);
             bits.into()
         };
+
         let mut acts = Vec::new();
         let mut successors = Vec::new();
         let mut tried = Vec::new();
+        for local in self.states {
+            let bits =
+                if is_truncated { vec![u64::MAX; widths[usize::from(local.id.0)]] } else { local.acts };
+            acts.push(padded(bits, local.id));
+            tried.push(padded(local.tried, local.id));
 
-        for (local, open) in self.states.into_iter().zip(&open) {
-            let bits = if *open { vec![u64::MAX; widths[usize::from(local.id.0)]] } else { local.acts };
-            acts.push(wide(bits, local.id));
-            tried.push(wide(local.tried, local.id));
             let mut next: Vec<u32> = local.edges.iter().map(|(edge, _)| edge.to).collect();
             next.sort_unstable();
             next.dedup();

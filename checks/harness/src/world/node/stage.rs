@@ -1,6 +1,6 @@
 //! Executes one step of a replica.
 
-use super::{Checkable, Cut, Node, Outputs, Step, Transition, Writes};
+use super::{Checkable, CrashPoint, Node, Outputs, Step, Transition, Writes};
 use crate::world::{
     Codec, Envelope, Observation, Persistence, RestartPolicy, Scope, Shared,
     idle::IdleMessages,
@@ -27,7 +27,7 @@ pub(crate) fn boot<M: Checkable, G>(scope: &Scope<M, G>, interner: &Interner, id
     stage.finish(&Shared::new(down))
 }
 
-/// Performs `step` on `node`. If `cut` is given, a crash interrupts the step at that point.
+/// Performs `step` on `node`. If `crash_point` is given, a crash interrupts the step at that point.
 pub(crate) fn perform<'s, M: Checkable, G>(
     scope: &'s Scope<M, G>,
     interner: &'s Interner,
@@ -35,9 +35,9 @@ pub(crate) fn perform<'s, M: Checkable, G>(
     node: Node<M>,
     step: &Step<M>,
     writes: Writes,
-    cut: Option<Cut>,
+    crash_point: Option<CrashPoint>,
 ) -> Stage<'s, M, G> {
-    let mut stage = Stage::new(scope, interner, id, node, writes, cut);
+    let mut stage = Stage::new(scope, interner, id, node, writes, crash_point);
     match step {
         Step::Crash { keep } => stage.crash(*keep),
         Step::Wipe => stage.wipe(),
@@ -53,8 +53,8 @@ pub(crate) fn perform<'s, M: Checkable, G>(
         }
     }
 
-    if let Some(cut) = cut {
-        stage.crash(cut.keep);
+    if let Some(crash_point) = crash_point {
+        stage.crash(crash_point.keep);
     }
     stage
 }
@@ -83,9 +83,9 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         id: NodeId,
         node: Node<M>,
         writes: Writes,
-        cut: Option<Cut>,
+        crash_point: Option<CrashPoint>,
     ) -> Self {
-        let outputs_left = cut.map(|cut| cut.outputs);
+        let outputs_left = crash_point.map(|crash_point| crash_point.outputs);
         let unsynced_at = vec![node.unsynced.len()];
         Stage {
             scope,
@@ -102,12 +102,18 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         }
     }
 
+    /// Feeds an input to the driver, unless the replica is down, and performs the outputs.
     fn drive(&mut self, input: impl FnOnce(&mut Driver<M>, &mut Vec<Output<M>>)) {
         let mut out = Vec::new();
         let Some(driver) = &mut self.node.driver else { return };
         input(driver, &mut out);
         self.perform_outputs(out);
-        while self.writes.now == Persistence::Atomic && !self.node.unsynced.is_empty() && !self.cut_off() {
+
+        // A sync releases held effects, which may write again.
+        while self.writes.now == Persistence::Atomic
+            && !self.node.unsynced.is_empty()
+            && !self.is_interrupted()
+        {
             self.sync_writes(self.node.unsynced.len());
         }
     }
@@ -119,6 +125,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         }
     }
 
+    /// Makes the oldest `writes` writes durable, and performs the outputs that waited for them.
     fn sync_writes(&mut self, writes: usize) {
         self.make_durable(writes);
         let mut out = Vec::new();
@@ -140,22 +147,28 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         self.node.durable = self.interner.share(Part::Disk, durable);
     }
 
-    fn cut_off(&self) -> bool {
+    /// Whether the step has reached its crash point.
+    fn is_interrupted(&self) -> bool {
         self.outputs_left == Some(0)
     }
 
     fn perform_outputs(&mut self, outputs: Vec<Output<M>>) {
         for output in outputs {
-            if self.cut_off() {
+            if self.is_interrupted() {
                 return;
             }
 
-            let is_shown = matches!(output, Output::Send { .. } | Output::Reply { .. });
-            self.is_early |= is_shown && !self.node.unsynced.is_empty() && self.scope.loses_no_write();
+            let is_visible = matches!(output, Output::Send { .. } | Output::Reply { .. });
+            if is_visible && !self.node.unsynced.is_empty() && self.scope.loses_no_write() {
+                self.is_early = true;
+            }
+
             match output {
                 Output::Send { to, message } => {
                     let message = self.through_bytes(message);
-                    self.out_of_scope |= to.0 >= self.scope.replicas;
+                    if to.0 >= self.scope.replicas {
+                        self.out_of_scope = true;
+                    }
                     self.seen.push(Observation::Sent { to, message });
                 }
                 Output::Write(write) => self.node.unsynced.push_back(write),
@@ -163,7 +176,9 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
                 Output::Publish(notice) => self.seen.push(Observation::Published(notice)),
                 // The driver tracks the armed timers; a world has no real clock.
                 Output::SetTimer(kind) => {
-                    self.out_of_scope |= self.scope.timer_budget(self.id, kind).is_none();
+                    if self.scope.timer_budget(self.id, kind).is_none() {
+                        self.out_of_scope = true;
+                    }
                     self.set.push(kind);
                 }
                 Output::CancelTimer(_) => {}
@@ -176,6 +191,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         }
     }
 
+    /// Encodes and decodes `message`, if the scope has a codec.
     fn through_bytes(&self, message: M::Message) -> M::Message {
         let Some(codec) = &self.scope.codec else { return message };
         let bytes = codec.encode_message(&message);
@@ -185,6 +201,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         }
     }
 
+    /// Crashes the replica. The oldest `keep` of its unsynced writes survive.
     fn crash(&mut self, keep: usize) {
         let keep = keep.min(self.node.unsynced.len());
         self.make_durable(keep);
@@ -195,10 +212,12 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         self.restart_if_immediate();
     }
 
+    /// Crashes the replica, and replaces its disk.
     fn wipe(&mut self) {
         let disk = M::Durable::clone(&self.node.durable);
         self.go_down();
         self.seen.push(Observation::DiskLost(disk));
+
         self.node.lost += 1;
         self.node.durable = Shared::new((self.scope.disk)(self.id, self.node.lost));
         self.node.log.clear();
@@ -229,10 +248,10 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             self.node.log.extend_from_slice(&torn[..torn.len() / 2]);
         }
 
-        let (writes, whole) = codec.recover(&self.node.log);
+        let (writes, recovered) = codec.recover(&self.node.log);
         assert_eq!(
-            whole, synced,
-            "replica {}: recovery kept {whole} bytes, expected the {synced} synced bytes",
+            recovered, synced,
+            "replica {}: recovery kept {recovered} bytes, expected the {synced} synced bytes",
             self.id
         );
 
@@ -246,7 +265,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             "replica {}: the recovered state differs from the synced one",
             self.id
         );
-        self.node.log.truncate(whole);
+        self.node.log.truncate(recovered);
     }
 
     fn restart(&mut self) {
@@ -255,6 +274,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         self.node.driver = Some(driver);
         self.seen.push(Observation::Restarted);
         self.perform_outputs(out);
+
         while self.writes.now == Persistence::Atomic && !self.node.unsynced.is_empty() {
             self.sync_writes(self.node.unsynced.len());
         }
@@ -270,6 +290,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         self.is_silent() && self.node == *before
     }
 
+    /// Interns the results of the step, which began in `before`.
     pub(crate) fn finish(mut self, before: &Shared<Node<M>>) -> Transition<M> {
         if let Some(driver) = &mut self.node.driver {
             driver.shrink_to_fit();
@@ -279,8 +300,8 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         // Random runs need not recognise a stutter that has an observable effect.
         let is_same = (self.interner.is_digested || self.seen.is_empty()) && self.node == **before;
         let node = if is_same { before.clone() } else { self.interner.share(Part::Node, self.node) };
-        let mut sends = Vec::new();
 
+        let mut sends = Vec::new();
         for seen in &self.seen {
             if let Observation::Sent { to, message } = seen {
                 let envelope = Envelope { to: *to, from: self.id, message: message.clone() };
@@ -289,8 +310,6 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         }
 
         let Stage { interner, id, seen, unsynced_at, set, out_of_scope, is_early, .. } = self;
-        let known = AtomicBool::new(false);
-        let out_of_scope = AtomicBool::new(out_of_scope || is_early);
         let outputs = Outputs { id, seen, sends, unsynced_at, set };
         let outputs = if interner.is_active() {
             interner.share(Part::Outputs, outputs)
@@ -302,8 +321,8 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             node,
             outputs,
             idle: is_same && is_silent,
-            known,
-            out_of_scope,
+            known: AtomicBool::new(false),
+            out_of_scope: AtomicBool::new(out_of_scope || is_early),
             is_early,
             first_ghost: Default::default(),
         }

@@ -14,21 +14,42 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
         if requests > 0 || self.clients.is_none() {
             write!(f, ", {}", count(requests, "request"))?;
         }
-        if let Some((words, _)) = self.bound {
-            write!(f, ", {words}")?;
+        if let Some((description, _)) = self.bound {
+            write!(f, ", {description}")?;
         }
 
+        self.write_timers(f)?;
+        self.write_crashes(f)?;
+        self.write_network(f)?;
+
+        if let Some((max_requests, _)) = self.clients {
+            write!(f, ", {} based on earlier replies", plural(max_requests, "client request"))?;
+        }
+        self.write_modes(f)
+    }
+}
+
+impl<M: Machine, G> Scope<M, G> {
+    fn write_timers(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for ((kind, role), budget) in &self.role_timers {
             write!(f, ", {role} {kind:?} {}", fires(*budget))?;
         }
         for (kind, budget) in &self.timers {
-            let other = if self.role_timers.keys().any(|(of, _)| of == kind) { "any other " } else { "" };
+            let other = if self.role_timers.keys().any(|(role_kind, _)| role_kind == kind) {
+                "any other "
+            } else {
+                ""
+            };
             write!(f, ", {other}{kind:?} {}", paced(*budget, self.pace(*kind)))?;
         }
 
         for (longer, shorter) in &self.outlasts {
             write!(f, ", {longer:?} outlasts {shorter:?}")?;
         }
+        Ok(())
+    }
+
+    fn write_crashes(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let comeback = if self.comeback == RestartPolicy::AtOnce { "" } else { " (restart later)" };
         let within = if self.crash_within { " (also between outputs)" } else { "" };
         let foretold = if self.foretold { " chosen in advance (a bound)" } else { "" };
@@ -41,15 +62,19 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
         let crashes = count(self.crashes.into(), "crash");
         write!(f, ", {crashes}{takes}{foretold}{within}{comeback}")?;
         match self.persistence {
-            Persistence::Atomic => write!(f, ", atomic writes")?,
-            Persistence::Asynchronous => write!(f, ", unsynced suffix lost")?,
+            Persistence::Atomic => write!(f, ", atomic writes"),
+            Persistence::Asynchronous => write!(f, ", unsynced suffix lost"),
         }
+    }
 
+    fn write_network(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.network {
             NetworkKind::Monotone => write!(f, ", reorder+duplicate+delay")?,
             NetworkKind::Lossy { drops, duplicates } if self.is_fifo() => {
                 write!(f, ", FIFO links, {}", count(drops.into(), "cut"))?;
-                list(f, &[(duplicates > 0, &format!("{duplicates} duplicated"))])?;
+                if duplicates > 0 {
+                    write!(f, ", {duplicates} duplicated")?;
+                }
             }
             NetworkKind::Lossy { drops, duplicates } => {
                 write!(f, ", reorder, {drops} lost, {duplicates} duplicated")?;
@@ -67,15 +92,13 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
         if self.has_connections() {
             write!(f, ", ordered connections, {} cut", self.cuts)?;
         }
-        if let Some((asks, _)) = self.clients {
-            write!(f, ", {} based on earlier replies", plural(asks, "client request"))?;
-        }
+        Ok(())
+    }
 
+    fn write_modes(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let merges = self.has_pace(Pace::Retry) && self.network != NetworkKind::Monotone;
         let modes = [
-            (
-                self.has_pace(Pace::Retry) && self.network != NetworkKind::Monotone,
-                "equal messages in flight merged",
-            ),
+            (merges, "equal messages in flight merged"),
             (self.codec.is_some(), "with codec"),
             (self.is_reduced(), "dead messages dropped"),
             (self.reduced && self.has_connections(), "dead messages kept because of connections"),
@@ -87,7 +110,12 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
 
 /// Writes the name of each mode whose flag is set.
 fn list(f: &mut fmt::Formatter<'_>, modes: &[(bool, &str)]) -> fmt::Result {
-    modes.iter().filter(|(on, _)| *on).try_for_each(|(_, mode)| write!(f, ", {mode}"))
+    for (is_set, mode) in modes {
+        if *is_set {
+            write!(f, ", {mode}")?;
+        }
+    }
+    Ok(())
 }
 
 /// Formats a count with its noun, using "no" for 0.

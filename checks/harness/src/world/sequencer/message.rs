@@ -24,7 +24,7 @@ impl Config {
     }
 
     /// The most recent of `entries` that fit into one message together with the next entry.
-    pub(super) fn before<C: Clone>(&self, entries: &[Entry<C>]) -> Vec<Entry<C>> {
+    pub(super) fn batchable<C: Clone>(&self, entries: &[Entry<C>]) -> Vec<Entry<C>> {
         let max = usize::from(self.batch).saturating_sub(1);
         entries[entries.len().saturating_sub(max)..].to_vec()
     }

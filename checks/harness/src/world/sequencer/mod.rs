@@ -178,7 +178,7 @@ impl<A: Replicated> Machine for Sequencer<A> {
             state: A::default(),
             table: Map::new(),
             evicted: Set::new(),
-            newest: if id == FIRST { config.before(durable) } else { Vec::new() },
+            newest: if id == FIRST { config.batchable(durable) } else { Vec::new() },
             waiting: Map::new(),
             indexed: Set::new(),
         };
@@ -196,11 +196,11 @@ impl<A: Replicated> Machine for Sequencer<A> {
         }
 
         match input {
-            Input::Start => self.arm(effects),
+            Input::Start => self.arm_timers(effects),
             Input::Message { from, message } => self.receive(from, message, effects),
-            Input::Timer(Timer::Lose) => self.lose(effects),
+            Input::Timer(Timer::Lose) => self.fail_pending(effects),
             Input::Timer(Timer::Snapshot) => self.send_snapshot(effects),
-            Input::Timer(Timer::Evict(client)) => self.order(Entry::Evict { client }, effects),
+            Input::Timer(Timer::Evict(client)) => self.append(Entry::Evict { client }, effects),
             Input::Request { id, request: Request::Propose { stamp, command } } => {
                 self.propose(id, stamp, command, effects);
             }
@@ -227,12 +227,13 @@ impl<A: Replicated> Machine for Sequencer<A> {
 impl<A: Replicated> Sequencer<A> {
     fn propose(&mut self, id: RequestId, stamp: CommandId, command: A::Command, effects: &mut Effects<Self>) {
         if self.is_settled(&stamp) {
-            return effects.reply(id, self.outcome(&stamp));
+            effects.reply(id, self.outcome(&stamp));
+            return;
         }
 
         self.wait(id, Waiting::Command(stamp), effects);
         if self.id == FIRST {
-            self.order(Entry::Command { stamp, command }, effects);
+            self.append(Entry::Command { stamp, command }, effects);
         } else {
             effects.send(FIRST, Message::Propose { stamp, command });
         }
@@ -241,8 +242,10 @@ impl<A: Replicated> Sequencer<A> {
     /// Starts a read. Server 0 responds immediately, because it has applied every acknowledged entry.
     fn read(&mut self, id: RequestId, effects: &mut Effects<Self>) {
         if self.id == FIRST || self.config.stale_reads {
-            return effects.reply(id, Response::Read { index: self.applied });
+            effects.reply(id, Response::Read { index: self.applied });
+            return;
         }
+
         self.wait(id, Waiting::Read(None), effects);
         effects.send(FIRST, Message::AskIndex { id });
     }
@@ -256,15 +259,15 @@ impl<A: Replicated> Sequencer<A> {
         match message {
             Message::Propose { stamp, command } => {
                 if self.id == FIRST && !self.is_settled(&stamp) {
-                    self.order(Entry::Command { stamp, command }, effects);
+                    self.append(Entry::Command { stamp, command }, effects);
                 }
             }
             Message::Entries { first, entries } => {
                 if first == self.applied {
-                    for entry in entries.iter() {
+                    for entry in &entries {
                         effects.publish(self.apply(entry));
                     }
-                    self.answer(effects);
+                    self.reply_to_ready(effects);
                 }
             }
             Message::Snapshot { index, state, table, evicted } => {
@@ -280,19 +283,20 @@ impl<A: Replicated> Sequencer<A> {
             Message::Index { id, index } => {
                 if let Some(Waiting::Read(known @ None)) = self.waiting.get_mut(&id) {
                     *known = Some(index);
-                    self.answer(effects);
+                    self.reply_to_ready(effects);
                 }
             }
         }
     }
 
     /// Fails every pending request with [`Response::Lost`].
-    fn lose(&mut self, effects: &mut Effects<Self>) {
+    fn fail_pending(&mut self, effects: &mut Effects<Self>) {
         for id in std::mem::take(&mut self.waiting).into_keys() {
             effects.reply(id, Response::Lost);
         }
     }
 
+    /// Replaces the state by a snapshot, unless its chunks are invalid.
     fn install(
         &mut self,
         index: u64,
@@ -306,29 +310,33 @@ impl<A: Replicated> Sequencer<A> {
         self.state = state;
         self.table = table.into_iter().collect();
         self.evicted = evicted.into_iter().collect();
+
         effects.publish(Notice::Installed { index });
-        self.answer(effects);
+        self.reply_to_ready(effects);
     }
 }
 
 // Appending and applying entries.
 impl<A: Replicated> Sequencer<A> {
     /// On server 0: appends an entry at the next index, applies it and sends it to the others.
-    fn order(&mut self, entry: Entry<A::Command>, effects: &mut Effects<Self>) {
+    fn append(&mut self, entry: Entry<A::Command>, effects: &mut Effects<Self>) {
         effects.persist(entry.clone());
         effects.barrier();
         effects.publish(self.apply(&entry));
+
+        // Each suffix of the recent entries is a batch, so that a server can take them in any grouping.
         self.newest.push(entry);
         for to in self.others() {
-            for from in 0..self.newest.len() {
-                let entries = self.newest[from..].to_vec();
-                effects.send(to, Message::Entries { first: self.applied - entries.len() as u64, entries });
+            for start in 0..self.newest.len() {
+                let entries = self.newest[start..].to_vec();
+                let first = self.applied - entries.len() as u64;
+                effects.send(to, Message::Entries { first, entries });
             }
         }
+        self.newest = self.config.batchable(&self.newest);
 
-        self.newest = self.config.before(&self.newest);
-        self.answer(effects);
-        self.arm(effects);
+        self.reply_to_ready(effects);
+        self.arm_timers(effects);
     }
 
     /// Applies the next entry.
@@ -359,7 +367,7 @@ impl<A: Replicated> Sequencer<A> {
     }
 
     /// Responds to every pending request that can now complete.
-    fn answer(&mut self, effects: &mut Effects<Self>) {
+    fn reply_to_ready(&mut self, effects: &mut Effects<Self>) {
         let mut waiting = std::mem::take(&mut self.waiting);
         waiting.retain(|id, waits| {
             let response = match waits {
@@ -373,13 +381,14 @@ impl<A: Replicated> Sequencer<A> {
             false
         });
         self.waiting = waiting;
+
         if self.waiting.is_empty() {
             effects.cancel_timer(Timer::Lose);
         }
     }
 
     /// On server 0: arms the snapshot and eviction timers.
-    fn arm(&mut self, effects: &mut Effects<Self>) {
+    fn arm_timers(&mut self, effects: &mut Effects<Self>) {
         if self.id != FIRST || self.applied == 0 {
             return;
         }
@@ -398,6 +407,7 @@ impl<A: Replicated> Sequencer<A> {
         let state: Vec<A::Chunk> = (0..A::chunks(&view)).map(|at| A::chunk(&view, at)).collect();
         let table: Vec<_> = self.table.iter().map(|(stamp, done)| (*stamp, done.clone())).collect();
         let evicted: Vec<u64> = self.evicted.iter().copied().collect();
+
         let snapshot = Message::Snapshot { index: self.applied, state, table, evicted };
         for to in self.others() {
             effects.send(to, snapshot.clone());
