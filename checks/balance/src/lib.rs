@@ -2,7 +2,7 @@
 //!
 //! | subject | kind | what it is |
 //! |---|---|---|
-//! | `choose` | shared value | `picks`, `handles` and `schedule` in results: the published snapshot, the policies, and the counters of requests; loom checks what threads share, in `checks/tests/balance/threads.rs` |
+//! | `choose` | shared value | `picks`, `handles` and `schedule` in results: the published snapshot, the policies, and the counters of requests; loom checks what threads share, in `checks/loom/tests/balance.rs` |
 //! | `health` | machine | the health check of one instance (`health-check` in results); refines the model `health` |
 //! | `requests` | machine | the attempts of one request; refines the model `requests` |
 //! | `catalog` | replicated | nodes, services, checks, keys and sessions (`records` in results); refines the model `catalog` |
@@ -22,7 +22,7 @@
 //! # Which known defects are planted where
 //!
 //! Known defects of balancers are planted in the models, in wrappers of the production code, and in the state
-//! that threads share (`checks/tests/balance/threads.rs`). The source patches are in `checks/mutants`.
+//! that threads share (`checks/loom/tests/balance.rs`). The source patches are in `checks/mutants`.
 
 pub mod fleets;
 pub mod health;

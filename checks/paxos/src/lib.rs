@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | `log` | machine | the bare core, called `core` in results, which agrees on a log; it refines the model `log` |
 //! | `server` | machine | the server, which executes the log for clients; it refines the model `agreed` |
-//! | `channel` | shared value | the request channel through which threads reach a machine; loom checks it, in `checks/tests/paxos/threads.rs` |
+//! | `channel` | shared value | the request channel through which threads reach a machine; loom checks it, in `checks/loom/tests/channel.rs` |
 //!
 //! `refine/` holds the mappings from the core to the models, and is the only folder that uses both:
 //! `refine/log.rs` for the bare core, `refine/agreed` for the server. The package in `checks/models` checks
@@ -30,6 +30,12 @@ pub fn register(registry: &mut Registry) {
     server::register(registry);
     refine::agreed::register(registry);
     log::demonstration::register(registry);
+}
+
+/// Registers only the checks of shipped code: those of the replica.
+#[inline]
+pub fn register_shipped(registry: &mut Registry) {
+    log::register(registry);
 }
 
 #[doc(hidden)]

@@ -3,12 +3,12 @@
 //! A search is generic over its model, and compiling one takes seconds. The packages that define checks mark
 //! their registrations `#[inline]`, so a registration is compiled in the crate that calls it, and a small
 //! program pays only for the checks that it runs. This crate calls all of them. The `quorate` program and its
-//! tests reuse its instances, and it reuses the tour's.
+//! tests reuse its instances, and it reuses those of `checks/quick` and of the tour.
 
 pub mod together;
 
 use quorate::registry::Registry;
-use quorate_tour as _;
+use quorate_checks_quick as _;
 
 /// Adds all checks of the three protocols, of the node that joins them, and of the calibration models, in the order in which a newcomer should see them.
 pub fn register(registry: &mut Registry) {

@@ -1,7 +1,7 @@
 //! Tests that a search does not pass if it hit a limit or never triggered a claim, and that the report says
 //! why.
 
-use crate::toy::{Ring, Step};
+use crate::calibration::toy::{Ring, Step};
 use quorate::engine::{Ended, Limits, Options, Report, Stop, search};
 use quorate::verdict::Verdict;
 use quorate_spec::Kind;

@@ -44,7 +44,7 @@ impl Folder {
     }
 
     pub(crate) fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+        let mut command = Command::new(env!("CARGO_BIN_EXE_quorate-under-test"));
         command.args(arguments).current_dir(self.0.path()).env_remove("NO_COLOR");
         command
     }

@@ -1,24 +1,24 @@
 //! Complete searches of the load-balancing models.
 
-use crate::expected::{all_agree, all_caught};
+use crate::models::expected::{all_agree, all_caught};
 use quorate::test::tier;
 use quorate_model::balance::{catalog, choose, health, keys, queries, registry, requests, schedule};
 use quorate_spec::{Claims, Shape, Spec};
 
 #[test]
-fn every_claim_holds_in_every_scope_and_stateright_agrees() {
-    all_agree(tier().select(choose::scopes::tiered()));
-    all_agree(schedule::scopes::all());
-    all_agree(health::scopes::all());
-    all_agree(requests::scopes::all());
-    all_agree(registry::scopes::all());
-    all_agree(queries::scopes::all());
-    all_agree(tier().select(catalog::scopes::tiered()));
-    all_agree(keys::scopes::all());
+fn stateright_agrees_in_every_scope() {
+    all_agree("balance/choose", tier().select(choose::scopes::tiered()));
+    all_agree("balance/round-robin", schedule::scopes::all());
+    all_agree("balance/health", health::scopes::all());
+    all_agree("balance/requests", requests::scopes::all());
+    all_agree("balance/registry", registry::scopes::all());
+    all_agree("balance/watchers", queries::scopes::all());
+    all_agree("balance/catalog", tier().select(catalog::scopes::tiered()));
+    all_agree("balance/keys", keys::scopes::all());
 }
 
 #[test]
-fn every_planted_defect_is_caught_by_its_property_in_the_known_number_of_steps() {
+fn every_planted_defect_must_violate_its_property() {
     all_caught(choose::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(schedule::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(health::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));

@@ -1,20 +1,20 @@
 //! Complete searches of the lock models.
 
-use crate::expected::{all_agree, all_caught};
+use crate::models::expected::{all_agree, all_caught};
 use quorate::verdict::Verdict;
 use quorate_model::lock::{clock, native, recipe, tree};
 use quorate_spec::{Claims, Shape, Spec};
 
 #[test]
-fn every_claim_holds_in_every_scope_and_stateright_agrees() {
-    all_agree(recipe::scopes::all());
-    all_agree(clock::scopes::all());
-    all_agree(native::scopes::all());
-    all_agree(tree::scopes::all());
+fn stateright_agrees_in_every_scope() {
+    all_agree("lock/recipe", recipe::scopes::all());
+    all_agree("lock/clock", clock::scopes::all());
+    all_agree("lock/native", native::scopes::all());
+    all_agree("lock/tree", tree::scopes::all());
 }
 
 #[test]
-fn every_planted_defect_is_caught_by_its_property_in_the_known_number_of_steps() {
+fn every_planted_defect_must_violate_its_property() {
     all_caught(recipe::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(clock::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(native::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));

@@ -1,15 +1,10 @@
-//! The core in lockstep with the model: it follows walks of the model, and refines it in runs picked by proptest.
+//! The core refines its model in runs picked by proptest.
 
 use quorate::lockstep::{Choices, choice_driven, choice_driven_for};
 use quorate_checks::paxos::{
-    log::{planted::P01, random, scopes},
+    log::{planted::P01, scopes},
     refine::claim::refining,
 };
-
-#[test]
-fn the_core_can_perform_every_kind_of_model_action_in_lockstep() {
-    quorate::test::check(random::following());
-}
 
 #[test]
 fn the_core_refines_the_model_in_runs_picked_by_proptest() {

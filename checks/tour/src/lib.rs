@@ -1,11 +1,29 @@
 //! A first look at Quorate: a few checks of each protocol, in a program that builds in minutes.
 //!
-//! For each protocol it checks a model, the production code against a model, and planted defects. The checks have the
+//! For each protocol it checks a model, code that `quorated` runs, and planted defects. The checks have the
 //! same names as in the `quorate` program, so each program replays the other's traces. Keep the list short: every
 //! additional model type adds seconds to a newcomer's first build.
 
 use quorate::registry::Registry;
 use quorate_model_checks::{balance, lock, paxos};
+
+/// The protocol, the model and the description of each row of the summary.
+const ROWS: &[(&str, &str, &str)] = &[
+    ("paxos", "naive-n1", "no ballots; one vote decides"),
+    ("paxos", "naive-n2", "no ballots; any two votes decide"),
+    ("paxos", "naive-n3", "no ballots; a majority decides"),
+    ("paxos", "naive-n4", "no ballots; acceptors vote again"),
+    ("paxos", "naive-n5", "no ballots; fixed preferences"),
+    ("paxos", "naive-n6", "no ballots; proposals ignored"),
+    ("paxos", "naive-n7", "no ballots; all must agree"),
+    ("paxos", "single-decree", "Lamport's Paxos for one value"),
+    ("paxos", "duel", "livelock without a stable leader"),
+    ("paxos", "core", "the server's Multi-Paxos replica"),
+    ("lock", "recipe", "ZooKeeper's lock recipe"),
+    ("lock", "data tree", "the server's nodes and sessions"),
+    ("balance", "choose", "picking a host as health changes"),
+    ("balance", "picks", "the proxy's balancer"),
+];
 
 /// The checks of the tour.
 pub fn registry() -> Registry {
@@ -13,15 +31,23 @@ pub fn registry() -> Registry {
         "tour",
         "Runs a few checks of each of Quorate's protocols; the `quorate` program has all of them",
     );
+
     paxos::register_tutorial(&mut registry);
     paxos::register_single_decree(&mut registry);
+    paxos::register_duel(&mut registry);
     quorate_checks_paxos::log::register_searches(&mut registry);
+
     lock::describe(&mut registry);
-    lock::register_native(&mut registry);
-    quorate_checks_lock::native::register(&mut registry);
+    lock::register_recipe(&mut registry);
+    quorate_checks_lock::tree::register(&mut registry);
+
     balance::describe(&mut registry);
-    balance::register_instances(&mut registry);
-    quorate_checks_balance::registry::register(&mut registry);
+    balance::register_choose(&mut registry);
+    quorate_checks_balance::refine::choose::register_picks(&mut registry);
+
+    for (protocol, model, description) in ROWS {
+        registry.describe(protocol, model, description);
+    }
     registry.omits(
         "the other models and production code, random runs, and other projects' cores",
         "cargo run --bin quorate -- check",

@@ -1,6 +1,7 @@
-//! Commands and traces of earlier releases, given to today's `quorate`.
+//! Commands, logs and traces of earlier releases, given to today's code.
 
 mod commands;
+mod logs;
 mod traces;
 
 use quorate::registry::Registry;

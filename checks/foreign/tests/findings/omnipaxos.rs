@@ -1,6 +1,6 @@
 //! Findings A and B: omnipaxos 0.2.4.
 
-use crate::run::{Run, changed};
+use crate::findings::run::{Run, changed};
 use quorate::foreign::Foreign;
 use quorate_foreign::omnipaxos::cluster::{Shown, View};
 use quorate_foreign::omnipaxos::server::NodeView;

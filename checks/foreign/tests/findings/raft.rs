@@ -1,7 +1,7 @@
 //! Findings C to F, in raft 0.7.0. The tests for C, D and E search for the shortest counterexample, which is
 //! fast.
 
-use crate::run::{Run, changed};
+use crate::findings::run::{Run, changed};
 use quorate::engine::{Options, Stop, search};
 use quorate::foreign::Replayed;
 use quorate::verdict::Verdict;

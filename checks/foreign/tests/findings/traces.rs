@@ -1,6 +1,6 @@
 //! The registered checks find the defects without a scripted run, and write readable traces.
 
-use crate::run::changed;
+use crate::findings::run::changed;
 use quorate::registry::{Conclusion, Context, Judgement, Registry};
 use quorate::trace::{Delivery, Trace};
 

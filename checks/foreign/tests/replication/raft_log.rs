@@ -1,6 +1,6 @@
 //! Searches of the `raft` crate. Each test sets its own bounds, and prints the cost of replay.
 
-use crate::raft_cluster::{Cluster, Defect, Event};
+use crate::replication::raft_cluster::{Cluster, Defect, Event};
 use quorate::engine::{Limits, Options, Report, Stop, search};
 use quorate::foreign::{Replayed, sample_projection};
 use quorate::verdict::Verdict;

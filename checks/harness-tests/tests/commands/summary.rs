@@ -70,3 +70,13 @@ fn an_unexpected_result_is_printed_in_full_and_marks_only_its_row() {
         assert_eq!(text.lines().filter(|line| line.starts_with(beginning)).count(), 1, "{beginning}: {text}");
     }
 }
+
+#[test]
+fn a_description_ends_the_row_of_its_model_only() {
+    let mut registry = interleaved(21);
+    registry.describe("alpha", "a-two", "a forgetful toy").describe("beta", "a-one", "a forgetful toy");
+    let (_, text) = check(&registry, &["check"]);
+
+    let described: Vec<&str> = text.lines().filter(|line| line.ends_with("  a forgetful toy")).collect();
+    assert!(matches!(described[..], [row] if row.starts_with("✓ a-two")), "{text}");
+}

@@ -25,12 +25,14 @@ fn not_run(text: &str) -> Vec<&str> {
     section.map_while(|line| line.strip_prefix("  ")).collect()
 }
 
+const QUICK: &str = "1 check of the quick tier: `toys check --quick`";
 const FULL: &str = "1 check of the full tier: `toys check`";
 const DEEP: &str = "1 check of the deep tier: `toys check --deep`";
 
 #[test]
 fn a_tier_flag_runs_that_tier_and_the_smaller_ones_and_lists_the_skipped_tiers() {
-    let cases: [(&[&str], &[&str], &[&str]); 3] = [
+    let cases: [(&[&str], &[&str], &[&str]); 4] = [
+        (&["check", "--skip-quick"], &["full"], &[QUICK, DEEP]),
         (&["check", "--quick"], &["quick"], &[FULL, DEEP]),
         (&["check"], &["quick", "full"], &[DEEP]),
         (&["check", "--deep"], &["quick", "full", "deep"], &[]),

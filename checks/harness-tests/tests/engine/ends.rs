@@ -1,6 +1,6 @@
 //! `at_end` claims do not cover states that cannot reach a terminal state, so the report counts such states.
 
-use crate::toy::{Toy, says};
+use crate::engine::toy::{Toy, says};
 use quorate::engine::{Ended, Limits, Options, Report, Stop, Symmetry, search, search_symmetric};
 
 /// 0 leads to 1, which is terminal, and to 10, which enters a cycle of ten states.

@@ -1,6 +1,6 @@
 //! Every search detects a `Hash` that disagrees with `Eq`, even without an audit.
 
-use crate::toy::{Toy, says};
+use crate::engine::toy::{Toy, says};
 use quorate::engine::{Checkpoint, Ended, Limits};
 use quorate::engine::{
     Options, Packed, Report, Store, search, search_encoded, search_model, search_packed, search_resumable,

@@ -1,6 +1,6 @@
 //! A nondeterministic model, whose results change when a call is repeated, never passes.
 
-use crate::toy::{Toy, says};
+use crate::engine::toy::{Toy, says};
 use quorate::engine::{Ended, Options, Report, Stop, search};
 use quorate::verdict::Verdict;
 use std::collections::HashSet;
@@ -13,7 +13,7 @@ fn calls() -> u64 {
     CALLS.fetch_add(1, Relaxed)
 }
 
-fn is_found<S: crate::toy::Plain>(report: &Report<Toy<S>>, words: &[&str]) {
+fn is_found<S: crate::engine::toy::Plain>(report: &Report<Toy<S>>, words: &[&str]) {
     let failures = report.failures();
     let all = [&["the model is not a function of its state"], words].concat();
     assert!(says(&failures, &all), "expected {all:?} in {failures:?}");
@@ -34,7 +34,7 @@ fn alone() -> MutexGuard<'static, ()> {
     ALONE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn searches<S: crate::toy::Plain>(toy: &Toy<S>, words: &[&str]) {
+fn searches<S: crate::engine::toy::Plain>(toy: &Toy<S>, words: &[&str]) {
     for threads in [1, 2] {
         for stop in [Stop::Exhausted, Stop::FirstViolation] {
             is_found(&search(toy, &Options { threads, stop, ..Options::default() }), words);

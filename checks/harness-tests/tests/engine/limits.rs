@@ -1,7 +1,7 @@
 //! Tests that searches accept any number of initial states, and that default limits end every search in a
 //! test.
 
-use crate::toy::Toy;
+use crate::engine::toy::Toy;
 use quorate::engine::{
     Checkpoint, Limits, Options, Packed, Report, Symmetry, search, search_encoded, search_packed,
     search_resumable, search_symmetric, search_typed,

@@ -1,6 +1,6 @@
 //! Tests that symmetry reduction detects a canonical form that merges states with different behaviour.
 
-use crate::toy::{Toy, says};
+use crate::engine::toy::{Toy, says};
 use quorate::engine::{Options, Symmetry, search, search_symmetric};
 use quorate::verdict::Verdict;
 

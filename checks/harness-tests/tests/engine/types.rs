@@ -1,7 +1,7 @@
 //! Tests that every checking method covers the whole model, and that the monomorphized and the type-erased
 //! engine give the same results.
 
-use crate::toy::Toy;
+use crate::engine::toy::Toy;
 use quorate::engine::{Induction, Options, Report, inductive, search, search_typed};
 use quorate::lockstep::{Choices, choice_driven};
 use quorate::verdict::Verdict;

@@ -1,6 +1,6 @@
 //! Tests of the output, the exit codes and the trace of `linearize`.
 
-use crate::workload::{Workload, json_lines};
+use crate::linear::workload::{Workload, json_lines};
 use quorate::registry::Registry;
 use quorate::simulate::Random;
 use quorate::trace::{Harness, Trace};

@@ -1,7 +1,9 @@
 //! Tests of the linearizability checker's verdicts and messages. An empty history never passes, nor does a
 //! search that runs out of budget.
 
-use crate::objects::{Access, Access::*, FetchAdd, Register, Reply, Reply::*, Store, bar, history, open};
+use crate::linear::objects::{
+    Access, Access::*, FetchAdd, Register, Reply, Reply::*, Store, bar, history, open,
+};
 use quorate::linear::{History, HistoryError, Linearizability, OperationId, check};
 use quorate::simulate::Random;
 

@@ -1,6 +1,6 @@
 //! Histories read from files: valid ones are read unchanged, ill-formed ones are rejected.
 
-use crate::objects::{Access, Register, Reply};
+use crate::linear::objects::{Access, Register, Reply};
 use proptest::{collection::vec, prelude::*, test_runner::*};
 use quorate::linear::{History, HistoryError, Linearizability, Operation, OperationId, Outcome, check};
 use serde_json::{Value, json};

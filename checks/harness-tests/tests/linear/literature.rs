@@ -3,7 +3,7 @@
 //! The histories of the queue follow Figure 1 of Herlihy and Wing, *Linearizability: a correctness condition for
 //! concurrent objects*, TOPLAS 1990: two that are acceptable, and two that are not, for the reasons given there.
 
-use crate::objects::{
+use crate::linear::objects::{
     Access::*, Bag, Bar, FetchAdd, Queue, Register, Reply::*, Turn, Turn::*, bar, history, open,
 };
 use quorate::linear::{Linearizability, Sequential, check};

@@ -1,8 +1,8 @@
 //! Differential tests on small random histories: our linearizability checker, a brute-force checker and
 //! stateright's tester must agree.
 
-use crate::brute::{explains, is_linearizable};
-use crate::objects::{Access, FetchAdd, Queue, Register, Reply, Store, Turn};
+use crate::linear::brute::{explains, is_linearizable};
+use crate::linear::objects::{Access, FetchAdd, Queue, Register, Reply, Store, Turn};
 use proptest::{collection::vec, prelude::*, test_runner::*};
 use quorate::linear::{History, Linearizability, Operation, OperationId, Outcome, Sequential, check};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester, SequentialSpec};

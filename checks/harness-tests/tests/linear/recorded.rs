@@ -1,7 +1,7 @@
 //! `linearize` on random histories: short ones against brute force, and long ones for the growth of its work.
 
-use crate::command::Folder;
-use crate::workload::{Operation, Workload, disturb, is_linearizable, json_lines};
+use crate::linear::command::Folder;
+use crate::linear::workload::{Operation, Workload, disturb, is_linearizable, json_lines};
 use quorate::simulate::Random;
 
 /// `QUORATE_SEED` varies the histories.

@@ -1,7 +1,7 @@
 //! The simple resource allocator of Merz, *TLA+ Case Study: A Resource Allocator* (2004), with three clients and two
 //! resources. The verdicts are those of the paper.
 
-use crate::{searched, words};
+use crate::liveness::{searched, words};
 use quorate::prelude::*;
 
 const CLIENTS: usize = 3;

@@ -1,7 +1,7 @@
 //! The checker agrees with the definitions, which are evaluated here by trying every set of states.
 
-use crate::graph::{CLAIMS, Edge, Graph, KINDS, OUTSIDE};
-use crate::{searched, words};
+use crate::liveness::graph::{CLAIMS, Edge, Graph, KINDS, OUTSIDE};
+use crate::liveness::{searched, words};
 use quorate::prelude::*;
 use quorate::simulate::Random;
 use quorate::steps;

@@ -1,8 +1,8 @@
 //! Liveness is never green if the search was cut, or cannot see every cycle, or its fairness makes no sense.
 
-use crate::graph::{Graph, OUTSIDE};
-use crate::philosophers::{Table, weakly_fair};
-use crate::{panic_of, searched, words};
+use crate::liveness::graph::{Graph, OUTSIDE};
+use crate::liveness::philosophers::{Table, weakly_fair};
+use crate::liveness::{panic_of, searched, words};
 use quorate::engine::{Checkpoint, Limits, Options, Symmetry, search, search_resumable, search_symmetric};
 use quorate::prelude::*;
 use quorate::registry::{Check, Conclusion, Context, Judgement, Outcome};

@@ -1,7 +1,7 @@
 //! Dijkstra's dining philosophers. They deadlock if all take the left fork first. If all take the lower fork first,
 //! one of them always eats, but each is sure to eat only under strong fairness.
 
-use crate::{searched, words};
+use crate::liveness::{searched, words};
 use quorate::engine::{Options, search};
 use quorate::prelude::*;
 

@@ -1,7 +1,7 @@
 //! A lasso keeps its loop in a trace file, on the command line and in an exported test.
 
-use crate::panic_of;
-use crate::retries::{Defect, Peer, Retry, acknowledged, pair};
+use crate::liveness::panic_of;
+use crate::liveness::retries::{Defect, Peer, Retry, acknowledged, pair};
 use quorate::prelude::*;
 use quorate::registry::{Check, Context, PropertyResult};
 use quorate::trace::{Trace, export};

@@ -1,6 +1,6 @@
 //! Production code that retries: it passes if it is correct, and a livelock shows its loop.
 
-use crate::{panic_of, searched, words};
+use crate::liveness::{panic_of, searched, words};
 use quorate::engine::Limits;
 use quorate::prelude::*;
 use serde::{Deserialize, Serialize};

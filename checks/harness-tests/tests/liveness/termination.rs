@@ -2,7 +2,7 @@
 //! algorithm for distributed computations* (EWD840). The verdicts and the number of states are those that the TLA+
 //! examples publish for three nodes.
 
-use crate::{searched, words};
+use crate::liveness::{searched, words};
 use quorate::prelude::*;
 
 const NODES: usize = 3;

@@ -1,6 +1,6 @@
 //! A search is not green if it merges states that differ: by `Hash` and `Eq`, or by a canonical form.
 
-use crate::graph::{failures, is_green, untraced};
+use crate::properties::graph::{failures, is_green, untraced};
 use quorate::engine::{Options, Symmetry, search, search_symmetric};
 use quorate::prelude::*;
 use quorate::registry::{Check, Context, Outcome};

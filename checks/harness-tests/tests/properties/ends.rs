@@ -1,6 +1,6 @@
 //! `at_end` claims in refinements and in random runs.
 
-use crate::graph::{Graph, Same, failures, is_green, refinement, run};
+use crate::properties::graph::{Graph, Same, failures, is_green, refinement, run};
 use quorate::engine::{Options, search};
 use quorate::lockstep::{Choices, choice_driven, follow};
 use quorate::prelude::*;

@@ -1,6 +1,6 @@
 //! Every kind of check, with a true and a false property of every form.
 
-use crate::graph::{Graph, LINE, Opaque, Stated, failures, panic_of, refinement, run};
+use crate::properties::graph::{Graph, LINE, Opaque, Stated, failures, panic_of, refinement, run};
 use quorate::engine::{
     Options, Report, Symmetry, search, search_encoded, search_model, search_symmetric, search_typed,
 };

@@ -1,6 +1,8 @@
 //! A check reports its finding soon, under the right name, and in a readable form.
 
-use crate::graph::{Graph, LINE, Stated, failures, is_green, panic_of, refinement, run, untraced};
+use crate::properties::graph::{
+    Graph, LINE, Stated, failures, is_green, panic_of, refinement, run, untraced,
+};
 use quorate::prelude::*;
 use quorate::registry::{Check, Conclusion, Context, ProptestCheck};
 use quorate::trace::{CheckInfo, Recorder, Trace, replay};

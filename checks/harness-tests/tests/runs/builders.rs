@@ -1,6 +1,6 @@
 //! The check builders share their setters, and their defaults are strict.
 
-use crate::panics::run;
+use crate::runs::panics::run;
 use quorate::prelude::*;
 use quorate::registry::{Check, Conclusion, Judgement, PropertyResult, ProptestCheck, Sampling};
 use quorate::trace::Form;

@@ -1,6 +1,6 @@
 //! A request that breaks a machine's invariant is reported by the check, in random runs and in a search.
 
-use crate::panics::{no_panic, run};
+use crate::runs::panics::{no_panic, run};
 use quorate::registry::{Check, Judgement, Sampling, Search};
 use quorate::trace::Form;
 use quorate::world::{Scope, World, WorldModel};

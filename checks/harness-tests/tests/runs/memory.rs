@@ -1,6 +1,6 @@
 //! The memory used by random runs does not grow with their number.
 
-use crate::invariants::{Shelf, Shelves, shelves};
+use crate::runs::invariants::{Shelf, Shelves, shelves};
 use quorate::lockstep::{Choices, choice_driven};
 use quorate::refine::{Mapping, Refinement, Walk};
 use quorate::simulate::{Plan, random_runs};

@@ -1,6 +1,6 @@
 //! Each builder method of a scope sets its own fields and no others.
 
-use crate::ledger::{Ledger, Receipts};
+use crate::world::ledger::{Ledger, Receipts};
 use quorate::world::{NetworkKind, Persistence, Postcard, RestartPolicy, Role, Scope};
 use quorate_machine::NodeId;
 use std::sync::Arc;

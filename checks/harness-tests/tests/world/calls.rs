@@ -1,6 +1,6 @@
 //! The `Calls` history: which orderings of requests and replies it records, and which it ignores.
 
-use crate::replies::{Ask, Clerk};
+use crate::world::replies::{Ask, Clerk};
 use quorate::{
     linear::{History, Outcome, Sequential},
     world::{Calls, Ghost, Linearizable, Observation, Scope},

@@ -2,7 +2,7 @@
 //! derives them itself. With crashes, restarts and syncs, it must give the same verdicts as an unreduced
 //! search.
 
-use crate::ledger::{Ledger, Receipts};
+use crate::world::ledger::{Ledger, Receipts};
 use quorate::{
     engine::{Options, Report, search},
     verdict::Verdict,

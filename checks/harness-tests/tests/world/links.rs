@@ -1,6 +1,6 @@
 //! One-way link failures, and liveness once faults stop.
 
-use crate::ledger::{Ledger, Receipts};
+use crate::world::ledger::{Ledger, Receipts};
 use quorate::{
     engine::{Ended, Options, search},
     world::{Event, Links, LivenessTimers, NetworkKind, Persistence, Scope, World, WorldModel},

@@ -1,6 +1,6 @@
 //! A machine that breaks the contract of connections causes a panic that names the node and the violation.
 
-use crate::letters::Order;
+use crate::world::letters::Order;
 use quorate::world::{Event, Ghost, Observation, RestartPolicy, Scope, Streams, WorldModel};
 use quorate_machine::{Connected, Connection, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,6 @@
 //! Tests of client-server connections, which deliver messages in order and may be cut at any moment.
 
-use crate::letters::{Line, Office, Order, Post, Writer, scope};
+use crate::world::letters::{Line, Office, Order, Post, Writer, scope};
 use quorate::{
     engine::{Options, Report, search},
     trace::{CheckInfo, Delivery, Form, Recorder, Trace, verify},

@@ -1,6 +1,6 @@
 //! A scripted request that no run sends is reported, and fails the check.
 
-use crate::ledger::{Ledger, Receipts};
+use crate::world::ledger::{Ledger, Receipts};
 use quorate::{
     engine::{Limits, Options, search},
     registry::{Check, Context, Judgement, Sampling},

@@ -77,7 +77,7 @@ pub(super) struct CheckArgs {
     /// Check only the property with this id; `list` shows the ids
     #[arg(long, value_name = "ID")]
     pub(super) property: Option<String>,
-    /// Run only the checks of the scope with this name; `list` shows the names
+    /// Run only the checks of the scope with this name, in any tier; `list` shows the names
     #[arg(long, value_name = "NAME")]
     pub(super) scope: Option<String>,
     /// Run only the randomized checks, with these seeds (TO is exclusive)
@@ -89,6 +89,9 @@ pub(super) struct CheckArgs {
     /// Run only the quick tier: checks that take about a second or less
     #[arg(long, conflicts_with = "deep")]
     pub(super) quick: bool,
+    /// Leave out the quick tier, for example because tests have run it
+    #[arg(long, conflicts_with = "quick")]
+    pub(super) skip_quick: bool,
     /// Also run the deep tier: larger scopes, whose searches may stop at a limit
     #[arg(long)]
     pub(super) deep: bool,
@@ -115,12 +118,12 @@ pub(super) struct CheckArgs {
 }
 
 impl CheckArgs {
-    /// The highest tier to run.
-    pub(super) fn tier(&self) -> Tier {
-        match (self.quick, self.deep) {
-            (true, _) => Tier::Quick,
-            (_, true) => Tier::Deep,
-            _ => Tier::Full,
+    /// Whether the checks of `tier` run.
+    pub(super) fn includes(&self, tier: Tier) -> bool {
+        match tier {
+            Tier::Quick => !self.skip_quick,
+            Tier::Full => !self.quick,
+            _ => self.deep || (self.scope.is_some() && !self.quick),
         }
     }
 }

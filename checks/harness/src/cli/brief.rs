@@ -79,7 +79,13 @@ impl Brief {
 
     /// Adds the results of a check to its row. Returns the formatted row once all checks of that row have
     /// reported.
-    pub(super) fn take(&mut self, check: &Check, results: &[PropertyResult], paint: Paint) -> Option<String> {
+    pub(super) fn take(
+        &mut self,
+        registry: &Registry,
+        check: &Check,
+        results: &[PropertyResult],
+        paint: Paint,
+    ) -> Option<String> {
         let name = name(check);
         let sum = self.sums.get_mut(&name)?;
         for result in results {
@@ -103,7 +109,17 @@ impl Brief {
             sum.seconds += result.wall_seconds;
         }
         sum.left -= 1;
-        (sum.left == 0).then(|| line(&name, sum, self.width, paint))
+        if sum.left > 0 {
+            return None;
+        }
+
+        let mut row = line(&name, sum, self.width, paint);
+        let identity = check.identity();
+        if let Some(description) = registry.description(&identity.protocol, &identity.model) {
+            row += "  ";
+            row += description;
+        }
+        Some(row)
     }
 }
 

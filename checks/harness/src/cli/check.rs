@@ -50,7 +50,7 @@ pub(super) fn check(
     }
     let mut totals = run_and_print(registry, &selected, &context, json, out, paint, args.verbose)?;
     let is_whole = args.protocols.is_empty() && args.property.is_none() && args.scope.is_none();
-    if is_whole && !args.quick && args.seeds.is_none() && !totals.interrupted {
+    if is_whole && !args.quick && !args.skip_quick && args.seeds.is_none() && !totals.interrupted {
         super::defects::save(registry, &totals.results, &args.traces)?;
     }
     totals.left_out = left_out_lines(registry, &left_out);
@@ -67,7 +67,9 @@ fn left_out_lines(registry: &Registry, left_out: &[&Check]) -> Vec<String> {
         let (checks, program) = (plural(count, "check"), registry.program());
         (count > 0).then(|| format!("{checks} of the {} tier: `{program} check{flag}`", tier.name()))
     };
-    let tiers = [(Tier::Full, ""), (Tier::Deep, " --deep")].into_iter().filter_map(of_tier);
+    let tiers = [(Tier::Quick, " --quick"), (Tier::Full, ""), (Tier::Deep, " --deep")]
+        .into_iter()
+        .filter_map(of_tier);
     tiers.chain(registry.omitted().iter().cloned()).collect()
 }
 
@@ -114,7 +116,7 @@ fn run_and_print(
             let remarks = outcome.lines.iter().flat_map(|text| text.lines());
             remarks.for_each(|text| out.line(paint.faint(&format!("      {text}"))));
         }
-        let sum = brief.as_mut().and_then(|brief| brief.take(check, &outcome.results, paint));
+        let sum = brief.as_mut().and_then(|brief| brief.take(registry, check, &outcome.results, paint));
         sum.into_iter().for_each(|text| out.line(text));
         totals.results.extend(outcome.results);
         Ok(())
@@ -142,14 +144,14 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check
         return Err(elsewhere.unwrap_or_else(|| nearest(registry.program(), &named, property)));
     }
 
-    // A scope that exists only in the deep tier runs when it is named.
-    let names_deep_scope = args.scope.is_some() && with_property.iter().all(|check| check.is_deep());
-    let tier = if names_deep_scope && !args.quick { Tier::Deep } else { args.tier() };
     let (mut selected, left_out): (Vec<&Check>, _) =
-        with_property.into_iter().partition(|check| check.tier() <= tier);
+        with_property.into_iter().partition(|check| args.includes(check.tier()));
     if selected.is_empty() {
         let problem = match left_out.iter().all(|check| check.is_deep()) {
             true => "all selected checks are in the deep tier; run them with --deep",
+            false if args.skip_quick => {
+                "none of the selected checks is in the full tier; run them without --skip-quick"
+            }
             false => "none of the selected checks is in the quick tier; run them without --quick",
         };
         return Err(fail(problem.to_owned()));

@@ -42,6 +42,8 @@ mod tests;
 mod text;
 mod trace;
 
+pub use rerun::run_check;
+
 use crate::escape::visible;
 use crate::guard::caught;
 use crate::registry::{Check, Registry};

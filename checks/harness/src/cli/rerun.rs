@@ -6,8 +6,9 @@ use crate::sorting::inserted;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// Runs `check`. The names of the files that it writes begin with `stem`.
-pub(super) fn run(check: &Check, context: &Context, stem: &str) -> Outcome {
+/// Runs `check` as the command `check` does: unlike [`Check::run`], this also removes the traces of its earlier runs.
+/// The names of the files that it writes begin with `stem`.
+pub fn run_check(check: &Check, context: &Context, stem: &str) -> Outcome {
     let before = set_aside(check, context, stem);
     let mut outcome = match super::distributed::cluster() {
         Some(cluster) => cluster.run(check, context, stem),

@@ -37,7 +37,7 @@ pub(super) fn run<'c>(
         // Each check occupies all processes.
         let mut not_run = checks.len();
         for check in checks.iter().take_while(|_| !context.is_interrupted()) {
-            take(check, rerun::run(check, context, &registry.stem(check)))?;
+            take(check, rerun::run_check(check, context, &registry.stem(check)))?;
             not_run -= 1;
         }
         return Ok(not_run);
@@ -51,7 +51,7 @@ pub(super) fn run<'c>(
             &list,
             max_workers,
             &context,
-            &|at| rerun::run(checks[at], &context, &registry.stem(checks[at])),
+            &|at| rerun::run_check(checks[at], &context, &registry.stem(checks[at])),
             |at, outcome| {
                 not_run -= 1;
                 results.buffered.insert(at, outcome);

@@ -102,6 +102,13 @@ pub struct Protocol {
     pub says: String,
 }
 
+/// A few words on what a model is.
+struct Description {
+    protocol: String,
+    model: String,
+    text: String,
+}
+
 /// All checks of a program.
 pub struct Registry {
     program: &'static str,
@@ -112,6 +119,7 @@ pub struct Registry {
     recorded: Vec<Recorded>,
     model_aliases: Aliases,
     scope_aliases: Aliases,
+    descriptions: Vec<Description>,
     omitted: Vec<String>,
     launcher: Option<&'static dyn launcher::Launcher>,
 }
@@ -128,6 +136,7 @@ impl Registry {
             recorded: Vec::new(),
             model_aliases: Aliases::default(),
             scope_aliases: Aliases::default(),
+            descriptions: Vec::new(),
             omitted: Vec::new(),
             launcher: None,
         }
@@ -147,6 +156,21 @@ impl Registry {
             None => self.protocols.push(protocol),
         }
         self
+    }
+
+    /// Says in a few words what `model` of `protocol` is. The summary of `check` prints them in the model's row.
+    pub fn describe(&mut self, protocol: &str, model: &str, text: &str) -> &mut Self {
+        let description =
+            Description { protocol: protocol.to_owned(), model: model.to_owned(), text: text.to_owned() };
+        self.descriptions.push(description);
+        self
+    }
+
+    /// The latest text that [`Registry::describe`] was given for this model.
+    pub fn description(&self, protocol: &str, model: &str) -> Option<&str> {
+        let found =
+            self.descriptions.iter().rfind(|known| known.protocol == protocol && known.model == model);
+        found.map(|description| description.text.as_str())
     }
 
     /// Adds a check: a [`Search`], [`Sampling`], [`ProptestCheck`], [`LockstepTest`], [`Inductive`] or [`Demonstration`].

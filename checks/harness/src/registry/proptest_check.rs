@@ -19,7 +19,7 @@ use std::time::Instant;
 /// [`choice_driven`](crate::lockstep::choice_driven) as a registered check. A run that breaks a claim is saved
 /// as a trace.
 ///
-/// `examples/lock.rs` registers one. Every claim is evaluated, and the result is listed under one of them
+/// `checks/examples/lock.rs` registers one. Every claim is evaluated, and the result is listed under one of them
 /// ([`ProptestCheck::property`]). With a planted defect, some run must break the listed claim.
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct ProptestCheck<M: Spec> {

@@ -23,14 +23,21 @@ pub fn describe(registry: &mut Registry) {
 /// Registers the searches of all load-balancing models.
 #[inline]
 pub fn register(registry: &mut Registry) {
+    register_shipped(registry);
+    register_instances(registry);
+    for scope in keys::scopes::all() {
+        registry.add(key(scope));
+    }
+    for planted in keys::planted::all() {
+        registry.add(key(planted.scope).planted(planted.id));
+    }
+}
+
+/// Registers the models of what `quorated` offers: all but `registry` and `keys`, which `catalog` supersedes.
+#[inline]
+pub fn register_shipped(registry: &mut Registry) {
     describe(registry);
-    for (tier, scope) in choose::scopes::tiered() {
-        registry.add(picks(scope).in_tier(tier));
-    }
-    registry.add(picks(choose::scopes::deep()).deep());
-    for planted in choose::planted::all() {
-        registry.add(picks(planted.scope).planted(planted.id));
-    }
+    register_choose(registry);
     for scope in schedule::scopes::all() {
         registry.add(round_robin(scope));
     }
@@ -42,13 +49,6 @@ pub fn register(registry: &mut Registry) {
     }
     for planted in health::planted::all() {
         registry.add(check(planted.scope).planted(planted.id));
-    }
-    register_instances(registry);
-    for scope in keys::scopes::all() {
-        registry.add(key(scope));
-    }
-    for planted in keys::planted::all() {
-        registry.add(key(planted.scope).planted(planted.id));
     }
     for (tier, scope) in catalog::scopes::tiered() {
         registry.add(records(scope).in_tier(tier));
@@ -72,6 +72,18 @@ pub fn register(registry: &mut Registry) {
     liveness::RECOVERY.register(registry, PROTOCOL);
     liveness::ROTATION.register(registry, PROTOCOL);
     liveness::CONVERGENCE.register(registry, PROTOCOL);
+}
+
+/// Adds the model of picking a host, with its planted defects.
+#[inline]
+pub fn register_choose(registry: &mut Registry) {
+    for (tier, scope) in choose::scopes::tiered() {
+        registry.add(picks(scope).in_tier(tier));
+    }
+    registry.add(picks(choose::scopes::deep()).deep());
+    for planted in choose::planted::all() {
+        registry.add(picks(planted.scope).planted(planted.id));
+    }
 }
 
 /// Adds the model of the service registry, with its planted defects.

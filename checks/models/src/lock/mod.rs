@@ -22,21 +22,21 @@ pub fn describe(registry: &mut Registry) {
 /// Registers the searches of all lock models.
 #[inline]
 pub fn register(registry: &mut Registry) {
+    register_shipped(registry);
+    register_native(registry);
+}
+
+/// Registers the models of what `quorated` offers: all but that of the native locks.
+#[inline]
+pub fn register_shipped(registry: &mut Registry) {
     describe(registry);
-    for scope in recipe::scopes::all() {
-        registry.add(lock_recipe(scope));
-    }
-    registry.add(lock_recipe(recipe::scopes::deep()).deep());
-    for planted in recipe::planted::all() {
-        registry.add(lock_recipe(planted.scope).planted(planted.id));
-    }
+    register_recipe(registry);
     for scope in clock::scopes::all() {
         registry.add(session_clock(scope));
     }
     for planted in clock::planted::all() {
         registry.add(session_clock(planted.scope).planted(planted.id));
     }
-    register_native(registry);
     for scope in tree::scopes::all() {
         registry.add(data_tree(scope));
     }
@@ -46,6 +46,18 @@ pub fn register(registry: &mut Registry) {
     liveness::GRANTS.register(registry, PROTOCOL);
     liveness::DEAD_SESSION.register(registry, PROTOCOL);
     liveness::CATCH_UP.register(registry, PROTOCOL);
+}
+
+/// Adds the model of ZooKeeper's lock recipe, with its planted defects.
+#[inline]
+pub fn register_recipe(registry: &mut Registry) {
+    for scope in recipe::scopes::all() {
+        registry.add(lock_recipe(scope));
+    }
+    registry.add(lock_recipe(recipe::scopes::deep()).deep());
+    for planted in recipe::planted::all() {
+        registry.add(lock_recipe(planted.scope).planted(planted.id));
+    }
 }
 
 /// Adds the model of the native locks, with its planted defects.

@@ -61,10 +61,16 @@ const CATCH_UP: [Livelock<catch_up::Defect>; 2] = [
     ),
 ];
 
+/// Adds the model of two proposers that preempt each other, with its livelock.
 #[inline]
-pub(super) fn register(registry: &mut Registry) {
+pub fn register_duel(registry: &mut Registry) {
     let scope = ("stable-leader", "two proposers retry without bound, until one becomes the stable leader");
     add(registry, ("duel", "Duel"), scope, duel::Duel::with, &DUEL);
+}
+
+#[inline]
+pub(super) fn register(registry: &mut Registry) {
+    register_duel(registry);
     let scope = ("failing-links", "three replicas elect a leader while any one-way links fail for good");
     add(registry, ("election", "Election"), scope, election::Election::with, &ELECTION);
     let scope =

@@ -5,11 +5,15 @@ mod inductive;
 mod liveness;
 mod marks;
 
+pub use liveness::register_duel;
+
 use crate::scoped::scoped;
 use quorate::registry::{Registry, Search};
 use quorate::trace::Form;
 use quorate_model::Scope;
+use quorate_model::paxos::naive::Variant::{N4, N5, N6};
 use quorate_model::paxos::{agreed as agreed_model, log, naive, single_decree, voting};
+use quorate_spec::Tier;
 
 /// The protocol name under which Paxos is checked.
 pub const PROTOCOL: &str = "paxos";
@@ -37,7 +41,9 @@ pub fn register_tutorial(registry: &mut Registry) {
             ("crashes", scope.model.crashes),
         ];
         let uses = "use quorate_model::paxos::naive::{Naive, Variant::*};";
-        let search = scoped(PROTOCOL, variant.name(), scope, uses);
+        let has_many_states = matches!(variant, N4 | N5 | N6) || scope.model.proposers > 2;
+        let tier = if has_many_states { Tier::Full } else { Tier::Quick };
+        let search = scoped(PROTOCOL, variant.name(), scope, uses).in_tier(tier);
         registry.add(bounds.into_iter().fold(search, |search, (name, bound)| search.bound(name, bound)));
     }
 }

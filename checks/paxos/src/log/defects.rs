@@ -63,15 +63,15 @@ fn agreement() -> Vec<Case> {
     vec![
         case!(P01, scopes::duel(), Some(8)),
         case!(P03, scopes::duel(), Some(12)).in_tier(Tier::Full),
-        case!(P03, scopes::two_ballots(scopes::duel()), None),
+        case!(P03, scopes::two_ballots(scopes::duel()), None).in_tier(Tier::Full),
         case!(P05, scopes::crash(), Some(4)),
         // The scope `crash` chooses the crashing replica in advance (`foretold`), which restricts the search.
         // The defect is also caught without that restriction.
         case!(P05, scopes::at_any_time(scopes::crash()), Some(7)),
-        case!(P07, scopes::duel(), Some(3)),
+        case!(P07, scopes::duel(), Some(3)).in_tier(Tier::Full),
         case!(P09, scopes::duel(), Some(2)),
         // The first campaign already exposes this defect, so no smaller scope could miss it.
-        case!(P11, scopes::duel(), Some(1)),
+        case!(P11, scopes::duel(), Some(1)).in_tier(Tier::Full),
         case!(P13, scopes::five(), Some(5)),
         // With three replicas, a quorum is the leader and one follower. Counting that follower twice changes
         // nothing.
@@ -80,12 +80,12 @@ fn agreement() -> Vec<Case> {
         // earlier ballot. The leader of that earlier ballot had voted too, so the value was already chosen,
         // and every later ballot proposes it. The searches of the models do catch P15.
         case!(P15, scopes::duel(), None).in_tier(Tier::Full),
-        case!(P17, scopes::holes(), "PX-L2", Some(11)),
+        case!(P17, scopes::holes(), "PX-L2", Some(11)).in_tier(Tier::Full),
         // P17 goes undetected with one slot, because the log cannot have a hole.
-        case!(P17, scopes::two_ballots(scopes::duel()), "PX-L2", None),
-        case!(P27, scopes::gap(), Some(7)),
+        case!(P17, scopes::two_ballots(scopes::duel()), "PX-L2", None).in_tier(Tier::Full),
+        case!(P27, scopes::gap(), Some(7)).in_tier(Tier::Full),
         // P27 goes undetected with one slot, because the log cannot have a gap.
-        case!(P27, scopes::two_ballots(scopes::duel()), None),
+        case!(P27, scopes::two_ballots(scopes::duel()), None).in_tier(Tier::Full),
     ]
 }
 
@@ -93,14 +93,14 @@ fn agreement() -> Vec<Case> {
 fn mechanisms() -> Vec<Case> {
     vec![
         case!(P09Observer, scopes::observer(), Some(1)),
-        case!(P21, scopes::snapshot(), Some(10)),
+        case!(P21, scopes::snapshot(), Some(10)).in_tier(Tier::Full),
         // P21 goes undetected with one leader, which never needs a promise from a replica with a compacted
         // log.
-        case!(P21, scopes::one_leader(scopes::snapshot()), None),
-        case!(P23, scopes::reads(), "PX-S17", Some(10)),
+        case!(P21, scopes::one_leader(scopes::snapshot()), None).in_tier(Tier::Full),
+        case!(P23, scopes::reads(), "PX-S17", Some(10)).in_tier(Tier::Full),
         // P23 goes undetected with one leader: a leader that is never replaced needs no quorum to answer
         // reads.
-        case!(P23, scopes::one_leader(scopes::reads()), "PX-S17", None),
+        case!(P23, scopes::one_leader(scopes::reads()), "PX-S17", None).in_tier(Tier::Full),
     ]
 }
 

@@ -140,6 +140,16 @@ pub fn duel() -> Scope {
     Scope { bound: Some(("1 slot", slots::<1>)), ..scope("duel", 1, 3, 2) }
 }
 
+/// Like [`duel`], with two ballots.
+pub fn short_duel() -> Scope {
+    Scope { name: "short-duel", ..campaigns(duel(), 2) }
+}
+
+/// Like [`crash`], with one campaign.
+pub fn short_crash() -> Scope {
+    Scope { name: "short-crash", ..campaigns(crash(), 1) }
+}
+
 /// One slot, two campaigns, and one crash that loses any suffix of the unsynced writes.
 pub fn crash() -> Scope {
     Scope {
@@ -225,6 +235,8 @@ pub fn all() -> Vec<Named> {
 pub fn tiered() -> Vec<(Tier, Named)> {
     let named = |scope: Scope, says, properties| Named { scope, says, properties };
     vec![
+        (Quick, named(short_duel(), "two ballots for one slot", &SAFETY)),
+        (Quick, named(short_crash(), "one campaign, and a crash that loses unsynced writes", &SHORT_CRASH)),
         (Full, named(duel(), "three ballots for one slot", &SAFETY)),
         (
             Full,
@@ -249,7 +261,7 @@ pub fn tiered() -> Vec<(Tier, Named)> {
         ),
         (Full, named(parts(), "a promise split over several messages of one command each", &IN_PARTS)),
         (
-            Quick,
+            Full,
             named(catch_up(), "a replica catches up through several messages of one command each", &CATCH_UP),
         ),
         (
@@ -257,9 +269,9 @@ pub fn tiered() -> Vec<(Tier, Named)> {
             named(gap(), "a replica misses a slot, then acknowledges and learns later ones", &ONE_LEADER),
         ),
         (Quick, named(five(), "a quorum of three among five", &ONE_LEADER)),
-        (Quick, named(lost_disk(), "a replica that lost its disk is refused while two others lead", &DISKS)),
+        (Full, named(lost_disk(), "a replica that lost its disk is refused while two others lead", &DISKS)),
         (
-            Quick,
+            Full,
             named(
                 lost_record(),
                 "a replica's record of another replica's disk survives a crash",

@@ -5,12 +5,12 @@ use quorate_model::paxos::agreed::{planted, scopes};
 use quorate_spec::{Claims, Shape, Spec};
 
 #[test]
-fn every_claim_holds_in_every_scope_and_stateright_agrees() {
-    all_agree(scopes::all());
+fn stateright_agrees_in_every_scope() {
+    all_agree("paxos/agreed", scopes::all());
 }
 
 #[test]
-fn every_planted_defect_is_caught_by_its_property_in_the_known_number_of_steps() {
+fn every_planted_defect_must_violate_its_property() {
     all_caught(planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
 }
 

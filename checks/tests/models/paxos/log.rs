@@ -10,8 +10,8 @@ use quorate_spec::{Claims, Spec};
 use std::collections::BTreeSet;
 
 #[test]
-fn every_claim_holds_in_every_scope_and_stateright_agrees() {
-    all_agree(tier().select(scopes::tiered()));
+fn stateright_agrees_in_every_scope() {
+    all_agree("paxos/log", tier().select(scopes::tiered()));
 }
 
 #[test]
@@ -41,7 +41,7 @@ fn every_paxos_property_except_the_exempt_ones_is_checked_in_some_scope() {
 }
 
 #[test]
-fn every_planted_defect_is_caught_by_its_property_in_the_known_number_of_steps() {
+fn every_planted_defect_must_violate_its_property() {
     all_caught(tier().select(planted::tiered()).into_iter().map(|planted| (planted.property, planted.scope)));
 }
 

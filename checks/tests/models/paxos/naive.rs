@@ -1,17 +1,17 @@
 //! The variants N1 to N7 of the tutorial's Paxos.
 
-use super::{as_expected, stateright_agrees};
+use super::{Found, pinned, stateright_agrees};
 use quorate::engine::{Limits, Options, search};
 use quorate_model::Expectation;
 use quorate_model::paxos::naive::{Naive, Variant, planted};
 use std::collections::BTreeSet;
 
 #[test]
-fn each_tutorial_variant_fails_in_the_expected_number_of_steps() {
+fn each_tutorial_variant_has_the_known_number_of_states() {
     let mut scopes = BTreeSet::new();
     for (variant, scope) in planted::all() {
-        let report = as_expected(&scope);
-        scopes.insert((variant, scope.name, report.unique_states));
+        let found = pinned(&format!("paxos/{}", variant.name()), scope.name);
+        scopes.insert((variant, scope.name, found.states));
     }
     let states: Vec<_> = scopes.into_iter().collect();
     let expected = [
@@ -57,7 +57,10 @@ fn expected_counterexample_lengths_match_the_documented_table() {
 
 #[test]
 fn counterexamples_of_variants_n5_and_n6_start_from_the_expected_acceptor_numbers() {
-    let n5 = search(&Naive::new(Variant::N5), &Options::default());
+    let n5 = search(
+        &Naive::new(Variant::N5),
+        &Options { limits: Limits { depth: Some(7), ..Limits::default() }, ..Options::default() },
+    );
     let n6 = search(
         &Naive::new(Variant::N6),
         &Options { limits: Limits { depth: Some(4), ..Limits::default() }, ..Options::default() },
@@ -76,9 +79,19 @@ fn counterexamples_of_variants_n5_and_n6_start_from_the_expected_acceptor_number
 #[test]
 fn stateright_agrees_on_every_tutorial_variant() {
     for variant in Variant::ALL {
-        let start = matches!(variant, Variant::N5 | Variant::N6).then_some([1, 2, 3]);
-        let model = Naive { start, ..Naive::new(variant) };
+        if !matches!(variant, Variant::N5 | Variant::N6) {
+            stateright_agrees(
+                Naive::new(variant),
+                &pinned(&format!("paxos/{}", variant.name()), "two-proposers"),
+            );
+            continue;
+        }
+
+        // These two have many initial states, and one is enough here.
+        let model = Naive { start: Some([1, 2, 3]), ..Naive::new(variant) };
         let report = search(&model, &Options::default());
-        stateright_agrees(model, &report);
+        let with_run = report.findings.iter().filter(|finding| finding.verdict.run().is_some());
+        let with_run = with_run.map(|finding| finding.claim.id()).collect();
+        stateright_agrees(model, &Found { states: report.unique_states, with_run });
     }
 }

@@ -1,6 +1,6 @@
 //! Searches of the single-decree model, which follows Lamport's TLA+ module `Paxos`.
 
-use super::{all_agree, as_expected, orbits, tier};
+use super::{all_agree, all_caught, orbits, pinned, tier};
 use quorate_model::paxos::single_decree::action::Action;
 use quorate_model::paxos::single_decree::planted::{self, Defect};
 use quorate_model::paxos::single_decree::property::{agreement, integrity, quorums_intersect};
@@ -10,8 +10,10 @@ use stateright::Model;
 
 #[test]
 fn state_counts_match_the_tla_module() {
-    let counts: Vec<_> =
-        scopes::all().iter().map(|scope| (scope.name, as_expected(scope).unique_states)).collect();
+    let counts: Vec<_> = scopes::all()
+        .iter()
+        .map(|scope| (scope.name, pinned("paxos/single-decree", scope.name).states))
+        .collect();
     assert_eq!(counts, [("two-ballots", 3_921), ("restart", 26_634), ("three-ballots", 185_369)]);
 }
 
@@ -23,17 +25,12 @@ fn two_and_three_ballots_have_443_and_17153_states_up_to_symmetry() {
 
 #[test]
 fn stateright_agrees_in_every_scope() {
-    all_agree(tier().select(scopes::tiered()));
+    all_agree("paxos/single-decree", tier().select(scopes::tiered()));
 }
 
 #[test]
-fn every_planted_defect_is_caught_by_its_property_in_the_known_number_of_steps() {
-    for planted in tier().select(planted::tiered()) {
-        let report = as_expected(&planted.scope);
-        let Some(property) = planted.property else { continue };
-        let caught = report.finding(property).is_some_and(|finding| finding.verdict.run().is_some());
-        assert!(caught, "{} ({}) is not caught by {property}", planted.id, planted.scope.name);
-    }
+fn every_planted_defect_must_violate_its_property() {
+    all_caught(planted::all().into_iter().filter_map(|planted| Some((planted.property?, planted.scope))));
 }
 
 #[test]

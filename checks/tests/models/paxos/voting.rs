@@ -1,7 +1,7 @@
 //! Searches of the voting model, which follows Lamport's TLA+ module `Voting`.
 
-use super::{orbits, stateright_agrees};
-use quorate::engine::{Induction, Options, inductive, search};
+use super::{orbits, pinned, stateright_agrees};
+use quorate::engine::{Induction, inductive};
 use quorate_model::paxos::voting::Voting;
 use quorate_model::paxos::voting::planted;
 use quorate_model::paxos::voting::property::{agreement, inductive_invariant, type_ok};
@@ -10,12 +10,11 @@ use quorate_spec::StateFn;
 use stateright::Model;
 
 #[test]
-fn every_claim_holds_in_every_reachable_state() {
-    let report = search(&Voting, &Options::default());
-    assert_eq!(report.failures(), Vec::<String>::new());
-    assert_eq!(report.unique_states, 6_752);
+fn state_counts_match_the_tla_module_and_stateright() {
+    let found = pinned("paxos/voting", "3-ballots");
+    assert_eq!(found.states, 6_752);
     assert_eq!(orbits(&Voting, Voting::canonical, Voting::images), 686);
-    stateright_agrees(Voting, &report);
+    stateright_agrees(Voting, &found);
 }
 
 #[test]
@@ -39,9 +38,7 @@ fn lamports_safe_at_invariant_is_inductive_and_implies_agreement() {
 }
 
 #[test]
-fn weaker_invariants_hold_in_every_reachable_state_and_are_not_inductive() {
-    let reachable = search(&Voting, &Options::default());
-    assert!(reachable.is_green(), "agreement and the safety of votes hold in every reachable state");
+fn weaker_invariants_are_not_inductive() {
     for weaker in planted::all() {
         let Induction::NotPreserved { before, action, after } = induction(weaker.holds) else {
             panic!("{}: {:?}", weaker.name, induction(weaker.holds));

@@ -3,6 +3,7 @@
 //! All steps of the fast gate share one build, so none may change a profile or the features of a dependency. For the same
 //! reason a program is selected with `--bin` and never with `-p`, which would resolve features for that package alone.
 
+mod checks;
 mod commands;
 mod explorer;
 mod install;
@@ -14,9 +15,8 @@ mod server;
 mod tests;
 mod tiers;
 
-use crate::cli::{CHECK_JSON, Command};
-use crate::job::Job;
-use crate::{coverage, interface, mutants, results, tidy};
+use crate::cli::Command;
+use crate::{coverage, interface, mutants, tidy};
 use anyhow::Result;
 use clap::{CommandFactory, FromArgMatches};
 use plan::{Plan, Step};
@@ -50,8 +50,8 @@ const FAST: Plan = &[
     ],
     &[
         &[
-            Step::shell("test", "cargo test --workspace --locked --no-fail-fast").needs("build"),
-            Step::new("check", full_tier).needs("build"),
+            Step::new("test", checks::test).needs("build"),
+            Step::new("check", checks::full_tier).needs("build"),
         ],
         &[
             Step::shell(
@@ -127,11 +127,4 @@ pub(crate) fn deep(root: &Path, names: &[String], again: bool) -> Result<()> {
 pub(crate) fn deep_status(root: &Path, names: &[String]) -> Result<()> {
     let all: Vec<String> = plan::steps(DEEP).map(|step| step.name.to_owned()).collect();
     record::show(root, if names.is_empty() { &all } else { names })
-}
-
-/// Runs the full tier of checks, and compares the results with the expected ones in the repository. The program links the
-/// libraries that the tests built, which have overflow checks.
-fn full_tier(job: &mut Job<'_>) -> Result<()> {
-    job.run(&format!("rm -f {CHECK_JSON} && cargo run --locked --bin quorate -- check --json {CHECK_JSON}"))?;
-    results::compare(job.root, CHECK_JSON.as_ref())
 }

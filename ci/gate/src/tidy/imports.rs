@@ -15,16 +15,18 @@ const BY_PROTOCOL: [&str; 5] =
 
 /// Checks that, within `checks/`, only the `refine` modules use both the model crate and the core crate.
 pub(super) fn model_meets_core(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
-    let is_mapping = |path: &str| {
-        ["/src/refine/", "/src/refine.rs", "/src/legacy/refine/"].iter().any(|part| path.contains(part))
-    };
+    let is_mapping = |path: &str| ["/refine/", "/refine.rs"].iter().any(|part| path.contains(part));
     for (path, source) in
         workspace.sources.iter().filter(|(path, _)| path.starts_with("checks/") && !is_mapping(path))
     {
         let core =
             ["quorate_core", "quorate_core_loom"].iter().find_map(|name| source.identifiers.get(*name));
         if let Some(line) = core.filter(|_| source.identifiers.contains_key("quorate_model")) {
-            findings.add(path, *line, "uses both the core and the model, which only src/refine may do");
+            findings.add(
+                path,
+                *line,
+                "uses both the core and the model, which only a `refine` module may do",
+            );
         }
     }
     Ok(())

@@ -20,6 +20,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/tower", "impl/core impl/flat impl/machine impl/net"),
     ("impl/version", ""),
     ("impl/proxy", "impl/net impl/tower impl/version"),
+    ("impl/core-tests", "impl/core impl/filter impl/flat impl/machine impl/wire"),
     ("impl/library-tests", "impl/core impl/core-tests impl/machine"),
     ("impl/server", "impl/"),
     ("impl/server-fixtures", "impl/wire"),

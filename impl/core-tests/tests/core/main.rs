@@ -1,4 +1,4 @@
-//! Tests of the shipped code of the core.
+//! Tests of the shipped code of the core, and of the small libraries around it.
 //!
 //! A module whose name ends in `_properties` holds property tests. `QUORATE_SEED` repeats their run, and
 //! `PROPTEST_CASES` sets their number of cases.
@@ -6,6 +6,9 @@
 mod balance;
 mod balance_properties;
 mod catalog_properties;
+mod driver;
+mod filter;
+mod flat;
 mod lock;
 mod lock_properties;
 mod node;
@@ -14,6 +17,7 @@ mod pages;
 mod paxos;
 mod paxos_properties;
 mod shared_properties;
+mod wire;
 
 /// The local type that lets `kinds!` implement a foreign trait for the core's types.
 struct Test;

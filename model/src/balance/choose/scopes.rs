@@ -20,7 +20,7 @@ pub fn tiered() -> Vec<(Tier, Scope<Choose>)> {
 fn of_loads() -> Vec<(Tier, Scope<Choose>)> {
     vec![
         (
-            Quick,
+            Full,
             scope(
                 "two-choices",
                 "3 requests each compare two of 3 hosts, by loads that may be stale",
@@ -37,7 +37,7 @@ fn of_loads() -> Vec<(Tier, Scope<Choose>)> {
         ),
         // The production code has separate paths for comparing two hosts and more than two.
         (
-            Quick,
+            Full,
             scope(
                 "least-of-three",
                 "3 requests each compare all of 3 hosts, by loads that may be stale",

@@ -139,7 +139,7 @@ fn of_ballots() -> Vec<(Tier, Planted)> {
     vec![
         (Quick, Planted::new("P11", "p11", both, one_ballot, &[("PX-S5", 2), ("PX-S6", 8), ("PX-S1", 12)])),
         (Full, Planted::new("P11", "p11-ballots", shared, numbering, &[("PX-S5", 2)]).and_nothing_else()),
-        (Quick, Planted::new("P11", "p11-promises", twice, answering, &[])),
+        (Full, Planted::new("P11", "p11-promises", twice, answering, &[])),
     ]
 }
 

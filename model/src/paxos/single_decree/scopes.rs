@@ -26,7 +26,7 @@ pub fn tiered() -> Vec<(Tier, Scope<Paxos>)> {
             },
         ),
         (
-            Quick,
+            Full,
             Scope {
                 name: "restart",
                 says: "3 acceptors, 2 values, 2 ballots, 1 restart of an acceptor whose state is durable",

@@ -21,13 +21,19 @@ use quorate_spec::Spec;
 /// Registers the exhaustive searches and the planted defects of the production balancer.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    for (tier, scope) in choose::scopes::tiered() {
-        registry.add(search(scope.model, None, scope.name, scope.says).kind("refinement").in_tier(tier));
-    }
+    register_picks(registry);
     for (name, policy) in handles::POLICIES {
         let search = Search::new(PROTOCOL, "handles", Handles(policy), Form::serde());
         let search = search.scope(name, "a publisher and a picker, in every short sequence of calls");
         registry.add(search.bound("scope", Handles(policy).bounds()));
+    }
+}
+
+/// Registers only the refinement of `choose`, with its planted defects.
+#[inline]
+pub fn register_picks(registry: &mut Registry) {
+    for (tier, scope) in choose::scopes::tiered() {
+        registry.add(search(scope.model, None, scope.name, scope.says).kind("refinement").in_tier(tier));
     }
     for planted in planted::all() {
         let search = search(planted.scope, Some(planted.defect), planted.id, planted.says);

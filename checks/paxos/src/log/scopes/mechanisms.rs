@@ -284,15 +284,15 @@ pub fn tiered_mechanisms() -> Vec<(Tier, Named)> {
         (Full, heartbeats()),
         (Full, quorum_check()),
         (Full, one_way_links()),
-        (Quick, overtaken()),
+        (Full, overtaken()),
         (Full, lost_chunk()),
         (Quick, observer()),
-        (Quick, flow()),
+        (Full, flow()),
         (Full, pre_vote()),
-        (Quick, transfer()),
-        (Quick, catch_up_transfer()),
-        (Quick, busy_transfer()),
-        (Quick, stop()),
+        (Full, transfer()),
+        (Full, catch_up_transfer()),
+        (Full, busy_transfer()),
+        (Full, stop()),
     ];
     scopes.map(|(tier, scope)| (tier, named_mechanism(scope))).into()
 }

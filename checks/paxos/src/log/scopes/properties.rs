@@ -10,6 +10,7 @@ pub(super) const IN_PARTS: [&str; 12] = [
     "refines", "PX-S1", "PX-S2", "PX-S3", "PX-S6", "PX-S10", "PX-S22", "PX-L2", "PX-R1", "PX-R2", "PX-R3",
     "PX-R5",
 ];
+pub(super) const SHORT_CRASH: [&str; 3] = ["refines", "suffix-lost", "PX-R1"];
 pub(super) const CATCH_UP: [&str; 7] = ["refines", "PX-S1", "PX-S2", "PX-S3", "PX-S6", "PX-S22", "PX-R1"];
 pub(super) const ONE_LEADER: [&str; 6] = ["refines", "PX-S1", "PX-S2", "PX-S3", "PX-S6", "PX-R1"];
 

@@ -5,8 +5,6 @@
 
 mod balance;
 mod expected;
+mod guards;
 mod lock;
 mod paxos;
-
-// Link this crate for its optimised instantiations of the generic search functions.
-use quorate_checks as _;

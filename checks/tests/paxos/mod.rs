@@ -1,4 +1,4 @@
-//! The tests of Paxos: lockstep, random runs, stored runs, and the request channel under loom.
+//! The tests of Paxos: lockstep, random runs, and stored runs.
 
 mod dead;
 mod decisive;
@@ -9,4 +9,3 @@ mod property;
 mod refinement;
 mod server;
 mod simulation;
-mod threads;

@@ -1,6 +1,6 @@
-//! Model-checks every protocol at the quick tier: its models, its production code, and its planted defects.
+//! What the quick tier must contain.
 
-use quorate::registry::{Check, Context, Expect, Judgement, Registry};
+use quorate::registry::{Check, Expect, Registry};
 use quorate::spec::Tier;
 
 fn checks<'r>(registry: &'r Registry, protocol: &str) -> Vec<&'r Check> {
@@ -8,50 +8,9 @@ fn checks<'r>(registry: &'r Registry, protocol: &str) -> Vec<&'r Check> {
     registry.checks().iter().filter(is_selected).collect()
 }
 
-fn passes(protocol: &str) {
-    let registry = quorate_checks::registry();
-    let context = Context { traces: None, threads: 1, ..Context::default() };
-    let checks = checks(&registry, protocol);
-    assert!(!checks.is_empty(), "{protocol} has no quick check");
-    for check in checks {
-        let outcome = check.run(&context, &registry.stem(check));
-        assert!(!outcome.results.is_empty(), "{:?} has no result", check.identity());
-        for result in outcome.results {
-            assert_eq!(
-                result.judgement,
-                Judgement::Met,
-                "{}: {:?}\nto see it: quorate check {protocol} --scope {}",
-                result.property,
-                result.sentence,
-                result.scope
-            );
-        }
-    }
-}
-
 #[test]
-fn paxos() {
-    passes("paxos");
-}
-
-#[test]
-fn lock() {
-    passes("lock");
-}
-
-#[test]
-fn balance() {
-    passes("balance");
-}
-
-#[test]
-fn node() {
-    passes("node");
-}
-
-#[test]
-fn the_quick_tier_checks_each_protocols_models_and_code_with_and_without_defects() {
-    let registry = quorate_checks::registry();
+fn cargo_test_checks_each_protocols_models_and_code_with_and_without_defects() {
+    let registry = quorate_checks_quick::registry();
     for protocol in ["paxos", "lock", "balance"] {
         let breaks = |check: &Check| {
             check.properties().iter().any(|own| matches!(own.expect, Expect::Violated { .. }))

@@ -1,0 +1,7 @@
+//! Tests of the checks of third-party crates, and a minimal run for each finding.
+
+mod findings;
+mod omnipaxos;
+mod replication;
+mod stateright;
+mod systems;

@@ -1,0 +1,14 @@
+//! Tests of the harness, through its public interface.
+
+mod adapter;
+mod claims;
+mod commands;
+mod engine;
+mod explorer;
+mod foreign;
+mod linear;
+mod liveness;
+mod properties;
+mod refine;
+mod runs;
+mod world;

@@ -1,0 +1,6 @@
+//! Tests of the state that threads share, in every interleaving.
+
+mod balance;
+mod channel;
+mod manifest;
+mod primitives;

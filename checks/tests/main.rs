@@ -1,0 +1,11 @@
+//! Tests of the checks themselves, and of the program `quorate`.
+
+mod balance;
+mod calibration;
+mod cli;
+mod lock;
+mod models;
+mod paxos;
+mod tiers;
+mod together;
+mod tour;

@@ -1,0 +1,14 @@
+//! Runs the quick checks that plain `cargo test` leaves out: those of the libraries, of superseded code, of the
+//! calibration models and of third-party crates.
+
+use std::process::ExitCode;
+
+fn main() -> ExitCode {
+    let mut registry = quorate_checks::registry();
+    quorate_foreign::register(&mut registry);
+    quorate_runner::run(
+        registry,
+        quorate_checks_quick::registry().checks(),
+        env!("CARGO_TARGET_TMPDIR").as_ref(),
+    )
+}

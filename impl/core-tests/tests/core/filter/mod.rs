@@ -1,0 +1,4 @@
+//! Tests of Consul's filter language.
+
+mod consul;
+mod random;
