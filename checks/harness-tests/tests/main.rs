@@ -11,4 +11,5 @@ mod liveness;
 mod properties;
 mod refine;
 mod runs;
+mod semantics;
 mod world;

@@ -64,7 +64,7 @@ pub(crate) fn scope_from(name: &'static str, cluster: &Cluster<Server>, clients:
     setup.prepared = (0..servers).map(|server| prepared(cluster, server)).collect();
     setup.wiring.reaches_clients = false;
     let members = Members { servers, server: setup, client: clients };
-    let mut scope = Scope::new(name, parties, members).no_other_timers().connections(0);
+    let mut scope = Scope::new(name, parties, members).no_other_timers().connections(0).after_start();
     (scope.disk, scope.reduced) = (|id, lost| (Disk::numbered(id, lost), ()), false);
     scope
 }

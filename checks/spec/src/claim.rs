@@ -101,6 +101,12 @@ impl<M: Model> Claim<M> {
         self.liveness
     }
 
+    /// Whether the claim is restricted to certain steps.
+    #[doc(hidden)]
+    pub fn has_step_trigger(&self) -> bool {
+        matches!(self.trigger, Trigger::Step(_))
+    }
+
     /// Whether the claim applies to this state.
     pub fn triggered_at(&self, model: &M, state: &M::State) -> bool {
         self.liveness.is_none() && self.premise_at(model, state)

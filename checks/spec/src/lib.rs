@@ -160,6 +160,13 @@ pub trait Spec: Model + Sized {
         false
     }
 
+    /// Called if a search over-approximated the model, and found a run that is not real. Returns whether the next search
+    /// will be more precise.
+    #[doc(hidden)]
+    fn sharpen(&self) -> bool {
+        false
+    }
+
     /// Whether the action is a fault, such as a crash. Faults are optional, so a state in which only faults are
     /// enabled is terminal, and `at_end` claims are evaluated there.
     fn is_fault(&self, _action: &Self::Action) -> bool {
@@ -181,6 +188,12 @@ pub trait Spec: Model + Sized {
     /// them is fair, liveness claims are bounded, not complete. Steps that leave [`Model::within_boundary`] need not
     /// be listed.
     fn withheld(&self, _state: &Self::State) -> Vec<Self::Action> {
+        Vec::new()
+    }
+
+    /// The actions that fairness treats as enabled in `state`, although they can be taken only after other fair steps.
+    #[doc(hidden)]
+    fn deferred(&self, _state: &Self::State) -> Vec<Self::Action> {
         Vec::new()
     }
 

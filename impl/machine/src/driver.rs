@@ -89,8 +89,16 @@ impl<M: Machine> Driver<M> {
         checked: bool,
         out: &mut (impl Shell<M> + ?Sized),
     ) -> Self {
+        let mut driver = Driver { checked, ..Self::unstarted(config, id, durable) };
+        driver.run(Input::Start, out);
+        driver
+    }
+
+    /// Recovers the machine without starting it, so that a model checker can show the state before the start.
+    #[doc(hidden)]
+    pub fn unstarted(config: &M::Config, id: NodeId, durable: &M::Durable) -> Self {
         let machine = M::recover(config, id, durable);
-        let mut driver = Driver {
+        Driver {
             id,
             machine,
             armed: Set::new(),
@@ -98,10 +106,8 @@ impl<M: Machine> Driver<M> {
             writes: 0,
             own: VecDeque::new(),
             effects: Effects::default(),
-            checked,
-        };
-        driver.run(Input::Start, out);
-        driver
+            checked: false,
+        }
     }
 
     /// The id of this replica.

@@ -144,8 +144,7 @@ fn a_deadlock_says_what_each_node_waits_for() {
     let message = panic_of(|| quorate::test::complete(world));
     let waits =
         "replica 0 waits for a message, but none is on its way and it has set no timer; replica 1 waits";
-    assert!(message.contains("Retry timer fires; Data is lost, since a copy is in flight"), "{message}");
-    assert!(message.contains(&format!("stops for good after step 2; {waits}")), "{message}");
+    assert!(message.contains(&format!("stops for good after step 3; {waits}")), "{message}");
 }
 
 #[test]
@@ -192,8 +191,9 @@ fn progress_must_not_depend_on_what_is_not_assumed() {
             acknowledged(scope().crashes(1).restarts_later()).not_assuming("restart"),
             "replica 1 is down, and misses Data",
         ),
+        (acknowledged(scope().partitions(1)).not_assuming("heal"), "the network partitions"),
         (
-            acknowledged(scope().partitions(1)).not_assuming("heal"),
+            acknowledged(scope().timer(Retry, 0).partitions(1)).not_assuming("heal"),
             "Data from replica 0, which the network blocks",
         ),
     ];
@@ -220,10 +220,6 @@ fn the_default_network_is_not_fair_and_the_failure_says_so() {
 fn the_bounds_name_how_timers_fire() {
     let bounds = |scope: Scope<Peer>| scope.to_string();
     assert!(bounds(pair(Defect::None).retry_timer(Retry)).contains("Retry fires without limit, "));
-    assert!(
-        bounds(pair(Defect::None).lossy(0, 0).retry_timer(Retry))
-            .ends_with("equal messages in flight merged")
-    );
     assert!(bounds(pair(Defect::None).idle_timer(Retry)).contains("Retry fires without limit when idle"));
     assert!(bounds(pair(Defect::None).optional_timer(Retry, 2)).contains("Retry may fire twice"));
 }

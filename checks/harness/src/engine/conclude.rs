@@ -26,6 +26,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 /// was unsound.
 pub(super) const MAX_SEARCHES: usize = 20;
 
+/// How a world begins the name of its one reduction that adds runs. It preserves cycles.
+pub(crate) const MERGED: &str = "equal messages in flight merged";
+
 /// Searches from the initial states. Restarts the search whenever the model reports that its reduction was
 /// unsound.
 pub(super) fn conclude<M, K, S>(model: &M, keep: &K, subject: S, options: &Options) -> Report<M>
@@ -172,7 +175,15 @@ where
         remarks.lines.push(cycles.line());
     }
 
-    if !remarks.reductions.is_empty() && !remarks.again {
+    if remarks.reductions.iter().any(|name| name.starts_with(MERGED)) && !remarks.again {
+        let is_finding = |claim: &Claim<M>, run: &Run<M>| match claim.shape() {
+            _ if claim.liveness().is_some() => replayer.is_lasso(claim, run),
+            Shape::AtEnd(_) if !replayer.is_end(run.last()) => false,
+            _ => shows(search.model, claim, run),
+        };
+        let is_confirmed = without_merging(search.model, &is_finding, &mut findings, &mut ended);
+        remarks.again = !is_confirmed && search.subject.sharpen(search.model);
+    } else if !remarks.reductions.is_empty() && !remarks.again {
         remarks.failures.extend(without_reduction(search.model, &mut findings, &mut ended));
     } else if search.subject.runs_code(search.model) && !remarks.again && impure.is_empty() {
         without_interning(search.model, &mut findings);
@@ -242,6 +253,44 @@ where
         }
     }
     failures
+}
+
+/// Replays every reported run with all copies of its messages. A finding that this does not confirm becomes bounded.
+/// Returns whether all are confirmed.
+fn without_merging<M: Model<State: Clone, Action: Clone>>(
+    model: &M,
+    is_finding: &impl Fn(&Claim<M>, &Run<M>) -> bool,
+    findings: &mut [Finding<M>],
+    ended: &mut Ended<M>,
+) -> bool {
+    const LIMIT: &str = "a run with merged messages that could not be confirmed";
+
+    let mut is_confirmed = true;
+    for Finding { claim, verdict, .. } in findings {
+        let (Verdict::Violated(run) | Verdict::Reached(run)) = verdict else { continue };
+        if let Ok(Some(real)) = quietly(|| replay(model, run).filter(|real| is_finding(claim, real))) {
+            *run = real;
+        } else {
+            *verdict = Verdict::Bounded { limit: LIMIT.to_owned(), frontier: 0 };
+            is_confirmed = false;
+        }
+    }
+
+    if let Ended::Panicked { run, during, .. } = ended {
+        let can_continue = |real: &Run<M>| match during.clone() {
+            Some(action) => quietly(|| model.next_state(real.last(), action).is_some()) != Ok(false),
+            None => true,
+        };
+        if let Ok(Some(real)) = quietly(|| replay(model, run))
+            && can_continue(&real)
+        {
+            *run = real;
+        } else {
+            *ended = Ended::Bounded { limit: LIMIT.to_owned(), frontier: 0 };
+            is_confirmed = false;
+        }
+    }
+    is_confirmed
 }
 
 /// Replays every reported run now that the model's caches are empty. An interned node may differ from the real one in

@@ -71,6 +71,7 @@ pub(super) trait Object: Sync {
     fn before(&self);
     fn after(&self, complete: bool) -> Remarks;
     fn is_void(&self) -> bool;
+    fn sharpen(&self) -> bool;
 
     fn is_fault(&self, action: &Action) -> bool;
     fn is_stutter(&self, before: &State, after: &State) -> bool;
@@ -281,6 +282,10 @@ where
 
     fn is_void(&self) -> bool {
         self.subject.is_void(self.model)
+    }
+
+    fn sharpen(&self) -> bool {
+        self.subject.sharpen(self.model)
     }
 
     fn is_fault(&self, action: &Action) -> bool {

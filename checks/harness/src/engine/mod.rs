@@ -67,6 +67,7 @@ pub use crate::threads::ThreadBudget;
 pub use audit::Audit;
 pub use checkpoint::{Checkpoint, search_resumable};
 pub(crate) use clock::{full, resident_bytes, thread_nanoseconds};
+pub(crate) use conclude::MERGED;
 pub use entry::{search, search_encoded, search_model, search_packed, search_symmetric, search_typed};
 pub(crate) use entry::{search_as, search_symmetric_as};
 pub(crate) use erased::Watch;

@@ -131,6 +131,10 @@ impl<'m> Subject<Erased<'m>> for ByObject {
         model.0.is_void()
     }
 
+    fn sharpen(self, model: &Erased<'m>) -> bool {
+        model.0.sharpen()
+    }
+
     fn is_fault(self, model: &Erased<'m>, action: &Action) -> bool {
         model.0.is_fault(action)
     }

@@ -39,6 +39,11 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
         false
     }
 
+    /// Makes the next search more precise, if that is possible.
+    fn sharpen(self, _model: &M) -> bool {
+        false
+    }
+
     /// Whether the action is a fault. A run is never forced to take a fault.
     fn is_fault(self, _model: &M, _action: &M::Action) -> bool {
         false
@@ -105,6 +110,10 @@ impl<M: Spec> Subject<M> for BySpec {
         model.is_void()
     }
 
+    fn sharpen(self, model: &M) -> bool {
+        model.sharpen()
+    }
+
     #[inline]
     fn is_fault(self, model: &M, action: &M::Action) -> bool {
         model.is_fault(action)
@@ -131,6 +140,9 @@ impl<M: Spec> Subject<M> for BySpec {
         let mut labels = Vec::new();
         for action in &model.withheld(state) {
             labels.push(class(model, action).into());
+        }
+        for action in &model.deferred(state) {
+            labels.push(Label { is_deferred: true, ..class(model, action).into() });
         }
         labels
     }
@@ -175,6 +187,10 @@ impl<M: Spec> Subject<M> for ByPart {
 
     fn is_void(self, model: &M) -> bool {
         model.is_void()
+    }
+
+    fn sharpen(self, model: &M) -> bool {
+        model.sharpen()
     }
 
     #[inline]

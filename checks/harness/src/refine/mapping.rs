@@ -52,6 +52,13 @@ pub trait Mapping: Sync {
         None
     }
 
+    /// Makes the first start of a world a step, if the specification must allow it. Returns whether it did. Every initial
+    /// state is then reached from one that corresponds to an initial state of the specification.
+    #[doc(hidden)]
+    fn search_start(&self, _concrete: &mut Self::Concrete) -> bool {
+        false
+    }
+
     /// Used by lockstep tests: whether the action `named`, which the code performed, is accepted in place of
     /// the action `wanted`, which the test picked.
     fn same(

@@ -98,7 +98,8 @@ impl<R: Mapping> Refinement<R> {
     /// # Panics
     /// If an initial state of the concrete model corresponds to no initial state of the specification.
     #[track_caller]
-    pub fn new(concrete: R::Concrete, mapping: R) -> Self {
+    pub fn new(mut concrete: R::Concrete, mapping: R) -> Self {
+        let searches_start = mapping.search_start(&mut concrete);
         let claims = stated::claims(mapping.specification());
         let concrete_claims = stated::claims(&concrete);
         let kinds = mapping.specification().kinds();
@@ -108,7 +109,7 @@ impl<R: Mapping> Refinement<R> {
         for state in concrete.init_states() {
             let is_initial = initial.contains(&mapping.abstraction(&concrete, &state));
             assert!(
-                is_initial,
+                is_initial || searches_start,
                 "an initial state of the code corresponds to no initial state of the specification"
             );
         }

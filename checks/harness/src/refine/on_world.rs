@@ -5,7 +5,7 @@ use crate::world::{Checkable, Event, Ghost, Observation, World, WorldModel, mix}
 use quorate_machine::{Machine, NodeId};
 use quorate_spec::Spec;
 use stateright::Model;
-use std::{fmt::Debug, hash::Hash};
+use std::{borrow::Cow, fmt::Debug, hash::Hash};
 
 /// Defines how a replicated machine refines a specification.
 ///
@@ -73,6 +73,12 @@ pub struct OnWorld<R>(pub R);
 
 type WorldOf<R> = World<<R as Refines>::Machine, <R as Refines>::Ghost>;
 
+fn ignores<M: Machine, G: Ghost<M>>(ghost: &G, at: NodeId, seen: &Observation<M>) -> bool {
+    let mut after = ghost.clone();
+    after.observe(at, seen);
+    after == *ghost
+}
+
 impl<R: Refines> Mapping for OnWorld<R> {
     type Concrete = WorldModel<R::Machine, R::Ghost>;
     type Abstract = R::Abstract;
@@ -112,9 +118,35 @@ impl<R: Refines> Mapping for OnWorld<R> {
                 }
 
                 let current = ghost.as_ref().unwrap_or(before.ghost());
+                // A first start is no restart, unless the history records it as one.
+                if index == 0 && before.is_starting() && ignores(current, node, seen) {
+                    continue;
+                }
                 self.0.witness(node, seen, current, walk);
             }
         });
+    }
+
+    fn search_start(&self, concrete: &mut Self::Concrete) -> bool {
+        // The initial state of a specification may already include the first start.
+        let initial = self.specification().init_states();
+        let is_initial = |world: &WorldOf<R>| initial.contains(&self.abstraction(concrete, world));
+        if !concrete.unstarted_worlds().iter().all(is_initial) {
+            return false;
+        }
+
+        let acts = concrete.any_start(&|before, event, after| {
+            let mut walk =
+                Walk::new(self.specification(), &[], Cow::Owned(self.abstraction(concrete, before)));
+            self.witness(concrete, before, event, after, &mut walk);
+            !walk.taken().is_empty()
+                || walk.refused().is_some()
+                || *walk.state() != self.abstraction(concrete, after)
+        });
+        if acts {
+            concrete.show_start();
+        }
+        acts
     }
 
     fn witness_key(
@@ -123,7 +155,7 @@ impl<R: Refines> Mapping for OnWorld<R> {
         before: &WorldOf<R>,
         event: &Event<R::Machine>,
     ) -> Option<u128> {
-        concrete.observed(before, event)
+        if before.is_starting() { None } else { concrete.observed(before, event) }
     }
 
     fn same(&self, wanted: &<R::Abstract as Model>::Action, named: &<R::Abstract as Model>::Action) -> bool {

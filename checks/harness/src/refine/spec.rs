@@ -166,6 +166,10 @@ impl<R: Mapping> Spec for Refinement<R> {
         self.concrete.is_void()
     }
 
+    fn sharpen(&self) -> bool {
+        self.concrete.sharpen()
+    }
+
     fn is_fault(&self, action: &Self::Action) -> bool {
         self.concrete.is_fault(action)
     }
@@ -184,6 +188,10 @@ impl<R: Mapping> Spec for Refinement<R> {
 
     fn withheld(&self, state: &Self::State) -> Vec<Self::Action> {
         self.concrete.withheld(state)
+    }
+
+    fn deferred(&self, state: &Self::State) -> Vec<Self::Action> {
+        self.concrete.deferred(state)
     }
 
     fn postponed(&self, state: &Self::State, action: &Self::Action) -> Vec<Self::Action> {

@@ -106,6 +106,7 @@ trait Object: Send + Sync {
     fn fairness(&self) -> Vec<Fairness>;
     fn owner(&self, action: &Action) -> Option<u64>;
     fn withheld(&self, state: &State) -> Vec<Action>;
+    fn deferred(&self, state: &State) -> Vec<Action>;
     fn postponed(&self, state: &State, action: &Action) -> Vec<Action>;
     fn waits(&self, state: &State) -> Vec<String>;
     fn listed(&self) -> Vec<Listed>;
@@ -208,6 +209,10 @@ where
 
     fn withheld(&self, state: &State) -> Vec<Action> {
         converted(self.model.withheld(state.typed()), Action::of)
+    }
+
+    fn deferred(&self, state: &State) -> Vec<Action> {
+        converted(self.model.deferred(state.typed()), Action::of)
     }
 
     fn postponed(&self, state: &State, action: &Action) -> Vec<Action> {

@@ -101,6 +101,14 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
+    /// Takes the first start for granted: the nodes start in the order of their ids, their first writes are synced, and no
+    /// step claim or mapping sees it. Use this if the first start only replays a prepared past. The setting is stored in
+    /// [`Scope::streams`], so do not assign that field afterwards.
+    pub fn after_start(mut self) -> Self {
+        self.streams.get_or_insert_with(Streams::none).is_after_start = true;
+        self
+    }
+
     /// Writes become durable only at a sync, which is a separate event. A crash loses any suffix of the
     /// unsynced writes.
     pub fn slow_disk(mut self) -> Self {
@@ -150,8 +158,8 @@ impl<M: Machine, G> Scope<M, G> {
     where
         M: Connected,
     {
-        let Streams { is_fifo, paces, .. } = self.streams.unwrap_or_else(Streams::none);
-        self.streams = Some(Streams { is_fifo, paces, ..Streams::of() });
+        let Streams { is_fifo, paces, is_after_start, .. } = self.streams.unwrap_or_else(Streams::none);
+        self.streams = Some(Streams { is_fifo, paces, is_after_start, ..Streams::of() });
         self.cuts = cuts;
         self
     }

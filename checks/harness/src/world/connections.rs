@@ -31,13 +31,15 @@ use std::collections::VecDeque;
 pub struct Streams<M: Machine> {
     pub(crate) connection: fn(&M::Message) -> Option<Connection>,
     pub(crate) closed: fn(Connection) -> M::Message,
-    /// Whether messages may name connections. If not, this value only holds the two settings below, for which a scope has
+    /// Whether messages may name connections. If not, this value only holds the settings below, for which a scope has
     /// no field.
     pub(super) has_connections: bool,
     /// Whether the messages that name no connection travel on FIFO links.
     pub(super) is_fifo: bool,
     /// The timers that do not simply have a budget.
     pub(super) paces: Paces,
+    /// Whether the first start only prepares the initial state.
+    pub(super) is_after_start: bool,
 }
 
 impl<M: Machine> Streams<M> {
@@ -50,6 +52,7 @@ impl<M: Machine> Streams<M> {
             has_connections: false,
             is_fifo: false,
             paces: Default::default(),
+            is_after_start: false,
         }
     }
 }

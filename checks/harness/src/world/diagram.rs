@@ -70,13 +70,8 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
         diagram.receives = Some(diagram_message(model, envelope));
     }
 
-    let mut merged = Vec::new();
-    if model.scope().is_fifo() || model.scope().merges_messages() {
+    if model.scope().is_fifo() {
         let lost = lost_on_links(model, before, event, after);
-        // Without a fault, a message is lost only by merging with its copy.
-        if !model.is_fault(event) {
-            merged.extend(lost.iter().map(|envelope| message_label(model, &envelope.message)));
-        }
         diagram.drops.extend(lost.iter().map(|envelope| diagram_message(model, envelope)));
     } else if let Event::Drop(envelope) = event {
         diagram.drops.push(diagram_message(model, envelope));
@@ -99,7 +94,9 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
         }
     }
 
-    diagram.fault = fault_label(event, after).map(str::to_owned);
+    if !before.is_starting() || model.is_fault(event) {
+        diagram.fault = fault_label(event, after).map(str::to_owned);
+    }
 
     let is_down =
         |id: NodeId| before.nodes.get(usize::from(id.0)).is_some_and(|node| node.driver().is_none());
@@ -111,8 +108,8 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
                 message_label(model, &sent.message)
             )
         }
-        _ if merged.is_empty() => label(model, event),
-        _ => format!("{}; {} is lost, since a copy is in flight", label(model, event), merged.join(" and ")),
+        _ if before.is_starting() => label(model, event).replacen(" restarts", " starts", 1),
+        _ => label(model, event),
     };
     diagram
 }
@@ -136,7 +133,7 @@ fn fault_label<M: Checkable, G>(event: &Event<M>, after: &World<M, G>) -> Option
 
 type Envelopes<M> = Vec<Shared<Envelope<<M as Machine>::Message>>>;
 
-/// Finds the messages that a step loses on FIFO links, or by merging. A crash, or the loss of a suffix after it, may
+/// Finds the messages that a step loses on FIFO links. A crash, or the loss of a suffix after it, may
 /// lose several.
 fn lost_on_links<M: Checkable, G: Ghost<M>>(
     model: &WorldModel<M, G>,

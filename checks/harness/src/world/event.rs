@@ -71,7 +71,7 @@ pub enum Event<M: Machine> {
         /// How many unsynced writes survive.
         keep: usize,
     },
-    /// A crashed replica recovers from its disk and starts.
+    /// A replica recovers from its disk and starts: after a crash, or for the first time.
     Restart {
         /// The replica that restarts.
         node: NodeId,

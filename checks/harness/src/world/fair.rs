@@ -1,9 +1,12 @@
 //! The fairness of a world, and what its nodes wait for when a run stops.
 
-use super::{Checkable, Event, Ghost, NetworkKind, World, WorldModel, digest, pace::Pace};
+use super::{Checkable, Event, Ghost, NetworkKind, World, WorldModel, digest, pace::Pace, shared::Remainder};
 use crate::plural::plural;
 use quorate_machine::NodeId;
 use quorate_spec::{Fairness, Kind, Spec, short};
+
+/// A world that is not idle after this many deliveries and syncs counts as busy forever.
+const MAX_DRAINING_STEPS: usize = 200;
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Drops the assumption that events of this kind happen in the end. For example, `"restart"` lets a crashed
@@ -46,11 +49,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         ];
 
         let mut kinds = self.kinds();
-        let may_never_arrive = self.scope().network == NetworkKind::Monotone;
-        kinds.retain(|kind| {
-            let is_unfair = self.unfair.contains(kind) || (may_never_arrive && kind.0 == "deliver");
-            !is_unfair
-        });
+        kinds.retain(|kind| !self.is_unfair(*kind));
 
         let assumed: Vec<_> =
             all.into_iter().filter(|fairness| kinds.contains(&fairness.kinds()[0])).collect();
@@ -58,9 +57,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     /// The message, timer, node or connection for which fairness is assumed separately.
-    pub(super) fn owner_of(event: &Event<M>) -> Option<u64> {
+    pub(super) fn owner_of(&self, event: &Event<M>) -> Option<u64> {
         match event {
-            Event::Deliver(envelope) => Some(envelope.digest() as u64),
+            Event::Deliver(envelope) => {
+                let is_last_of_pile = self.remainder(envelope) == Some(Remainder::Nothing);
+                Some(envelope.digest() as u64 ^ u64::from(is_last_of_pile))
+            }
             Event::Timer { node, kind } => Some(digest(&(node, kind)) as u64),
             Event::Close { node, connection } => Some(digest(&(node, connection)) as u64),
             _ => event.node().map(|node| node.0.into()),
@@ -75,6 +77,54 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         let can_arrive = events.iter().any(|event| matches!(event, Event::Deliver(_) | Event::Close { .. }));
         !can_arrive && world.nodes.iter().all(|node| node.next_sync().is_none())
+    }
+
+    /// The idle timers that only wait for a pause between retries. A real timer keeps running, so fairness forces them. That
+    /// does not hold if the messages in flight keep the world busy by themselves: no run would then be fair.
+    pub(super) fn deferred_timers(&self, world: &World<M, G>) -> Vec<Event<M>> {
+        let mut timers = Vec::new();
+        let mut can_retry = false;
+        for node in self.ids() {
+            let Some(driver) = world.node(node).driver() else { continue };
+            for &kind in driver.armed() {
+                match self.scope().pace_at(node, kind) {
+                    Some(Pace::Retry) => can_retry = true,
+                    Some(Pace::Idle) if !world.is_timer_blocked(node, kind) => {
+                        timers.push(Event::Timer { node, kind })
+                    }
+                    _ => {}
+                }
+            }
+        }
+
+        if can_retry && !timers.is_empty() && self.becomes_idle(world) { timers } else { Vec::new() }
+    }
+
+    /// Whether events that are assumed fair lead to an idle world, if no timer fires.
+    fn becomes_idle(&self, world: &World<M, G>) -> bool {
+        if world.is_starting() {
+            return false;
+        }
+
+        let mut world = world.clone();
+        for _ in 0..MAX_DRAINING_STEPS {
+            let mut events = Vec::new();
+            self.push_events(&world, &mut events);
+            let drains = |event: &&Event<M>| {
+                matches!(event, Event::Deliver(_) | Event::Close { .. } | Event::Sync { .. })
+            };
+            let Some(event) = events.iter().find(drains) else { return true };
+
+            match self.outcome(&world, event, None) {
+                Some(outcome) if !self.is_unfair(self.kind(event)) => world = outcome.next,
+                _ => return false,
+            }
+        }
+        false
+    }
+
+    fn is_unfair(&self, kind: Kind) -> bool {
+        self.unfair.contains(&kind) || (self.scope().network == NetworkKind::Monotone && kind.0 == "deliver")
     }
 
     /// The events that only a used-up budget of timers or the custom bound disables.

@@ -1,22 +1,161 @@
-//! The initial states of a world: every node has started, and nothing else has happened.
+//! The initial states of a world, and the first start of its nodes.
+//!
+//! The nodes start before anything else happens, in any order. Runs begin after that. They also begin before it if a start
+//! matters as a step: a crash can interrupt it, a step claim is about it, or it performs an action of a specification.
 
 use super::{
-    Checkable, Clocks, Connections, Ghost, Links, Network, Node, Partition, RemainingBudgets, Shared, World,
-    WorldModel, node,
+    Checkable, Clocks, Connections, Event, Ghost, Links, Network, Observation, Partition, RemainingBudgets,
+    Shared, World, WorldModel, node,
 };
-use quorate_machine::{Driver, NodeId};
+use crate::guard::quietly;
+use quorate_machine::NodeId;
+use quorate_spec::Truth;
+use std::sync::OnceLock;
+
+/// Up to this many acting nodes start in every order. More of them start in each rotation of their ids.
+const MAX_PERMUTED: usize = 5;
+
+/// What a world knows about its first starts.
+#[derive(Default)]
+pub(super) struct FirstStart {
+    /// The nodes whose first start does more than set timers.
+    acting: OnceLock<Vec<NodeId>>,
+    /// One order of starts for each distinct result, beginning with the order of the ids.
+    orders: OnceLock<Vec<Vec<NodeId>>>,
+    /// Whether runs also begin before the starts.
+    pub(super) is_shown: OnceLock<bool>,
+}
+
+/// A predicate on a first start: the world before it, its event, and the world after it.
+pub(crate) type OfStart<'a, M, G> = &'a dyn Fn(&World<M, G>, &Event<M>, &World<M, G>) -> bool;
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     pub(super) fn initial_worlds(&self) -> Vec<World<M, G>> {
+        let budgets = RemainingBudgets::of(self.scope());
+        let mut worlds = Vec::new();
+        for order in self.distinct_orders() {
+            for left in &budgets {
+                worlds.push(self.started(*left, order));
+            }
+        }
+
+        if self.shows_start() {
+            worlds.append(&mut self.unstarted_worlds());
+        }
+        worlds
+    }
+
+    /// The worlds in which the acting nodes have yet to start; none if no node acts.
+    pub(crate) fn unstarted_worlds(&self) -> Vec<World<M, G>> {
+        let mut worlds = Vec::new();
+        if !self.acting().is_empty() {
+            let silent = others(self.scope().replicas, self.acting());
+            for left in RemainingBudgets::of(self.scope()) {
+                worlds.push(self.started(left, &silent));
+            }
+        }
+        worlds
+    }
+
+    /// Makes the first starts steps of the runs.
+    pub(crate) fn show_start(&mut self) {
+        self.first_start.is_shown = OnceLock::from(true);
+    }
+
+    pub(super) fn shows_start(&self) -> bool {
+        let is_claimed = |before: &World<M, G>, event: &Event<M>, after: &World<M, G>| {
+            self.own_claims().iter().any(|claim| match claim.over_step(self, before, event, after) {
+                Truth::Broken => true,
+                truth => truth == Truth::Holds && claim.has_step_trigger(),
+            })
+        };
+        let matters = || {
+            let scope = self.scope();
+            let can_be_interrupted = scope.crash_within && scope.crashes > 0 && !self.acting().is_empty();
+            can_be_interrupted || self.any_start(&is_claimed)
+        };
+
+        // A panic occurs again in the check, which reports it.
+        *self.first_start.is_shown.get_or_init(|| quietly(matters).unwrap_or(true))
+    }
+
+    /// Whether `predicate` holds of the first start of some acting node, in some order.
+    pub(crate) fn any_start(&self, predicate: OfStart<'_, M, G>) -> bool {
+        for unstarted in &self.unstarted_worlds() {
+            for order in orders(self.acting()) {
+                let mut world = unstarted.clone();
+                for node in order {
+                    let event = Event::Restart { node };
+                    let Some(outcome) = self.outcome(&world, &event, None) else { break };
+                    if predicate(&world, &event, &outcome.next) {
+                        return true;
+                    }
+                    world = outcome.next;
+                }
+            }
+        }
+        false
+    }
+
+    /// The line of a result that says which starts were left out, if any were.
+    pub(super) fn unsearched_starts(&self) -> Option<&'static str> {
+        if self.scope().is_after_start() {
+            return Some("scope limit: the first start only prepares the initial state, and is not searched");
+        }
+        (self.acting().len() > MAX_PERMUTED)
+            .then_some("scope limit: the nodes start in some orders, not in all")
+    }
+
+    fn acting(&self) -> &[NodeId] {
+        self.first_start.acting.get_or_init(|| {
+            let mut acting = Vec::new();
+            if self.scope().is_after_start() {
+                return acting;
+            }
+
+            for id in self.ids() {
+                let booted = node::boot(self.scope(), &self.interner, id, node::Writes::ATOMIC);
+                if !matches!(booted.seen[..], [Observation::Restarted]) {
+                    acting.push(id);
+                }
+            }
+            acting
+        })
+    }
+
+    fn distinct_orders(&self) -> &[Vec<NodeId>] {
+        self.first_start.orders.get_or_init(|| {
+            let mut orders = whole_orders(self.scope().replicas, self.acting());
+            if orders.len() > 1 {
+                let mut results = Vec::new();
+                orders.retain(|order| {
+                    let known = results.len();
+                    for left in RemainingBudgets::of(self.scope()) {
+                        let world = self.started(left, order);
+                        if !results.contains(&world) {
+                            results.push(world);
+                        }
+                    }
+                    results.len() > known
+                });
+            }
+            orders
+        })
+    }
+
+    /// The world in which the nodes of `order` have started, and nothing else has happened.
+    fn started(&self, left: RemainingBudgets, order: &[NodeId]) -> World<M, G> {
         let scope = self.scope();
         let mut ghost = (scope.past)();
         let mut network = Network::default();
-        let mut nodes: Vec<Shared<Node<M>>> = Vec::new();
         let mut clocks = Clocks::default();
         let mut connections = Connections::default();
+        let mut started = vec![None; scope.replicas.into()];
 
-        for id in self.ids() {
-            let booted = node::boot(scope, &self.interner, id);
+        for &id in order {
+            let writes =
+                if scope.is_after_start() { node::Writes::ATOMIC } else { self.writes(left.crashes.of(id)) };
+            let booted = node::boot(scope, &self.interner, id, writes);
             self.out_of_scope.note(scope, id, &booted, 0);
             for seen in &booted.seen {
                 ghost.observe(id, seen);
@@ -35,33 +174,63 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 network.enqueue(scope, id, &booted);
             }
 
-            // The nodes start in any order, so an initial timer can be blocked only by other timers of the same
-            // node.
+            // The nodes start together, so an initial timer can be blocked only by other timers of the same node.
             let is_running = |owner: NodeId, kind| {
-                let node = if owner == id { &booted.node } else { &nodes[usize::from(owner.0)] };
-                node.driver().is_some_and(|driver: &Driver<M>| driver.armed().contains(&kind))
+                owner != id || booted.node.driver().is_some_and(|driver| driver.armed().contains(&kind))
             };
             clocks = clocks.after(id, &booted.set, id.0..id.0 + 1, &is_running, &scope.outlasts);
-            nodes.push(booted.node);
+            started[usize::from(id.0)] = Some(booted.node);
         }
 
-        let connections = scope.has_connections().then(|| Shared::new(connections));
-        let clocks = (!scope.outlasts.is_empty()).then(|| Shared::new(clocks));
-        let world = |left| World {
-            nodes: nodes.clone(),
-            network: Shared::new(network.clone()),
+        let mut nodes = Vec::new();
+        for (id, node) in self.ids().zip(started) {
+            nodes.push(node.unwrap_or_else(|| Shared::new(node::unstarted(scope, id))));
+        }
+
+        World {
+            nodes,
+            network: Shared::new(network),
             split: Partition::NONE,
             down: Links::NONE,
-            connections: connections.clone(),
-            clocks: clocks.clone(),
+            connections: scope.has_connections().then(|| Shared::new(connections)),
+            clocks: (!scope.outlasts.is_empty()).then(|| Shared::new(clocks)),
             left,
-            ghost: Shared::new(ghost.clone()),
-        };
-
-        let mut worlds = Vec::new();
-        for left in RemainingBudgets::of(scope) {
-            worlds.push(world(left));
+            ghost: Shared::new(ghost),
         }
-        worlds
     }
+}
+
+fn others(replicas: u16, acting: &[NodeId]) -> Vec<NodeId> {
+    (0..replicas).map(NodeId).filter(|id| !acting.contains(id)).collect()
+}
+
+/// The orders in which `nodes` start, beginning with the given one.
+fn orders(nodes: &[NodeId]) -> Vec<Vec<NodeId>> {
+    if nodes.is_empty() {
+        return vec![Vec::new()];
+    }
+
+    let mut all = Vec::new();
+    for (index, first) in nodes.iter().enumerate() {
+        let rest = [&nodes[index + 1..], &nodes[..index]].concat();
+        let tails = if nodes.len() > MAX_PERMUTED { vec![rest] } else { orders(&rest) };
+        for mut order in tails {
+            order.insert(0, *first);
+            all.push(order);
+        }
+    }
+    all
+}
+
+/// The orders of all nodes in which only the `acting` ones change places.
+fn whole_orders(replicas: u16, acting: &[NodeId]) -> Vec<Vec<NodeId>> {
+    let mut all = Vec::new();
+    for order in orders(acting) {
+        let mut whole: Vec<NodeId> = (0..replicas).map(NodeId).collect();
+        for (place, id) in acting.iter().zip(order) {
+            whole[usize::from(place.0)] = id;
+        }
+        all.push(whole);
+    }
+    all
 }

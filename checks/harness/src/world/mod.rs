@@ -47,6 +47,7 @@ mod liveness;
 mod local;
 mod member;
 mod memo;
+mod merging;
 mod model;
 mod network;
 mod node;

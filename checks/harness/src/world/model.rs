@@ -2,9 +2,9 @@
 
 use super::{
     Checkable, Event, Ghost, Memo, Observation, Scope, Shared, World, excluded::ExcludedKinds,
-    interner::Interner, local::MAX_STEPS, network::Envelope, node::Transition, orbits::Orbits,
-    out_of_scope::OutOfScope, reducing::Reducing, sent_requests::SentRequests, shared::next_serial,
-    variants::SentVariants,
+    initial::FirstStart, interner::Interner, local::MAX_STEPS, merging::Merging, network::Envelope,
+    node::Transition, orbits::Orbits, out_of_scope::OutOfScope, reducing::Reducing,
+    sent_requests::SentRequests, shared::next_serial, variants::SentVariants,
 };
 use crate::{expansion::PerState, guard::quietly, stated};
 use quorate_machine::NodeId;
@@ -25,6 +25,8 @@ pub struct WorldModel<M: Checkable, G: Ghost<M> = ()> {
     /// The requests that may be sent in the state that is being expanded.
     pub(super) offered: PerState,
     pub(super) reducing: Reducing<M>,
+    pub(super) merging: Merging,
+    pub(super) first_start: FirstStart,
     pub(super) orbits: Orbits,
     pub(super) sent_requests: SentRequests,
     pub(super) sent_variants: SentVariants,
@@ -54,6 +56,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             serial: next_serial(),
             offered: PerState::default(),
             reducing: Reducing::default(),
+            merging: Merging::default(),
+            first_start: FirstStart::default(),
             orbits: Orbits::default(),
             sent_requests: SentRequests::default(),
             sent_variants: SentVariants::default(),
@@ -76,6 +80,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Adds claims about the world. A liveness claim turns off the reduction of dead messages.
     pub fn claim(mut self, claims: fn(&mut Claims<Self>)) -> Self {
         self.claims.push(claims);
+        self.own_claims.take();
+        self.first_start.is_shown.take();
+
         // A panic is ignored here; it occurs again when a check lists the claims, and is reported there.
         if self.scope.is_reduced() && quietly(|| stated::has_liveness(&self)) == Ok(true) {
             self.scope.reduced = false;

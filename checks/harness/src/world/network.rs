@@ -5,6 +5,7 @@ use quorate_machine::{Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::hash::{Hash, Hasher};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 /// A message in flight.
@@ -167,11 +168,15 @@ pub struct Network<M: Machine> {
 
 /// Whether a claim, a bound or a client has read the messages. Ignored by `Eq` and `Hash`.
 #[derive(Default)]
-struct ReadFlag(AtomicBool);
+struct ReadFlag {
+    own: AtomicBool,
+    /// The flag of the whole search, once messages have been merged. Clones keep it.
+    merged: Option<Arc<AtomicBool>>,
+}
 
 impl Clone for ReadFlag {
     fn clone(&self) -> Self {
-        ReadFlag::default()
+        ReadFlag { own: AtomicBool::new(false), merged: self.merged.clone() }
     }
 }
 
@@ -202,14 +207,17 @@ impl<M: Machine> Default for Network<M> {
 impl<M: Machine> Network<M> {
     /// Records that user code reads the network.
     pub(crate) fn mark_read(&self) -> &Self {
-        self.read.0.store(true, Relaxed);
+        self.read.own.store(true, Relaxed);
+        if let Some(merged) = &self.read.merged {
+            merged.store(true, Relaxed);
+        }
         self
     }
 
     /// Whether user code has read the network.
     #[inline]
     pub(crate) fn was_read(&self) -> bool {
-        self.read.0.load(Relaxed)
+        self.read.own.load(Relaxed)
     }
 
     /// The messages, in canonical order.
@@ -231,12 +239,30 @@ impl<M: Machine> Network<M> {
     /// Whether this message is in flight.
     pub fn contains(&self, envelope: &Shared<Envelope<M::Message>>) -> bool {
         // Messages are interned in a search, so an address usually decides.
-        self.messages.iter().any(|sent| sent.same(envelope)) || self.messages.binary_search(envelope).is_ok()
+        self.messages.iter().any(|sent| sent.same(envelope)) || self.position(envelope).is_ok()
+    }
+
+    /// Where this message is, or where it belongs. Different messages may tie in a hand-written `Ord`, so their digests
+    /// break the tie.
+    fn position(&self, envelope: &Shared<Envelope<M::Message>>) -> Result<usize, usize> {
+        self.messages.binary_search_by(|sent| match sent.cmp(envelope) {
+            order if order.is_eq() && sent != envelope => sent.digest().cmp(&envelope.digest()),
+            order => order,
+        })
+    }
+
+    pub(super) fn copies(&self, envelope: &Shared<Envelope<M::Message>>) -> usize {
+        self.messages.iter().filter(|sent| *sent == envelope).count()
+    }
+
+    /// The greatest number of copies of one message.
+    pub(super) fn most_copies(&self) -> usize {
+        self.messages.chunk_by(Shared::eq).map(<[_]>::len).max().unwrap_or(0)
     }
 
     /// Adds a message. On a monotone network, adding a duplicate has no effect.
     pub(crate) fn add(&mut self, envelope: Shared<Envelope<M::Message>>, kind: NetworkKind) {
-        match self.messages.binary_search(&envelope) {
+        match self.position(&envelope) {
             Ok(_) if kind == NetworkKind::Monotone => {}
             Ok(index) | Err(index) => self.messages.insert(index, envelope),
         }
@@ -244,16 +270,30 @@ impl<M: Machine> Network<M> {
 
     /// The network without one copy of a message; `None` if the message is not in flight.
     pub(crate) fn without(&self, envelope: &Shared<Envelope<M::Message>>) -> Option<Network<M>> {
-        let index = self.messages.binary_search(envelope).ok()?;
+        let index = self.position(envelope).ok()?;
         let mut messages = self.messages.clone();
         messages.remove(index);
-        Some(Network { messages, order: self.order.clone(), read: ReadFlag::default() })
+        Some(Network { messages, order: self.order.clone(), read: self.read.clone() })
     }
 
-    /// Keeps one copy of each message between the nodes that `is_merged` selects: on a FIFO link, the oldest.
-    pub(super) fn merge_copies(&mut self, is_merged: &dyn Fn(NodeId, NodeId) -> bool) {
-        self.messages.dedup_by(|one, other| one == other && is_merged(one.from, one.to));
-        self.order.merge_copies(is_merged);
+    /// Merges the copies of each message beyond the first `threshold`. Reading the network then sets `was_read`.
+    pub(super) fn merge_copies(&mut self, threshold: usize, was_read: &Arc<AtomicBool>) {
+        if self.most_copies() > threshold {
+            self.read.merged = Some(Arc::clone(was_read));
+        }
+
+        if self.order.is_empty() {
+            for index in (threshold + 1..self.messages.len()).rev() {
+                if self.messages[index] == self.messages[index - threshold - 1] {
+                    self.messages.remove(index);
+                }
+            }
+        }
+        for absorbed in &self.order.merge_copies(threshold) {
+            if let Ok(index) = self.position(absorbed) {
+                self.messages.remove(index);
+            }
+        }
     }
 
     /// Keeps the messages for which `keep` holds.

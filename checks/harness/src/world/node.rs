@@ -3,7 +3,7 @@
 mod display;
 mod stage;
 
-pub(super) use stage::{boot, perform};
+pub(super) use stage::{boot, perform, unstarted};
 
 use super::{
     Observation, Persistence, Renaming, Scope, Shared, Symmetric, idle::IdleMessages, memo::Value,
@@ -35,6 +35,8 @@ pub struct Node<M: Machine> {
     log: Vec<u8>,
     /// How many times the replica has lost its disk.
     lost: u8,
+    /// Whether the machine is built, but has yet to get its first `Input::Start`.
+    pub(super) is_unstarted: bool,
 }
 
 impl<M: Machine> Node<M> {
@@ -117,6 +119,7 @@ impl<M: Checkable + Symmetric> Node<M> {
             unsynced,
             log,
             lost: self.lost,
+            is_unstarted: self.is_unstarted,
         }
     }
 }
@@ -138,6 +141,10 @@ pub(crate) enum Step<M: Machine> {
 pub(crate) struct Writes {
     pub(crate) now: Persistence,
     pub(crate) after_crash: Persistence,
+}
+
+impl Writes {
+    pub(super) const ATOMIC: Writes = Writes { now: Persistence::Atomic, after_crash: Persistence::Atomic };
 }
 
 /// The point at which a crash interrupts a step: how many outputs were performed, and how many unsynced writes

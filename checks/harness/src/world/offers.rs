@@ -5,6 +5,7 @@ use super::{
     Checkable, Event, Ghost, Links, NetworkKind, Partition, Shared, World, WorldModel,
     network::Envelope,
     scope::{CrashLoss, RestartPolicy},
+    shared::Remainder,
 };
 use quorate_machine::{NodeId, RequestId};
 use quorate_spec::Counterpart;
@@ -57,7 +58,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// because its id is the number of requests sent before it.
     pub(super) fn event_again(&self, world: &World<M, G>, event: &Event<M>) -> Counterpart<Event<M>> {
         // A monotone network omits deliveries without effect, so the caller must search the enabled events.
-        if self.scope().network == NetworkKind::Monotone {
+        if self.scope().network == NetworkKind::Monotone || world.is_starting() {
             return Counterpart::Look;
         }
 
@@ -89,6 +90,15 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Lists every enabled event.
     pub(super) fn push_events(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
+        if world.is_starting() {
+            for node in self.ids() {
+                if world.node(node).is_unstarted {
+                    events.push(Event::Restart { node });
+                }
+            }
+            return self.push_crashes(world, events);
+        }
+
         self.push_deliveries(world, events);
         self.push_streams(world, events);
         for id in self.ids() {
@@ -152,21 +162,32 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             last = Some(envelope);
 
-            if !world.network.is_next(envelope) {
-                continue;
+            if self.is_merged(&world.network, envelope) {
+                self.push_fates(world, &envelope.leaving(Remainder::Nothing), events);
+                self.push_fates(world, &envelope.leaving(Remainder::More), events);
+            } else if world.network.is_next(envelope) {
+                self.push_fates(world, envelope, events);
             }
-            if world.is_cut(envelope.from, envelope.to) {
-                events.push(Event::Drop(envelope.clone()));
-                continue;
-            }
+        }
+    }
 
-            events.push(Event::Deliver(envelope.clone()));
-            if world.left.duplicates > 0 && !self.hides_duplicate(world, envelope) {
-                events.push(Event::Duplicate(envelope.clone()));
-            }
-            if world.left.drops > 0 || world.network.order.is_broken((envelope.from, envelope.to)) {
-                events.push(Event::Drop(envelope.clone()));
-            }
+    /// Lists the delivery, the duplication and the loss of one message.
+    fn push_fates(
+        &self,
+        world: &World<M, G>,
+        envelope: &Shared<Envelope<M::Message>>,
+        events: &mut Vec<Event<M>>,
+    ) {
+        if world.is_cut(envelope.from, envelope.to) {
+            return events.push(Event::Drop(envelope.clone()));
+        }
+
+        events.push(Event::Deliver(envelope.clone()));
+        if world.left.duplicates > 0 && !self.hides_duplicate(world, envelope) {
+            events.push(Event::Duplicate(envelope.clone()));
+        }
+        if world.left.drops > 0 || world.network.order.is_broken((envelope.from, envelope.to)) {
+            events.push(Event::Drop(envelope.clone()));
         }
     }
 
@@ -209,7 +230,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         for id in self.ids() {
             let node = world.node(id);
-            if node.driver().is_some() && may_crash(id) {
+            if node.driver().is_some() && may_crash(id) && !world.is_starting() {
                 if self.scope().crash_takes != CrashLoss::Disk {
                     for keep in 0..=node.unsynced().len() {
                         events.push(Event::Crash { node: id, keep });

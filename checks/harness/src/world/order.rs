@@ -11,6 +11,7 @@
 //!   dead connections until they notice.
 //! * A sender that crashes may lose any suffix of its messages in flight.
 
+use super::shared::Remainder;
 use quorate_machine::NodeId;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -32,6 +33,9 @@ struct Queued<T> {
     message: T,
     /// Whether it is the last message before a crash of the sender.
     precedes_crash: bool,
+    /// Whether it stands for one or more copies. Adjacent such entries form a *pile*, whose order is unknown. A crash of
+    /// the sender ends a pile.
+    is_merged: bool,
 }
 
 /// The link from one node to another.
@@ -77,7 +81,7 @@ impl<T> Order<T> {
     }
 
     pub(super) fn send(&mut self, ends: Ends, message: T) {
-        self.link(ends).queue.push_back(Queued { message, precedes_crash: false });
+        self.link(ends).queue.push_back(Queued { message, precedes_crash: false, is_merged: false });
     }
 
     /// Removes the oldest message of a link.
@@ -131,25 +135,66 @@ impl<T> Order<T> {
         }
     }
 
-    /// Keeps only the oldest copy of each message on the links that `is_merged` selects.
-    pub(super) fn merge_copies(&mut self, is_merged: &dyn Fn(NodeId, NodeId) -> bool)
+    /// Merges the copies of each message on a link beyond the first `threshold`. Returns those that lose their entry.
+    pub(super) fn merge_copies(&mut self, threshold: usize) -> Vec<T>
     where
         T: PartialEq,
     {
-        for ((from, to), Link { queue, .. }) in &mut self.0 {
-            if !is_merged(*from, *to) {
-                continue;
-            }
-
-            for index in (1..queue.len()).rev() {
-                let is_copy = queue.range(..index).any(|older| older.message == queue[index].message);
-                if is_copy {
-                    if queue[index].precedes_crash {
-                        queue[index - 1].precedes_crash = true;
-                    }
-                    queue.remove(index);
+        let mut absorbed = Vec::new();
+        for Link { queue, .. } in self.0.values_mut() {
+            for mut queued in std::mem::take(queue) {
+                let mut pile =
+                    queue.iter().rev().take_while(|older| older.is_merged && !older.precedes_crash);
+                if pile.any(|older| older.message == queued.message)
+                    && let Some(newest) = queue.back_mut()
+                {
+                    newest.precedes_crash = queued.precedes_crash;
+                    absorbed.push(queued.message);
+                    continue;
                 }
+
+                queued.is_merged |=
+                    queue.iter().filter(|older| older.message == queued.message).count() >= threshold;
+                queue.push_back(queued);
             }
+        }
+        absorbed
+    }
+
+    /// The index of `message` in the pile at the head of a link.
+    pub(super) fn merged_position(&self, ends: Ends, message: &T) -> Option<usize>
+    where
+        T: PartialEq,
+    {
+        let link = self.0.get(&ends)?;
+        let before_crash = link.queue.iter().take(link.until_crash().unwrap_or(usize::MAX));
+        before_crash.take_while(|queued| queued.is_merged).position(|queued| queued.message == *message)
+    }
+
+    /// Whether nothing separates the head of a link from the messages that are sent next.
+    pub(super) fn is_one_pile(&self, ends: Ends) -> bool {
+        self.0
+            .get(&ends)
+            .is_none_or(|link| link.queue.iter().all(|queued| queued.is_merged && !queued.precedes_crash))
+    }
+
+    /// Takes one copy of `message` out of the pile at the head of a link, and makes it the oldest message.
+    pub(super) fn single_out(&mut self, ends: Ends, message: &T, remainder: Remainder)
+    where
+        T: Clone + PartialEq,
+    {
+        let Some(index) = self.merged_position(ends, message) else { return };
+        let queue = &mut self.link(ends).queue;
+        queue.push_front(Queued {
+            message: queue[index].message.clone(),
+            precedes_crash: false,
+            is_merged: false,
+        });
+
+        if remainder == Remainder::Nothing
+            && let Some(merged) = queue.remove(index + 1)
+        {
+            queue[index].precedes_crash = merged.precedes_crash;
         }
     }
 

@@ -2,8 +2,8 @@
 
 use super::{
     Checkable, Connections, Envelope, Event, Ghost, Links, Network, NetworkKind, Observation, Partition,
-    Shared, World, WorldModel, digest, interner::Operation, local::MessageStatus, node::Transition,
-    pace::Pace, reducing::Reducer, remaining::Spent,
+    Shared, World, WorldModel, interner::Operation, local::MessageStatus, node::Transition,
+    reducing::Reducer, remaining::Spent,
 };
 use quorate_spec::Spec;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         reduction: Option<Arc<Reducer<M>>>,
     ) -> Option<World<M, G>> {
         let Outcome { mut next, step, mut dropped } = self.outcome(world, event, reduction.as_deref())?;
-        if self.scope().bound.is_some_and(|(_, within)| !within(&next)) {
+        if self.scope().bound.is_some_and(|(_, within)| !within(&next)) && !world.is_starting() {
             self.excluded.note(self.kind(event));
             return None;
         }
@@ -138,8 +138,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 *node = step.node.clone();
             }
 
-            let has_received = uses_network;
-            if self.send_on_network(&mut next, step, has_received, reduction, dropped) {
+            if self.send_on_network(&mut next, step, reduction, dropped) {
                 uses_network = true;
             }
             if self.send_on_connections(&mut next, step) {
@@ -149,13 +148,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             if let Some(clocks) = &world.clocks {
                 let is_running =
                     |id, kind| next.node(id).driver().is_some_and(|driver| driver.armed().contains(&kind));
-                let clocks = clocks.after(
-                    id,
-                    &step.set,
-                    0..self.scope().replicas,
-                    &is_running,
-                    &self.scope().outlasts,
-                );
+                // The first timers of different nodes fire in any order.
+                let blockers =
+                    if world.node(id).is_unstarted { id.0..id.0 + 1 } else { 0..self.scope().replicas };
+                let clocks = clocks.after(id, &step.set, blockers, &is_running, &self.scope().outlasts);
                 self.out_of_scope.note_clocks(self.scope(), &clocks, &left);
                 next.clocks = Some(Shared::wrap(clocks, self.steps.is_some()));
             }
@@ -180,7 +176,6 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         &self,
         next: &mut World<M, G>,
         step: &Transition<M>,
-        has_received: bool,
         reduction: Option<&Reducer<M>>,
         dropped: &mut Vec<Shared<Envelope<M::Message>>>,
     ) -> bool {
@@ -202,9 +197,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
         }
 
-        let merges = scope.merges_messages();
-        let may_change = !added.is_empty() || scope.is_fifo() || (merges && has_received);
-        if !may_change {
+        if added.is_empty() && !scope.is_fifo() {
             return false;
         }
 
@@ -212,8 +205,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if scope.is_fifo() {
             key = key.and(step.outputs.serial());
         }
-        if merges {
-            key = key.and(digest(&(next.split, next.down)));
+        let threshold = self.merging.threshold();
+        if let Some(threshold) = threshold {
+            key = key.and(threshold as u64);
         }
 
         next.network = self.interner.result(key).unwrap_or_else(|| {
@@ -225,10 +219,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             if scope.is_fifo() {
                 network.enqueue(scope, step.id, step);
             }
-            if merges {
-                // An idle timer waits for all messages, except those that cannot arrive.
-                let may_pile_up = scope.has_pace(Pace::Retry);
-                network.merge_copies(&|from, to| may_pile_up || next.is_cut(from, to));
+            if let Some(threshold) = threshold {
+                network.merge_copies(threshold, &self.merging.was_read);
             }
             self.interner.computed(key, network)
         });

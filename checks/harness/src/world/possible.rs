@@ -1,7 +1,7 @@
 //! Decides whether an event is enabled in a world, and consumes the budget and the message that it needs.
 
 use super::{
-    Checkable, Event, Ghost, NetworkKind, Shared, World, WorldModel,
+    Checkable, Event, Ghost, Network, NetworkKind, Shared, World, WorldModel,
     interner::{Operation, Part},
     network::Envelope,
     pace::Pace,
@@ -17,22 +17,24 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let left = &mut spent.left;
         let share_network = |network| self.interner.share(Part::Network, network);
         let share_connections = |connections| self.interner.share(Part::Connections, connections);
+        let singled_out = self.singled_out(world, event);
+        let network = singled_out.as_ref().unwrap_or(&world.network);
 
         match event {
-            Event::Deliver(envelope) => self.take_message(world, envelope, &mut spent)?,
+            Event::Deliver(envelope) => self.take_message(world, network, envelope, &mut spent)?,
             Event::Duplicate(envelope) => {
                 if !world.network.contains(envelope) {
                     return None;
                 }
                 left.duplicates = left.duplicates.checked_sub(1)?;
                 if self.scope().is_fifo() {
-                    let network = world.network.after_arrival(envelope, world.is_up(envelope.to), true)?;
+                    let network = network.after_arrival(envelope, world.is_up(envelope.to), true)?;
                     spent.network = Some(share_network(network));
                 }
             }
             Event::Drop(envelope) if self.scope().is_fifo() => {
                 let is_blocked = world.is_cut(envelope.from, envelope.to);
-                let network = world.network.after_loss(envelope, is_blocked, &mut left.drops)?;
+                let network = network.after_loss(envelope, is_blocked, &mut left.drops)?;
                 spent.network = Some(share_network(network));
             }
             Event::Drop(envelope) => {
@@ -41,7 +43,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 if !world.is_cut(envelope.from, envelope.to) {
                     left.drops = left.drops.checked_sub(1)?;
                 }
-                spent.network = Some(share_network(world.network.without(envelope)?));
+                spent.network = Some(share_network(network.without(envelope)?));
             }
             Event::Timer { node, kind } if self.scope().is_endless(*node, *kind) => {}
             Event::Timer { node, kind } => {
@@ -82,6 +84,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     fn take_message(
         &self,
         world: &World<M, G>,
+        network: &Network<M>,
         envelope: &Shared<Envelope<M::Message>>,
         spent: &mut Spent<M>,
     ) -> Option<()> {
@@ -97,15 +100,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 return None;
             }
         } else {
-            let before = &world.network;
             let is_up = world.is_up(envelope.to);
-            let key = Operation::Remove.on(before).and(envelope.serial()).and(is_up);
+            let key = Operation::Remove.on(&world.network).and(envelope.serial()).and(is_up);
             spent.network = Some(match self.interner.result(key) {
                 Some(known) => known,
                 None if self.scope().is_fifo() => {
-                    self.interner.computed(key, before.after_arrival(envelope, is_up, false)?)
+                    self.interner.computed(key, network.after_arrival(envelope, is_up, false)?)
                 }
-                None => self.interner.computed(key, before.without(envelope)?),
+                None => self.interner.computed(key, network.without(envelope)?),
             });
         }
         Some(())
@@ -131,7 +133,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let Some(node) = world.nodes.get(usize::from(id.0)) else { return false };
         let is_up = node.driver().is_some();
         match event {
-            Event::Restart { .. } => !is_up && scope.role_of(id).comes_back,
+            Event::Restart { .. } => node.is_unstarted || (!is_up && scope.role_of(id).comes_back),
             Event::Timer { kind, .. } => {
                 node.driver().is_some_and(|driver| driver.armed().contains(kind))
                     && self.is_due(world, id, *kind)
@@ -142,7 +144,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 takes_memory && scope.may_crash(id) && is_up && *keep <= node.unsynced().len()
             }
             Event::Wipe { .. } => scope.crash_takes != CrashLoss::Memory && scope.may_crash(id) && is_up,
-            Event::CrashDuring { event, .. } => scope.may_crash(id) && is_up && self.possible(world, event),
+            Event::CrashDuring { event, .. } => {
+                let runs = is_up || matches!(**event, Event::Restart { .. });
+                scope.may_crash(id) && runs && self.possible(world, event)
+            }
             Event::Request { .. } => scope.role_of(id).is_asked && is_up,
             // On a lossy network a message to a replica that is down is lost; a monotone one keeps it.
             Event::Deliver(envelope) | Event::Duplicate(envelope) => {

@@ -241,6 +241,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         envelope: &Shared<Envelope<M::Message>>,
     ) -> MessageStatus {
         let Some(node) = world.nodes.get(usize::from(envelope.to.0)) else { return MessageStatus::Alive };
+        if node.is_unstarted {
+            return MessageStatus::Alive;
+        }
+
         let crashes = world.left.crashes.of(envelope.to);
         match reducer {
             Reducer::Graph(reduction) => reduction.status(node, crashes, envelope),
@@ -371,7 +375,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.own_claims().iter().find(differs).map(|claim| format!("claim {}", claim.id()))
     }
 
-    fn own_claims(&self) -> &[Claim<Self>] {
+    pub(super) fn own_claims(&self) -> &[Claim<Self>] {
         self.own_claims.get_or_init(|| {
             let mut claims = Claims::default();
             Spec::claims(self, &mut claims);

@@ -268,6 +268,10 @@ impl<M: Machine, G> Scope<M, G> {
         (self.role)(&self.config, id)
     }
 
+    pub(super) fn is_after_start(&self) -> bool {
+        self.streams.as_ref().is_some_and(|streams| streams.is_after_start)
+    }
+
     /// Whether this node may crash.
     pub(super) fn may_crash(&self, id: NodeId) -> bool {
         self.role_of(id).crashes

@@ -55,6 +55,15 @@ pub(crate) fn mix(one: u128, other: u128) -> u128 {
 /// The first serial number of [`Shared::number_densely`].
 const DENSE: u64 = 1 << 63;
 
+/// What remains of a merged message after an event takes one copy. [`Event`](super::Event) has no field for it, so it is
+/// a bit in the serial number of the event's envelope, where claims and traces do not see it.
+#[derive(Clone, Copy, PartialEq)]
+#[repr(u64)]
+pub(super) enum Remainder {
+    Nothing = 1 << 61,
+    More = 1 << 62,
+}
+
 /// A number that is unique in this process.
 pub(super) fn next_serial() -> u64 {
     /// Threads reserve this many numbers at a time, to avoid contention.
@@ -133,6 +142,24 @@ impl<T> Shared<T> {
     #[inline]
     pub(crate) fn serial(&self) -> u64 {
         self.0.serial
+    }
+
+    /// An equal value that is marked with `remainder`.
+    pub(super) fn leaving(&self, remainder: Remainder) -> Self
+    where
+        T: Clone,
+    {
+        let unmarked = self.0.serial & !(Remainder::Nothing as u64 | Remainder::More as u64);
+        Shared(Arc::new(Inner {
+            digest: self.0.digest,
+            serial: unmarked | remainder as u64,
+            value: T::clone(self),
+        }))
+    }
+
+    #[inline]
+    pub(super) fn remainder(&self) -> Option<Remainder> {
+        [Remainder::Nothing, Remainder::More].into_iter().find(|mark| self.0.serial & *mark as u64 != 0)
     }
 
     /// Gives a new value a serial number from a separate range, which is dense enough for bit sets.

@@ -38,7 +38,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             (scope.crashes > 0 && scope.crash_takes != CrashLoss::Disk, "crash"),
             (scope.crashes > 0 && scope.crash_takes != CrashLoss::Memory, "wipe"),
             (scope.crashes > 0 && scope.crash_within, "crash-during"),
-            (scope.crashes > 0 && scope.comeback == RestartPolicy::Later, "restart"),
+            ((scope.crashes > 0 && scope.comeback == RestartPolicy::Later) || self.shows_start(), "restart"),
             (scope.has_connections() && scope.cuts > 0, "cut"),
             (scope.has_connections() && scope.cuts.max(scope.crashes) > 0, "close"),
         ];
@@ -85,11 +85,13 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
 
     fn before_search(&self) {
         self.reset_coverage();
+        self.begin_merging();
         self.begin_reduction();
     }
 
     fn after_search(&self, complete: bool) -> Remarks {
         let mut remarks = self.end_reduction();
+        self.merging.end(&mut remarks);
         self.report_scope_limits(&mut remarks);
 
         if self.scope().network == NetworkKind::Monotone
@@ -129,7 +131,11 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     fn is_void(&self) -> bool {
-        self.reducing.current().is_some_and(|reduction| reduction.is_void())
+        self.reducing.current().is_some_and(|reduction| reduction.is_void()) || self.merging.is_void()
+    }
+
+    fn sharpen(&self) -> bool {
+        self.merging.sharpen()
     }
 
     fn is_fault(&self, event: &Self::Action) -> bool {
@@ -157,15 +163,21 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     fn owner(&self, event: &Self::Action) -> Option<u64> {
-        Self::owner_of(event)
+        self.owner_of(event)
     }
 
     fn withheld(&self, world: &Self::State) -> Vec<Self::Action> {
         self.withheld_events(world)
     }
 
+    fn deferred(&self, world: &Self::State) -> Vec<Self::Action> {
+        self.deferred_timers(world)
+    }
+
     fn postponed(&self, world: &Self::State, event: &Self::Action) -> Vec<Self::Action> {
-        self.reset_timers(world, event)
+        let mut events = self.reset_timers(world, event);
+        self.push_postponed_deliveries(world, event, &mut events);
+        events
     }
 
     fn waits(&self, world: &Self::State) -> Vec<String> {
@@ -213,6 +225,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Adds what the scope does not model, and what its custom bound excluded.
     fn report_scope_limits(&self, remarks: &mut Remarks) {
         remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
+        remarks.lines.extend(self.unsearched_starts().map(str::to_owned));
         if let Some((description, _)) = self.scope().bound
             && let Some(line) = self.excluded.line(description)
         {

@@ -85,6 +85,12 @@ impl<M: Machine, G> World<M, G> {
         !self.split.is_none() || !self.down.is_none()
     }
 
+    /// Whether some node has yet to start for the first time. Nothing else happens until then.
+    #[inline]
+    pub(crate) fn is_starting(&self) -> bool {
+        self.nodes.iter().any(|node| node.is_unstarted)
+    }
+
     /// Whether the node `id` exists and is up.
     #[inline]
     pub(super) fn is_up(&self, id: NodeId) -> bool {

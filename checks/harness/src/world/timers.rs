@@ -10,16 +10,15 @@ impl<M: Machine, G> Scope<M, G> {
     /// Timers of this kind fire at any time, and any number of times. Faults still have budgets, so a retry gets
     /// through in the end, and a livelock is a cycle.
     ///
-    /// To keep the number of messages in flight finite, a lossy or FIFO network loses a message if an equal one is
-    /// still on its way. This does not apply to [`Scope::connections`], so use [`Scope::idle_timer`] there. The
+    /// To stay finite, a search merges equal messages on a lossy or FIFO network. That removes no run, and every finding is
+    /// confirmed without it. Nothing is merged on [`Scope::connections`], so use [`Scope::idle_timer`] there. The
     /// machines must have finitely many states, however often they retry.
     pub fn retry_timer(self, kind: M::TimerKind) -> Self {
         self.endless(kind, Pace::Retry)
     }
 
     /// Timers of this kind fire any number of times, but only when no message can arrive and no disk can sync. This
-    /// assumes that the timeout is longer than any delay, which a leader election needs in order to finish. Equal
-    /// messages are merged only while a partition or a failed link blocks them.
+    /// assumes that the timeout is longer than any delay, which a leader election needs in order to finish.
     pub fn idle_timer(self, kind: M::TimerKind) -> Self {
         self.endless(kind, Pace::Idle)
     }
@@ -83,9 +82,11 @@ impl<M: Machine, G> Scope<M, G> {
         self.has_pace(Pace::Retry) || self.has_pace(Pace::Idle)
     }
 
-    /// Whether a message may be lost because an equal one is in flight.
+    /// Whether timers can pile up messages. An idle timer waits for all messages, except those that are blocked.
     pub(super) fn merges_messages(&self) -> bool {
-        self.network != NetworkKind::Monotone && self.has_endless_timers()
+        let can_block = self.partitions > 0 || self.links > 0;
+        self.network != NetworkKind::Monotone
+            && (self.has_pace(Pace::Retry) || (self.has_pace(Pace::Idle) && can_block))
     }
 
     /// Whether a step that only resets a timer has an effect: it changes the order of timers, or may postpone the

@@ -17,11 +17,13 @@ pub(in crate::engine) struct Label {
     pub(in crate::engine) class: Class,
     /// The actions whose wait begins anew.
     pub(in crate::engine) postpones: Vec<Class>,
+    /// Whether the action only counts as enabled, although no bound disables it.
+    pub(in crate::engine) is_deferred: bool,
 }
 
 impl From<Class> for Label {
     fn from(class: Class) -> Label {
-        Label { class, postpones: Vec::new() }
+        Label { class, postpones: Vec::new(), is_deferred: false }
     }
 }
 

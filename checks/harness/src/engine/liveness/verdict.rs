@@ -147,9 +147,12 @@ fn withheld(graph: &Graph, effects: &[Effect]) -> Vec<(u32, Kind)> {
     }
 
     let first_withheld = |id: u32| {
-        let mut edges = graph.edges(id);
-        let edge = edges.find(|edge| edge.to.is_none() && !effects[edge.label as usize].serves.is_empty())?;
-        let label = graph.labels[edge.label as usize].as_ref()?;
+        let edges = graph
+            .edges(id)
+            .filter(|edge| edge.to.is_none() && !effects[edge.label as usize].serves.is_empty());
+        let label = edges
+            .filter_map(|edge| graph.labels[edge.label as usize].as_ref())
+            .find(|label| !label.is_deferred)?;
         Some((id, label.class.kind))
     };
     graph.states().filter_map(first_withheld).collect()
@@ -211,9 +214,18 @@ where
         }
     }
 
-    fn is_lasso(&self, claim: &Claim<M>, run: &Run<M>) -> bool {
+    pub(in crate::engine) fn is_lasso(&self, claim: &Claim<M>, run: &Run<M>) -> bool {
         let fingerprint = |state: &M::State| self.keep.fingerprint(self.model, state);
         loop_by(self.model, self.subject, claim, (&run.init, &run.steps), &fingerprint).is_some()
+    }
+
+    /// Whether only a fault can change `state`.
+    pub(in crate::engine) fn is_end(&self, state: &M::State) -> bool {
+        let Replayer { model, keep, subject, .. } = *self;
+        let is_same = |next| keep.fingerprint(model, &next) == keep.fingerprint(model, state);
+        steps::offers(model, state).into_iter().all(|action| {
+            subject.is_fault(model, &action) || model.next_state(state, action).is_none_or(is_same)
+        })
     }
 
     /// Takes the steps of `lasso` in the model.

@@ -58,6 +58,10 @@ impl Spec for Untyped {
         self.0.withheld(state)
     }
 
+    fn deferred(&self, state: &State) -> Vec<Action> {
+        self.0.deferred(state)
+    }
+
     fn postponed(&self, state: &State, action: &Action) -> Vec<Action> {
         self.0.postponed(state, action)
     }

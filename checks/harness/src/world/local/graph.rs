@@ -200,7 +200,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
             self.graph.add(state, edge);
         }
 
-        let Some(driver) = node.driver() else {
+        let Some(driver) = node.driver().filter(|_| !node.is_unstarted) else {
             self.explore_step(state, &Step::Restart, StepOptions::default());
             return;
         };
@@ -249,7 +249,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
     /// rule it out. `scratch` is a reusable copy of that state's driver, or `None`.
     fn deliver(&mut self, state: u32, number: u32, scratch: &mut Option<Driver<M>>) {
         let node = &self.nodes[state as usize];
-        if node.driver().is_none() || !self.graph.is_due(state, number) {
+        if node.driver().is_none() || node.is_unstarted || !self.graph.is_due(state, number) {
             return;
         }
 

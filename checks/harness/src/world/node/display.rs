@@ -7,13 +7,17 @@ use std::fmt::{self, Debug};
 
 impl<M: Machine + Serialize> Serialize for Node<M> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut node = serializer.serialize_struct("Node", 4 + usize::from(self.lost > 0))?;
+        let mut node = serializer
+            .serialize_struct("Node", 4 + usize::from(self.lost > 0) + usize::from(self.is_unstarted))?;
         node.serialize_field("memory", &self.driver.as_ref().map(Driver::machine))?;
         node.serialize_field("armed", &self.driver.as_ref().map(Driver::armed))?;
         node.serialize_field("disk", &*self.durable)?;
         node.serialize_field("unsynced", &self.unsynced)?;
         if self.lost > 0 {
             node.serialize_field("disks lost", &self.lost)?;
+        }
+        if self.is_unstarted {
+            node.serialize_field("started", &false)?;
         }
         node.end()
     }
@@ -39,6 +43,9 @@ impl<M: Machine + Debug> Debug for Node<M> {
         }
         if !self.log.is_empty() {
             node.field("log", &self.log);
+        }
+        if self.is_unstarted {
+            node.field("started", &false);
         }
         node.finish()
     }

@@ -9,19 +9,33 @@ use crate::world::{
 use quorate_machine::{Driver, Machine, NodeId, Output};
 use std::{collections::VecDeque, sync::atomic::AtomicBool};
 
-/// Starts a replica for the first time. Its first writes are synced, because a scope begins with all replicas
-/// up.
-pub(crate) fn boot<M: Checkable, G>(scope: &Scope<M, G>, interner: &Interner, id: NodeId) -> Transition<M> {
-    let down = Node {
+/// A replica that is down, with its first disk.
+fn blank<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId) -> Node<M> {
+    Node {
         ignored: IdleMessages::default(),
         driver: None,
         durable: Shared::new((scope.disk)(id, 0)),
         unsynced: VecDeque::new(),
         log: Vec::new(),
         lost: 0,
-    };
+        is_unstarted: false,
+    }
+}
 
-    let writes = Writes { now: Persistence::Atomic, after_crash: Persistence::Atomic };
+/// A replica before its first start. It has a machine, since claims may assume one where no replica stays down.
+pub(crate) fn unstarted<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId) -> Node<M> {
+    let node = blank(scope, id);
+    Node { driver: Some(Driver::unstarted(&scope.config, id, &*node.durable)), is_unstarted: true, ..node }
+}
+
+/// Starts a replica for the first time.
+pub(crate) fn boot<M: Checkable, G>(
+    scope: &Scope<M, G>,
+    interner: &Interner,
+    id: NodeId,
+    writes: Writes,
+) -> Transition<M> {
+    let down = blank(scope, id);
     let mut stage = Stage::new(scope, interner, id, down.clone(), writes, None);
     stage.restart();
     stage.finish(&Shared::new(down))
@@ -108,7 +122,10 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         let Some(driver) = &mut self.node.driver else { return };
         input(driver, &mut out);
         self.perform_outputs(out);
+        self.sync_if_atomic();
+    }
 
+    fn sync_if_atomic(&mut self) {
         // A sync releases held effects, which may write again.
         while self.writes.now == Persistence::Atomic
             && !self.node.unsynced.is_empty()
@@ -272,12 +289,10 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         let mut out = Vec::new();
         let driver = Driver::start_checked(&self.scope.config, self.id, &*self.node.durable, &mut out);
         self.node.driver = Some(driver);
+        self.node.is_unstarted = false;
         self.seen.push(Observation::Restarted);
         self.perform_outputs(out);
-
-        while self.writes.now == Persistence::Atomic && !self.node.unsynced.is_empty() {
-            self.sync_writes(self.node.unsynced.len());
-        }
+        self.sync_if_atomic();
     }
 
     /// Whether the step has shown nothing to the rest of the world.

@@ -96,9 +96,7 @@ impl<M: Machine, G> Scope<M, G> {
     }
 
     fn write_modes(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let merges = self.has_pace(Pace::Retry) && self.network != NetworkKind::Monotone;
         let modes = [
-            (merges, "equal messages in flight merged"),
             (self.codec.is_some(), "with codec"),
             (self.is_reduced(), "dead messages dropped"),
             (self.reduced && self.has_connections(), "dead messages kept because of connections"),

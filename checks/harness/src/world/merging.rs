@@ -1,0 +1,167 @@
+//! Keeps a search finite when timers without a budget pile up equal messages.
+//!
+//! A search counts the copies of a message exactly up to a threshold. One more entry stands for all further copies. It
+//! leaves the network in two ways: as the last of them, or as one of several. On a FIFO link, adjacent merged entries
+//! also arrive in any order. So the search has every real run, and some that are not real.
+//!
+//! Nothing is merged outside a search. The engine replays each finding there, and searches again with a higher threshold
+//! if the replay fails.
+
+use super::{
+    Checkable, Envelope, Event, Ghost, Network, NetworkKind, Shared, World, WorldModel, digest,
+    shared::Remainder,
+};
+use crate::engine::MERGED;
+use crate::guard::quietly;
+use quorate_spec::{Remarks, Spec};
+use std::collections::{HashSet, VecDeque};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
+
+/// By how much each attempt at a search raises the first threshold.
+const RAISES: [usize; 4] = [0, 1, 2, 4];
+
+/// The first threshold is estimated from this many states. The estimate stops once it reaches [`MAX_ESTIMATE`].
+const ESTIMATED_STATES: usize = 200;
+const MAX_ESTIMATE: usize = 4;
+
+#[derive(Default)]
+pub(super) struct Merging {
+    /// The number of copies that the running search counts exactly; 0 if nothing is merged.
+    threshold: AtomicUsize,
+    /// An index into [`RAISES`].
+    attempt: AtomicUsize,
+    /// Whether a claim, a bound or a client has read a network with merged messages. It may have counted them.
+    pub(super) was_read: Arc<AtomicBool>,
+}
+
+impl Merging {
+    #[inline]
+    pub(super) fn threshold(&self) -> Option<usize> {
+        Some(self.threshold.load(Relaxed)).filter(|copies| *copies > 0)
+    }
+
+    pub(super) fn is_void(&self) -> bool {
+        self.threshold().is_some() && self.was_read.load(Relaxed)
+    }
+
+    /// Raises the threshold of the next search, unless it is at its maximum.
+    pub(super) fn sharpen(&self) -> bool {
+        let next = |attempt| Some(attempt + 1).filter(|next| *next < RAISES.len());
+        self.attempt.fetch_update(Relaxed, Relaxed, next).is_ok()
+    }
+
+    pub(super) fn end(&self, remarks: &mut Remarks) {
+        remarks.again |= self.is_void();
+        if let Some(threshold) = self.threshold() {
+            remarks.reductions.push(format!("{MERGED} from {} copies on", threshold + 1));
+        } else if self.was_read.load(Relaxed) {
+            let line =
+                "retries may pile up without end, because a claim, a bound or a client reads the network";
+            remarks.lines.push(line.to_owned());
+        }
+        self.threshold.store(0, Relaxed);
+    }
+}
+
+impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+    pub(super) fn begin_merging(&self) {
+        self.merging.threshold.store(0, Relaxed);
+        if !self.scope().merges_messages() || self.merging.was_read.load(Relaxed) {
+            return;
+        }
+
+        // A panic occurs again in the search, which reports it.
+        let mut copies = 1;
+        quietly(|| self.count_copies_without_retries(&mut copies)).ok();
+        self.merging.threshold.store(copies + RAISES[self.merging.attempt.load(Relaxed)], Relaxed);
+    }
+
+    /// Estimates how many equal messages the code sends on purpose. Its receiver may count them, so merging them could
+    /// make the search endless. The estimate covers every initial state, which is therefore exact.
+    fn count_copies_without_retries(&self, copies: &mut usize) {
+        let mut pending = VecDeque::from(self.initial_worlds());
+        for world in &pending {
+            *copies = world.network.most_copies().max(*copies);
+        }
+
+        let mut known = HashSet::new();
+        while let Some(world) = pending.pop_front()
+            && known.len() < ESTIMATED_STATES
+            && *copies < MAX_ESTIMATE
+        {
+            let mut events = Vec::new();
+            self.push_events(&world, &mut events);
+            for event in &events {
+                let is_retry =
+                    matches!(event, Event::Timer { node, kind } if self.scope().is_endless(*node, *kind));
+                if !is_retry
+                    && !self.is_fault(event)
+                    && let Some(outcome) = self.outcome(&world, event, None)
+                    && known.insert(digest(&outcome.next))
+                {
+                    *copies = outcome.next.network.most_copies().max(*copies);
+                    pending.push_back(outcome.next);
+                }
+            }
+        }
+    }
+
+    /// Whether the next copy of `sent` to arrive is a merged one.
+    pub(super) fn is_merged(&self, network: &Network<M>, sent: &Shared<Envelope<M::Message>>) -> bool {
+        match self.merging.threshold() {
+            None => false,
+            Some(_) if self.scope().is_fifo() => {
+                network.order.merged_position((sent.from, sent.to), sent).is_some()
+            }
+            Some(threshold) => network.copies(sent) > threshold,
+        }
+    }
+
+    /// What remains of a merged message after an event takes `sent`; `None` if it is an ordinary message.
+    #[inline]
+    pub(super) fn remainder(&self, sent: &Shared<Envelope<M::Message>>) -> Option<Remainder> {
+        sent.remainder().filter(|_| self.merging.threshold().is_some())
+    }
+
+    /// If `event` takes a merged message: the network in which that copy is an ordinary message.
+    pub(super) fn singled_out(&self, world: &World<M, G>, event: &Event<M>) -> Option<Network<M>> {
+        let (Event::Deliver(sent) | Event::Duplicate(sent) | Event::Drop(sent)) = event else { return None };
+        let remainder = self.remainder(sent)?;
+
+        let mut network = Network::clone(&world.network);
+        network.order.single_out((sent.from, sent.to), sent, remainder);
+        if remainder == Remainder::More {
+            let stored = network.messages().iter().find(|stored| *stored == sent)?.clone();
+            network.add(stored, NetworkKind::Lossy { drops: 0, duplicates: 0 });
+        }
+        Some(network)
+    }
+
+    /// Adds the deliveries whose fairness `event` satisfies.
+    ///
+    /// The last of the merged copies has a fairness constraint of its own, because a pile is finite. That constraint is
+    /// excused while the pile is refilled.
+    pub(super) fn push_postponed_deliveries(
+        &self,
+        world: &World<M, G>,
+        event: &Event<M>,
+        events: &mut Vec<Event<M>>,
+    ) {
+        if self.merging.threshold().is_none() {
+            return;
+        }
+        if let Event::Deliver(sent) = event
+            && sent.remainder().is_some()
+        {
+            events.push(Event::Deliver(sent.leaving(Remainder::More)));
+        }
+
+        let Some(step) = self.transition(world, event) else { return };
+        for sent in &step.sends {
+            if self.is_merged(&world.network, sent) && world.network.order.is_one_pile((sent.from, sent.to)) {
+                events.push(Event::Deliver(sent.leaving(Remainder::Nothing)));
+            }
+        }
+    }
+}
