@@ -54,6 +54,10 @@ struct Stateright;
 struct ThirdParty;
 
 #[cfg(doctest)]
+#[doc = include_str!("time-and-chance.md")]
+struct TimeAndChance;
+
+#[cfg(doctest)]
 #[doc = include_str!("tutorial.md")]
 struct Tutorial;
 
@@ -71,6 +75,14 @@ mod tests {
                 assert!(include_str!("lib.rs").contains(&line), "expected {line} in docs/lib.rs");
             }
         }
+    }
+
+    /// The tests of the harness find the planted defects in these files.
+    #[test]
+    fn the_manual_shows_the_election_and_the_lease_that_are_tested() {
+        let page = include_str!("time-and-chance.md");
+        assert!(page.contains(include_str!("../checks/harness/snippets/election.rs")));
+        assert!(page.contains(include_str!("../checks/harness/snippets/timed_lease.rs")));
     }
 
     /// The tutorial prints this code once, and its later steps include the file.

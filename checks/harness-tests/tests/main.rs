@@ -6,6 +6,7 @@ mod commands;
 mod engine;
 mod explorer;
 mod foreign;
+mod inputs;
 mod linear;
 mod liveness;
 mod properties;

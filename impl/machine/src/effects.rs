@@ -1,8 +1,9 @@
 //! Effects: the actions that a machine requests, in the order in which they must be performed.
 
-use crate::{Machine, NodeId, RequestId};
+use crate::{Machine, NodeId, RequestId, environment};
 use std::iter;
 use std::mem::{self, ManuallyDrop};
+use std::time::Duration;
 
 /// One action that a machine requests.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -89,6 +90,24 @@ impl<M: Machine> Effects<M> {
     #[inline(always)]
     pub fn cancel_timer(&mut self, kind: M::TimerKind) {
         self.push(Effect::CancelTimer(kind));
+    }
+
+    /// Reads this node's clock. Call it once in a step: in a check, time passes only between steps.
+    ///
+    /// # Panics
+    /// If the thread has no [`environment`].
+    #[track_caller]
+    pub fn now(&self) -> Duration {
+        environment::now()
+    }
+
+    /// Asks for a number below `options`. A shell draws it at random, and a search tries each one.
+    ///
+    /// # Panics
+    /// If `options` is 0, or the thread has no [`environment`].
+    #[track_caller]
+    pub fn choose(&mut self, options: usize) -> usize {
+        environment::choose(options)
     }
 
     /// Appends an effect unchanged, for a machine that forwards the effects of an embedded machine.

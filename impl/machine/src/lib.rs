@@ -66,6 +66,8 @@
 //!    Errors that a caller can act on are responses.
 //! 8. **Connections are ordered until they close.** A machine whose messages travel over connections between
 //!    clients and servers implements [`Connected`]. Other messages are datagrams between peers.
+//! 9. **Time and chance are inputs.** A machine gets them from [`Effects::now`] and [`Effects::choose`], which
+//!    its [`environment`] answers. `handle` is a function of the state, the input and those answers.
 //!
 //! To test a machine, start with a scripted [`cluster`].
 
@@ -74,6 +76,7 @@ pub mod cluster;
 mod connection;
 mod driver;
 mod effects;
+pub mod environment;
 mod renamed;
 mod replicated;
 mod shell;

@@ -61,7 +61,8 @@ fn world(test: usize, publishes: Range<u64>, each: u8) -> Impures {
     // Disable the reduction, because it would precompute the machine's steps before the search takes them.
     scope.reduced = false;
     scope.bound = Some(("the second replica takes one step", |world| fired(world, 1) <= 1));
-    WorldModel::new(scope).claim(|claims: &mut Claims<Impures>| {
+    // The repeats after a search would hide a gap in the sampling.
+    WorldModel::new(scope).repeats(0).claim(|claims: &mut Claims<Impures>| {
         claims.always("counts", "it counts", |_, world| fired(world, 0) <= 200);
     })
 }

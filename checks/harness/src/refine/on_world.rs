@@ -5,7 +5,7 @@ use crate::world::{Checkable, Event, Ghost, Observation, World, WorldModel, mix}
 use quorate_machine::{Machine, NodeId};
 use quorate_spec::Spec;
 use stateright::Model;
-use std::{borrow::Cow, fmt::Debug, hash::Hash};
+use std::{borrow::Cow, fmt::Debug, hash::Hash, time::Duration};
 
 /// Defines how a replicated machine refines a specification.
 ///
@@ -48,6 +48,17 @@ pub trait Refines: Sync {
         wanted: &<Self::Abstract as Model>::Action,
         named: &<Self::Abstract as Model>::Action,
     ) -> bool;
+
+    /// Like [`Refines::witness`], for a tick after which the clock of replica `at` reads `now`. By default a tick is a
+    /// stutter.
+    fn witness_tick(
+        &self,
+        _at: NodeId,
+        _now: Duration,
+        _ghost: &Self::Ghost,
+        _walk: &mut Walk<'_, Self::Abstract>,
+    ) {
+    }
 
     /// Rewrites a reason that the specification gives in the terms of the code, for a mapping that renames or
     /// renumbers things.

@@ -1,6 +1,6 @@
 //! Ready-made claims that apply to any machine.
 
-use super::{Calls, Checkable, Event, Ghost, Observation, Step, World, WorldModel};
+use super::{Calls, Checkable, Event, ExtendedWorld, Ghost, Observation, Step, World, WorldModel};
 use crate::linear::{Sequential, check};
 use quorate_machine::Machine;
 use quorate_spec::words::plural;
@@ -138,12 +138,26 @@ where
     where
         S: Sequential<Operation = M::Request, Response = M::Response> + Default,
     {
-        let text = "some order of the requests explains every reply";
-        self.always("linearizable", text, explains_replies::<M, G, S>).when(has_replied)
+        self.always("linearizable", LINEARIZABLE, explains_replies::<_, M, G, S>).when(has_replied)
     }
 }
 
-fn explains_replies<M, G, S>(_: &WorldModel<M, G>, world: &World<M, G>) -> Result<(), String>
+impl<M, G> Linearizable<M> for Claims<ExtendedWorld<M, G>>
+where
+    M: Checkable,
+    G: Ghost<M> + AsRef<Calls<M::Request, M::Response>>,
+{
+    fn linearizable<S>(&mut self) -> &mut Self
+    where
+        S: Sequential<Operation = M::Request, Response = M::Response> + Default,
+    {
+        self.always("linearizable", LINEARIZABLE, explains_replies::<_, M, G, S>).when(has_replied)
+    }
+}
+
+const LINEARIZABLE: &str = "some order of the requests explains every reply";
+
+fn explains_replies<W, M, G, S>(_: &W, world: &World<M, G>) -> Result<(), String>
 where
     M: Checkable,
     G: Ghost<M> + AsRef<Calls<M::Request, M::Response>>,
@@ -164,7 +178,7 @@ where
     Ok(())
 }
 
-fn has_replied<M, G>(_: &WorldModel<M, G>, world: &World<M, G>) -> bool
+fn has_replied<W, M, G>(_: &W, world: &World<M, G>) -> bool
 where
     M: Checkable,
     G: Ghost<M> + AsRef<Calls<M::Request, M::Response>>,

@@ -9,7 +9,7 @@ use quorate_spec::{Actor, Diagram, DiagramMessage, Spec, short};
 use std::fmt::Debug;
 
 /// The actor id of a node in diagrams: `r1` for replica 1, `client0` for client 0.
-fn actor_id<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, node: NodeId) -> String {
+pub(super) fn actor_id<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, node: NodeId) -> String {
     let role = model.scope().role_of(node).name;
     let number = model.scope().number_of(node);
     let prefix = if role == Role::REPLICA.name { "r" } else { role };

@@ -4,7 +4,7 @@ use quorate_spec::Kind;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
 /// Every kind of event in a world.
-const KINDS: [&str; 15] = [
+const KINDS: [&str; 16] = [
     "deliver",
     "timer",
     "request",
@@ -20,6 +20,7 @@ const KINDS: [&str; 15] = [
     "crash-during",
     "cut",
     "close",
+    "tick",
 ];
 
 /// The kinds of steps that the custom bound has excluded so far, as a bit set over [`KINDS`].

@@ -3,7 +3,7 @@
 use super::{Observation, Renaming};
 use quorate_machine::{Machine, NodeId};
 use serde::Serialize;
-use std::{fmt::Debug, hash::Hash};
+use std::{fmt::Debug, hash::Hash, time::Duration};
 
 /// History kept beside the replicas, so that claims and mappings can refer to the past as well as the current
 /// state.
@@ -15,6 +15,9 @@ pub trait Ghost<M: Machine>: Clone + Eq + Hash + Debug + Default + Serialize + S
 
     /// Renames the node ids in the history. Only a [symmetric](super::Symmetric) search needs this.
     fn rename(&mut self, _ids: &Renaming) {}
+
+    /// Records that the [clock](super::Clock) of replica `at` has advanced to `now`.
+    fn observe_tick(&mut self, _at: NodeId, _now: Duration) {}
 }
 
 /// The empty ghost, which records no history.

@@ -5,12 +5,14 @@
 
 use super::{
     Checkable, Clocks, Connections, Event, Ghost, Links, Network, Observation, Partition, RemainingBudgets,
-    Shared, World, WorldModel, node,
+    Shared, World, WorldModel, digest,
+    node::{self, Step, Transition},
+    repeats::Recorded,
 };
 use crate::guard::quietly;
 use quorate_machine::NodeId;
 use quorate_spec::Truth;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 /// Up to this many acting nodes start in every order. More of them start in each rotation of their ids.
 const MAX_PERMUTED: usize = 5;
@@ -31,6 +33,11 @@ pub(crate) type OfStart<'a, M, G> = &'a dyn Fn(&World<M, G>, &Event<M>, &World<M
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     pub(super) fn initial_worlds(&self) -> Vec<World<M, G>> {
+        // Only a step can carry choices.
+        if self.first_inputs.is_extended() && !self.acting().is_empty() {
+            return self.unstarted_worlds();
+        }
+
         let budgets = RemainingBudgets::of(self.scope());
         let mut worlds = Vec::new();
         for order in self.distinct_orders() {
@@ -71,6 +78,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         };
         let matters = || {
             let scope = self.scope();
+            if self.first_inputs.is_extended() {
+                return !self.acting().is_empty();
+            }
+
             let can_be_interrupted = scope.crash_within && scope.crashes > 0 && !self.acting().is_empty();
             can_be_interrupted || self.any_start(&is_claimed)
         };
@@ -114,8 +125,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
 
             for id in self.ids() {
-                let booted = node::boot(self.scope(), &self.interner, id, node::Writes::ATOMIC);
-                if !matches!(booted.seen[..], [Observation::Restarted]) {
+                let booted = self.boot(id, node::Writes::ATOMIC);
+                if !matches!(booted.seen[..], [Observation::Restarted]) || !booted.asked.is_empty() {
                     acting.push(id);
                 }
             }
@@ -143,6 +154,20 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         })
     }
 
+    /// Starts a node for the first time.
+    fn boot(&self, id: NodeId, writes: node::Writes) -> Arc<Transition<M>> {
+        let blank = node::blank(self.scope(), id, &self.first_inputs);
+        let node = Shared::new(blank.clone());
+        let stage = node::perform(self.scope(), &self.interner, id, blank, &Step::Restart, writes, None);
+        let booted = Arc::new(stage.finish(&node));
+
+        self.repeats.record(digest(&(id, writes)), &|| {
+            let result = Some(Arc::clone(&booted));
+            Recorded { id, node: node.clone(), step: Step::Restart, writes, crash_point: None, result }
+        });
+        booted
+    }
+
     /// The world in which the nodes of `order` have started, and nothing else has happened.
     fn started(&self, left: RemainingBudgets, order: &[NodeId]) -> World<M, G> {
         let scope = self.scope();
@@ -155,7 +180,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         for &id in order {
             let writes =
                 if scope.is_after_start() { node::Writes::ATOMIC } else { self.writes(left.crashes.of(id)) };
-            let booted = node::boot(scope, &self.interner, id, writes);
+            let booted = self.boot(id, writes);
+            assert!(
+                booted.asked.is_empty(),
+                "{}: `.after_start()` allows no choice at the first start",
+                scope.name
+            );
             self.out_of_scope.note(scope, id, &booted, 0);
             for seen in &booted.seen {
                 ghost.observe(id, seen);
@@ -179,12 +209,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 owner != id || booted.node.driver().is_some_and(|driver| driver.armed().contains(&kind))
             };
             clocks = clocks.after(id, &booted.set, id.0..id.0 + 1, &is_running, &scope.outlasts);
-            started[usize::from(id.0)] = Some(booted.node);
+            started[usize::from(id.0)] = Some(booted.node.clone());
         }
 
         let mut nodes = Vec::new();
         for (id, node) in self.ids().zip(started) {
-            nodes.push(node.unwrap_or_else(|| Shared::new(node::unstarted(scope, id))));
+            nodes.push(node.unwrap_or_else(|| Shared::new(node::unstarted(scope, id, &self.first_inputs))));
         }
 
         World {

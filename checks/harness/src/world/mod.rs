@@ -12,7 +12,7 @@
 //! A world may hold servers and their clients ([`Member`]), each with a [`Role`]. Between them run ordered connections that
 //! can be cut ([`Streams`]); all other messages are datagrams ([`NetworkKind`]), or travel on FIFO links
 //! ([`Scope::fifo`]). The nodes of a role may be interchangeable
-//! ([`Symmetric`]).
+//! ([`Symmetric`]). Machines that ask for choices or read a clock need an [`extended`] world.
 //!
 //! ```
 //! use quorate::prelude::*;
@@ -36,12 +36,14 @@ mod connections;
 mod diagram;
 mod event;
 mod excluded;
+pub mod extended;
 mod fair;
 mod fifo;
 mod ghost;
 mod growth;
 mod idle;
 mod initial;
+mod inputs;
 mod interner;
 mod liveness;
 mod local;
@@ -63,6 +65,7 @@ mod reduce;
 mod reducing;
 mod remaining;
 mod renaming;
+mod repeats;
 mod role;
 mod scope;
 mod sent_requests;
@@ -75,12 +78,14 @@ mod step_cache;
 mod symmetry;
 mod timers;
 mod variants;
+mod wall_clock;
 
 pub use calls::Calls;
 pub use claims::{Linearizable, suffix_lost};
 pub use codec::{Codec, Postcard};
 pub use connections::{Connections, Stream, Streams};
 pub use event::{Event, Observation};
+pub use extended::{Clock, ExtendedEvent, ExtendedWorld};
 pub use ghost::Ghost;
 pub use liveness::LivenessTimers;
 pub use local::Dead;

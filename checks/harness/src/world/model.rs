@@ -2,9 +2,9 @@
 
 use super::{
     Checkable, Event, Ghost, Memo, Observation, Scope, Shared, World, excluded::ExcludedKinds,
-    initial::FirstStart, interner::Interner, local::MAX_STEPS, merging::Merging, network::Envelope,
-    node::Transition, orbits::Orbits, out_of_scope::OutOfScope, reducing::Reducing,
-    sent_requests::SentRequests, shared::next_serial, variants::SentVariants,
+    initial::FirstStart, inputs::NodeInputs, interner::Interner, local::MAX_STEPS, merging::Merging,
+    network::Envelope, node::Transition, orbits::Orbits, out_of_scope::OutOfScope, reducing::Reducing,
+    repeats::Repeats, sent_requests::SentRequests, shared::next_serial, variants::SentVariants,
 };
 use crate::{expansion::PerState, guard::quietly, stated};
 use quorate_machine::NodeId;
@@ -27,6 +27,9 @@ pub struct WorldModel<M: Checkable, G: Ghost<M> = ()> {
     pub(super) reducing: Reducing<M>,
     pub(super) merging: Merging,
     pub(super) first_start: FirstStart,
+    pub(super) repeats: Repeats<M>,
+    /// The inputs of each node before its first start.
+    pub(super) first_inputs: NodeInputs,
     pub(super) orbits: Orbits,
     pub(super) sent_requests: SentRequests,
     pub(super) sent_variants: SentVariants,
@@ -58,6 +61,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             reducing: Reducing::default(),
             merging: Merging::default(),
             first_start: FirstStart::default(),
+            repeats: Repeats::default(),
+            first_inputs: NodeInputs::default(),
             orbits: Orbits::default(),
             sent_requests: SentRequests::default(),
             sent_variants: SentVariants::default(),

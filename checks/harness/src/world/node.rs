@@ -3,11 +3,11 @@
 mod display;
 mod stage;
 
-pub(super) use stage::{boot, perform, unstarted};
+pub(super) use stage::{blank, perform, unstarted};
 
 use super::{
-    Observation, Persistence, Renaming, Scope, Shared, Symmetric, idle::IdleMessages, memo::Value,
-    network::Envelope,
+    Observation, Persistence, Renaming, Scope, Shared, Symmetric, idle::IdleMessages, inputs::NodeInputs,
+    memo::Value, network::Envelope,
 };
 use quorate_machine::{Driver, Effect, Machine, NodeId, RequestId};
 use std::{
@@ -37,6 +37,7 @@ pub struct Node<M: Machine> {
     lost: u8,
     /// Whether the machine is built, but has yet to get its first `Input::Start`.
     pub(super) is_unstarted: bool,
+    pub(super) inputs: NodeInputs,
 }
 
 impl<M: Machine> Node<M> {
@@ -120,6 +121,7 @@ impl<M: Checkable + Symmetric> Node<M> {
             log,
             lost: self.lost,
             is_unstarted: self.is_unstarted,
+            inputs: self.inputs.clone(),
         }
     }
 }
@@ -195,4 +197,6 @@ pub(crate) struct Outputs<M: Machine> {
     pub(crate) unsynced_at: Vec<usize>,
     /// The timers that the step set or reset.
     pub(crate) set: Vec<M::TimerKind>,
+    /// The number of options of each choice that the step asked for.
+    pub(crate) asked: Vec<usize>,
 }

@@ -86,12 +86,15 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     fn before_search(&self) {
         self.reset_coverage();
         self.begin_merging();
+        self.repeats.begin();
         self.begin_reduction();
     }
 
     fn after_search(&self, complete: bool) -> Remarks {
+        let advice = self.repeat_steps(complete && !self.is_void());
         let mut remarks = self.end_reduction();
         self.merging.end(&mut remarks);
+        remarks.lines.extend(advice);
         self.report_scope_limits(&mut remarks);
 
         if self.scope().network == NetworkKind::Monotone

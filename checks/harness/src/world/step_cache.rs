@@ -8,6 +8,7 @@ use super::{
     acting::step_of,
     digest, mix,
     node::{self, CrashPoint, Node, Step, Transition, Writes},
+    repeats::Recorded,
 };
 use quorate_machine::NodeId;
 use std::sync::Arc;
@@ -56,7 +57,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             (Step::Message(envelope), None) => delivery_key(node.digest(), envelope.digest(), writes),
             _ => digest(&(id, node, step, writes, crash_point)),
         };
-        let Some(transition) = steps.get(key) else { return steps.keep(key, compute()) };
+        let Some(transition) = steps.get(key) else {
+            let transition = steps.keep(key, compute());
+            self.repeats.record(key, &|| {
+                let result = Some(Arc::clone(&transition));
+                Recorded { id, node: node.clone(), step: step.clone(), writes, crash_point, result }
+            });
+            return transition;
+        };
 
         if self.reducing.is_sampled(key) {
             self.reducing.compare(&transition, &compute(), step);
@@ -99,13 +107,19 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let is_idle = stage.is_idle(node);
 
         // A delivery with an effect is about to be taken, so its result goes into the step cache.
-        if is_idle {
+        let result = if is_idle {
             *spare = Some((id, stage.node));
+            None
         } else if let Some(cached) = steps.get(key) {
             self.reducing.compare(&cached, &stage.finish(node), &step);
+            Some(cached)
         } else {
-            steps.keep(key, stage.finish(node));
-        }
+            Some(steps.keep(key, stage.finish(node)))
+        };
+        self.repeats.record(key, &|| {
+            let result = result.clone();
+            Recorded { id, node: node.clone(), step: step.clone(), writes, crash_point: None, result }
+        });
 
         match known {
             None => node.ignored.set(context, envelope.serial(), is_idle),

@@ -2,8 +2,8 @@
 //! permutation.
 
 use super::{
-    Checkable, Crashes, Ghost, Network, RemainingBudgets, Renaming, Shared, Symmetric, World, WorldModel,
-    digest, mix, orbits::Group,
+    Checkable, Crashes, ExtendedWorld, Ghost, Network, RemainingBudgets, Renaming, Shared, Symmetric, World,
+    WorldModel, digest, mix, orbits::Group,
 };
 use crate::engine::Symmetry;
 
@@ -18,6 +18,16 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> Symmetry<WorldModel<M, G>, u128> {
             model.group().swaps.iter().map(|ids| model.renamed(world, ids)).collect()
         };
         Symmetry { canonical: WorldModel::class, images }
+    }
+}
+
+impl<M: Checkable + Symmetric, G: Ghost<M>> ExtendedWorld<M, G> {
+    /// Like [`Symmetry::of_roles`], for an extended world.
+    pub fn symmetry() -> Symmetry<Self, u128> {
+        Symmetry {
+            canonical: |model, world| model.plain.class(world),
+            images: |model, world| (Symmetry::of_roles().images)(&model.plain, world),
+        }
     }
 }
 

@@ -7,8 +7,10 @@ use std::fmt::{self, Debug};
 
 impl<M: Machine + Serialize> Serialize for Node<M> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut node = serializer
-            .serialize_struct("Node", 4 + usize::from(self.lost > 0) + usize::from(self.is_unstarted))?;
+        let clock = self.inputs.clock_text();
+        let fields =
+            4 + usize::from(self.lost > 0) + usize::from(self.is_unstarted) + usize::from(clock.is_some());
+        let mut node = serializer.serialize_struct("Node", fields)?;
         node.serialize_field("memory", &self.driver.as_ref().map(Driver::machine))?;
         node.serialize_field("armed", &self.driver.as_ref().map(Driver::armed))?;
         node.serialize_field("disk", &*self.durable)?;
@@ -18,6 +20,9 @@ impl<M: Machine + Serialize> Serialize for Node<M> {
         }
         if self.is_unstarted {
             node.serialize_field("started", &false)?;
+        }
+        if let Some(clock) = &clock {
+            node.serialize_field("clock", clock)?;
         }
         node.end()
     }
@@ -46,6 +51,9 @@ impl<M: Machine + Debug> Debug for Node<M> {
         }
         if self.is_unstarted {
             node.field("started", &false);
+        }
+        if let Some(clock) = self.inputs.clock_text() {
+            node.field("clock", &clock);
         }
         node.finish()
     }

@@ -4,13 +4,14 @@ use super::{Checkable, CrashPoint, Node, Outputs, Step, Transition, Writes};
 use crate::world::{
     Codec, Envelope, Observation, Persistence, RestartPolicy, Scope, Shared,
     idle::IdleMessages,
+    inputs::{NodeInputs, Supply},
     interner::{Interner, Part},
 };
 use quorate_machine::{Driver, Machine, NodeId, Output};
 use std::{collections::VecDeque, sync::atomic::AtomicBool};
 
 /// A replica that is down, with its first disk.
-fn blank<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId) -> Node<M> {
+pub(crate) fn blank<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId, inputs: &NodeInputs) -> Node<M> {
     Node {
         ignored: IdleMessages::default(),
         driver: None,
@@ -19,26 +20,14 @@ fn blank<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId) -> Node<M> {
         log: Vec::new(),
         lost: 0,
         is_unstarted: false,
+        inputs: inputs.clone(),
     }
 }
 
 /// A replica before its first start. It has a machine, since claims may assume one where no replica stays down.
-pub(crate) fn unstarted<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId) -> Node<M> {
-    let node = blank(scope, id);
+pub(crate) fn unstarted<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId, inputs: &NodeInputs) -> Node<M> {
+    let node = blank(scope, id, inputs);
     Node { driver: Some(Driver::unstarted(&scope.config, id, &*node.durable)), is_unstarted: true, ..node }
-}
-
-/// Starts a replica for the first time.
-pub(crate) fn boot<M: Checkable, G>(
-    scope: &Scope<M, G>,
-    interner: &Interner,
-    id: NodeId,
-    writes: Writes,
-) -> Transition<M> {
-    let down = blank(scope, id);
-    let mut stage = Stage::new(scope, interner, id, down.clone(), writes, None);
-    stage.restart();
-    stage.finish(&Shared::new(down))
 }
 
 /// Performs `step` on `node`. If `crash_point` is given, a crash interrupts the step at that point.
@@ -88,6 +77,7 @@ pub(crate) struct Stage<'s, M: Machine, G> {
     out_of_scope: bool,
     is_early: bool,
     set: Vec<M::TimerKind>,
+    supply: Supply,
 }
 
 impl<'s, M: Checkable, G> Stage<'s, M, G> {
@@ -102,6 +92,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         let outputs_left = crash_point.map(|crash_point| crash_point.outputs);
         let unsynced_at = vec![node.unsynced.len()];
         Stage {
+            supply: node.inputs.supply(),
             scope,
             interner,
             id,
@@ -286,6 +277,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
     }
 
     fn restart(&mut self) {
+        self.supply.restart(&mut self.node.inputs);
         let mut out = Vec::new();
         let driver = Driver::start_checked(&self.scope.config, self.id, &*self.node.durable, &mut out);
         self.node.driver = Some(driver);
@@ -295,14 +287,25 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         self.sync_if_atomic();
     }
 
-    /// Whether the step has shown nothing to the rest of the world.
+    /// Whether the step has shown nothing to the rest of the world, and no other choice could.
     fn is_silent(&self) -> bool {
-        self.seen.is_empty() && (self.set.is_empty() || !self.scope.resets_matter())
+        self.seen.is_empty()
+            && (self.set.is_empty() || !self.scope.resets_matter())
+            && !self.supply.has_open_choice()
     }
 
     /// Whether the step, which began in `before`, has had no effect.
     pub(crate) fn is_idle(&self, before: &Node<M>) -> bool {
         self.is_silent() && self.node == *before
+    }
+
+    /// Whether the step has had the same result as `earlier`.
+    pub(crate) fn matches(&self, earlier: &Transition<M>) -> bool {
+        self.node == *earlier.node
+            && self.seen == earlier.seen
+            && self.set == earlier.set
+            && self.unsynced_at == earlier.unsynced_at
+            && self.supply.asked() == earlier.asked
     }
 
     /// Interns the results of the step, which began in `before`.
@@ -325,7 +328,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         }
 
         let Stage { interner, id, seen, unsynced_at, set, out_of_scope, is_early, .. } = self;
-        let outputs = Outputs { id, seen, sends, unsynced_at, set };
+        let outputs = Outputs { id, seen, sends, unsynced_at, set, asked: self.supply.asked() };
         let outputs = if interner.is_active() {
             interner.share(Part::Outputs, outputs)
         } else {

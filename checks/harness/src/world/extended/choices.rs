@@ -1,0 +1,164 @@
+//! Lists the outcomes of the choices in an event, and takes one of them.
+
+use super::{ExtendedEvent, ExtendedWorld};
+use crate::guard::quietly;
+use crate::world::{Checkable, Event, Ghost, NetworkKind, World, pace::Pace};
+use stateright::Model;
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+/// The maximum number of combinations of answers in one step.
+const MAX_OUTCOMES: usize = 1_024;
+
+/// Lists every sequence of answers of one step. `asked` runs the step with some answers, followed by zeros, and
+/// returns the number of options of each of its choices.
+fn enumerate(asked: &dyn Fn(&[usize]) -> Vec<usize>) -> Vec<Vec<usize>> {
+    let mut outcomes = Vec::new();
+    let mut choices = Vec::new();
+    let mut options = Vec::new();
+    loop {
+        // Answers that lead to a panic are listed too, so that the panic occurs in the step that has them.
+        if let Ok(found) = quietly(|| asked(&choices)) {
+            options = found;
+            choices.resize(options.len(), 0);
+        }
+        outcomes.push(choices.clone());
+        assert!(
+            outcomes.len() <= MAX_OUTCOMES,
+            "the choices of one step have more than {MAX_OUTCOMES} outcomes (their options: {options:?}): \
+             configure the machine with a smaller range for checks"
+        );
+
+        let Some(last) = (0..choices.len()).rfind(|index| choices[*index] + 1 < options[*index]) else {
+            return outcomes;
+        };
+        choices.truncate(last + 1);
+        choices[last] += 1;
+    }
+}
+
+impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
+    /// `world`, with `choices` put into the node that handles `event`.
+    pub(crate) fn answering<'w>(
+        &self,
+        world: &'w World<M, G>,
+        event: &Event<M>,
+        choices: &[usize],
+    ) -> Cow<'w, World<M, G>> {
+        let mut world = Cow::Borrowed(world);
+        if !choices.is_empty()
+            && let Some(id) = event.node()
+            && let Some(node) = world.to_mut().nodes.get_mut(usize::from(id.0))
+        {
+            *node = self.edited(node, &|inputs| inputs.choices = choices.to_vec());
+        }
+        world
+    }
+
+    /// The number of options of each choice in `event`, given the answers in `world`.
+    pub(super) fn asked(&self, world: &World<M, G>, event: &Event<M>) -> Vec<usize> {
+        self.plain.transition(world, event).map_or_else(Vec::new, |step| step.asked.clone())
+    }
+
+    fn outcomes(&self, world: &World<M, G>, event: &Event<M>) -> Vec<Vec<usize>> {
+        enumerate(&|choices| self.asked(&self.answering(world, event, choices), event))
+    }
+
+    /// Lists each enabled event of the plain world, once for each outcome of its choices.
+    pub(super) fn push_outcomes(&self, world: &World<M, G>, events: &mut Vec<ExtendedEvent<M>>) {
+        let mut plain = Vec::new();
+        self.plain.actions(world, &mut plain);
+        // The plain world knows only the crash points of the first outcome.
+        plain.retain(|event| !matches!(event, Event::CrashDuring { .. }));
+
+        for event in plain {
+            let outcomes = self.outcomes(world, &event);
+            self.refuse_endless_delivery(&event, &outcomes);
+            for choices in &outcomes {
+                events.push(ExtendedEvent::Plain { event: event.clone(), choices: choices.clone() });
+            }
+            if self.may_interrupt(world, &event) {
+                self.push_interruptions(world, &event, &outcomes, events);
+            }
+        }
+    }
+
+    fn may_interrupt(&self, world: &World<M, G>, event: &Event<M>) -> bool {
+        let may_crash = |id| world.left.crashes.of(id) > 0 && self.scope().may_crash(id);
+        let is_crash = matches!(event, Event::Crash { .. } | Event::Wipe { .. });
+        self.scope().crash_within && !is_crash && event.node().is_some_and(may_crash)
+    }
+
+    /// Lists the crashes between the outputs of each of the `outcomes` of `event`.
+    fn push_interruptions(
+        &self,
+        world: &World<M, G>,
+        event: &Event<M>,
+        outcomes: &[Vec<usize>],
+        events: &mut Vec<ExtendedEvent<M>>,
+    ) {
+        let crash_points = |choices: &[usize]| {
+            let unsynced = quietly(|| self.plain.outputs(&self.answering(world, event, choices), event));
+            let mut points = Vec::new();
+            for (outputs, unsynced) in unsynced.unwrap_or_default().into_iter().enumerate().skip(1) {
+                points.extend((0..=unsynced).map(|keep| (outputs, keep)));
+            }
+            points
+        };
+
+        let all: BTreeSet<_> = outcomes.iter().flat_map(|choices| crash_points(choices)).collect();
+        for (outputs, keep) in all {
+            // A crash may prevent later choices, and the restart may add others.
+            let crash = Event::CrashDuring { event: Box::new(event.clone()), outputs, keep };
+            for choices in self.outcomes(world, &crash) {
+                if crash_points(&choices).contains(&(outputs, keep)) {
+                    events.push(ExtendedEvent::Plain { event: crash.clone(), choices });
+                }
+            }
+        }
+    }
+
+    /// The plain world takes a delivery that asks for a choice to have an effect. If it has none, and its message
+    /// stays in flight, it would block every idle timer.
+    fn refuse_endless_delivery(&self, event: &Event<M>, outcomes: &[Vec<usize>]) {
+        let Event::Deliver(sent) = event else { return };
+        let scope = self.scope();
+        let stays = scope.network == NetworkKind::Monotone && !scope.is_on_stream(&sent.message);
+        if stays && scope.has_pace(Pace::Idle) {
+            assert!(
+                outcomes.len() == 1,
+                "{:?} leads to a choice, which `.idle_timer` does not support on the default network: \
+                 add `.lossy` or `.fifo`",
+                sent.message
+            );
+        }
+    }
+
+    /// The world after `event`; `None` unless it is enabled, and `choices` answers exactly what it asks.
+    pub(super) fn after_event(
+        &self,
+        world: &World<M, G>,
+        event: Event<M>,
+        choices: &[usize],
+    ) -> Option<World<M, G>> {
+        let before = self.answering(world, &event, choices);
+        let mut next = self.plain.next_state(&before, event.clone())?;
+
+        let asked = self.asked(&before, &event);
+        if asked.len() != choices.len()
+            || choices.iter().zip(&asked).any(|(choice, options)| choice >= options)
+        {
+            return None;
+        }
+
+        if let Some(id) = event.node().filter(|_| !choices.is_empty()) {
+            // An unchanged node keeps its allocation, by which a stutter is recognised.
+            next.nodes[usize::from(id.0)] = if next.node(id).same(before.node(id)) {
+                world.node(id).clone()
+            } else {
+                self.edited(next.node(id), &|inputs| inputs.choices.clear())
+            };
+        }
+        Some(next)
+    }
+}

@@ -1,0 +1,181 @@
+//! Implements `Spec` for an extended world. The plain world answers, except about ticks and choices.
+
+use super::{ExtendedEvent, ExtendedWorld, clock::TICK};
+use crate::world::{Checkable, Ghost, Observation, World, diagram::actor_id};
+use quorate_machine::NodeId;
+use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Fairness, Kind, Observable, Remarks, Spec};
+
+impl<M: Checkable, G: Ghost<M>> Spec for ExtendedWorld<M, G> {
+    fn runs_code(&self) -> bool {
+        true
+    }
+
+    fn kinds(&self) -> Vec<Kind> {
+        let mut kinds = self.plain.kinds();
+        if self.clock.is_some() {
+            kinds.push(TICK);
+        }
+        kinds
+    }
+
+    fn kind(&self, event: &Self::Action) -> Kind {
+        match event {
+            ExtendedEvent::Plain { event, .. } => self.plain.kind(event),
+            ExtendedEvent::Tick { .. } => TICK,
+        }
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        for add in &self.claims {
+            add(claims);
+        }
+    }
+
+    fn bounds(&self) -> String {
+        let clock = self.clock.map_or_else(String::new, |clock| format!(", {clock}"));
+        format!("{}, any choice{clock}", self.plain.bounds())
+    }
+
+    fn forget(&self) {
+        self.plain.forget();
+    }
+
+    fn before_search(&self) {
+        self.plain.before_search();
+    }
+
+    fn after_search(&self, complete: bool) -> Remarks {
+        self.plain.after_search(complete)
+    }
+
+    fn growth(&self) -> Option<String> {
+        self.plain.growth()
+    }
+
+    fn before_runs(&self) {
+        self.plain.before_runs();
+    }
+
+    fn after_runs(&self) -> Remarks {
+        self.plain.after_runs()
+    }
+
+    fn is_void(&self) -> bool {
+        self.plain.is_void()
+    }
+
+    fn sharpen(&self) -> bool {
+        self.plain.sharpen()
+    }
+
+    fn is_fault(&self, event: &Self::Action) -> bool {
+        matches!(event, ExtendedEvent::Plain { event, .. } if self.plain.is_fault(event))
+    }
+
+    fn fairness(&self) -> Vec<Fairness> {
+        let mut assumed = self.plain.fairness();
+        if self.clock.is_some() {
+            assumed.retain(|fairness| *fairness != Fairness::none());
+            assumed.push(Fairness::weak(TICK.0).per("clock"));
+        }
+        assumed
+    }
+
+    fn owner(&self, event: &Self::Action) -> Option<u64> {
+        match event {
+            ExtendedEvent::Plain { event, .. } => self.plain.owner(event),
+            ExtendedEvent::Tick { node } => Some(node.unwrap_or_default().0.into()),
+        }
+    }
+
+    fn withheld(&self, world: &Self::State) -> Vec<Self::Action> {
+        let mut events = Vec::new();
+        if let Some((_, within)) = self.scope().bound {
+            self.push_outcomes(world, &mut events);
+            events.retain(|event| {
+                let ExtendedEvent::Plain { event, choices } = event else { return false };
+                let outcome = self.plain.outcome(&self.answering(world, event, choices), event, None);
+                !choices.is_empty() && outcome.is_some_and(|outcome| !within(&outcome.next))
+            });
+        }
+        events.extend(self.plain.withheld(world).into_iter().map(ExtendedEvent::from));
+
+        // Real time does not stop where the scope's ticks do.
+        for node in self.tick_targets() {
+            if !world.is_starting()
+                && self.is_within_drift(world, node)
+                && self.after_tick(world, node).is_none()
+            {
+                events.push(ExtendedEvent::Tick { node });
+            }
+        }
+        events
+    }
+
+    fn deferred(&self, world: &Self::State) -> Vec<Self::Action> {
+        self.plain.deferred(world).into_iter().map(ExtendedEvent::from).collect()
+    }
+
+    fn postponed(&self, world: &Self::State, event: &Self::Action) -> Vec<Self::Action> {
+        let ExtendedEvent::Plain { event, choices } = event else { return Vec::new() };
+        let events = self.plain.postponed(&self.answering(world, event, choices), event);
+        events.into_iter().map(ExtendedEvent::from).collect()
+    }
+
+    fn waits(&self, world: &Self::State) -> Vec<String> {
+        self.plain.waits(world)
+    }
+
+    fn is_stutter(&self, before: &Self::State, after: &Self::State) -> bool {
+        self.plain.is_stutter(before, after)
+    }
+
+    fn actors(&self, init: &Self::State) -> Vec<Actor> {
+        self.plain.actors(init)
+    }
+
+    fn initial_messages(&self, init: &Self::State) -> Vec<DiagramMessage> {
+        self.plain.initial_messages(init)
+    }
+
+    fn picture(&self, before: &Self::State, event: &Self::Action, after: &Self::State) -> Diagram {
+        match event {
+            ExtendedEvent::Plain { event, choices } => {
+                let before = self.answering(before, event, choices);
+                let mut diagram = self.plain.picture(&before, event, after);
+                diagram.label += &choice_label(choices, &self.asked(&before, event));
+                diagram
+            }
+            ExtendedEvent::Tick { node } => self.tick_diagram(*node, after),
+        }
+    }
+}
+
+impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
+    fn tick_diagram(&self, node: Option<NodeId>, after: &World<M, G>) -> Diagram {
+        let label = match node {
+            Some(id) => format!("{}: the clock advances to {:?}", self.scope().name_of(id), after.now(id)),
+            None => {
+                format!("all clocks advance by {:?}", self.clock.map(|clock| clock.tick).unwrap_or_default())
+            }
+        };
+        let actor = node.map(|id| actor_id(&self.plain, id));
+        Diagram { kind: TICK.to_string(), label, actor, ..Diagram::default() }
+    }
+}
+
+/// The end of a step's label, such as `; it chooses 1 of 0..3`.
+fn choice_label(choices: &[usize], asked: &[usize]) -> String {
+    let parts: Vec<_> =
+        choices.iter().zip(asked).map(|(choice, options)| format!("{choice} of 0..{options}")).collect();
+    if parts.is_empty() { String::new() } else { format!("; it chooses {}", parts.join(", then ")) }
+}
+
+impl<M: Checkable, G: Ghost<M>> Observable for ExtendedWorld<M, G> {
+    type Observation = Observation<M>;
+
+    fn seen(&self, before: &World<M, G>, event: &ExtendedEvent<M>) -> Vec<Observation<M>> {
+        let ExtendedEvent::Plain { event, choices } = event else { return Vec::new() };
+        self.plain.observations(&self.answering(before, event, choices), event)
+    }
+}

@@ -1,0 +1,141 @@
+//! What a node of an [extended world](super::extended) gets besides its event: a clock reading, and choices.
+
+use super::extended::Clock;
+use quorate_machine::environment::{self, Entered, Environment};
+use std::hash::{Hash, Hasher};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+/// A step that asks for more choices than this is treated as an infinite loop.
+const MAX_CHOICES: usize = 64;
+
+/// The inputs are part of a node, so every cache of local steps has them in its key.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub(crate) struct Inputs {
+    pub(super) clock: Option<Clock>,
+    /// How often the node's clock has ticked in this run.
+    pub(super) ticks: u8,
+    /// The value of `ticks` at which the clock read zero.
+    pub(super) origin: u8,
+    /// The answers for the step that is being computed. Empty in every state of a run.
+    pub(super) choices: Vec<usize>,
+}
+
+impl Inputs {
+    pub(super) fn now(&self) -> Option<Duration> {
+        Some(self.clock?.tick * u32::from(self.ticks - self.origin))
+    }
+
+    fn restart(&mut self) {
+        if self.clock.is_some_and(|clock| clock.resets) {
+            self.origin = self.ticks;
+        }
+    }
+}
+
+/// The inputs of a node; `None` in a plain world, where they add nothing to its hash.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct NodeInputs(pub(super) Option<Box<Inputs>>);
+
+impl Hash for NodeInputs {
+    #[inline]
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        if let Some(inputs) = &self.0 {
+            inputs.hash(state);
+        }
+    }
+}
+
+impl NodeInputs {
+    pub(super) fn is_extended(&self) -> bool {
+        self.0.is_some()
+    }
+
+    pub(super) fn now(&self) -> Option<Duration> {
+        self.0.as_ref()?.now()
+    }
+
+    /// The clock as traces show it.
+    pub(super) fn clock_text(&self) -> Option<String> {
+        let now = self.now()?;
+        Some(match self.0.as_ref()?.origin {
+            0 => format!("{now:?}"),
+            origin => format!("{now:?} since tick {origin}"),
+        })
+    }
+
+    pub(super) fn ticks(&self) -> u8 {
+        self.0.as_ref().map_or(0, |inputs| inputs.ticks)
+    }
+
+    pub(super) fn edit(&mut self) -> &mut Inputs {
+        self.0.get_or_insert_default()
+    }
+
+    /// Answers the machines on this thread from these inputs, until the result is dropped.
+    pub(super) fn supply(&self) -> Supply {
+        Supply(self.0.as_deref().map(|inputs| {
+            let script = Arc::new(Script(Mutex::new(Progress { inputs: inputs.clone(), asked: Vec::new() })));
+            (Arc::clone(&script), environment::enter(script))
+        }))
+    }
+}
+
+/// The environment of the step that is being computed.
+pub(super) struct Supply(Option<(Arc<Script>, Entered)>);
+
+impl Supply {
+    /// Resets the clock, here and in the node, if restarts do that.
+    pub(super) fn restart(&self, node: &mut NodeInputs) {
+        if let Some((script, _)) = &self.0 {
+            script.progress().inputs.restart();
+            node.edit().restart();
+        }
+    }
+
+    /// The number of options of each choice so far.
+    pub(super) fn asked(&self) -> Vec<usize> {
+        self.0.as_ref().map_or_else(Vec::new, |(script, _)| script.progress().asked.clone())
+    }
+
+    /// Whether the step asked for more choices than it was given, and so may have other outcomes.
+    pub(super) fn has_open_choice(&self) -> bool {
+        let Some((script, _)) = &self.0 else { return false };
+        let progress = script.progress();
+        progress.asked.len() > progress.inputs.choices.len()
+    }
+}
+
+struct Script(Mutex<Progress>);
+
+struct Progress {
+    inputs: Inputs,
+    asked: Vec<usize>,
+}
+
+impl Script {
+    fn progress(&self) -> MutexGuard<'_, Progress> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Environment for Script {
+    fn now(&self) -> Duration {
+        let now = self.progress().inputs.now();
+        now.expect("the machine reads the clock, but the scope has none: replace `.choices()` by `.clock(…)`")
+    }
+
+    /// A missing or impossible answer counts as 0. The caller learns of it from [`Supply::asked`].
+    fn choose(&self, options: usize) -> usize {
+        let mut progress = self.progress();
+        let index = progress.asked.len();
+        assert!(
+            index < MAX_CHOICES,
+            "one step asks for more than {MAX_CHOICES} choices: choose among the valid options, instead of \
+             repeating a choice until it is valid"
+        );
+
+        progress.asked.push(options);
+        progress.inputs.choices.get(index).copied().filter(|choice| *choice < options).unwrap_or(0)
+    }
+}
