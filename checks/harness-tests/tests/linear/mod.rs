@@ -6,6 +6,7 @@ mod conclusions;
 mod files;
 mod literature;
 mod objects;
+mod processes;
 mod random;
 mod recorded;
 mod workload;

@@ -37,6 +37,11 @@ impl Specification {
         !matches!(self, Specification::Queue | Specification::Lock)
     }
 
+    /// Whether any specification has this function.
+    pub(super) fn any_has(function: &str) -> bool {
+        <Self as clap::ValueEnum>::value_variants().iter().any(|spec| spec.functions().contains(&function))
+    }
+
     fn functions(self) -> &'static [&'static str] {
         match self {
             Specification::Register => &["read", "write", "get", "put"],

@@ -3,6 +3,7 @@
 use super::call::{Call, Specification};
 use super::lock::{LockRules, tokens_increase};
 use super::object::Object;
+use super::process_order;
 use super::queue::{QueueRules, schedule};
 use super::recording::Recording;
 use super::register::RegisterRules;
@@ -47,7 +48,7 @@ pub(crate) enum Verdict {
 
 /// Why a history is not linearizable.
 pub(crate) struct Contradiction {
-    /// No order explains the responses of this operation's key, up to and including its own.
+    /// No order explains the responses up to and including that of this operation.
     pub(crate) last: OperationId,
     /// Whether the responses before that of `last` are known to be linearizable.
     pub(crate) is_earliest: bool,
@@ -58,13 +59,53 @@ pub(crate) struct Contradiction {
     pub(crate) core: Vec<OperationId>,
 }
 
-/// Checks each key with at most `budget` steps. Explaining a refutation takes about as many again.
+/// Decides `recording`. Each search takes at most `budget` steps.
 pub(crate) fn decide(recording: &Recording, budget: u64) -> Conclusion {
+    // Treating all equal times as concurrent allows too many orders, so a refutation is final.
+    let loose = decide_by_key(recording, budget);
+    let (Verdict::Linearizable, Some(in_file_order)) = (&loose.verdict, &recording.in_file_order) else {
+        return loose;
+    };
+    if process_order::is_respected(recording, &loose.order) {
+        return loose;
+    }
+
+    // The order of the file allows too few, so a linearization is final.
+    let strict = decide_by_key(in_file_order, budget);
+    let steps = loose.steps + strict.steps;
+    if matches!(strict.verdict, Verdict::Linearizable) {
+        return Conclusion { steps, ..strict };
+    }
+
+    let exact = decide_in_process_order(recording, budget);
+    Conclusion { steps: steps + exact.steps, ..exact }
+}
+
+/// Checks all keys together, and keeps the order of each process.
+fn decide_in_process_order(recording: &Recording, budget: u64) -> Conclusion {
+    let ids: Vec<_> = recording.history.operations().map(|(id, _)| id).collect();
+    let all = Operations { recording, ids: &ids, keeps_process_order: true };
+    let mut left = budget;
+    let found = all.solve(Part::new(&recording.history, &ids), &mut left);
+    let steps = budget - left;
+
+    let (verdict, order) = match found {
+        Found::Order(order) => (Verdict::Linearizable, order),
+        Found::Nothing { longest } => return Conclusion { steps, ..all.explain(longest, budget) },
+        Found::Cut { longest } => {
+            (Verdict::Unknown { keys: 1, stuck: all.first_unexplained(&longest) }, longest)
+        }
+    };
+    Conclusion { verdict, order, until: u64::MAX, steps }
+}
+
+/// Checks each key with at most `budget` steps. Explaining a refutation takes about as many again.
+fn decide_by_key(recording: &Recording, budget: u64) -> Conclusion {
     let (mut orders, mut cut, mut steps) = (Vec::new(), Vec::new(), 0);
     for ids in recording.keys.values() {
-        let key = Key { recording, ids };
+        let key = Operations { recording, ids, keeps_process_order: false };
         let mut left = budget;
-        let found = key.solve(&Part::new(&recording.history, ids), &mut left);
+        let found = key.solve(Part::new(&recording.history, ids), &mut left);
         steps += budget - left;
         match found {
             Found::Order(order) => {
@@ -74,10 +115,7 @@ pub(crate) fn decide(recording: &Recording, budget: u64) -> Conclusion {
             Found::Nothing { longest } => {
                 return Conclusion { steps, ..key.explain(longest, budget) };
             }
-            Found::Cut { longest } => {
-                let responses = key.responses();
-                cut.push((responses[key.explained(&responses, &longest)], longest));
-            }
+            Found::Cut { longest } => cut.push((key.first_unexplained(&longest), longest)),
         }
     }
     let keys = cut.len();
@@ -89,15 +127,22 @@ pub(crate) fn decide(recording: &Recording, budget: u64) -> Conclusion {
     Conclusion { verdict, order, until: u64::MAX, steps }
 }
 
-/// The operations of one key.
-struct Key<'r> {
+/// Operations that are checked together.
+struct Operations<'r> {
     recording: &'r Recording,
     ids: &'r [OperationId],
+    /// Whether the order of each process is enforced apart from time. If not, the operations must have one key.
+    keeps_process_order: bool,
 }
 
-impl Key<'_> {
+impl Operations<'_> {
     /// Searches for an order of `part`, and subtracts the steps from `left`.
-    fn solve(&self, part: &Part<'_, Call, Value>, left: &mut u64) -> Found {
+    fn solve(&self, part: Part<'_, Call, Value>, left: &mut u64) -> Found {
+        if self.keeps_process_order {
+            return process_order::solve(self.recording, part, left);
+        }
+
+        let part = &part;
         match self.recording.spec {
             Specification::Lock if !tokens_increase(part) => Found::Nothing { longest: Vec::new() },
             Specification::Lock => search_both(&LockRules::new(part), part, left),
@@ -128,6 +173,12 @@ impl Key<'_> {
         responses.iter().take_while(is_explained).count()
     }
 
+    /// The first response that an incomplete `order` does not explain.
+    fn first_unexplained(&self, order: &[OperationId]) -> OperationId {
+        let responses = self.responses();
+        responses[self.explained(&responses, order)]
+    }
+
     /// The history up to the last of the `believed` responses, in which all other outcomes are unknown.
     fn believing(&self, believed: &[OperationId]) -> Part<'_, Call, Value> {
         let history = &self.recording.history;
@@ -147,7 +198,7 @@ impl Key<'_> {
         let mut until = u64::MAX;
         while bad - good > 1 {
             let count = good + stride.min((bad - good) / 2);
-            match self.solve(&self.believing(&responses[..count]), &mut left) {
+            match self.solve(self.believing(&responses[..count]), &mut left) {
                 Found::Order(found) => {
                     (good, order, stride) = (count, found, stride * 2);
                     until = self.recording.history[responses[count - 1]].settled().unwrap_or(0);
@@ -156,6 +207,9 @@ impl Key<'_> {
                 Found::Cut { .. } => break,
             }
         }
+
+        let key = |id: &OperationId| &self.recording.sources[id.index()].key;
+        order.retain(|id| key(id) == key(&responses[bad - 1]));
         let state = self.replay(&order, until).describe(|client| self.recording.process_name(client));
         let core = self.core(&responses[..bad], budget / CORE_SHARE);
         let contradiction =
@@ -173,7 +227,7 @@ impl Key<'_> {
                 return true;
             }
             let is_contradictory =
-                matches!(self.solve(&self.believing(believed), &mut left), Found::Nothing { .. });
+                matches!(self.solve(self.believing(believed), &mut left), Found::Nothing { .. });
             if is_contradictory {
                 smallest = believed.to_vec();
             }

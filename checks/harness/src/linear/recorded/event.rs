@@ -74,6 +74,8 @@ pub(super) struct Records {
     pub(super) nemesis_events: usize,
     /// The number of lines of a log that are not events.
     pub(super) other_lines: usize,
+    /// Whether some process invokes an operation at the time of its previous completion.
+    pub(super) has_tie_in_process: bool,
     events: usize,
     /// The index in `list` of each process's latest operation.
     latest: BTreeMap<Value, usize>,
@@ -147,6 +149,7 @@ impl Records {
                 ));
             };
             check_order(completion, &event)?;
+            self.has_tie_in_process |= event.time.is_some() && event.time == completion.time;
         }
         self.list.push(Record { invocation: event, completion: None });
         Ok(())
@@ -213,6 +216,8 @@ fn kind(value: &Value) -> Result<Kind, String> {
 fn time(fields: Fields<'_>, name: &str) -> Result<Option<Time>, String> {
     match fields(name)? {
         None | Some(Value::Nil) => Ok(None),
+        // Jepsen gives this time to an event that has none.
+        Some(Value::Integer(-1)) if name == "time" => Ok(None),
         Some(Value::Integer(time)) => Ok(Some(Time(time, 0))),
         Some(Value::Fraction(bits)) => {
             let time = f64::from_bits(bits);

@@ -12,6 +12,7 @@
 //! The timestamps are not used. Jepsen logs an invocation before it sends the request, and a completion after it
 //! has the response, so the order of the lines is exact.
 
+use super::call::Specification;
 use super::event::{Invalid, Records};
 use super::syntax::leading_edn;
 use super::value::{Value, shortened};
@@ -21,21 +22,23 @@ const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 
 /// Reads the events of `text`, and counts its other lines.
 pub(super) fn read(text: &str) -> Result<Records, Invalid> {
-    let has_loggers = text.lines().filter_map(logged).any(|message| process(word(message).0).is_some());
+    let has_loggers = text.lines().filter_map(logged).any(|message| process(message).is_some());
     let mut records = Records::default();
     for (line, whole) in (1..).zip(text.lines()).filter(|(_, whole)| !whole.trim().is_empty()) {
         let message = if has_loggers { logged(whole).unwrap_or_default() } else { whole };
-        let (first, rest) = word(message);
-        let Some(process) = process(first) else {
+        let Some(process) = process(message) else {
+            if resembles_event(message) {
+                return Err(malformed(line, message));
+            }
             records.other_lines += 1;
             continue;
         };
+
+        let (_, rest) = word(message);
         let (kind, rest) = word(rest);
         let (function, rest) = word(rest);
         if !kind.starts_with(':') || function.is_empty() || rest.trim().is_empty() {
-            let cause =
-                format!("expected `PROCESS :TYPE :FUNCTION VALUE`, found `{}`", shortened(message.trim()));
-            return Err(Invalid { line, cause });
+            return Err(malformed(line, message));
         }
         records.add(line, &|name| match name {
             "process" => Ok(Some(process.clone())),
@@ -63,9 +66,33 @@ fn word(text: &str) -> (&str, &str) {
     text.split_once(char::is_whitespace).unwrap_or((text, ""))
 }
 
-fn process(word: &str) -> Option<Value> {
-    match word {
-        ":nemesis" => Some(Value::Keyword("nemesis".into())),
-        number => number.parse().ok().map(Value::Integer),
+/// The process with which a message begins. A name counts only if the type of an event follows it.
+fn process(message: &str) -> Option<Value> {
+    let (first, rest) = word(message);
+    if let Ok(number) = first.parse() {
+        return Some(Value::Integer(number));
     }
+
+    let has_type = [":invoke", ":ok", ":fail", ":info"].contains(&word(rest).0);
+    let is_name = has_type && !first.ends_with(":type");
+    if !is_name && first != ":nemesis" {
+        return None;
+    }
+    Some(match first.strip_prefix(':') {
+        Some(keyword) => Value::Keyword(keyword.into()),
+        None => Value::Text(first.trim_matches('"').into()),
+    })
+}
+
+/// Whether a message has words such as `:ok :read`. Skipping it might hide an operation.
+fn resembles_event(message: &str) -> bool {
+    let words: Vec<&str> = message.split_whitespace().collect();
+    words.windows(2).any(|pair| {
+        [":invoke", ":ok"].contains(&pair[0]) && Specification::any_has(pair[1].trim_matches([':', '"']))
+    })
+}
+
+fn malformed(line: usize, message: &str) -> Invalid {
+    let cause = format!("expected `PROCESS :TYPE :FUNCTION VALUE`, found `{}`", shortened(message.trim()));
+    Invalid { line, cause }
 }

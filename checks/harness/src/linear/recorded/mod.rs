@@ -11,6 +11,7 @@
 //! | `call.rs`, `recording.rs` | interpret the operations for a specification, and order them in time |
 //! | `object.rs` | the specifications, stated plainly; every linearization is replayed on them |
 //! | `register.rs`, `appends.rs`, `queue.rs`, `lock.rs` | the same specifications, with the reductions that make a search fast |
+//! | `process_order.rs` | the search that keeps each process's order where its timestamps tie |
 //! | `decide.rs` | checks each key, and explains a refutation |
 //! | `trace.rs` | turns the result into a trace for the explorer |
 
@@ -21,6 +22,7 @@ mod event;
 mod lock;
 mod log;
 mod object;
+mod process_order;
 mod queue;
 mod recording;
 mod register;

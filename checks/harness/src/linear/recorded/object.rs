@@ -44,6 +44,7 @@ impl Lock {
 }
 
 /// The state of one key.
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) enum Object {
     Register(Value),
     Queue(VecDeque<Value>),

@@ -21,6 +21,9 @@ pub(crate) struct Recording {
     pub(super) sources: Vec<Source>,
     /// The operations of each key, in the order of invocation.
     pub(super) keys: BTreeMap<Option<Value>, Vec<OperationId>>,
+    /// The same operations under the same ids, with events of equal time in the order of the file. `None` unless a
+    /// process invokes an operation at the time of its previous completion.
+    pub(super) in_file_order: Option<Box<Recording>>,
     /// The number of skipped events of Jepsen's fault injector.
     pub(crate) nemesis_events: usize,
     /// The number of skipped lines of a log.
@@ -33,24 +36,44 @@ pub(super) struct Source {
     pub(super) key: Option<Value>,
     pub(super) invocation_line: usize,
     pub(super) completion_line: Option<usize>,
+    /// Whether one entry describes the whole operation. Such operations of one process may overlap.
+    pub(super) is_whole: bool,
+}
+
+/// How events of equal time are ordered. Invocations have the same order in both cases.
+#[derive(Clone, Copy)]
+enum Ties {
+    /// Invocations come first, which makes the operations concurrent.
+    Concurrent,
+    InFileOrder,
 }
 
 impl Recording {
     /// Parses a history in any of the formats.
     pub(crate) fn parse(text: &str, spec: Specification, initial: Value) -> Result<Recording, Invalid> {
-        let Records { list: records, nemesis_events, other_lines, .. } = records(text)?;
+        let file = records(text)?;
+        let mut recording = Recording::new(&file, spec, initial.clone(), Ties::Concurrent)?;
+        if file.has_tie_in_process {
+            recording.in_file_order =
+                Some(Box::new(Recording::new(&file, spec, initial, Ties::InFileOrder)?));
+        }
+        Ok(recording)
+    }
+
+    fn new(file: &Records, spec: Specification, initial: Value, ties: Ties) -> Result<Recording, Invalid> {
+        let Records { list: ref records, nemesis_events, other_lines, .. } = *file;
         let mut clients: BTreeMap<&Value, u64> =
             records.iter().map(|record| (&record.invocation.process, 0)).collect();
         clients.values_mut().zip(0..).for_each(|(client, index)| *client = index);
         let client = |record: &Record| clients[&record.invocation.process];
         let meanings = records.iter().map(|record| interpret(spec, record, client(record)));
         let meanings = meanings.collect::<Result<Vec<_>, _>>()?;
-        check_keys(&records, &meanings)?;
-        check_appends(&records, &meanings, &initial)?;
+        check_keys(records, &meanings)?;
+        check_appends(records, &meanings, &initial)?;
         let (mut history, mut sources) = (History::default(), Vec::new());
         let mut keys: BTreeMap<_, Vec<_>> = BTreeMap::new();
         let mut ids = vec![None; records.len()];
-        for (_, kind, index) in timeline(&records) {
+        for (event, index) in timeline(records, ties) {
             let (record, meaning) = (&records[index], &meanings[index]);
             let Some(id) = ids[index] else {
                 let id = history.invoke(client(record), meaning.call.clone());
@@ -59,12 +82,13 @@ impl Recording {
                 sources.push(Source {
                     function: record.invocation.function.clone(),
                     key: meaning.key.clone(),
+                    is_whole: record.invocation.is_whole,
                     invocation_line: record.invocation.line,
                     completion_line: record.completion.as_ref().map(|completion| completion.line),
                 });
                 continue;
             };
-            let recorded = if kind == Kind::Ok {
+            let recorded = if event.kind == Kind::Ok {
                 history.complete(id, meaning.response.clone())
             } else {
                 history.failed(id)
@@ -72,7 +96,17 @@ impl Recording {
             recorded.expect("an operation has one completion");
         }
         let processes = clients.into_keys().cloned().collect();
-        Ok(Recording { spec, initial, history, processes, sources, keys, nemesis_events, other_lines })
+        Ok(Recording {
+            spec,
+            initial,
+            history,
+            processes,
+            sources,
+            keys,
+            in_file_order: None,
+            nemesis_events,
+            other_lines,
+        })
     }
 
     /// The numbers of operations that succeeded, that failed, and whose outcome is unknown.
@@ -160,18 +194,21 @@ fn records(text: &str) -> Result<Records, Invalid> {
     Err(Invalid { line, cause })
 }
 
-/// The invocations and definite completions in the order of time, each with the index of its record. At equal times
-/// invocations come first, which makes the operations concurrent.
-fn timeline(records: &[Record]) -> Vec<(Time, Kind, usize)> {
+/// The invocations and definite completions in the order of time, each with the index of its record.
+fn timeline(records: &[Record], ties: Ties) -> Vec<(&Event, usize)> {
     let time = |event: &Event| event.time.unwrap_or(Time::of_position(event.position));
     let mut events = Vec::new();
     for (index, record) in records.iter().enumerate() {
         let definite = record.completion.iter().filter(|completion| completion.kind != Kind::Info);
-        events.extend(
-            [&record.invocation].into_iter().chain(definite).map(|event| (time(event), event.kind, index)),
-        );
+        events.extend([&record.invocation].into_iter().chain(definite).map(|event| (event, index)));
     }
-    events.shared_sort_by_key(|(time, kind, index)| (*time, *kind != Kind::Invoke, *index));
+    events.shared_sort_by_key(|(event, index)| {
+        let position = match ties {
+            Ties::Concurrent => 0,
+            Ties::InFileOrder => event.position,
+        };
+        (time(event), position, event.kind != Kind::Invoke, *index)
+    });
     events
 }
 
