@@ -61,6 +61,10 @@
 //! assert_eq!(out, [Output::Reply { id: RequestId(1), response: 0 }, Output::Reply { id: RequestId(3), response: 1 }]);
 //! ```
 
+mod receiving;
+
+pub use receiving::{Receiving, Seen};
+
 use quorate_machine::{Connected, Connection, Effect, Effects, Input, Machine, NodeId};
 use serde::{Serialize, Serializer, ser::SerializeStruct};
 use std::{fmt::Debug, hash::Hash};
@@ -139,7 +143,9 @@ impl<M: Machine, L: Layer<M>> Machine for Wrapper<M, L> {
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         let mut inside = Effects::default();
         self.layer.handle(&mut self.inner, inward(input), &mut inside);
-        inside.drain().for_each(|effect| outward(effect, effects));
+        for effect in inside.drain() {
+            outward(effect, effects, |notice| notice);
+        }
     }
 
     fn persist(durable: &mut M::Durable, write: &M::Write) {
@@ -161,7 +167,11 @@ impl<M: Connected, L: Layer<M>> Connected for Wrapper<M, L> {
     }
 }
 
-fn inward<M: Machine, L: Layer<M>>(input: Input<Wrapper<M, L>>) -> Input<M> {
+/// Converts an input of the wrapper `W` to one of its inner machine.
+fn inward<M: Machine, W>(input: Input<W>) -> Input<M>
+where
+    W: Machine<Message = M::Message, Request = M::Request, TimerKind = M::TimerKind>,
+{
     match input {
         Input::Start => Input::Start,
         Input::Message { from, message } => Input::Message { from, message },
@@ -170,13 +180,20 @@ fn inward<M: Machine, L: Layer<M>>(input: Input<Wrapper<M, L>>) -> Input<M> {
     }
 }
 
-fn outward<M: Machine, L: Layer<M>>(effect: Effect<M>, effects: &mut Effects<Wrapper<M, L>>) {
+/// Appends an effect of the inner machine to those of the wrapper `W`.
+fn outward<M: Machine, W>(
+    effect: Effect<M>,
+    effects: &mut Effects<W>,
+    convert: impl Fn(M::Notice) -> W::Notice,
+) where
+    W: Machine<Message = M::Message, Write = M::Write, Response = M::Response, TimerKind = M::TimerKind>,
+{
     match effect {
         Effect::Send { to, message } => effects.send(to, message),
         Effect::Persist(write) => effects.persist(write),
         Effect::Barrier => effects.barrier(),
         Effect::Reply { id, response } => effects.reply(id, response),
-        Effect::Publish(notice) => effects.publish(notice),
+        Effect::Publish(notice) => effects.publish(convert(notice)),
         Effect::SetTimer(kind) => effects.set_timer(kind),
         Effect::CancelTimer(kind) => effects.cancel_timer(kind),
     }

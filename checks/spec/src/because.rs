@@ -22,6 +22,7 @@ impl<M: Model> Claim<M> {
         let text = match self.explainer {
             Some(Explainer::Own(reason)) => reason(run),
             Some(Explainer::At(index, reason)) => reason(run, index),
+            Some(Explainer::Closure(closure, call)) => call(closure, run),
             None => None,
         };
         let Some(text) = text else { return own };

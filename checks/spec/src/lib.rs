@@ -36,9 +36,11 @@ use stateright::Model;
 
 mod because;
 mod claim;
+mod closure;
 mod diagram;
 mod fairness;
 mod liveness;
+mod named;
 mod predicate;
 pub mod property;
 mod reason;
@@ -49,8 +51,10 @@ mod tier;
 mod violation;
 pub mod words;
 pub use claim::{Claim, Claims, Liveness, Shape, Trigger, Truth};
+pub use closure::ClosureAnswer;
 pub use diagram::{Actor, Diagram, DiagramMessage, short};
 pub use fairness::Fairness;
+pub use named::{AddedClaim, NamedClaim};
 pub use predicate::{Answer, OfState, OfStep, StateAtFn, StateFn, StepAtFn, StepFn};
 pub use reason::Reason;
 pub use step::{Observable, Step};
@@ -218,8 +222,7 @@ pub trait Spec: Model + Sized {
     }
 
     /// Whether a cheap test shows that `after` equals `before`. If so, a search skips hashing and looking up
-    /// the successor. If this returns `false` for a step that changes nothing, `before` does not count as a
-    /// terminal state.
+    /// the successor. Searches and registered checks recognise a terminal state with a self-loop without this.
     fn is_stutter(&self, _before: &Self::State, _after: &Self::State) -> bool {
         false
     }

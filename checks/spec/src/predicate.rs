@@ -1,11 +1,13 @@
 //! The predicates of claims. A predicate tests a state or a step. It may give a reason when it fails, and may
 //! take an index that selects one of several claims.
 
+use crate::closure::{Closure, ClosureAnswer};
 use crate::reason::Reason;
 use crate::step::Step;
 use stateright::Model;
 
 /// A predicate on one state. It is a function pointer, so a closure must not capture anything.
+/// [`Claims::named`](crate::Claims::named) accepts closures that do.
 pub type StateFn<M> = fn(&M, &<M as Model>::State) -> bool;
 
 /// A predicate on one step: the state before, the action, the state after.
@@ -97,6 +99,7 @@ enum InState<M: Model> {
     Why(fn(&M, &M::State) -> Result<(), String>),
     Reason(fn(&M, &M::State) -> Result<(), Reason>),
     At(usize, StateAtFn<M>),
+    Closure(&'static Closure, fn(&Closure, &M, &M::State) -> Evaluation),
 }
 
 /// A predicate on one step. It may give the reason why it does not hold, and it may carry an index (see
@@ -112,7 +115,11 @@ enum InStep<M: Model> {
     WholeReason(fn(&Step<M>) -> Result<(), Reason>),
     Explained(StepFn<M>, ExplainFn<M>),
     At(usize, StepAtFn<M>),
+    Closure(&'static Closure, fn(&Closure, &Step<M>) -> Evaluation),
 }
+
+/// `Err` where a predicate does not hold, with the reason if there is one.
+type Evaluation = Result<(), Option<Reason>>;
 
 /// A step predicate that returns a reason when it fails.
 type StepWhyFn<M, R> =
@@ -135,6 +142,16 @@ pub type StepAtFn<M> = fn(
 ) -> Result<(), Option<Reason>>;
 
 impl<M: Model> OfState<M> {
+    pub(crate) fn closure<T: ClosureAnswer, F>(holds: F) -> Self
+    where
+        F: Fn(&M, &M::State) -> T + Send + Sync + 'static,
+    {
+        let closure = Closure::leak(holds, T::GIVES_REASON);
+        OfState(InState::Closure(closure, |closure, model, state| {
+            closure.typed::<F>()(model, state).into_result()
+        }))
+    }
+
     /// A predicate that is called with `index`. A model that wraps another model's claims uses it: a single function
     /// evaluates all of them, and the index selects the claim.
     pub fn at(index: usize, says: StateAtFn<M>) -> Self {
@@ -149,6 +166,7 @@ impl<M: Model> OfState<M> {
             InState::Why(says) => says(model, state).is_ok(),
             InState::Reason(says) => says(model, state).is_ok(),
             InState::At(index, says) => says(model, state, index).is_ok(),
+            InState::Closure(closure, call) => call(closure, model, state).is_ok(),
         }
     }
 
@@ -159,23 +177,36 @@ impl<M: Model> OfState<M> {
             InState::Why(says) => says(model, state).err().map(Reason::from),
             InState::Reason(says) => says(model, state).err(),
             InState::At(index, says) => says(model, state, index).err().flatten(),
+            InState::Closure(closure, call) => call(closure, model, state).err().flatten(),
         }
     }
 
     pub(crate) fn gives_reason(&self) -> bool {
-        !matches!(self.0, InState::Plain(_) | InState::At(..))
+        match self.0 {
+            InState::Plain(_) | InState::At(..) => false,
+            InState::Closure(closure, _) => closure.gives_reason,
+            _ => true,
+        }
     }
 
     /// The underlying function pointer, if the predicate is a plain function that returns `bool`.
     pub fn as_fn(&self) -> Option<StateFn<M>> {
         match self.0 {
             InState::Plain(holds) => Some(holds),
-            InState::Why(_) | InState::Reason(_) | InState::At(..) => None,
+            InState::Why(_) | InState::Reason(_) | InState::At(..) | InState::Closure(..) => None,
         }
     }
 }
 
 impl<M: Model> OfStep<M> {
+    pub(crate) fn closure<T: ClosureAnswer, F>(holds: F) -> Self
+    where
+        F: Fn(&Step<M>) -> T + Send + Sync + 'static,
+    {
+        let closure = Closure::leak(holds, T::GIVES_REASON);
+        OfStep(InStep::Closure(closure, |closure, step| closure.typed::<F>()(step).into_result()))
+    }
+
     /// Creates a predicate whose failure reason is computed by a separate function, `why`. Use it if the reason
     /// is expensive to compute: a search calls only `holds`.
     pub fn explained(holds: StepFn<M>, why: ExplainFn<M>) -> Self {
@@ -183,7 +214,11 @@ impl<M: Model> OfStep<M> {
     }
 
     pub(crate) fn gives_reason(&self) -> bool {
-        !matches!(self.0, InStep::Plain(_) | InStep::Whole(_) | InStep::At(..))
+        match self.0 {
+            InStep::Plain(_) | InStep::Whole(_) | InStep::At(..) => false,
+            InStep::Closure(closure, _) => closure.gives_reason,
+            _ => true,
+        }
     }
 
     /// Like [`OfState::at`], for steps.
@@ -203,6 +238,7 @@ impl<M: Model> OfStep<M> {
             InStep::WholeWhy(says) => says(&step()).is_ok(),
             InStep::WholeReason(says) => says(&step()).is_ok(),
             InStep::At(index, says) => says(model, before, action, after, index).is_ok(),
+            InStep::Closure(closure, call) => call(closure, &step()).is_ok(),
         }
     }
 
@@ -223,6 +259,7 @@ impl<M: Model> OfStep<M> {
                 }
             }
             InStep::At(index, says) => says(model, before, action, after, index).err().flatten(),
+            InStep::Closure(closure, call) => call(closure, &step).err().flatten(),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! A counterexample, as the function that gives its reason sees it.
 
+use crate::closure::Closure;
 use crate::step::Step;
 use stateright::Model;
 use std::fmt::Display;
@@ -21,6 +22,7 @@ pub type ReasonFn<M> = fn(&Violation<M>) -> Option<String>;
 
 pub(crate) enum Explainer<M: Model> {
     Own(ReasonFn<M>),
+    Closure(&'static Closure, fn(&Closure, &Violation<M>) -> Option<String>),
     At(usize, fn(&Violation<M>, usize) -> Option<String>),
 }
 

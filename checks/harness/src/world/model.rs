@@ -10,13 +10,16 @@ use crate::{expansion::PerState, guard::quietly, stated};
 use quorate_machine::NodeId;
 use quorate_spec::{Claim, Claims, Kind};
 use stateright::Model;
-use std::{fmt, sync::OnceLock};
+use std::{fmt, panic::AssertUnwindSafe, sync::OnceLock};
+
+/// A function that adds claims. It is pure, so a panic leaves nothing half changed.
+type AddClaims<W> = AssertUnwindSafe<Box<dyn Fn(&mut Claims<W>) + Send + Sync>>;
 
 /// The model of a world: machines of type `M` in a [`Scope`], with the ghost history `G`.
 #[must_use = "nothing is checked until the world is searched, as by `quorate::test::complete`"]
 pub struct WorldModel<M: Checkable, G: Ghost<M> = ()> {
     scope: Scope<M, G>,
-    pub(super) claims: Vec<fn(&mut Claims<Self>)>,
+    pub(super) claims: Vec<AddClaims<Self>>,
     /// The cache of replica steps; `None` for random runs, which rarely repeat a step.
     pub(super) steps: Option<Memo<Transition<M>>>,
     pub(super) interner: Interner,
@@ -83,8 +86,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     /// Adds claims about the world. A liveness claim turns off the reduction of dead messages.
-    pub fn claim(mut self, claims: fn(&mut Claims<Self>)) -> Self {
-        self.claims.push(claims);
+    pub fn claim(self, claims: fn(&mut Claims<Self>)) -> Self {
+        self.claim_with(claims)
+    }
+
+    /// Like [`WorldModel::claim`], for a closure that captures variables.
+    pub fn claim_with(mut self, claims: impl Fn(&mut Claims<Self>) + Send + Sync + 'static) -> Self {
+        self.claims.push(AssertUnwindSafe(Box::new(claims)));
         self.own_claims.take();
         self.first_start.is_shown.take();
 

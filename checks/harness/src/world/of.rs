@@ -100,4 +100,16 @@ impl<M: Machine, G> Scope<M, G> {
     {
         self.world().claim(claims)
     }
+
+    /// Like [`Scope::claim`], for a closure that captures variables.
+    pub fn claim_with(
+        self,
+        claims: impl Fn(&mut Claims<WorldModel<M, G>>) + Send + Sync + 'static,
+    ) -> WorldModel<M, G>
+    where
+        M: Checkable,
+        G: Ghost<M>,
+    {
+        self.world().claim_with(claims)
+    }
 }

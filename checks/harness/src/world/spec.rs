@@ -71,7 +71,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
 
     fn claims(&self, claims: &mut Claims<Self>) {
         for add in &self.claims {
-            add(claims);
+            (add.0)(claims);
         }
     }
 
