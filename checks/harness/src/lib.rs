@@ -65,6 +65,7 @@
 pub use {quorate_machine as machine, quorate_spec as spec, stateright};
 
 pub mod adapter;
+mod caveats;
 pub mod cli;
 pub mod distributed;
 pub mod engine;

@@ -112,6 +112,6 @@ pub(crate) fn why_vacuous(form: Option<Liveness>) -> Option<&'static str> {
             "its goal already holds at the start, so nothing can violate it: use `always_eventually` or `leads_to`",
         ),
         Liveness::LeadsTo => Some("its premise never holds without its goal, so no run waits for the goal"),
-        _ => None,
+        _ => Some("its goal holds wherever the claim applies, so no run waits for the goal"),
     }
 }

@@ -5,8 +5,8 @@
 //!   index in that list; states outside the boundary are counted.
 //! * A step is an enabled action (one that [`Model::actions`] lists) whose next state is within the boundary.
 //! * A step that would leave the boundary is not taken, and is not reported as a finding.
-//! * An end is a state without successors, ignoring faults, which need not happen ([`Spec::is_fault`]), and known
-//!   stuttering steps ([`Spec::is_stutter`]). A state with an action that leaves the boundary is not an end: the run
+//! * An end is a state without successors, ignoring faults, which need not happen ([`Spec::is_fault`]), and steps
+//!   that change nothing. A state with an action that leaves the boundary is not an end: the run
 //!   could continue, and only the bounds stop the search.
 //!
 //! ```
@@ -35,8 +35,10 @@
 //! assert!(!steps::is_end(&Count, &3), "only the boundary stops the run here");
 //! ```
 
+use crate::engine::fingerprint;
 use quorate_spec::Spec;
 use stateright::Model;
+use std::hash::Hash;
 
 /// The result of trying an action.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -92,10 +94,33 @@ pub fn offers<M: Model>(model: &M, state: &M::State) -> Vec<M::Action> {
 }
 
 /// Whether `state` is terminal: it has no successors, apart from faults and stutters.
+///
+/// This function cannot compare states, so it recognises a self-loop only by [`Spec::is_stutter`].
 pub fn is_end<M: Spec>(model: &M, state: &M::State) -> bool {
+    is_end_by(model, state, incomparable)
+}
+
+/// Whether two states are known to be equal.
+pub(crate) type Same<S> = fn(&S, &S) -> bool;
+
+/// The [`Same`] of states that implement `Hash`.
+pub(crate) fn same_hash<S: Hash>(one: &S, other: &S) -> bool {
+    fingerprint(one) == fingerprint(other)
+}
+
+/// The [`Same`] of states that implement neither `Hash` nor `Eq`.
+pub(crate) fn incomparable<S>(_: &S, _: &S) -> bool {
+    false
+}
+
+/// Like [`is_end`], and also recognises a self-loop by `is_same`.
+pub(crate) fn is_end_by<M: Spec>(model: &M, state: &M::State, is_same: Same<M::State>) -> bool {
     let offers = offers(model, state).into_iter().filter(|action| !model.is_fault(action));
-    let changes =
-        |action| model.next_state(state, action).is_some_and(|next| !model.is_stutter(state, &next));
+    let changes = |action| {
+        model
+            .next_state(state, action)
+            .is_some_and(|next| !model.is_stutter(state, &next) && !is_same(state, &next))
+    };
     !offers.into_iter().any(changes)
 }
 

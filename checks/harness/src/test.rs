@@ -1,5 +1,7 @@
 //! Helpers that run a check from a `#[test]` function in one line, and panic if it fails.
 //!
+//! A check that passes prints its [caveats](Outcome::caveats) in a way that `cargo test` does not capture.
+//!
 //! ```should_panic
 //! use quorate::prelude::*;
 //!
@@ -12,15 +14,16 @@ mod regression;
 
 pub use regression::{replay, replay_by_place, replay_by_text};
 
+use crate::caveats;
 use crate::engine::{Ended, Limits, Options, Report, Stop, search};
 use crate::escape::{file_name, visible};
 use crate::explorer;
-use crate::guard::{hush, quietly};
+use crate::guard::hush;
 use crate::plural::plural;
 use crate::refine::{OnWorld, Refinement, Refines};
 use crate::registry::{Check, Conclusion, Context, Judgement, Outcome, PropertyResult};
 use crate::stated::titled;
-use crate::trace::{CheckInfo, Form, Recorder, Trace, ending, loop_heading, step_changes};
+use crate::trace::{CheckInfo, Form, Recorder, Trace, ending, explain_growth, loop_heading, step_changes};
 use crate::verdict::{Run, Verdict};
 use crate::world::WorldModel;
 use quorate_spec::{Spec, Tier};
@@ -100,6 +103,7 @@ where
     eprintln!("quorate: {}", bounds.collect::<Vec<_>>().join(": "));
     report.remarks.lines.iter().for_each(|line| eprintln!("  {}", visible(line)));
     if failures.is_empty() {
+        caveats::show(&report.remarks.lines);
         return report;
     }
     let mut message = format!("{}:", std::any::type_name::<M>());
@@ -111,8 +115,12 @@ where
             "\n  (these are the default limits of quorate::test; use complete_within to change them)",
         );
     }
-    if let Some(Ok(Some(why))) = report.is_too_large().then(|| quietly(|| model.growth())) {
-        let _ = write!(message, "\n  {}", visible(&why));
+    if report.is_too_large()
+        && let Some(why) = explain_growth(&model, Form::debug(), &|| model.growth())
+    {
+        for line in why.lines() {
+            let _ = write!(message, "\n  {}", visible(line));
+        }
     }
     message.push_str(&failed_assumptions(&report));
     for (name, run, panic) in bad_runs(&report) {
@@ -227,6 +235,7 @@ pub fn check(check: impl Into<Check>) -> Outcome {
         };
     }
     assert!(message.is_empty(), "{stem}: not as expected{message}");
+    caveats::show(&outcome.lines);
     outcome
 }
 

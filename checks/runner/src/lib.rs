@@ -44,6 +44,10 @@ fn test(registry: &Registry, check: &Check, traces: PathBuf) -> Result<(), Faile
 
     let mut report = failures(&outcome);
     if report.is_empty() {
+        // libtest-mimic captures no output.
+        for caveat in outcome.caveats() {
+            eprintln!("quorate: {}: {caveat}", test_name(check));
+        }
         return Ok(());
     }
     report.extend(outcome.lines);

@@ -13,7 +13,7 @@ pub enum Shape<M: Model> {
     Always(OfState<M>),
     /// Holds for every step from a reachable state, including steps that lead to an already visited state.
     AlwaysStep(OfStep<M>),
-    /// Holds in every reachable state whose only successors are faults ([`Spec::is_fault`](crate::Spec::is_fault)).
+    /// Holds in every reachable state that only a fault can change ([`Spec::is_fault`](crate::Spec::is_fault)).
     /// It states what a finished run must have achieved.
     AtEnd(OfState<M>),
     /// Holds in at least one reachable state.
@@ -194,7 +194,7 @@ impl<M: Model> Claim<M> {
         self.reason(&Violation::end(model, &[before, after], Some(action)))
     }
 
-    /// Evaluates an [`Shape::AtEnd`] claim in a state whose only successors are faults.
+    /// Evaluates an [`Shape::AtEnd`] claim in a state that only a fault can change.
     #[inline]
     pub fn at_end(&self, model: &M, state: &M::State) -> Truth {
         let Shape::AtEnd(holds) = self.shape else { return Truth::Silent };
@@ -250,7 +250,7 @@ impl<M: Model> Claims<M> {
         self.add(id, text, Shape::AlwaysStep(T::of_whole_step(holds)))
     }
 
-    /// Adds a claim on final states: `holds` must be true in every reachable state whose only successors are faults.
+    /// Adds a claim on final states: `holds` must be true in every reachable state that only a fault can change.
     #[track_caller]
     pub fn at_end<T: Answer>(
         &mut self,

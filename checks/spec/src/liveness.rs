@@ -33,7 +33,7 @@ impl<M: Model> Claims<M> {
     }
 
     /// Adds the claim that in every fair run, `goal` holds again and again. With a trigger, the claim covers only the
-    /// runs that reach it.
+    /// runs that reach it. The claim is vacuous, and fails, if `goal` is never false there.
     #[track_caller]
     pub fn always_eventually<T: Answer>(
         &mut self,
@@ -45,7 +45,7 @@ impl<M: Model> Claims<M> {
     }
 
     /// Adds the claim that in every fair run, `goal` holds from some point on. With a trigger, the claim covers only
-    /// the runs that reach it.
+    /// the runs that reach it. The claim is vacuous, and fails, if `goal` is never false there.
     #[track_caller]
     pub fn eventually_always<T: Answer>(
         &mut self,

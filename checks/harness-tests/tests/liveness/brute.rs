@@ -152,10 +152,10 @@ impl Oracle<'_> {
         vec![
             verdict(stays_in(before_goal), before_goal != 0, before_goal),
             verdict(stays_in(self.reach(premise, !goal)), premise & !goal != 0, all),
-            verdict(stays_in(!goal), true, all),
-            verdict(stays_in(after_premise & !goal), premise != 0, all),
-            verdict(misses_in(all), true, all),
-            verdict(misses_in(after_premise), premise != 0, all),
+            verdict(stays_in(!goal), all & !goal != 0, all),
+            verdict(stays_in(after_premise & !goal), after_premise & !goal != 0, all),
+            verdict(misses_in(all), all & !goal != 0, all),
+            verdict(misses_in(after_premise), after_premise & !goal != 0, all),
         ]
     }
 

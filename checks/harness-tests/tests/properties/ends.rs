@@ -1,7 +1,7 @@
 //! `at_end` claims in refinements and in random runs.
 
 use crate::properties::graph::{Graph, Same, failures, is_green, refinement, run};
-use quorate::engine::{Options, search};
+use quorate::engine::{Options, Symmetry, search, search_encoded, search_symmetric};
 use quorate::lockstep::{Choices, choice_driven, follow};
 use quorate::prelude::*;
 use quorate::registry::{Conclusion, Judgement};
@@ -133,4 +133,45 @@ impl Spec for Fenced {
 fn a_state_whose_only_step_is_a_fault_beyond_the_boundary_is_an_end_in_random_runs_too() {
     assert_eq!(search(&Fenced, &Options::single()).failures(), ["nine: violated (1 step)"]);
     assert_eq!(random_runs(&Fenced, &Plan { seeds: 0..20, steps: 5 }).broken().count(), 1);
+}
+
+#[test]
+fn a_state_with_only_a_self_loop_is_an_end_in_every_check() {
+    const EDGES: &[(u8, u8)] = &[(0, 9), (0, 1), (1, 1)];
+    let stuck = Graph::ending_in_nine(EDGES);
+
+    let identity = Symmetry { canonical: |_: &Graph, state: &u8| *state, images: |_, state| vec![*state] };
+    for report in [
+        search(&stuck, &Options::single()),
+        search_encoded(&stuck, &Options::single()),
+        search_symmetric(&stuck, &identity, &Options::single()),
+    ] {
+        assert_eq!(report.failures(), ["probe: violated (1 step)"]);
+    }
+
+    let code = Graph { probe: None, ..stuck };
+    for outcome in [
+        run(Search::new("p", "m", stuck, Form::debug())),
+        run(runs(EDGES).steps(10)),
+        run(ProptestCheck::new("p", "m", stuck, Form::debug())),
+        run(LockstepTest::new("p", "m", refinement(code, stuck))),
+    ] {
+        let is_violated = outcome.results.iter().any(|result| result.conclusion == Conclusion::Violated);
+        assert!(is_violated && failures(&outcome).concat().contains("probe"), "{outcome:?}");
+    }
+}
+
+#[test]
+fn a_self_loop_beside_a_way_out_is_no_end() {
+    quorate::test::complete(Graph::ending_in_nine(&[(0, 0), (0, 9), (9, 9)]));
+}
+
+#[test]
+fn a_step_to_a_symmetric_state_is_no_self_loop() {
+    let symmetry = Symmetry {
+        canonical: |_: &Graph, state: &u8| if *state == 2 { 1 } else { *state },
+        images: |_, state| vec![if matches!(state, 1 | 2) { 3 - state } else { *state }],
+    };
+    let report = search_symmetric(&Graph::ending_in_nine(LIVELOCK), &symmetry, &Options::single());
+    assert!(report.is_green(), "{:?}", report.failures());
 }

@@ -1,7 +1,11 @@
 //! Tests that every property that a user writes is evaluated, or that the result says that it was not.
 
 mod assumptions;
+mod caveats;
+mod closures;
 mod ends;
 mod graph;
+mod growth;
 mod pairs;
+mod received;
 mod reports;

@@ -7,7 +7,9 @@ use quorate_spec::{Diagram, DiagramMessage, Fairness, Kind};
 use serde_json::{Value, json};
 use stateright::Model;
 use stateright::actor::ActorModelAction::{Crash, Deliver, Drop, Recover, SelectRandom, Timeout};
-use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState, Command, Id, Network, Out};
+use stateright::actor::{
+    Actor, ActorModel, ActorModelAction, ActorModelState, Command, Id, LossyNetwork, Network, Out,
+};
 use std::borrow::Cow;
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -21,6 +23,8 @@ pub(super) struct Drawing<M: Model> {
     pub(super) in_flight: fn(&M::State) -> Vec<DiagramMessage>,
     pub(super) step: fn(&M, &M::State, &M::Action) -> Diagram,
     pub(super) waits: fn(&M, &M::State) -> Vec<String>,
+    /// The messages that stay in flight although a real network would lose them; `None` if there are none.
+    pub(super) kept_messages: fn(&M) -> Option<&'static str>,
     /// The text by which a trace identifies an action.
     pub(super) action: fn(&M::Action) -> String,
     /// A state as the variables of a trace.
@@ -44,7 +48,15 @@ where
             kind: kind::<A>,
             is_fault: |action| matches!(action, Drop(_) | Crash(_)),
             owner: |action| Some(owner::<A>(action)),
-            drawing: Some(Drawing { lanes, in_flight, step, waits, action: action_text::<A>, variables }),
+            drawing: Some(Drawing {
+                lanes,
+                in_flight,
+                step,
+                waits,
+                kept_messages,
+                action: action_text::<A>,
+                variables,
+            }),
             expression: Some("quorate::adapter::Adapter::actors(model())".to_owned()),
             ..Adapter::new(model)
         }
@@ -64,6 +76,27 @@ where
             Fairness::weak("recover").per("actor"),
         ]);
         self.with_source(".fair()")
+    }
+}
+
+/// The messages that an unordered network keeps.
+pub(super) const IGNORED_MESSAGES: &str = "a message that its receiver ignores";
+
+/// stateright takes no step for a delivery to a crashed actor, nor for one without effect on an unordered network. A
+/// lossy network can drop such a message instead.
+fn kept_messages<A, C, H>(model: &ActorModel<A, C, H>) -> Option<&'static str>
+where
+    A: Actor<Msg: Ord, Timer: Ord>,
+    H: Clone + Debug + Hash,
+{
+    if model.lossy_network == LossyNetwork::Yes {
+        return None;
+    }
+    match (&model.init_network, model.max_crashes) {
+        (Network::Ordered(_), 0) => None,
+        (Network::Ordered(_), _) => Some("a message whose receiver is down"),
+        (_, 0) => Some(IGNORED_MESSAGES),
+        _ => Some("a message whose receiver ignores it or is down"),
     }
 }
 

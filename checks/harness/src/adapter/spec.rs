@@ -1,6 +1,8 @@
 //! Implements `Model` and `Spec` for the adapter.
 
+use super::actors::IGNORED_MESSAGES;
 use super::{Adapter, State, text};
+use crate::caveats::ALSO_ASSUMES;
 use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Fairness, Kind, OfState, Remarks, Shape, Spec};
 use stateright::Model;
 use std::fmt::Debug;
@@ -112,8 +114,8 @@ where
                 .failures
                 .push(format!("fairness is assumed of the kind {kind}, but no action has that kind"));
         }
-        let model = std::any::type_name::<M>();
-        if self.drawing.is_none() && model.starts_with("stateright::actor::") {
+        let has_actors = std::any::type_name::<M>().starts_with("stateright::actor::");
+        if self.drawing.is_none() && has_actors {
             let advice =
                 "this is an actor model: `Adapter::actors` adds its faults, its diagram and an exact hash";
             remarks.lines.push(advice.to_owned());
@@ -121,6 +123,18 @@ where
         if self.drawing.is_some() && self.fairness.is_empty() && crate::stated::has_liveness(self) {
             let advice = "a message or a timer may be put off forever: `.fair()` assumes that none is";
             remarks.lines.push(advice.to_owned());
+        }
+
+        let kept_messages = match &self.drawing {
+            Some(drawing) => (drawing.kept_messages)(&self.model),
+            None => has_actors.then_some(IGNORED_MESSAGES),
+        };
+        if let Some(messages) = kept_messages
+            && crate::stated::has_liveness(self)
+        {
+            remarks.lines.push(format!(
+                "{ALSO_ASSUMES}{messages} stays in flight (`LossyNetwork::Yes` checks its loss)"
+            ));
         }
         remarks
     }

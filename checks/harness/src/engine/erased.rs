@@ -166,7 +166,7 @@ where
 
         // An audit must see the real successors, so it bypasses the caches of an expansion.
         let expansion = (!comparison.is_audit).then(|| Expansion::of(&state));
-        let is_reexamined = rules.visit(&state, visit, notes, buffers.typed(), identify);
+        let is_reexamined = rules.visit(&state, visit, notes, buffers.typed(), identify, PartialEq::eq);
         drop(expansion);
         is_reexamined.then(|| State::new(state))
     }

@@ -12,6 +12,7 @@ use super::sample;
 use super::subject::Subject;
 use super::table::Seen;
 use super::tally::{Position, Tally};
+use crate::steps::Same;
 use quorate_spec::{Claim, Shape};
 use stateright::Model;
 use std::any::Any;
@@ -24,6 +25,8 @@ pub(super) struct Visit<'a> {
     pub(super) from: u32,
     /// Whether the model has a step claim. If so, each action is cloned so that the claim can be evaluated.
     pub(super) has_step_claims: bool,
+    /// Whether the model has an `at_end` claim. If so, successors are compared with the state to find self-loops.
+    pub(super) has_end_claims: bool,
     /// Whether steps are recorded, to find the states that can reach a terminal state.
     pub(super) records_steps: bool,
     /// Whether the graph is recorded, to check liveness claims.
@@ -162,6 +165,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
         notes: &mut Notes,
         buffers: &mut Buffers<M>,
         identify: impl Fn(&Notes, &M::State) -> u128,
+        is_same: Same<M::State>,
     ) -> bool {
         let is_violated = notes.tally.state(self.model, self.claims, state, visit.at);
         if is_violated && visit.stops_at_violation {
@@ -171,7 +175,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             return false;
         }
 
-        let is_terminal = self.expand(state, visit, notes, buffers, identify);
+        let is_terminal = self.expand(state, visit, notes, buffers, identify, is_same);
         if is_terminal {
             notes.tally.end(self.model, self.claims, state, visit.at);
             if visit.records_steps {
@@ -222,6 +226,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
         notes: &mut Notes,
         buffers: &mut Buffers<M>,
         identify: impl Fn(&Notes, &M::State) -> u128,
+        is_same: Same<M::State>,
     ) -> bool {
         let Rules { model, subject, claims } = *self;
         let Lists { batch, actions, .. } = buffers;
@@ -241,7 +246,9 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
 
             let Some(next) = model.next_state(state, action) else { continue };
             let is_stutter = subject.is_stutter(model, state, &next);
-            is_terminal &= is_fault || is_stutter;
+            if is_terminal && !is_fault && !is_stutter {
+                is_terminal = visit.has_end_claims && is_same(state, &next);
+            }
             if !model.within_boundary(&next) {
                 tally.outside += 1;
                 if let Some(label) = label {

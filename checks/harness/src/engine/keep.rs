@@ -34,6 +34,9 @@ pub(super) trait Keep<M: Model>: Sync {
     /// The states of one chunk.
     type Queue: Queue<Item = Self::Kept>;
 
+    /// Whether two states are equal. Fingerprints cannot tell, because symmetric states share one.
+    fn is_same(one: &M::State, other: &M::State) -> bool;
+
     /// 128 bits that identify the state. Called once for every successor that the model generates.
     fn fingerprint(&self, model: &M, state: &M::State) -> u128;
 
@@ -100,7 +103,7 @@ pub(super) trait Keep<M: Model>: Sync {
         };
 
         let expansion = (!self.is_exact()).then(|| Expansion::of(&state));
-        let is_reexamined = rules.visit(&state, visit, notes, buffers, identify);
+        let is_reexamined = rules.visit(&state, visit, notes, buffers, identify, Self::is_same);
         drop(expansion);
         is_reexamined.then_some(state)
     }
@@ -183,6 +186,10 @@ where
     type Kept = M::State;
     type Queue = VecDeque<Self::Kept>;
 
+    fn is_same(one: &M::State, other: &M::State) -> bool {
+        one == other
+    }
+
     #[inline]
     fn fingerprint(&self, _: &M, state: &M::State) -> u128 {
         self.distinct(fingerprint(state), state)
@@ -223,6 +230,10 @@ where
 {
     type Kept = u128;
     type Queue = VecDeque<Self::Kept>;
+
+    fn is_same(one: &M::State, other: &M::State) -> bool {
+        one == other
+    }
 
     #[inline]
     fn fingerprint(&self, _: &M, state: &M::State) -> u128 {
@@ -304,6 +315,10 @@ where
 {
     type Kept = Box<[u8]>;
     type Queue = VecDeque<Self::Kept>;
+
+    fn is_same(one: &M::State, other: &M::State) -> bool {
+        one == other
+    }
 
     #[inline]
     fn fingerprint(&self, _: &M, state: &M::State) -> u128 {

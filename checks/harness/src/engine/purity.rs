@@ -98,7 +98,8 @@ where
 
         let truth_of = |claim: &Claim<M>| claim.over_step(self.model, state, &action, &next);
         let truths = self.claims.iter().map(truth_of).collect();
-        let is_fault = is_fault || self.subject.is_stutter(self.model, state, &next);
+        let is_fault =
+            is_fault || self.subject.is_stutter(self.model, state, &next) || K::is_same(state, &next);
         StepResult { is_fault, to: Some(self.keep.fingerprint(self.model, &next)), truths, ..no_step }
     }
 

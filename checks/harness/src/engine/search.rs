@@ -274,6 +274,7 @@ where
             subject: self.subject,
             claims: &self.claims,
             has_step_claims: self.claims.iter().any(|claim| matches!(claim.shape(), Shape::AlwaysStep(_))),
+            has_end_claims: self.claims.iter().any(|claim| matches!(claim.shape(), Shape::AtEnd(_))),
             records_steps: progress.reach.as_ref().is_some_and(Reach::is_open),
             records_graph: progress.cycles.is_some(),
             purity: &self.purity,

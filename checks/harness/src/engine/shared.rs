@@ -30,6 +30,10 @@ impl<'m> Keep<Erased<'m>> for ByModel<'m> {
     type Kept = State;
     type Queue = States;
 
+    fn is_same(one: &State, other: &State) -> bool {
+        one == other
+    }
+
     fn fingerprint(&self, _: &Erased<'m>, state: &State) -> u128 {
         self.0.distinct(state.fingerprint(), state)
     }

@@ -142,7 +142,8 @@ where
         self.model.actions(state, &mut actions);
         for action in actions {
             let Some(next) = self.model.next_state(state, action.clone()) else { continue };
-            let is_fault = (self.is_fault)(self.model, &action);
+            // Like a fault, a self-loop does not keep a state from being terminal.
+            let is_fault = (self.is_fault)(self.model, &action) || next == *state;
             if self.model.within_boundary(&next) {
                 let truth_of = |claim: &Claim<M>| claim.over_step(self.model, state, &action, &next) as u8;
                 let truths = self.claims.iter().map(truth_of).collect();
@@ -319,6 +320,10 @@ where
 {
     type Kept = M::State;
     type Queue = VecDeque<Self::Kept>;
+
+    fn is_same(one: &M::State, other: &M::State) -> bool {
+        one == other
+    }
 
     #[inline]
     fn fingerprint(&self, _: &M, state: &M::State) -> u128 {

@@ -27,6 +27,8 @@ pub(super) struct WorkerContext<'a, M: Model, K, S> {
     pub(super) claims: &'a [Claim<M>],
     /// Whether the model has a step claim. If so, each action is cloned so that the claim can be evaluated.
     pub(super) has_step_claims: bool,
+    /// Whether the model has an `at_end` claim.
+    pub(super) has_end_claims: bool,
     /// Whether steps and terminal states are recorded, to find the states that can reach a terminal state.
     pub(super) records_steps: bool,
     /// Whether the graph is recorded, to check liveness claims.
@@ -271,6 +273,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
             // With several threads, ids depend on timing. So links hold ranks until the level is complete.
             from: if level.link_rule == LinkRule::First { at.id } else { at.rank },
             has_step_claims: context.has_step_claims,
+            has_end_claims: context.has_end_claims,
             records_steps: context.records_steps,
             records_graph: context.records_graph,
             expands: level.expand,

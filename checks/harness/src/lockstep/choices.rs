@@ -1,10 +1,11 @@
 //! Lockstep driven by proptest: a list of numbers selects the events, and a failing list is shrunk.
 
+use crate::caveats;
 use crate::escape::visible;
 use crate::guard::{culprit, quietly};
 use crate::plural::plural;
 use crate::stated;
-use crate::steps::{self, Attempt};
+use crate::steps::{self, Attempt, Same};
 use crate::verdict::Run;
 use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, TestRng, TestRunner};
 use quorate_spec::{Claim, Shape, Spec, Truth};
@@ -37,7 +38,8 @@ where
     let init = begin(&steps::initial(model), choices);
     let init = init.expect("the model has no initial state within its boundary, so it has no runs");
     let mut run = Run { init, steps: Vec::new() };
-    let broken = walk(model, claims.as_slice(), choices, &mut run, &mut triggers).broken();
+    let broken =
+        walk(model, claims.as_slice(), choices, &mut run, &mut triggers, steps::incomparable).broken();
     (run, broken)
 }
 
@@ -75,6 +77,7 @@ fn walk<M: Spec>(
     choices: &[u16],
     run: &mut Run<M>,
     triggers: &mut [u64],
+    is_same: Same<M::State>,
 ) -> Halt
 where
     M::State: Clone,
@@ -92,8 +95,9 @@ where
     if let Some(broken) = judge(&|claim| claim.at_state(model, run.last())) {
         return Halt::Broken(broken);
     }
+    let has_end_claims = claims.iter().any(is_about_ends);
     for choice in choices {
-        let mut is_end = true;
+        let mut is_end = has_end_claims;
         let mut possible = Vec::new();
         for action in steps::offers(model, run.last()) {
             let is_fault = model.is_fault(&action);
@@ -101,7 +105,9 @@ where
                 Attempt::Ignored => continue,
                 Attempt::Outside(_) => is_end &= is_fault,
                 Attempt::To(next) => {
-                    is_end &= is_fault || model.is_stutter(run.last(), &next);
+                    if is_end && !is_fault {
+                        is_end = model.is_stutter(run.last(), &next) || is_same(run.last(), &next);
+                    }
                     possible.push((action, next));
                 }
             }
@@ -120,7 +126,7 @@ where
         }
     }
     // The last choice may have led to an end.
-    if claims.iter().any(is_about_ends) && steps::is_end(model, run.last()) {
+    if has_end_claims && steps::is_end_by(model, run.last(), is_same) {
         return judge(&|claim| claim.at_end(model, run.last())).map_or(Halt::Over, Halt::Broken);
     }
     Halt::Cut
@@ -157,7 +163,10 @@ where
     M::State: Clone,
     M::Action: Clone + fmt::Debug,
 {
-    try_choices(model, choices, demanded).map(drop).map_err(|failure| failure.text)
+    let passed =
+        try_choices(model, choices, demanded, steps::incomparable).map_err(|failure| failure.text)?;
+    caveats::show(&[stated::unsampled(model), passed.lines].concat());
+    Ok(())
 }
 
 /// The reason why a proptest check failed.
@@ -189,6 +198,7 @@ pub(crate) fn try_choices<M: Spec>(
     model: &M,
     choices: Choices,
     demanded: &[&str],
+    is_same: Same<M::State>,
 ) -> Result<Passed, Failure<M>>
 where
     M::State: Clone,
@@ -209,7 +219,7 @@ where
     let go = |list: &[u16]| {
         let mut run =
             Run { init: begin(&initial, list).expect("expected an initial state"), steps: Vec::new() };
-        let halt = quietly(|| walk(model, claims, list, &mut run, &mut triggers.borrow_mut()));
+        let halt = quietly(|| walk(model, claims, list, &mut run, &mut triggers.borrow_mut(), is_same));
         (run, halt)
     };
     let counted = |list: &[u16]| {

@@ -8,7 +8,7 @@ use quorate_spec::{Claim, Shape, Spec, Truth};
 /// The claims of a model, each with whether a walk has triggered or reached it.
 pub(super) struct Watched<M: Spec>(Vec<(Claim<M>, bool)>);
 
-impl<M: Spec> Watched<M> {
+impl<M: Spec<State: Eq>> Watched<M> {
     pub(super) fn new(model: &M) -> Self {
         Watched(stated::claims(model).as_slice().iter().map(|claim| (*claim, false)).collect())
     }
@@ -22,7 +22,9 @@ impl<M: Spec> Watched<M> {
                 (Shape::AlwaysStep(_), Some((action, after))) => {
                     claim.over_step(model, before, action, after)
                 }
-                (Shape::AtEnd(_), _) if *is_end.get_or_insert_with(|| steps::is_end(model, run.last())) => {
+                (Shape::AtEnd(_), _)
+                    if *is_end.get_or_insert_with(|| steps::is_end_by(model, run.last(), PartialEq::eq)) =>
+                {
                     claim.at_end(model, run.last())
                 }
                 _ => claim.at_state(model, run.last()),

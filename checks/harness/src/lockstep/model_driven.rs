@@ -2,10 +2,11 @@
 
 use super::claims::Watched;
 use crate::{
+    caveats,
     guard::{caught, culprit},
     refine::{Mapping, REFINES, Refinement},
     simulate::{Plan, Random},
-    steps,
+    stated, steps,
     verdict::Run,
 };
 use quorate_flat::{Map, Set};
@@ -87,7 +88,11 @@ where
     AbstractAction<R>: std::fmt::Debug,
     <R::Abstract as Model>::State: std::fmt::Debug,
 {
-    walks(refinement, plan, reach).lockstep
+    let Walks { lockstep, untested, .. } = walks(refinement, plan, reach);
+    let mut lines = refinement.gaps();
+    lines.extend(stated::not_evaluated(&untested, "no walk triggered or reached them"));
+    caveats::show(&lines);
+    lockstep
 }
 
 /// The result of [`model_driven`], with what a registered check needs besides.

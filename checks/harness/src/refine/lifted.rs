@@ -7,7 +7,7 @@
 
 use super::{Mapping, Refinement};
 use crate::stated;
-use quorate_spec::{Claim, Claims, OfState, OfStep, Reason, Shape, Trigger, Violation};
+use quorate_spec::{Claim, Claims, Fairness, OfState, OfStep, Reason, Shape, Spec, Trigger, Violation};
 use stateright::Model;
 
 type State<R> = <<R as Mapping>::Concrete as Model>::State;
@@ -138,12 +138,19 @@ fn exclusion<R: Mapping>(refinement: &Refinement<R>, id: &str) -> Option<&'stati
     is_restated.then_some("the code's claim with this id replaces it")
 }
 
-/// One line for each property of the specification or of the concrete model that the refinement does not evaluate.
+/// One line for each property and fairness condition that the refinement does not evaluate.
 pub(super) fn gaps<R: Mapping>(refinement: &Refinement<R>) -> Vec<String> {
     let mut lines = Vec::new();
     for claim in refinement.abstract_claims().iter().filter(|claim| is_about_progress(claim)) {
         if let Some(why) = exclusion(refinement, claim.id()) {
             lines.push(format!("not evaluated: {} of the specification ({why})", claim.id()));
+        }
+    }
+
+    for fairness in refinement.mapping().specification().fairness() {
+        if fairness != Fairness::none() {
+            let why = "the code may stop short of these steps, unless a liveness claim needs them";
+            lines.push(format!("not evaluated: the specification's {fairness} ({why})"));
         }
     }
 

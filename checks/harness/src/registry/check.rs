@@ -59,11 +59,17 @@ pub struct Outcome {
 }
 
 impl Outcome {
+    /// The lines that say what a pass leaves open: each property or fairness condition that was not evaluated, and
+    /// each assumption that the user did not state. A test runner should show them even if the check passes.
+    pub fn caveats(&self) -> impl Iterator<Item = &str> {
+        crate::caveats::among(&self.lines)
+    }
+
     /// Attaches `sentence` to the first result that is undecided because the search was cut short.
-    pub(super) fn add_to_cut(&mut self, sentence: Option<String>) {
+    pub(super) fn add_to_cut(&mut self, sentence: impl FnOnce() -> Option<String>) {
         let is_cut = |result: &&mut PropertyResult| matches!(result.judgement, Judgement::Cut(_));
         if let Some(result) = self.results.iter_mut().find(is_cut) {
-            result.sentence = result.sentence.take().or(sentence);
+            result.sentence = result.sentence.take().or_else(sentence);
         }
     }
 }

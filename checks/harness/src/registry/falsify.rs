@@ -45,7 +45,9 @@ impl Runs<'_> {
         let (model, mut weights) = (self.model, BTreeMap::new());
         for _ in 0..DEPTH {
             self.judge(|claim| match claim.shape() {
-                Shape::AtEnd(_) if steps::is_end(model, &state) => claim.at_end(model, &state),
+                Shape::AtEnd(_) if steps::is_end_by(model, &state, steps::same_hash) => {
+                    claim.at_end(model, &state)
+                }
                 _ => claim.at_state(model, &state),
             });
             let Some((action, next)) = step(model, &state, &mut weights, &mut random) else { return };

@@ -9,6 +9,7 @@ use super::result::{Conclusion, Expect, Judgement, PropertyResult};
 use crate::guard::quietly;
 use crate::lockstep::{Choices, Failure, Passed, try_choices};
 use crate::stated;
+use crate::steps::same_hash;
 use crate::trace::{CheckInfo, Form};
 use quorate_spec::{Spec, Tier};
 use std::fmt::Debug;
@@ -118,7 +119,7 @@ where
             let demanded = ids.filter(|id| untested.iter().all(|(waived, _)| waived != id));
             let demanded: Vec<&str> = demanded.chain([listed.id.as_str()]).collect();
             let mut result = PropertyResult::new(live.identity(), &listed.id, &listed.text, listed.expect);
-            let tried = try_choices(live.model(), choices, &demanded);
+            let tried = try_choices(live.model(), choices, &demanded, same_hash);
             result.wall_seconds = start.elapsed().as_secs_f64();
             result.cpu_seconds = result.wall_seconds;
             let mut lines = stated::unsampled(live.model());

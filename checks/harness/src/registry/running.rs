@@ -10,10 +10,11 @@ use super::omitted::Omitted;
 use super::result::{Conclusion, Expect, Judgement, NO_PANIC, PropertyResult};
 use super::search::{Remarks, Search, Terms};
 use super::untyped::{Action, State, Untyped};
+use crate::caveats::ALSO_ASSUMES;
 use crate::engine::{Ended, Finding, Limits, Options, Report, Stop, Store, Watch, assumptions, search_as};
 use crate::guard::{caught, quietly};
 use crate::stated;
-use crate::trace::CheckInfo;
+use crate::trace::{CheckInfo, explain_growth};
 use crate::verdict::{PANIC, Run, Verdict};
 use quorate_spec::{Claim, Claims, Fairness, Kind, Spec};
 use std::fmt::Debug;
@@ -85,7 +86,7 @@ fn check(typed: Typed, live: Arc<AnyLive>, terms: Terms, (stop, limits): (Stop, 
         let report = (typed.search)(&running.options(stop, limits), claims.as_slice());
         let mut outcome = running.outcome(&report, typed.after.as_ref().map(caught));
         if report.is_too_large() {
-            outcome.add_to_cut(quietly(&typed.growth).ok().flatten());
+            outcome.add_to_cut(|| explain_growth(&live.model, live.form, &typed.growth));
         }
         outcome
     };
@@ -173,7 +174,9 @@ impl Running<'_> {
         result.triggers = finding.triggers;
         if claim.liveness().is_some() {
             let assumed = assumptions(self.live.model.fairness());
-            result.bounds.insert("fairness".to_owned(), assumed.iter().map(Fairness::to_string).collect());
+            let unstated = report.remarks.lines.iter().filter_map(|line| line.strip_prefix(ALSO_ASSUMES));
+            let all = assumed.iter().map(Fairness::to_string).chain(unstated.map(str::to_owned));
+            result.bounds.insert("fairness".to_owned(), all.collect());
         }
         result.conclusion = match (&report.ended, conclusion(&finding.verdict)) {
             // The claim was not triggered before the search was cut; it may be triggered later.

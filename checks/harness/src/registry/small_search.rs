@@ -247,7 +247,7 @@ where
                 }
                 Attempt::To(next) => next,
             };
-            all.nodes[at].end &= model.is_stutter(&state, &next);
+            all.nodes[at].end &= steps::same_hash(&state, &next);
             let breaks = recorder.broken(&state, &action, &next);
             let level = all.nodes[at].level + 1;
             let node = Node { level, parent: Some(at as u32), token, breaks, end: true };

@@ -1,7 +1,7 @@
 //! Chooses the next step of a random run.
 
 use super::Random;
-use crate::steps::{self, Attempt};
+use crate::steps::{self, Attempt, Same};
 use quorate_spec::{Claim, Spec, Truth};
 use stateright::Model;
 
@@ -29,6 +29,7 @@ pub(super) enum Next<M: Model> {
 /// Chooses the steps of a run.
 pub(super) struct Chooser<M: Model> {
     pub(super) random: Random,
+    pub(super) is_same: Same<M::State>,
     pub(super) propose: Option<Pick<M>>,
     /// The kinds of action that are chosen only rarely.
     pub(super) rare: &'static [&'static str],

@@ -12,6 +12,7 @@ use crate::verdict::Run;
 use quorate_flat::Map;
 use quorate_spec::{Claim, Kind, Shape, Spec, Truth};
 use stateright::Model;
+use std::hash::Hash;
 use std::ops::Range;
 
 /// The seeds and the length of random runs.
@@ -173,7 +174,7 @@ where
     M::State: Clone,
     M::Action: Clone,
 {
-    let (sample, panicked) = runs_until(model, plan, steering, &|| None);
+    let (sample, panicked) = runs_comparing(model, plan, steering, &|| None, steps::incomparable);
     if let Some(Panicked { seed, run, message }) = panicked {
         let steps = run.map_or(0, |run| run.len());
         match seed {
@@ -191,6 +192,20 @@ pub(crate) fn runs_until<M>(
     plan: &Plan,
     steering: &Steering<M>,
     stop: &dyn Fn() -> Option<String>,
+) -> (Sample<M>, Option<Panicked<M>>)
+where
+    M: Spec<State: Clone + Hash, Action: Clone>,
+{
+    runs_comparing(model, plan, steering, stop, steps::same_hash)
+}
+
+/// As [`runs_until`]. `is_same` recognises the self-loops of an end.
+fn runs_comparing<M>(
+    model: &M,
+    plan: &Plan,
+    steering: &Steering<M>,
+    stop: &dyn Fn() -> Option<String>,
+    is_same: steps::Same<M::State>,
 ) -> (Sample<M>, Option<Panicked<M>>)
 where
     M: Spec,
@@ -218,7 +233,8 @@ where
         }
         let mut random = Random::new(seed);
         let start = init[random.below(init.len())].1.clone();
-        let mut chooser = Chooser { random, propose: steering.pick, rare: steering.rare, claims: Vec::new() };
+        let mut chooser =
+            Chooser { random, is_same, propose: steering.pick, rare: steering.rare, claims: Vec::new() };
         for claim in claims.as_slice() {
             chooser.claims.push((*claim, 0));
         }
@@ -272,7 +288,9 @@ fn walk<M>(
             Next::Step(action, next) => {
                 // If only faults are enabled here, the state is terminal. Check the `at_end` claims before
                 // taking the fault.
-                let is_end = about_ends && model.is_fault(&action) && steps::is_end(model, run.last());
+                let is_end = about_ends
+                    && model.is_fault(&action)
+                    && steps::is_end_by(model, run.last(), chooser.is_same);
                 if is_end && judge(&|claim| claim.at_end(model, run.last()), (seed, run), sample) {
                     return;
                 }
@@ -280,7 +298,9 @@ fn walk<M>(
             }
             Next::End => return end(model, (seed, run), sample),
             // The steps that leave the boundary may all be faults.
-            Next::Cornered if steps::is_end(model, run.last()) => return end(model, (seed, run), sample),
+            Next::Cornered if steps::is_end_by(model, run.last(), chooser.is_same) => {
+                return end(model, (seed, run), sample);
+            }
             Next::Cornered => {
                 sample.cornered += 1;
                 return;
@@ -304,7 +324,7 @@ fn walk<M>(
         }
     }
     // The last step that the limit allows may have led to an end.
-    if about_ends && steps::is_end(model, run.last()) {
+    if about_ends && steps::is_end_by(model, run.last(), chooser.is_same) {
         end(model, (seed, run), sample);
     }
 }

@@ -10,6 +10,7 @@ use crate::guard::caught;
 use quorate_flat::Map;
 use quorate_spec::{Kind, Spec};
 use serde::{Deserialize, Serialize};
+use std::hash::Hash;
 use std::ops::Range;
 
 /// A [`Sample`] with seeds in place of runs.
@@ -147,7 +148,7 @@ const UNREPEATABLE: &str =
     "the model is not a function of its state: a run had another result when it was repeated";
 
 /// Like [`runs_until`], together with `peers`. Also returns the failures that the coordinator may not see itself.
-pub(crate) fn runs_together<M: Spec<State: Clone, Action: Clone>>(
+pub(crate) fn runs_together<M: Spec<State: Clone + Hash, Action: Clone>>(
     peers: &dyn Peers,
     model: &M,
     plan: &Plan,

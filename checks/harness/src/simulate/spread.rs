@@ -8,6 +8,7 @@ use crate::{
 use quorate_flat::Map;
 use quorate_spec::Spec;
 use stateright::Model;
+use std::hash::Hash;
 use std::sync::{
     Mutex, PoisonError,
     atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
@@ -35,7 +36,7 @@ pub(crate) fn runs_on<M>(
 ) -> Spread<M>
 where
     M: Spec + Sync,
-    M::State: Clone + Send,
+    M::State: Clone + Hash + Send,
     M::Action: Clone + Send,
 {
     let (next, is_over) = (AtomicU64::new(0), AtomicBool::new(false));

@@ -54,6 +54,7 @@ mod explain;
 pub mod export;
 mod form;
 mod format;
+mod growth;
 mod json;
 mod lasso;
 mod markdown;
@@ -85,6 +86,7 @@ pub use format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Delivery, Evidence, Expected, Harness, Lane, Message,
     Minimised, Operation, PICKS, PropertyRow, SCHEMA, Span, Step, Trace,
 };
+pub(crate) use growth::explain_growth;
 pub(crate) use lasso::{ending, loop_heading};
 pub(crate) use markdown::markdown;
 pub use marks::{Mark, MarksFn};

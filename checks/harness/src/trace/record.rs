@@ -8,7 +8,7 @@ use super::tokens::tokens;
 use crate::engine::fingerprint;
 use crate::guard::quietly;
 use crate::stated;
-use crate::steps::{self, Attempt};
+use crate::steps::{self, Attempt, Same};
 use quorate_spec::{Claim, Claims, Diagram, Shape, Spec, Truth};
 use serde_json::{Map, Value};
 use std::cell::RefCell;
@@ -22,6 +22,7 @@ pub struct Recorder<'a, M: Spec> {
     pub(crate) claims: Claims<M>,
     /// The state's fingerprint, which distinguishes states that serialize identically.
     pub(crate) print: fn(&M::State) -> u128,
+    is_same: Same<M::State>,
     /// Problems met while recording: panics, and failure reasons that refer to a variable missing from the
     /// state.
     problems: RefCell<Vec<String>>,
@@ -38,7 +39,14 @@ where
         M::State: Hash,
     {
         let claims = stated::claims(model);
-        Recorder { model, form, claims, print: fingerprint, problems: RefCell::default() }
+        Recorder {
+            model,
+            form,
+            claims,
+            print: fingerprint,
+            is_same: steps::same_hash,
+            problems: RefCell::default(),
+        }
     }
 
     /// The distinct problems that occurred while recording. A problem is a panic, for example in `Debug` or
@@ -139,7 +147,7 @@ where
                 value_of(claim.over_step(self.model, before, action, state))
             }
             (Shape::AlwaysStep(_), None) => '?',
-            (Shape::AtEnd(_), _) if steps::is_end(self.model, state) => {
+            (Shape::AtEnd(_), _) if steps::is_end_by(self.model, state, self.is_same) => {
                 value_of(claim.at_end(self.model, state))
             }
             (Shape::AtEnd(_), _) => '.',
@@ -327,7 +335,7 @@ where
                     Attempt::Outside(_) => None,
                     Attempt::To(next) => Some(next),
                 };
-                is_end &= is_fault || next.as_ref().is_some_and(|next| model.is_stutter(state, next));
+                is_end &= is_fault || next.as_ref().is_some_and(|next| (self.is_same)(state, next));
                 let Some(next) = next else { continue };
                 let _ = (self.print)(&next);
                 claims.iter().for_each(|claim| {

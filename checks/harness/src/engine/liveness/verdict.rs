@@ -117,7 +117,7 @@ impl Cycles {
             let form = entry.form;
             let query = Query { graph, effects: &effects, is_strong, claim, form };
             let is_pending = query.pending_states();
-            entry.is_awaited = is_pending.contains(&true);
+            entry.is_awaited = graph.states().any(|id| is_pending[id as usize] && !query.is_goal(id));
             entry.lasso = Components::find(query, &is_pending).map(|components| {
                 lasso::build(query, &components).expect("expected a fair component to have a lasso")
             });

@@ -131,6 +131,7 @@ where
         let Search { model, keep, subject, ref claims, options, ref purity } = self.search;
         let rules = Rules { model, subject, claims };
         let level = &mut self.level;
+        let has_end_claims = claims.iter().any(|claim| matches!(claim.shape(), Shape::AtEnd(_)));
         let has_step_claims = claims.iter().any(|claim| matches!(claim.shape(), Shape::AlwaysStep(_)));
 
         while level.visited < level.queued {
@@ -141,6 +142,7 @@ where
                 at: Position { rank: index, action: None, id: index },
                 from: index,
                 has_step_claims,
+                has_end_claims,
                 records_steps: false,
                 records_graph: false,
                 expands,

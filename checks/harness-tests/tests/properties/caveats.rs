@@ -1,0 +1,194 @@
+//! What a green result leaves open is shown by `cargo test`, which hides the ordinary output of a passing test.
+
+use crate::properties::graph::{Graph, LINE, Stated};
+use quorate::engine::{Options, search};
+use quorate::prelude::*;
+use quorate::refine::Mapping;
+use stateright::Expectation;
+use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Network, Out, model_timeout};
+use std::borrow::Cow;
+use std::process::Command;
+
+/// Runs a test of this module under libtest's capture, and returns what reaches standard error.
+fn shown_by(test: &str) -> String {
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    command.args(["--exact", &format!("properties::caveats::{test}")]).env_remove("RUST_TEST_NOCAPTURE");
+    let output = command.output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stdout).contains(" 1 passed"), "{output:?}");
+    String::from_utf8(output.stderr).unwrap()
+}
+
+#[test]
+fn random_runs_pass_with_a_false_eventually() {
+    let never = Graph { probe: Some(Stated::Eventually), number: 9, ..LINE };
+    quorate::test::check(Sampling::new("p", "m", never, Form::debug()).seeds(0..2));
+}
+
+#[test]
+fn a_liveness_claim_that_random_runs_skip_is_shown() {
+    let shown = shown_by("random_runs_pass_with_a_false_eventually");
+    assert!(shown.contains("not evaluated: probe (liveness needs an exhaustive search)"), "{shown}");
+    assert!(shown.contains("random_runs_pass_with_a_false_eventually"), "{shown}");
+}
+
+/// The graph `0→1→2` with fair steps, and with these claims.
+struct Fair(fn(&mut Claims<Fair>));
+
+impl Model for Fair {
+    type State = u8;
+    type Action = u8;
+
+    fn init_states(&self) -> Vec<u8> {
+        vec![0]
+    }
+
+    fn actions(&self, state: &u8, actions: &mut Vec<u8>) {
+        LINE.actions(state, actions);
+    }
+
+    fn next_state(&self, _: &u8, to: u8) -> Option<u8> {
+        Some(to)
+    }
+}
+
+impl Spec for Fair {
+    fn kinds(&self) -> Vec<Kind> {
+        vec![Kind("go")]
+    }
+
+    fn kind(&self, _: &u8) -> Kind {
+        Kind("go")
+    }
+
+    fn fairness(&self) -> Vec<Fairness> {
+        vec![Fairness::weak("go")]
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        self.0(claims);
+    }
+}
+
+impl Mapping for Fair {
+    type Concrete = Graph;
+    type Abstract = Fair;
+
+    fn specification(&self) -> &Fair {
+        self
+    }
+
+    fn abstraction(&self, _: &Graph, state: &u8) -> u8 {
+        *state
+    }
+
+    fn view(&self, _: &Graph, state: &u8) -> u128 {
+        u128::from(*state)
+    }
+
+    fn witness(&self, _: &Graph, _: &u8, to: &u8, _: &u8, walk: &mut Walk<'_, Fair>) {
+        walk.take(*to);
+    }
+
+    fn same(&self, wanted: &u8, named: &u8) -> bool {
+        wanted == named
+    }
+}
+
+#[test]
+fn a_recurring_goal_for_which_no_run_waits_is_vacuous() {
+    let model = Fair(|claims| {
+        claims.always_eventually("a", "always true", |_, _| true);
+        claims.eventually_always("b", "always true", |_, _| true);
+        claims.always_eventually("c", "true from the premise on", |_, x| *x > 0).when(|_, x| *x == 1);
+        claims.always_eventually("d", "false on the way", |_, x| *x != 1);
+    });
+    let report = search(&model, &Options::single());
+    let words: Vec<_> = report.findings.iter().map(|finding| finding.verdict.word()).collect();
+    assert_eq!(words, ["vacuous", "vacuous", "vacuous", "complete"]);
+    assert!(report.failures()[0].contains("no run waits"), "{:?}", report.failures());
+}
+
+#[test]
+fn code_that_stops_early_refines_a_fair_model() {
+    quorate::test::complete(Refinement::new(Graph { edges: &[(0, 1)], ..LINE }, Fair(|_| {})));
+}
+
+#[test]
+fn the_fairness_that_a_refinement_skips_is_shown() {
+    let shown = shown_by("code_that_stops_early_refines_a_fair_model");
+    assert!(shown.contains("not evaluated: the specification's weak fairness of go"), "{shown}");
+}
+
+/// The client sends one request. The server ignores requests until its timer has fired.
+#[derive(Clone, PartialEq)]
+enum Peer {
+    Client,
+    Server,
+}
+
+impl Actor for Peer {
+    type Msg = ();
+    /// Whether the client has its reply, or the server is warm.
+    type State = bool;
+    type Timer = ();
+    type Random = ();
+    type Storage = ();
+
+    fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> bool {
+        match self {
+            Peer::Client => out.send(Id::from(1), ()),
+            Peer::Server => out.set_timer((), model_timeout()),
+        }
+        false
+    }
+
+    fn on_timeout(&self, _: Id, is_warm: &mut Cow<bool>, (): &(), _: &mut Out<Self>) {
+        *is_warm.to_mut() = true;
+    }
+
+    fn on_msg(&self, _: Id, state: &mut Cow<bool>, from: Id, (): (), out: &mut Out<Self>) {
+        match self {
+            Peer::Client => *state.to_mut() = true,
+            Peer::Server if **state => out.send(from, ()),
+            Peer::Server => {}
+        }
+    }
+}
+
+fn warming_up(network: Network<()>, lossy: LossyNetwork) -> Adapter<ActorModel<Peer>> {
+    let model = ActorModel::new((), ())
+        .actors([Peer::Client, Peer::Server])
+        .init_network(network)
+        .lossy_network(lossy)
+        .property(Expectation::Eventually, "answered", |_, state| *state.actor_states[0]);
+    Adapter::actors(model).fair()
+}
+
+#[test]
+fn an_ignored_request_is_answered_under_a_named_assumption() {
+    for network in [Network::new_unordered_nonduplicating([]), Network::new_unordered_duplicating([])] {
+        let result = warming_up(network, LossyNetwork::No).assert_properties().results[0].to_json();
+        assert!(result.contains("stays in flight"), "{result}");
+    }
+}
+
+#[test]
+fn the_assumption_about_ignored_messages_is_shown() {
+    let shown = shown_by("an_ignored_request_is_answered_under_a_named_assumption");
+    assert!(shown.contains("a message that its receiver ignores stays in flight"), "{shown}");
+}
+
+#[test]
+fn a_lossy_or_ordered_network_loses_the_ignored_request() {
+    for adapter in [
+        warming_up(Network::new_unordered_nonduplicating([]), LossyNetwork::Yes),
+        warming_up(Network::new_ordered([]), LossyNetwork::No),
+    ] {
+        quorate::test::check(adapter.search().violated("answered", None));
+    }
+}
+
+#[test]
+fn a_result_without_a_caveat_shows_nothing() {
+    assert_eq!(shown_by("a_lossy_or_ordered_network_loses_the_ignored_request"), "");
+}

@@ -1,0 +1,27 @@
+//! Caveats: the lines of a result that say what a pass leaves open.
+
+use crate::escape::visible;
+use std::io::Write;
+
+/// The start of a line that names an assumption of liveness claims that the user did not state.
+pub(crate) const ALSO_ASSUMES: &str = "liveness also assumes that ";
+
+/// The caveats among the lines of a result.
+pub(crate) fn among(lines: &[String]) -> impl Iterator<Item = &str> {
+    lines.iter().map(String::as_str).filter(|line| {
+        line.starts_with("not evaluated: ")
+            || line.starts_with(ALSO_ASSUMES)
+            || line.contains(" need not be triggered: ")
+    })
+}
+
+/// Prints the caveats among `lines` with the name of the running test, even if that test passes.
+pub(crate) fn show(lines: &[String]) {
+    let thread = std::thread::current();
+    let test = thread.name().unwrap_or("a test");
+    for caveat in among(lines) {
+        let line = format!("quorate: {test}: {}\n", visible(caveat));
+        // libtest captures `eprintln!`, but not a write to the stream itself.
+        let _ = std::io::stderr().write_all(line.as_bytes());
+    }
+}
