@@ -146,15 +146,18 @@ fn a_blank_or_duplicate_id_panics_and_names_the_model_and_the_claims() {
     let twice = refused(|claims| {
         claims.always("C-1", "is small", never).sometimes("C-1", "is large", is_one);
     });
-    assert_eq!(twice, "claims::Counter: two claims have the id \"C-1\": \"is small\" and \"is large\"");
+    assert_eq!(
+        twice,
+        "harness::claims::Counter: two claims have the id \"C-1\": \"is small\" and \"is large\""
+    );
     let blank = refused(|claims| {
         claims.always("", "is small", never);
     });
-    assert_eq!(blank, "claims::Counter: the claim \"is small\" has a blank id");
+    assert_eq!(blank, "harness::claims::Counter: the claim \"is small\" has a blank id");
     let blank = refused(|claims| {
         claims.at_end(" \t\n", "is small", never);
     });
-    assert_eq!(blank, "claims::Counter: the claim \"is small\" has a blank id");
+    assert_eq!(blank, "harness::claims::Counter: the claim \"is small\" has a blank id");
 }
 
 #[test]
