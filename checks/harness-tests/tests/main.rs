@@ -10,6 +10,7 @@ mod inputs;
 mod linear;
 mod liveness;
 mod properties;
+mod reference;
 mod refine;
 mod runs;
 mod semantics;
