@@ -67,9 +67,11 @@ pub(super) fn driver(workspace: &Workspace, findings: &mut Findings) -> Result<(
     };
     for (path, source) in workspace.sources.iter().filter(|(path, _)| is_covered(path)) {
         for call in source.calls.iter().filter(|call| call.name == "handle" && !call.at.is_test(path)) {
-            if !call.at.function.is_some_and(|index| {
-                ["handle", "drive", "pass_to_replica"].contains(&source.functions[index].name.as_str())
-            }) {
+            if !call
+                .at
+                .function
+                .is_some_and(|index| ["handle", "drive"].contains(&source.functions[index].name.as_str()))
+            {
                 findings.add(
                     path,
                     call.at.line,

@@ -198,8 +198,8 @@ impl<A: Replicated> Server<A> {
     #[inline(always)]
     fn handle_request(&mut self, id: RequestId, request: RequestOf<A>, effects: &mut Effects<Self>) {
         match request {
-            Request::Transfer { to } => self.pass_to_replica(id, message::Request::Transfer { to }),
-            Request::Stop => self.pass_to_replica(id, message::Request::Stop),
+            Request::Transfer { to } => self.drive(id, message::Request::Transfer { to }),
+            Request::Stop => self.drive(id, message::Request::Stop),
             _ if self.is_blind() => effects.reply(id, Response::NotLeader { leader: None }),
             Request::Execute { stamp, command } => match self.known(&stamp) {
                 Some(response) => effects.reply(id, response),
@@ -208,12 +208,13 @@ impl<A: Replicated> Server<A> {
             Request::Open => self.submit(id, Command::Open, effects),
             Request::Read { query } => {
                 self.reads.insert(id, query);
-                self.pass_to_replica(id, message::Request::Confirm);
+                self.drive(id, message::Request::Confirm);
             }
         }
     }
 
-    fn pass_to_replica(&mut self, id: RequestId, request: message::Request<Command<A::Command>>) {
+    /// Passes a request to the replica.
+    fn drive(&mut self, id: RequestId, request: message::Request<Command<A::Command>>) {
         self.replica.handle(Input::Request { id, request }, &mut self.effects);
     }
 
