@@ -15,6 +15,7 @@
 
 pub mod balance;
 mod expectation;
+mod guard;
 pub mod lock;
 pub mod paxos;
 mod permutations;

@@ -76,7 +76,8 @@ fn lookups<M: Spec>() -> [StateFn<M>; LOOKUPS] {
 /// Whether the `Result`-returning claims with indices `first..first + count` all hold in `state`.
 #[inline(never)]
 fn holds<M: Spec>(model: &M, state: &M::State, first: usize, count: usize) -> bool {
-    state_claims(model).1.iter().skip(first).take(count).all(|claim| match claim.at_state(model, state) {
+    let (_, reasoned) = state_claims(model);
+    reasoned.iter().skip(first).take(count).all(|claim| match claim.at_state(model, state) {
         Truth::Holds => true,
         Truth::Silent => !is_sometimes(claim),
         Truth::Broken => false,

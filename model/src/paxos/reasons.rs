@@ -5,12 +5,17 @@ use quorate_spec::words::named;
 /// Why a quorum can choose `other` at the ballot `lower`. Each acceptor comes with whether it has voted there.
 pub(super) fn choosable(other: &str, lower: u64, quorum: impl Iterator<Item = (u64, bool)>) -> String {
     let (voted, free): (Vec<_>, Vec<_>) = quorum.partition(|(_, has_voted)| *has_voted);
-    let groups = [(voted, "voted for it"), (free, "no promise on disk for a higher ballot")];
-    let facts = groups.iter().filter(|(group, _)| !group.is_empty()).map(|(group, fact)| {
+
+    let mut facts = Vec::new();
+    for (group, fact) in [(voted, "voted for it"), (free, "no promise on disk for a higher ballot")] {
+        if group.is_empty() {
+            continue;
+        }
         let has = if group.len() == 1 { "has" } else { "have" };
-        format!("{} {has} {fact}", named("acceptor", group.iter().map(|(acceptor, _)| acceptor)))
-    });
-    let facts = facts.collect::<Vec<_>>().join(", and ");
+        facts.push(format!("{} {has} {fact}", named("acceptor", group.iter().map(|(acceptor, _)| acceptor))));
+    }
+
+    let facts = facts.join(", and ");
     format!("a quorum can choose {other} at the lower ballot {lower}: {facts}")
 }
 

@@ -70,31 +70,51 @@ pub fn setup() -> Action {
 
 /// The transactions that a search tries in `state`.
 pub fn offered(state: &State, has_pairs: bool) -> Vec<Action> {
-    let mut all: Vec<_> = Id::all().map(Operation::Delete).chain([Operation::DeleteTree]).collect();
-    for it in 0..2 {
-        all.push(Operation::Register(Id::Node(it), Value::Address(it)));
-        all.extend([0, 1].map(|name| Operation::Register(Id::Instance(it), Value::Service(name))));
-        for check in [Id::NodeCheck(it), Id::InstanceCheck(it)] {
+    let operations = operations(state);
+    let mut transactions: Vec<Action> = operations.iter().map(|operation| vec![*operation]).collect();
+    if has_pairs {
+        for first in &operations {
+            for second in &operations {
+                transactions.push(vec![*first, *second]);
+            }
+        }
+    }
+    transactions
+}
+
+/// The operations that a search tries in `state`, in a fixed order.
+fn operations(state: &State) -> Vec<Operation> {
+    let mut all: Vec<_> = Id::all().map(Operation::Delete).collect();
+    all.push(Operation::DeleteTree);
+
+    // There are two records of each kind.
+    for number in 0..2 {
+        all.push(Operation::Register(Id::Node(number), Value::Address(number)));
+        for service in 0..2 {
+            all.push(Operation::Register(Id::Instance(number), Value::Service(service)));
+        }
+        for check in [Id::NodeCheck(number), Id::InstanceCheck(number)] {
             all.push(Operation::Register(check, Value::Passing));
-            all.extend([Value::Passing, Value::Critical].map(|status| Operation::Report(check, status)));
+            all.push(Operation::Report(check, Value::Passing));
+            all.push(Operation::Report(check, Value::Critical));
         }
 
-        all.extend([
-            Operation::Register(Id::Session(it), Value::Bound(Id::NodeCheck(it))),
-            Operation::Renew(it),
-        ]);
-        all.extend(
-            [None, Some(0), Some(state.indexes[&Query::Key(it)])].map(|seen| Operation::Set(it, seen)),
-        );
-        all.extend(
-            (0..2).flat_map(|session| [Operation::Acquire(it, session), Operation::Release(it, session)]),
-        );
+        all.push(Operation::Register(Id::Session(number), Value::Bound(Id::NodeCheck(number))));
+        all.push(Operation::Renew(number));
+
+        for expected_index in [None, Some(0), Some(state.indexes[&Query::Key(number)])] {
+            all.push(Operation::Set(number, expected_index));
+        }
+        for session in 0..2 {
+            all.push(Operation::Acquire(number, session));
+            all.push(Operation::Release(number, session));
+        }
     }
 
+    // Each timer has a current expiry, and an outdated one.
     for (timer, since) in &state.timers {
-        all.extend([*since, since - 1].map(|since| Operation::Elapse(*timer, since)));
+        all.push(Operation::Elapse(*timer, *since));
+        all.push(Operation::Elapse(*timer, since - 1));
     }
-    let pairs =
-        all.iter().filter(|_| has_pairs).flat_map(|first| all.iter().map(|second| vec![*first, *second]));
-    all.iter().map(|only| vec![*only]).chain(pairs).collect()
+    all
 }

@@ -109,15 +109,16 @@ impl Spec for Catalog {
     }
 
     fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
-        let operation = |(at, operation): (u32, &Operation)| {
-            let number = if action.len() > 1 { format!("({}) ", at + 1) } else { String::new() };
-            format!("{number}{operation}{}", if after.refused.contains(&at) { ": refused" } else { "" })
+        let describe = |(position, operation): (u32, &Operation)| {
+            let number = if action.len() > 1 { format!("({}) ", position + 1) } else { String::new() };
+            let outcome = if after.refused.contains(&position) { ": refused" } else { "" };
+            format!("{number}{operation}{outcome}")
         };
 
         Diagram {
             actor: Some(LANE.to_owned()),
             kind: self.kind(action).to_string(),
-            label: list((0..).zip(action).map(operation)),
+            label: list((0..).zip(action).map(describe)),
             ..Diagram::default()
         }
     }

@@ -3,6 +3,9 @@
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+/// The number of keys.
+pub(super) const KEYS: u8 = 2;
+
 /// Identifies a record. A node's instance and checks have the number of that node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -88,6 +91,7 @@ impl Id {
         kinds.into_iter().flat_map(|kind| [0, 1].map(kind))
     }
 
+    /// The record whose removal also removes this one, which has the contents `value`.
     pub(super) fn parent(self, value: Value) -> Option<Id> {
         match (self, value) {
             (Id::Instance(node) | Id::NodeCheck(node), _) => Some(Id::Node(node)),
@@ -109,15 +113,23 @@ impl State {
         self.records.get(&id).copied()
     }
 
-    /// The holder of a key, and its lock index.
-    pub(super) fn lock(&self, key: u8) -> (Option<u8>, u64) {
-        if let Some(Value::Entry(_, holder, count)) = self.get(Id::Key(key)) {
-            (holder, count)
-        } else {
-            (None, 0)
+    /// The session that holds a key.
+    pub(super) fn holder(&self, key: u8) -> Option<u8> {
+        match self.get(Id::Key(key)) {
+            Some(Value::Entry(_, holder, _)) => holder,
+            _ => None,
         }
     }
 
+    /// The lock index of a key, which counts its acquisitions; 0 for a missing key.
+    pub(super) fn lock_index(&self, key: u8) -> u64 {
+        match self.get(Id::Key(key)) {
+            Some(Value::Entry(_, _, lock_index)) => lock_index,
+            _ => 0,
+        }
+    }
+
+    /// The records that `query` returns.
     pub(super) fn result(&self, query: Query) -> impl Iterator<Item = (&Id, &Value)> {
         self.records.iter().filter(move |(id, _)| match (query, **id) {
             (

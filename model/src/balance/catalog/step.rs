@@ -3,16 +3,17 @@
 use super::Catalog;
 use super::action::Operation;
 use super::planted::Defect;
-use super::state::{Id, Query, State, Timer, Value};
+use super::state::{Id, KEYS, Query, State, Timer, Value};
+use crate::guard::require;
 
 impl Catalog {
     /// The state after a transaction.
     pub(super) fn apply(&self, state: &State, operations: &[Operation]) -> State {
         let mut next = State { now: state.now + 1, refused: Vec::new(), ..state.clone() };
-        for (at, operation) in (0..).zip(operations) {
+        for (position, operation) in (0..).zip(operations) {
             let before = next.clone();
             if self.perform(&mut next, *operation).is_none() {
-                next.refused.push(at);
+                next.refused.push(position);
             }
 
             for query in Query::ALL {
@@ -26,6 +27,8 @@ impl Catalog {
         if next.refused.is_empty() || self.has(Defect::NoRollback) {
             return next;
         }
+
+        // A refused operation rolls the transaction back.
         State { now: next.now, refused: next.refused, ..state.clone() }
     }
 
@@ -33,6 +36,7 @@ impl Catalog {
         self.planted == Some(defect)
     }
 
+    /// Performs one operation. Returns `None` if it is refused.
     fn perform(&self, next: &mut State, operation: Operation) -> Option<()> {
         match operation {
             Operation::Register(id, value) => self.register(next, id, value)?,
@@ -41,26 +45,9 @@ impl Catalog {
                 self.set_status(next, check, status);
             }
             Operation::Renew(session) => self.renew(next, Id::Session(session))?,
-            Operation::Set(key, seen) => {
-                let index = next.get(Id::Key(key)).map_or(0, |_| next.indexes[&Query::Key(key)]);
-                seen.is_none_or(|seen| seen == index).then_some(())?;
-                next.records.insert(Id::Key(key), Value::Entry(1, next.lock(key).0, 0));
-            }
-            Operation::Acquire(key, session) => {
-                let (holder, count) = next.lock(key);
-                let is_free = holder.is_none_or(|holder| holder == session) || self.has(Defect::Stolen);
-                next.get(Id::Session(session))
-                    .filter(|_| is_free && !next.timers.contains_key(&Timer::LockDelay(key)))?;
-                next.records.insert(
-                    Id::Key(key),
-                    Value::Entry(0, Some(session), count + u64::from(holder.is_none())),
-                );
-            }
-            Operation::Release(key, session) => {
-                let (holder, count) = next.lock(key);
-                holder.filter(|holder| *holder == session)?;
-                next.records.insert(Id::Key(key), Value::Entry(0, None, count));
-            }
+            Operation::Set(key, expected_index) => set(next, key, expected_index)?,
+            Operation::Acquire(key, session) => self.acquire(next, key, session)?,
+            Operation::Release(key, session) => release(next, key, session)?,
             Operation::Delete(id) => self.remove(next, id),
             Operation::DeleteTree => next.records.retain(|id, _| !matches!(id, Id::Key(_))),
             Operation::Elapse(timer, since) => self.elapse(next, timer, since),
@@ -68,29 +55,57 @@ impl Catalog {
         Some(())
     }
 
+    fn acquire(&self, next: &mut State, key: u8, session: u8) -> Option<()> {
+        let holder = next.holder(key);
+        require(next.records.contains_key(&Id::Session(session)))?;
+        require(holder.is_none_or(|holder| holder == session) || self.has(Defect::Stolen))?;
+        require(!next.timers.contains_key(&Timer::LockDelay(key)))?;
+
+        let mut lock_index = next.lock_index(key);
+        if holder.is_none() {
+            lock_index += 1;
+        }
+        next.records.insert(Id::Key(key), Value::Entry(0, Some(session), lock_index));
+        Some(())
+    }
+
+    /// Writes a record. Its parent must exist, and must not be a critical check.
     fn register(&self, next: &mut State, id: Id, value: Value) -> Option<()> {
         if let Some(parent) = id.parent(value) {
-            next.get(parent).filter(|parent| *parent != Value::Critical)?;
+            require(next.get(parent)? != Value::Critical)?;
         }
+
         match id {
             Id::Session(_) if next.get(id).is_some() => return None,
             Id::NodeCheck(_) | Id::InstanceCheck(_) => {
+                // An existing check keeps its status.
+                let status = next.get(id).unwrap_or(value);
                 stop_timers(next, id);
-                self.set_status(next, id, next.get(id).unwrap_or(value));
+                self.set_status(next, id, status);
             }
-            _ => _ = next.records.insert(id, value),
+            _ => {
+                next.records.insert(id, value);
+            }
         }
-        if matches!(id, Id::Node(_) | Id::Instance(_)) { Some(()) } else { self.renew(next, id) }
+
+        let has_ttl = !matches!(id, Id::Node(_) | Id::Instance(_));
+        if has_ttl {
+            self.renew(next, id)?;
+        }
+        Some(())
     }
 
+    /// Restarts the TTL of a session or a check.
     fn renew(&self, next: &mut State, id: Id) -> Option<()> {
-        next.get(id)?;
+        require(next.records.contains_key(&id))?;
         if !self.has(Defect::Unrenewed) {
             next.timers.insert(Timer::Ttl(id), next.now);
         }
         Some(())
     }
 
+    /// Sets the status of a check. A critical check ends the sessions that are bound to it, and starts the
+    /// timer that deregisters its instance.
     fn set_status(&self, next: &mut State, check: Id, status: Value) {
         next.records.insert(check, status);
         if status == Value::Critical && !self.has(Defect::Survivor) {
@@ -105,19 +120,35 @@ impl Catalog {
         }
     }
 
+    /// Removes a record with all that depends on it.
     fn remove(&self, next: &mut State, id: Id) {
         next.records.remove(&id);
         stop_timers(next, id);
         self.remove_children(next, id);
-        for key in (0..2).filter(|_| !self.has(Defect::Outlives)) {
-            if let Some(Value::Entry(value, Some(holder), count)) = next.get(Id::Key(key))
-                && id == Id::Session(holder)
-            {
+        if let Id::Session(session) = id
+            && !self.has(Defect::Outlives)
+        {
+            self.free_keys(next, session);
+        }
+    }
+
+    /// Frees the keys of a session that has ended, and starts their lock-delays.
+    fn free_keys(&self, next: &mut State, session: u8) {
+        for key in 0..KEYS {
+            let Some(Value::Entry(value, holder, lock_index)) = next.get(Id::Key(key)) else { continue };
+            if holder != Some(session) {
+                continue;
+            }
+
+            // Session 0 releases its keys, and session 1 deletes them.
+            if session == 0 {
+                next.records.insert(Id::Key(key), Value::Entry(value, None, lock_index));
+            } else {
                 next.records.remove(&Id::Key(key));
-                next.records
-                    .extend((holder == 0).then_some((Id::Key(key), Value::Entry(value, None, count))));
-                next.timers
-                    .extend((!self.has(Defect::Undelayed)).then_some((Timer::LockDelay(key), next.now)));
+            }
+
+            if !self.has(Defect::Undelayed) {
+                next.timers.insert(Timer::LockDelay(key), next.now);
             }
         }
     }
@@ -130,6 +161,7 @@ impl Catalog {
         }
     }
 
+    /// Fires a timer, unless it was stopped or restarted after the index `since`.
     fn elapse(&self, next: &mut State, timer: Timer, since: u64) {
         if next.timers.get(&timer) != Some(&since) && !self.has(Defect::LateExpiry) {
             return;
@@ -143,6 +175,22 @@ impl Catalog {
             Timer::LockDelay(_) => {}
         }
     }
+}
+
+/// Sets a key to 1. With `expected_index`, this is a compare-and-set, in which a missing key has the index 0.
+fn set(next: &mut State, key: u8, expected_index: Option<u64>) -> Option<()> {
+    let index = if next.records.contains_key(&Id::Key(key)) { next.indexes[&Query::Key(key)] } else { 0 };
+    require(expected_index.is_none_or(|expected| expected == index))?;
+
+    next.records.insert(Id::Key(key), Value::Entry(1, next.holder(key), 0));
+    Some(())
+}
+
+fn release(next: &mut State, key: u8, session: u8) -> Option<()> {
+    require(next.holder(key) == Some(session))?;
+
+    next.records.insert(Id::Key(key), Value::Entry(0, None, next.lock_index(key)));
+    Some(())
 }
 
 fn stop_timers(next: &mut State, id: Id) {

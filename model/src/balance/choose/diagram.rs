@@ -14,7 +14,7 @@ pub(super) fn actors(model: &Choose) -> Vec<Actor> {
 
 /// The diagram of one step.
 pub(super) fn picture(action: &Action, after: &State) -> Diagram {
-    let at = |request: u8| &after.requests[usize::from(request)];
+    let progress = |request: u8| &after.requests[usize::from(request)];
     let (actor, label) = match action {
         Action::Look { request, is_behind, hosts } => {
             let which = if *is_behind { "previous" } else { "newest" };
@@ -24,18 +24,18 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
             };
             (lane(*request), format!("{considers} in the {which} snapshot"))
         }
-        Action::Read { request } => (lane(*request), read(at(*request))),
-        Action::Decide { request } => match at(*request) {
+        Action::Read { request } => (lane(*request), read_label(progress(*request))),
+        Action::Decide { request } => match progress(*request) {
             Request::Chosen(host) => (lane(*request), format!("chooses {}", name(host))),
             _ => (lane(*request), "chooses nothing".to_owned()),
         },
-        Action::Count { request } => (lane(*request), started(at(*request), after)),
+        Action::Count { request } => (lane(*request), count_label(progress(*request), after)),
         Action::Finish { request } => (lane(*request), "is answered".to_owned()),
         Action::Fail { request } => (lane(*request), "fails".to_owned()),
         Action::Abandon { request } => (lane(*request), "is abandoned by its client".to_owned()),
         Action::Cancel { request } => (lane(*request), "is cancelled".to_owned()),
         Action::Health { host } => {
-            let is_healthy = after.newest[usize::from(host.0)].is_healthy;
+            let is_healthy = after.newest[host.index()].is_healthy;
             let now = if is_healthy { "healthy" } else { "unhealthy" };
             ("p".to_owned(), format!("marks {} as {now} in a new snapshot", name(host)))
         }
@@ -49,23 +49,21 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
 }
 
 /// The label of a `Count` step.
-fn started(request: &Request, after: &State) -> String {
+fn count_label(request: &Request, after: &State) -> String {
     let Request::Running(host) = request else { return "starts".to_owned() };
-    format!(
-        "starts on {}, whose in-flight counter is then {}",
-        name(host),
-        after.in_flight[usize::from(host.0)]
-    )
+    format!("starts on {}, whose in-flight counter is then {}", name(host), after.in_flight[host.index()])
 }
 
 /// The label of a `Read` step: the load that was read last.
-fn read(request: &Request) -> String {
+fn read_label(request: &Request) -> String {
     let Request::Comparing(candidates) = request else { return "reads a load".to_owned() };
     if let [first] = &candidates[..] {
         return format!("keeps {} by chance, because the loads are close", name(&first.host));
     }
+
     let last = candidates.iter().rev().find_map(|candidate| Some((candidate.host, candidate.load?)));
-    last.map_or_else(String::new, |(host, load)| format!("reads that {} has {load} in flight", name(&host)))
+    let Some((host, load)) = last else { return String::new() };
+    format!("reads that {} has {load} in flight", name(&host))
 }
 
 fn name(host: &Host) -> String {

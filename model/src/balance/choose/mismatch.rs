@@ -3,25 +3,28 @@
 use super::{action::Action, state::State};
 use quorate_spec::words::{named, plural};
 
+/// Why the model does not allow `action`, if the cause is a known one.
 pub(super) fn refusal(state: &State, action: &Action) -> Option<String> {
     let Action::Look { request, is_behind, hosts } = action else { return None };
-    Some(match *is_behind && state.is_announced {
-        true => format!(
+    if *is_behind && state.is_announced {
+        return Some(format!(
             "request {request} picks from the previous snapshot, although a newer one was announced \
          before it began"
-        ),
-        false => format!(
-            "request {request} considers {}, which its policy cannot draw from that snapshot",
-            named("host", hosts.iter().map(|host| host.0))
-        ),
-    })
+        ));
+    }
+
+    Some(format!(
+        "request {request} considers {}, which its policy cannot draw from that snapshot",
+        named("host", hosts.iter().map(|host| host.0))
+    ))
 }
 
+/// How the code's state `found` differs from the model's state `expected`.
 pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
-    let (host, (due, counted)) =
-        (0..).zip(expected.in_flight.iter().zip(&found.in_flight)).find(|(_, it)| it.0 != it.1)?;
+    let mut counters = expected.in_flight.iter().zip(&found.in_flight).enumerate();
+    let (host, (served, counted)) = counters.find(|(_, (served, counted))| served != counted)?;
     Some(format!(
         "h{host} is serving {}, but the code's in-flight counter for it is {counted}",
-        plural(due, "request")
+        plural(served, "request")
     ))
 }

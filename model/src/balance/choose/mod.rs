@@ -146,7 +146,7 @@ impl Choose {
     /// Whether this configuration ever publishes a new snapshot. It does if health can change or hosts can be
     /// ejected.
     fn publishes(&self) -> bool {
-        self.changes > 0 || self.ticks > 0 && self.failures > 0
+        self.changes > 0 || (self.ticks > 0 && self.failures > 0)
     }
 }
 
@@ -189,10 +189,18 @@ impl Spec for Choose {
 
     fn kinds(&self) -> Vec<Kind> {
         let mut kinds = vec!["Look", "Decide", "Count", "Finish", "Fail", "Abandon", "Cancel"];
-        kinds.extend((self.policy != Policy::Random).then_some("Read"));
-        kinds.extend((self.changes > 0).then_some(["Health", "Drain"]).into_iter().flatten());
-        kinds.extend((self.ticks > 0).then_some("Tick"));
-        kinds.extend(self.publishes().then_some("Announce"));
+        if self.policy != Policy::Random {
+            kinds.push("Read");
+        }
+        if self.changes > 0 {
+            kinds.extend(["Health", "Drain"]);
+        }
+        if self.ticks > 0 {
+            kinds.push("Tick");
+        }
+        if self.publishes() {
+            kinds.push("Announce");
+        }
         kinds.into_iter().map(Kind).collect()
     }
 

@@ -123,7 +123,7 @@ pub fn no_host_that_is_down(model: &Choose, before: &State, action: &Action, _: 
     let is_normal = |snapshot: &&Vec<HostStatus>| {
         available(model, snapshot).next().is_some() && !is_panic(model, snapshot)
     };
-    let is_up = |host: &Host| snapshots.iter().any(|snapshot| snapshot[usize::from(host.0)].is_up());
+    let is_up = |host: &Host| snapshots.iter().any(|snapshot| snapshot[host.index()].is_up());
     !snapshots.iter().all(is_normal) || hosts.iter().all(is_up)
 }
 
@@ -136,30 +136,32 @@ pub fn picks_if_it_can(model: &Choose, before: &State, action: &Action, _: &Stat
         (true, Panic::Spread) => members(model, snapshot).next().is_some(),
         (false, _) => available(model, snapshot).next().is_some(),
     };
-    hosts.is_empty() != has_host
+    let finds_host = !hosts.is_empty();
+    finds_host == has_host
 }
 
 /// RB-S4: panic mode applies only below the threshold, so a threshold of 0 disables it. Source: Envoy, *Panic
 /// threshold*.
 pub fn panics_by_the_threshold(model: &Choose, before: &State, action: &Action, _: &State) -> bool {
     let Some((snapshot, hosts)) = look(before, action) else { return true };
-    let uses_all = hosts.iter().any(|host| !snapshot[usize::from(host.0)].is_up());
+    let picks_down_host = hosts.iter().any(|host| !snapshot[host.index()].is_up());
     let refuses = hosts.is_empty() && available(model, snapshot).next().is_some();
-    is_panic(model, snapshot) || !uses_all && !refuses
+    is_panic(model, snapshot) || (!picks_down_host && !refuses)
 }
 
 /// RB-S5: at most the configured percentage of hosts is ejected, as with `max_ejection_percent` in Envoy,
 /// *Outlier detection*. envoy#26877 and envoy#27909 report that this bound was exceeded.
 pub fn few_are_ejected(model: &Choose, state: &State) -> bool {
     let ejected = state.newest.iter().filter(|status| status.ejected > 0).count();
-    ejected * 100 <= model.weights.len() * usize::from(model.ejected)
-        && (ejected == 0 || available(model, &state.newest).next().is_some())
+    let is_within_limit = ejected * 100 <= model.weights.len() * usize::from(model.ejected);
+    let has_available_host = available(model, &state.newest).next().is_some();
+    is_within_limit && (ejected == 0 || has_available_host)
 }
 
 /// RB-S6: a host with weight zero is never picked. Compare traefik#8157 and caddy#6357.
 pub fn weight_zero_gets_nothing(model: &Choose, _: &State, action: &Action, _: &State) -> bool {
     let Action::Look { hosts, .. } = action else { return true };
-    hosts.iter().all(|host| model.weights[usize::from(host.0)] > 0)
+    hosts.iter().all(|host| model.weights[host.index()] > 0)
 }
 
 /// RB-S8: a pick compares *distinct* hosts (Mitzenmacher (2001) §1) and takes the least loaded. Loads are
@@ -167,24 +169,38 @@ pub fn weight_zero_gets_nothing(model: &Choose, _: &State, action: &Action, _: &
 /// loaded with the new request competes.
 pub fn least_loaded(_: &Choose, before: &State, action: &Action, after: &State) -> bool {
     let Some((candidates, host)) = decision(before, action, after) else { return true };
-    let load = |candidate: &Candidate| i32::from(candidate.load.unwrap_or(0));
-    let is_less = |one: &Candidate, other: &Candidate| {
-        load(one) * i32::from(other.weight) < load(other) * i32::from(one.weight)
-    };
-    let chosen = candidates.iter().filter(|candidate| candidate.host == host).collect::<Vec<_>>();
-    let ([chosen], [first, others @ ..]) = (&chosen[..], candidates) else { return false };
+    let [first, others @ ..] = candidates else { return false };
 
-    let with_new = |one: &Candidate| Candidate { load: one.load.map(|load| load + 1), ..*one };
-    let mut rivals =
-        others.iter().filter(|one| !others.iter().any(|other| is_less(&with_new(other), &with_new(one))));
-    let wins = |rival| [first, rival].contains(chosen) && !is_less(first, chosen) && !is_less(rival, chosen);
-    others.is_empty() || rivals.any(wins)
+    // The chosen host must be among the candidates exactly once.
+    let with_host: Vec<_> = candidates.iter().filter(|candidate| candidate.host == host).collect();
+    let [chosen] = with_host[..] else { return false };
+
+    let is_rival = |candidate: &&Candidate| {
+        !others.iter().any(|other| is_less_loaded(&with_new_request(other), &with_new_request(candidate)))
+    };
+    let explains_choice = |rival: &Candidate| {
+        (chosen == first || chosen == rival)
+            && !is_less_loaded(first, chosen)
+            && !is_less_loaded(rival, chosen)
+    };
+    others.is_empty() || others.iter().filter(is_rival).any(explains_choice)
+}
+
+/// Whether `one` has less load per weight than `other`. The fractions are compared by cross-multiplication.
+fn is_less_loaded(one: &Candidate, other: &Candidate) -> bool {
+    let load = |candidate: &Candidate| i32::from(candidate.load.unwrap_or(0));
+    load(one) * i32::from(other.weight) < load(other) * i32::from(one.weight)
+}
+
+fn with_new_request(candidate: &Candidate) -> Candidate {
+    Candidate { load: candidate.load.map(|load| load + 1), ..*candidate }
 }
 
 /// RB-S9: each host's counter equals its requests in flight. In linkerd2-proxy#4537 a cancelled request
 /// stayed counted, and in envoy#22390 a counter fell below zero.
 pub fn in_flight_is_conserved(_: &Choose, state: &State) -> bool {
-    let served = |host: u8| state.requests.iter().filter(|at| **at == Request::Running(Host(host))).count();
+    let served =
+        |host: u8| state.requests.iter().filter(|request| **request == Request::Running(Host(host))).count();
     (0..).zip(&state.in_flight).all(|(host, counted)| i64::from(*counted) == served(host) as i64)
 }
 
@@ -200,17 +216,16 @@ pub fn starts_slowly(_: &Choose, before: &State, _: &Action, after: &State) -> b
 /// RB-S18: a pick sees the contents of a single snapshot version. Compare triple-buffer#14, where a reader
 /// saw the new version with old contents.
 pub fn is_of_one_version(model: &Choose, before: &State, action: &Action, after: &State) -> bool {
-    let (Action::Look { request, .. }, Some((snapshot, _))) = (action, look(before, action)) else {
-        return true;
-    };
+    let Action::Look { request, .. } = action else { return true };
+    let Some((snapshot, _)) = look(before, action) else { return true };
     let Request::Comparing(candidates) = &after.requests[usize::from(*request)] else { return true };
 
     let is_panic = is_panic(model, snapshot);
     candidates.iter().all(|Candidate { host, weight, .. }| {
-        let status = snapshot[usize::from(host.0)];
-        let whole = model.weights[usize::from(host.0)];
-        let steps = if is_panic { 1 } else { status.warmth + 1 };
-        !status.is_draining && (is_panic || status.is_up()) && *weight == whole * steps
+        let status = snapshot[host.index()];
+        let base_weight = model.weights[host.index()];
+        let slow_start_factor = if is_panic { 1 } else { status.warmth + 1 };
+        !status.is_draining && (is_panic || status.is_up()) && *weight == base_weight * slow_start_factor
     })
 }
 
@@ -249,14 +264,16 @@ fn available<'s>(model: &'s Choose, snapshot: &'s [HostStatus]) -> impl Iterator
 
 /// Whether the percentage of available members is below the panic threshold.
 fn is_panic(model: &Choose, snapshot: &[HostStatus]) -> bool {
-    let percent = |part: usize, whole: usize| part * 100 < whole * usize::from(model.threshold);
-    percent(available(model, snapshot).count(), members(model, snapshot).count())
+    let available = available(model, snapshot).count();
+    let members = members(model, snapshot).count();
+    available * 100 < members * usize::from(model.threshold)
 }
 
 /// If `action` is a `Look`, returns the snapshot that the request takes and the hosts that it considers.
 fn look<'s>(before: &'s State, action: &'s Action) -> Option<(&'s [HostStatus], &'s [Host])> {
     let Action::Look { is_behind, hosts, .. } = action else { return None };
-    Some((if *is_behind { &before.previous } else { &before.newest }, hosts))
+    let snapshot = if *is_behind { &before.previous } else { &before.newest };
+    Some((snapshot, hosts))
 }
 
 /// If `action` is a `Decide`, returns the hosts that were compared and the host that was chosen.
@@ -281,7 +298,8 @@ fn a_pick_compares(_: &Choose, before: &State, action: &Action, after: &State) -
 }
 
 fn a_request_was_served(_: &Choose, state: &State) -> bool {
-    let is_counted = |at: &Request| matches!(at, Request::Running(_) | Request::Over | Request::Cancelled);
+    let is_counted =
+        |request: &Request| matches!(request, Request::Running(_) | Request::Over | Request::Cancelled);
     state.requests.iter().any(is_counted)
 }
 

@@ -30,10 +30,11 @@ pub(super) fn picture(model: &Check, before: &State, action: &Action, after: &St
         Action::Restart => ("check", "restarts".to_owned()),
         Action::Probe => ("check", format!("sends probe {}", after.sent)),
         Action::Count { probe, result } => {
-            let what = match (probe, status_name(*result)) {
-                (Some(_), _) if model.reports => "a TTL deadline expires".to_owned(),
-                (Some(probe), result) => format!("records the {result} result of probe {probe}"),
-                (None, result) => format!("records a {result} report, which sets a new TTL deadline"),
+            let result = status_name(*result);
+            let what = match probe {
+                Some(_) if model.reports => "a TTL deadline expires".to_owned(),
+                Some(probe) => format!("records the {result} result of probe {probe}"),
+                None => format!("records a {result} report, which sets a new TTL deadline"),
             };
             let held = if model.is_held(after) { ", and flap damping holds it" } else { "" };
             ("check", format!("{what}; the status is {now}{held}"))
@@ -42,16 +43,14 @@ pub(super) fn picture(model: &Check, before: &State, action: &Action, after: &St
         Action::Reap => ("check", "requests the removal of the instance".to_owned()),
     };
 
-    let probe = |probe: u8, from: &str, to: &str| DiagramMessage {
-        key: format!("{from} {probe}"),
-        kind: "Probe".to_owned(),
-        label: format!("probe {probe}"),
-        from: from.to_owned(),
-        to: to.to_owned(),
-    };
-
     let sends = match action {
-        Action::Probe => vec![probe(after.sent, "check", "instance")],
+        Action::Probe => vec![DiagramMessage {
+            key: format!("check {}", after.sent),
+            kind: "Probe".to_owned(),
+            label: format!("probe {}", after.sent),
+            from: "check".to_owned(),
+            to: "instance".to_owned(),
+        }],
         _ => Vec::new(),
     };
     Diagram { actor: Some(actor.to_owned()), kind, label, sends, ..Diagram::default() }

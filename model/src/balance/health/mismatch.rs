@@ -17,18 +17,20 @@ pub(super) fn streak(state: &State) -> String {
     let mut failed = state.results.iter().rev().map(|counted| counted.result == Status::Critical).peekable();
     let is_failing = failed.peek() == Some(&true);
     let count = failed.take_while(|failed| *failed == is_failing).count();
-    format!("{} in a row", plural(count, ["success", "failure"][usize::from(is_failing)]))
+    let noun = if is_failing { "failure" } else { "success" };
+    format!("{} in a row", plural(count, noun))
 }
 
+/// Why the model does not allow `action`, if the cause is a known one.
 pub(super) fn refusal(model: &Check, state: &State, action: &Action) -> Option<String> {
     let awaited = named("probe", state.is_awaited.then_some(state.sent));
     Some(match *action {
         Action::Count { .. } | Action::Probe if state.status.is_none() => {
             "an unregistered instance is checked".to_owned()
         }
-        Action::Count { probe: Some(set), .. } if model.reports => format!(
+        Action::Count { probe: Some(deadline), .. } if model.reports => format!(
             "the TTL deadline that was set after {} counts as a failure, although result {} has replaced it",
-            plural(set, "result"),
+            plural(deadline, "result"),
             state.results.len()
         ),
         Action::Count { probe: Some(probe), .. } if !state.is_awaited => format!(
@@ -44,8 +46,12 @@ pub(super) fn refusal(model: &Check, state: &State, action: &Action) -> Option<S
     })
 }
 
+/// How the code's state `found` differs from the model's state `expected`.
 pub(super) fn difference(model: &Check, expected: &State, found: &State) -> Option<String> {
-    (expected.status != found.status).then_some(())?;
+    if expected.status == found.status {
+        return None;
+    }
+
     Some(format!(
         "after {} the instance should be {}, but the code has it {}; it takes {} to become critical \
          and {} to recover",

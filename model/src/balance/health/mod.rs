@@ -127,9 +127,10 @@ impl Model for Check {
         let results = [Status::Passing, Status::Warning, Status::Critical];
         let count = |probe| results.map(|result| Action::Count { probe, result });
         if self.reports && state.results.len() < usize::from(self.longest) {
+            // A report has no probe number. A TTL deadline is numbered by the results before it.
             actions.extend(count(None));
-            let silence = |deadline| Action::Count { probe: Some(deadline), result: Status::Critical };
-            actions.extend((0..=state.results.len() as u8).map(silence));
+            let ttl_expiry = |deadline| Action::Count { probe: Some(deadline), result: Status::Critical };
+            actions.extend((0..=state.results.len() as u8).map(ttl_expiry));
         }
         actions.extend((1..=state.sent).flat_map(|probe| count(Some(probe))));
     }
@@ -159,10 +160,14 @@ impl Spec for Check {
     }
 
     fn kinds(&self) -> Vec<Kind> {
-        let always = ["Register", "Remove", "Restart", "Count", "Reap"];
-        let others = [("Probe", !self.reports), ("Calm", self.falls > 0)];
-        let others = others.into_iter().filter(|(_, is_there)| *is_there).map(|(name, _)| name);
-        always.into_iter().chain(others).map(Kind).collect()
+        let mut kinds = vec!["Register", "Remove", "Restart", "Count", "Reap"];
+        if !self.reports {
+            kinds.push("Probe");
+        }
+        if self.falls > 0 {
+            kinds.push("Calm");
+        }
+        kinds.into_iter().map(Kind).collect()
     }
 
     fn kind(&self, action: &Action) -> Kind {

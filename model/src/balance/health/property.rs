@@ -72,8 +72,8 @@ pub fn honours_thresholds(model: &Check, before: &State, action: &Action, after:
     let Action::Count { .. } = action else { return true };
     let is_critical = after.status == Some(Status::Critical);
     match before.status {
-        Some(Status::Critical) => is_critical || after.ends_in(model.successes, false),
-        _ => is_critical == after.ends_in(model.failures, true),
+        Some(Status::Critical) => is_critical || after.ends_in_successes(model.successes),
+        _ => is_critical == after.ends_in_failures(model.failures),
     }
 }
 
@@ -113,10 +113,10 @@ pub fn no_resurrection(model: &Check, before: &State, action: &Action, after: &S
 /// RB-L1: an instance recovers within a bounded number of passing probes. Compare haproxy#1234 and
 /// consul-esm#101.
 pub fn admitted_in_time(model: &Check, before: &State, action: &Action, after: &State) -> bool {
-    !a_good_result_counts(model, before, action, after)
-        || model.is_held(before)
-        || !after.ends_in(model.successes, false)
-        || after.status != Some(Status::Critical)
+    let must_recover = a_good_result_counts(model, before, action, after)
+        && !model.is_held(before)
+        && after.ends_in_successes(model.successes);
+    !must_recover || after.status != Some(Status::Critical)
 }
 
 fn a_result_counts(_: &Check, _: &State, action: &Action, _: &State) -> bool {
@@ -128,13 +128,13 @@ fn a_good_result_counts(_: &Check, _: &State, action: &Action, _: &State) -> boo
 }
 
 fn is_registered_twice(_: &Check, before: &State, action: &Action, _: &State) -> bool {
-    let again = |incarnation: u8| incarnation == before.incarnation && before.status.is_some();
-    matches!(action, Action::Register { incarnation, .. } if again(*incarnation))
+    let Action::Register { incarnation, .. } = *action else { return false };
+    incarnation == before.incarnation && before.status.is_some()
 }
 
 fn is_registered_late(_: &Check, before: &State, action: &Action, _: &State) -> bool {
-    let late = |incarnation: u8| incarnation <= before.incarnation && before.status.is_none();
-    matches!(action, Action::Register { incarnation, .. } if late(*incarnation))
+    let Action::Register { incarnation, .. } = *action else { return false };
+    incarnation <= before.incarnation && before.status.is_none()
 }
 
 fn is_critical(_: &Check, state: &State) -> bool {
@@ -147,8 +147,8 @@ fn is_reap(_: &Check, _: &State, action: &Action, _: &State) -> bool {
 
 /// RB-R3: the instance has recovered from critical.
 pub fn admitted_again(_: &Check, state: &State) -> bool {
-    let is_critical = |at: usize| state.results[at].status == Status::Critical;
-    (1..state.results.len()).any(|at| is_critical(at - 1) && !is_critical(at))
+    let is_critical = |index: usize| state.results[index].status == Status::Critical;
+    (1..state.results.len()).any(|index| is_critical(index - 1) && !is_critical(index))
 }
 
 /// Whether the check has requested the instance's removal. RB-R5 must reach this, and RB-L4 requires it in
@@ -161,5 +161,5 @@ pub fn is_reaped(_: &Check, state: &State) -> bool {
 /// consul#2890.
 pub fn suppressed(model: &Check, state: &State) -> bool {
     let is_critical = state.status == Some(Status::Critical);
-    is_critical && model.is_held(state) && state.ends_in(model.successes, false)
+    is_critical && model.is_held(state) && state.ends_in_successes(model.successes)
 }

@@ -50,4 +50,14 @@ impl State {
         let fits = |counted: &&Counted| (counted.result == Status::Critical) == are_failures;
         self.results.iter().rev().take_while(fits).count() >= usize::from(count)
     }
+
+    /// Whether the last `count` results are all failures.
+    pub(super) fn ends_in_failures(&self, count: u8) -> bool {
+        self.ends_in(count, true)
+    }
+
+    /// Whether the last `count` results are all successes.
+    pub(super) fn ends_in_successes(&self, count: u8) -> bool {
+        self.ends_in(count, false)
+    }
 }

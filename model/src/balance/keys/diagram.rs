@@ -46,16 +46,17 @@ fn done(before: &State, action: &Action, after: &State) -> String {
     }
 }
 
+/// The label of a request that is refused.
 fn refused(action: &Action) -> String {
-    let only = |seen: &Option<Index>| match seen {
+    let condition = |seen: &Option<Index>| match seen {
         None => String::new(),
         Some(Index(0)) => " as a new key".to_owned(),
         Some(seen) => format!(" at index {}", seen.0),
     };
 
     match action {
-        Action::Set { value, seen } => format!("is not set to {value}{}", only(seen)),
-        Action::Delete { seen } => format!("is not deleted{}", only(seen)),
+        Action::Set { value, seen } => format!("is not set to {value}{}", condition(seen)),
+        Action::Delete { seen } => format!("is not deleted{}", condition(seen)),
         Action::Acquire { .. } => "fails to acquire the key".to_owned(),
         Action::Release { .. } => "fails to release the key".to_owned(),
         Action::End { .. } => "fails to end".to_owned(),

@@ -3,13 +3,24 @@
 use super::state::State;
 use quorate_spec::words::named;
 
+/// How the code's state `found` differs from the model's state `expected`.
 pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
-    let [due, holder] = [expected, found].map(|state| named("session", state.holder().map(|it| it.session)));
-    if due != holder {
+    let holder = |state: &State| named("session", state.holder().map(|holder| holder.session));
+    if holder(expected) != holder(found) {
         let delay = if expected.is_resting { " during the lock-delay of its last holder" } else { "" };
-        return Some(format!("the key should be held by {due}{delay}, but the code gives it to {holder}"));
+        return Some(format!(
+            "the key should be held by {}{delay}, but the code gives it to {}",
+            holder(expected),
+            holder(found)
+        ));
     }
-    let due = expected.index().0;
-    let index = found.index().0;
-    (due != index).then(|| format!("the index of the key should be {due}, but is {index}"))
+
+    if expected.index() != found.index() {
+        return Some(format!(
+            "the index of the key should be {}, but is {}",
+            expected.index().0,
+            found.index().0
+        ));
+    }
+    None
 }

@@ -66,10 +66,11 @@ impl Keys {
 
     /// The requests that a search tries in `state`.
     pub fn requests(&self, state: &State) -> Vec<Action> {
-        let seen = [None, Some(Index(0)), Some(state.index())];
-        let about =
-            |seen| [Action::Set { value: 0, seen }, Action::Set { value: 1, seen }, Action::Delete { seen }];
-        let mut requests: Vec<Action> = seen.into_iter().flat_map(about).collect();
+        let mut requests = Vec::new();
+        for seen in [None, Some(Index(0)), Some(state.index())] {
+            requests.extend([0, 1].map(|value| Action::Set { value, seen }));
+            requests.push(Action::Delete { seen });
+        }
         for session in 0..self.sessions {
             requests.extend([false, true].map(|is_late| Action::Acquire { session, is_late }));
             requests.extend([Action::Release { session }, Action::End { session }]);

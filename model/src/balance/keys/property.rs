@@ -60,8 +60,8 @@ pub fn holder_is_open(_: &Keys, state: &State) -> bool {
 }
 
 fn wants_what_is_held(_: &Keys, before: &State, action: &Action, _: &State) -> bool {
-    matches!(action, Action::Acquire { session, .. }
-        if before.holder().is_some_and(|holder| holder.session != *session))
+    let Action::Acquire { session, .. } = action else { return false };
+    before.holder().is_some_and(|holder| holder.session != *session)
 }
 
 /// RB-S19. Consul, *Sessions*: a key that another session holds cannot be acquired.
@@ -71,15 +71,20 @@ pub fn only_free_keys_are_taken(_: &Keys, before: &State, _: &Action, after: &St
 
 /// Whether `action` ends the session that holds the key.
 fn loses(before: &State, action: &Action) -> bool {
-    matches!(action, Action::End { session } if before.holder().is_some_and(|holder| holder.session == *session))
+    let Action::End { session } = action else { return false };
+    before.holder().is_some_and(|holder| holder.session == *session)
 }
 
 /// RB-S19. *Chubby* §2.4: if a lock becomes free because its holder has failed, no client can acquire it for
 /// a while.
 pub fn delay_honoured(_: &Keys, before: &State, action: &Action, after: &State) -> bool {
-    let is_late = matches!(action, Action::Acquire { is_late: true, .. });
-    (!loses(before, action) || after.is_resting)
-        && (!before.is_resting || is_late || (after.is_resting && after.holder().is_none()))
+    if loses(before, action) && !after.is_resting {
+        return false;
+    }
+
+    let is_delay_over = matches!(action, Action::Acquire { is_late: true, .. });
+    let stays_blocked = after.is_resting && after.holder().is_none();
+    !before.is_resting || is_delay_over || stays_blocked
 }
 
 /// Whether the key gets a new holder in this step.

@@ -10,26 +10,31 @@ impl Keys {
     pub fn apply(&self, state: &State, action: Action) -> State {
         let mut next = state.clone();
         next.now.0 += 1;
-        let done = match action {
+
+        let outcome = match action {
             Action::Set { value, seen } => set(&mut next, value, seen),
             Action::Delete { seen } => self.delete(&mut next, seen),
             Action::Acquire { session, is_late } => self.acquire(&mut next, session, is_late),
             Action::Release { session } => release(&mut next, session),
             Action::End { session } => self.end(&mut next, session),
         };
-        next.reply = Some(done.map_or_else(Reply::Refused, Reply::Done));
+
+        next.reply = Some(outcome.map_or_else(Reply::Refused, Reply::Done));
         next
     }
 
     fn delete(&self, next: &mut State, seen: Option<Index>) -> Result<Index, Refusal> {
-        is_seen(next, seen)?;
+        check_index(next, seen)?;
         next.entry.take().ok_or(Refusal::Unknown)?;
         next.deleted = if self.planted == Some(Defect::Vanished) { Index(0) } else { next.now };
         Ok(next.now)
     }
 
     fn acquire(&self, next: &mut State, session: u8, is_late: bool) -> Result<Index, Refusal> {
-        next.open[usize::from(session)].then_some(()).ok_or(Refusal::Ended)?;
+        if !next.open[usize::from(session)] {
+            return Err(Refusal::Ended);
+        }
+
         let holder = match next.holder() {
             Some(holder) if holder.session == session => holder,
             Some(_) if self.planted != Some(Defect::Stolen) => return Err(Refusal::Taken),
@@ -37,23 +42,31 @@ impl Keys {
             _ if self.planted == Some(Defect::Token) => Holder { session, token: Index(1) },
             _ => Holder { session, token: next.now },
         };
+
         write(next, 0, Some(holder));
         next.is_resting = false;
         Ok(holder.token)
     }
 
+    /// Ends a session, and frees the key if the session holds it.
     fn end(&self, next: &mut State, session: u8) -> Result<Index, Refusal> {
         let open = &mut next.open[usize::from(session)];
-        std::mem::replace(open, false).then_some(()).ok_or(Refusal::Ended)?;
-        if next.holder().is_none_or(|holder| holder.session != session)
-            || self.planted == Some(Defect::Outlives)
-        {
+        if !*open {
+            return Err(Refusal::Ended);
+        }
+        *open = false;
+
+        let holds_key = next.holder().is_some_and(|holder| holder.session == session);
+        if !holds_key || self.planted == Some(Defect::Outlives) {
             return Ok(next.now);
         }
 
         next.is_resting = self.planted != Some(Defect::Undelayed);
+
+        // The last session deletes the key, and the others release it.
         if session + 1 == self.sessions {
-            (next.entry, next.deleted) = (None, next.now);
+            next.entry = None;
+            next.deleted = next.now;
         } else {
             next.entry = next.entry.map(|entry| Entry { modified: next.now, holder: None, ..entry });
         }
@@ -62,27 +75,31 @@ impl Keys {
 }
 
 /// Checks a compare-and-set condition: `seen`, if given, must be the key's index.
-fn is_seen(state: &State, seen: Option<Index>) -> Result<(), Refusal> {
+fn check_index(state: &State, seen: Option<Index>) -> Result<(), Refusal> {
     let known = state.entry.map_or(Index(0), |entry| entry.modified);
     if seen.is_some_and(|seen| seen != known) { Err(Refusal::Changed) } else { Ok(()) }
 }
 
 /// Writes the key. Its index changes only if its value or its holder does.
 fn write(next: &mut State, value: u8, holder: Option<Holder>) -> Index {
-    let same = next.entry.filter(|entry| (entry.value, entry.holder) == (value, holder));
-    let modified = same.map_or(next.now, |entry| entry.modified);
+    let modified = match next.entry {
+        Some(entry) if entry.value == value && entry.holder == holder => entry.modified,
+        _ => next.now,
+    };
     next.entry = Some(Entry { value, modified, holder });
     next.deleted = Index(0);
     modified
 }
 
 fn set(next: &mut State, value: u8, seen: Option<Index>) -> Result<Index, Refusal> {
-    is_seen(next, seen)?;
+    check_index(next, seen)?;
     Ok(write(next, value, next.holder()))
 }
 
 fn release(next: &mut State, session: u8) -> Result<Index, Refusal> {
     let holder = next.entry.ok_or(Refusal::Unknown)?.holder;
-    holder.filter(|holder| holder.session == session).ok_or(Refusal::NotHeld)?;
+    if holder.is_none_or(|holder| holder.session != session) {
+        return Err(Refusal::NotHeld);
+    }
     Ok(write(next, 0, None))
 }

@@ -68,7 +68,9 @@ impl Model for Convergence {
 
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         let mut next = self.queries.next_state(state, action)?;
-        if let (Some(Defect::Uncompared), Action::Ask { watcher, replica }) = (self.planted, action) {
+        if self.planted == Some(Defect::Uncompared)
+            && let Action::Ask { watcher, replica } = action
+        {
             let watcher = &mut next.watchers[usize::from(watcher)];
             if watcher.known > Index(0) {
                 watcher.call = Call::Waiting(replica);
@@ -94,7 +96,9 @@ impl Spec for Convergence {
             Fairness::strong("Look").per("watcher"),
             Fairness::strong("Hear").per("watcher"),
         ];
-        fairness.extend(self.assumes_timeouts().then(|| Fairness::weak("Leave").per("watcher")));
+        if self.assumes_timeouts() {
+            fairness.push(Fairness::weak("Leave").per("watcher"));
+        }
         fairness
     }
 

@@ -56,8 +56,8 @@ pub enum Action {
 impl Recovery {
     /// The model with this planted defect, if any.
     pub fn new(planted: Option<Defect>) -> Self {
-        let never = (planted == Some(Defect::NeverRecovers)).then_some(planted::Defect::B19);
-        Recovery { check: Check { falls: 2, planted: never, ..Check::probing() }, planted }
+        let check_defect = (planted == Some(Defect::NeverRecovers)).then_some(planted::Defect::B19);
+        Recovery { check: Check { falls: 2, planted: check_defect, ..Check::probing() }, planted }
     }
 
     /// The state of a check that has just been told of the instance.
@@ -68,8 +68,11 @@ impl Recovery {
     /// Drops the part of the history that no step reads.
     fn trimmed(&self, mut check: health::state::State) -> health::state::State {
         let kept = self.check.failures.max(self.check.successes);
-        check.results.drain(..check.results.len().saturating_sub(kept.into()));
-        check.sent = check.is_awaited.into();
+        let dropped = check.results.len().saturating_sub(kept.into());
+        check.results.drain(..dropped);
+
+        // The probe in flight always has the number 1.
+        check.sent = if check.is_awaited { 1 } else { 0 };
         check.falls = check.falls.min(self.check.falls);
         check.critical_since = check.critical_since.map(|_| 0);
         check
@@ -110,7 +113,8 @@ impl Model for Recovery {
         let mut next = state.clone();
         match action {
             Action::Check(Restart) => {
-                (next.check, next.has_restarted) = (self.registered(state.check.status?)?, true)
+                next.check = self.registered(state.check.status?)?;
+                next.has_restarted = true;
             }
             Action::Check(action) => next.check = self.trimmed(self.check.next_state(&state.check, action)?),
             Action::Settle(result) => next.settled = Some(result),
@@ -140,15 +144,17 @@ impl Spec for Recovery {
     }
 
     fn postponed(&self, _: &State, action: &Action) -> Vec<Action> {
-        let timers: &[_] = match (action, self.planted) {
-            (Action::Check(Count { result: Status::Critical, .. }), Some(Defect::ReapRestarted)) => {
-                &[Calm, Reap]
-            }
-            (Action::Check(Count { result: Status::Critical, .. }), _)
-            | (Action::Check(Count { .. }), Some(Defect::CalmRestarted)) => &[Calm],
-            _ => &[],
-        };
-        timers.iter().copied().map(Action::Check).collect()
+        let Action::Check(Count { result, .. }) = action else { return Vec::new() };
+        let is_failure = *result == Status::Critical;
+
+        let mut restarted_timers = Vec::new();
+        if is_failure || self.planted == Some(Defect::CalmRestarted) {
+            restarted_timers.push(Action::Check(Calm));
+        }
+        if is_failure && self.planted == Some(Defect::ReapRestarted) {
+            restarted_timers.push(Action::Check(Reap));
+        }
+        restarted_timers
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
@@ -195,7 +201,7 @@ fn why_not_admitted(run: &Violation<Recovery>) -> Option<String> {
     let held = if model.check.is_held(&state.check) { ", because its flap damping never ends" } else { "" };
     Some(format!(
         "the instance came up for good {} and passes every probe, but stays {}{held}",
-        run.when(|it| it.settled.is_some()),
+        run.when(|past| past.settled.is_some()),
         health::mismatch::status(&state.check)
     ))
 }
@@ -203,6 +209,6 @@ fn why_not_admitted(run: &Violation<Recovery>) -> Option<String> {
 fn why_not_reaped(run: &Violation<Recovery>) -> Option<String> {
     Some(format!(
         "the instance went down for good {} and fails every probe, but its removal is never requested",
-        run.when(|it| it.settled.is_some())
+        run.when(|past| past.settled.is_some())
     ))
 }

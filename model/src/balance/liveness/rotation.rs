@@ -68,10 +68,11 @@ impl Rotation {
 impl State {
     fn weights(&self) -> [i8; HOSTS] {
         let weight = |host: Host| if host.is_up { host.weight } else { 0 };
-        std::array::from_fn(|at| weight(self.schedule.hosts[at]))
+        std::array::from_fn(|index| weight(self.schedule.hosts[index]))
     }
 }
 
+/// The schedule of a new snapshot, before its first pick.
 fn snapshot(hosts: Vec<Host>) -> schedule::state::State {
     schedule::state::State { hosts, credits: vec![0; HOSTS], turns: vec![0; HOSTS], last: None }
 }
@@ -92,16 +93,17 @@ impl Model for Rotation {
         let cycle = weights.iter().sum();
         if state.is_drawing {
             let positions = if self.planted == Some(Defect::Restarted) { 1 } else { cycle };
-            return actions.extend((0..positions).map(|position| Action::Draw { weights, position }));
+            actions.extend((0..positions).map(|position| Action::Draw { weights, position }));
+            return;
         }
 
         if cycle > 0 {
             actions.push(Action::Request);
         }
-        for (at, host) in (0..).zip(&state.schedule.hosts) {
-            actions.push(Action::Publish(at, Host { is_up: !host.is_up, ..*host }));
+        for (index, host) in (0..).zip(&state.schedule.hosts) {
+            actions.push(Action::Publish(index, Host { is_up: !host.is_up, ..*host }));
             let others = (0..=HEAVIEST).filter(|weight| *weight != host.weight);
-            actions.extend(others.map(|weight| Action::Publish(at, Host { weight, ..*host })));
+            actions.extend(others.map(|weight| Action::Publish(index, Host { weight, ..*host })));
         }
     }
 
@@ -116,8 +118,8 @@ impl Model for Rotation {
                     next.schedule = self.schedule.next_state(&next.schedule, Turn)?;
                 }
             }
-            Action::Publish(at, host) => {
-                next.schedule.hosts[usize::from(at)] = host;
+            Action::Publish(index, host) => {
+                next.schedule.hosts[usize::from(index)] = host;
                 next.schedule = snapshot(next.schedule.hosts);
             }
         }
@@ -144,7 +146,14 @@ impl Spec for Rotation {
 
     fn owner(&self, action: &Action) -> Option<u64> {
         let Action::Draw { weights, position } = action else { return None };
-        Some(weights.iter().fold(*position as u64, |owner, weight| owner << 8 | *weight as u64))
+
+        // Fairness is per draw, so each draw gets its own number: one byte for the position, and one for each
+        // weight.
+        let mut owner = *position as u64;
+        for weight in weights {
+            owner = (owner << 8) | *weight as u64;
+        }
+        Some(owner)
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
@@ -166,16 +175,18 @@ impl Spec for Rotation {
     }
 
     fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
-        let picks = after.schedule.last.map(|host| format!("picks host {host}"));
-        let picks = picks.unwrap_or_else(|| "gets the first request of this snapshot".to_owned());
+        let picks = match after.schedule.last {
+            Some(host) => format!("picks host {host}"),
+            None => "gets the first request of this snapshot".to_owned(),
+        };
         let (actor, label) = match action {
             Action::Request => ("picker", picks),
             Action::Draw { position, .. } => {
                 ("picker", format!("starts at position {position}, and {picks}"))
             }
-            Action::Publish(at, Host { weight, is_up }) => (
+            Action::Publish(index, Host { weight, is_up }) => (
                 "publisher",
-                format!("host {at} is {}, with weight {weight}", if *is_up { "up" } else { "down" }),
+                format!("host {index} is {}, with weight {weight}", if *is_up { "up" } else { "down" }),
             ),
         };
 

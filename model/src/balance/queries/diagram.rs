@@ -33,13 +33,13 @@ pub(super) fn picture(model: &Queries, before: &State, action: &Action, after: &
         Action::Install { replica, length } => {
             let indices = after.replicas[usize::from(replica)].indices.iter().take(model.lists.into());
             let indices =
-                list(indices.enumerate().map(|(at, index)| format!("list {at} has index {}", index.0)));
+                list(indices.enumerate().map(|(list, index)| format!("list {list} has index {}", index.0)));
             format!("installs the snapshot after {}, in which {indices}", plural(length, "entry"))
         }
         Action::Ask { replica, .. } => format!("queries replica {replica}"),
         Action::Look { watcher } => match (before.watchers[usize::from(watcher)].call, now(watcher).call) {
-            (Call::Asking(at) | Call::Waiting(at), Call::Answered(index)) => {
-                format!("is sent the result with index {} by replica {at}", index.0)
+            (Call::Asking(replica) | Call::Waiting(replica), Call::Answered(index)) => {
+                format!("is sent the result with index {} by replica {replica}", index.0)
             }
             _ => "has to wait for a change".to_owned(),
         },

@@ -96,9 +96,11 @@ impl Model for Queries {
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         let length = state.log.len() as u8;
         if length < self.longest {
-            let subsets =
-                (0..1_u8 << self.lists).map(|bits| std::array::from_fn(|list| bits >> list & 1 == 1));
-            actions.extend(subsets.map(|changes| Action::Append { changes }));
+            // An entry may change any subset of the lists. Bit `i` of `subset` stands for list `i`.
+            for subset in 0..(1_u8 << self.lists) {
+                let changes = std::array::from_fn(|list| subset & (1 << list) != 0);
+                actions.push(Action::Append { changes });
+            }
         }
 
         for replica in 0..self.replicas {

@@ -15,6 +15,7 @@ impl Index {
 
     /// The index of a list that was last changed by the entry at this log position.
     pub fn of(position: u8) -> Index {
+        // Positions count from 0, and the first entry gets the index after `FIRST`.
         Index(position + 2)
     }
 }

@@ -15,10 +15,10 @@ pub(super) fn actors(model: &Registry) -> Vec<Actor> {
 
 /// The diagram of one step.
 pub(super) fn picture(action: &Action, after: &State) -> Diagram {
-    let with = |is_tagged: &bool| if *is_tagged { "with the tag" } else { "without the tag" };
+    let tag_label = |is_tagged: &bool| if *is_tagged { "with the tag" } else { "without the tag" };
     let (instance, what) = match action {
         Action::Register { instance, is_tagged, seen } => {
-            (instance, format!("asks to be registered {}, as of index {}", with(is_tagged), seen.0))
+            (instance, format!("asks to be registered {}, as of index {}", tag_label(is_tagged), seen.0))
         }
         Action::Deregister { instance, registration: None } => (instance, "is removed".to_owned()),
         Action::Deregister { instance, registration: Some(registration) } => {
@@ -34,10 +34,10 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
         Action::Maintain { instance, is_on: false } => (instance, "is put back into service".to_owned()),
     };
 
-    let at = usize::from(*instance);
+    let position = usize::from(*instance);
     let now = after.now.0;
-    let outcome = match (after.reply, after.records[at]) {
-        (Some(Reply::Unknown), None) if after.removed[at] == after.now => {
+    let outcome = match (after.reply, after.records[position]) {
+        (Some(Reply::Unknown), None) if after.removed[position] == after.now => {
             format!(": it is not registered yet, but the removal is recorded at index {now}")
         }
         (Some(Reply::Unknown), _) => ": no such instance or registration".to_owned(),

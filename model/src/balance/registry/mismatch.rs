@@ -4,8 +4,8 @@ use super::state::{LISTS, Record, Reply, State};
 use quorate_spec::words::plural;
 
 /// The name of one of the [`LISTS`].
-pub(super) fn name(at: usize) -> &'static str {
-    match (LISTS[at].is_tagged, LISTS[at].is_passing) {
+pub(super) fn name(list: usize) -> &'static str {
+    match (LISTS[list].is_tagged, LISTS[list].is_passing) {
         (false, false) => "the list of all instances",
         (false, true) => "the list of passing instances",
         (true, false) => "the list of tagged instances",
@@ -13,11 +13,16 @@ pub(super) fn name(at: usize) -> &'static str {
     }
 }
 
+/// How the code's state `found` differs from the model's state `expected`.
 pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
     let describe = |record: &Option<Record>| match record {
-        Some(it) => {
-            let tag = if it.is_tagged { "tagged" } else { "untagged" };
-            format!("registration {} ({tag}, {})", it.registration.0, plural(it.number.0, "check result"))
+        Some(record) => {
+            let tag = if record.is_tagged { "tagged" } else { "untagged" };
+            format!(
+                "registration {} ({tag}, {})",
+                record.registration.0,
+                plural(record.number.0, "check result")
+            )
         }
         None => "no registration".to_owned(),
     };
@@ -30,15 +35,19 @@ pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
     };
 
     let records = expected.records.iter().map(describe).zip(found.records.iter().map(describe));
-    if let Some((at, (due, own))) = records.enumerate().find(|(_, it)| it.0 != it.1) {
-        return Some(format!("{rule}instance {at} should have {due}, but the code gives it {own}"));
+    for (instance, (in_model, in_code)) in records.enumerate() {
+        if in_model != in_code {
+            return Some(format!(
+                "{rule}instance {instance} should have {in_model}, but the code gives it {in_code}"
+            ));
+        }
     }
 
-    let at = (0..LISTS.len()).find(|at| expected.lists[*at] != found.lists[*at])?;
+    let list = (0..LISTS.len()).find(|list| expected.lists[*list] != found.lists[*list])?;
     Some(format!(
         "{rule}{} should have index {}, but has {}",
-        name(at),
-        expected.lists[at].0,
-        found.lists[at].0
+        name(list),
+        expected.lists[list].0,
+        found.lists[list].0
     ))
 }

@@ -74,13 +74,16 @@ impl Registry {
             for is_tagged in [false, true] {
                 requests.extend(past().map(|seen| Action::Register { instance, is_tagged, seen }));
             }
+
             let registrations = past().map(Some).chain([None]);
             requests.extend(registrations.map(|registration| Action::Deregister { instance, registration }));
+
             for (number, is_passing) in [(1, false), (1, true), (2, false), (2, true)] {
                 let number = Number(number);
                 let report = |registration| Action::Report { instance, registration, number, is_passing };
                 requests.extend(past().map(report));
             }
+
             requests.extend([false, true].map(|is_on| Action::Maintain { instance, is_on }));
         }
         requests

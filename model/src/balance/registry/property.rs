@@ -64,8 +64,8 @@ pub fn nothing_unchecked_passes(_: &Registry, state: &State) -> bool {
 
 /// RB-S13: repeating a registration changes no record and no index.
 pub fn twice_is_once(model: &Registry, before: &State, action: &Action, after: &State) -> bool {
-    !is_repeated(model, before, action, after)
-        || (&before.records, before.lists) == (&after.records, after.lists)
+    let is_unchanged = before.records == after.records && before.lists == after.lists;
+    !is_repeated(model, before, action, after) || is_unchanged
 }
 
 /// Whether `action` registers an instance exactly as it is already registered.

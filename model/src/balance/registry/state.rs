@@ -81,15 +81,18 @@ pub type Seen = (usize, Index, bool, bool, bool);
 impl State {
     /// The instances in a list, as a client sees them.
     pub fn members(&self, list: List) -> Vec<Seen> {
-        let records = self.records.iter().enumerate();
-        let records = records.filter_map(|(instance, record)| Some((instance, (*record)?)));
-        records
-            .filter(|(_, record)| record.is_tagged || !list.is_tagged)
-            .filter(|(_, record)| (record.is_passing && !record.is_maintained) || !list.is_passing)
-            .map(|(instance, record)| {
-                let Record { registration, is_tagged, is_passing, is_maintained, .. } = record;
-                (instance, registration, is_tagged, is_passing, is_maintained)
-            })
-            .collect()
+        let mut members = Vec::new();
+        for (instance, record) in self.records.iter().enumerate() {
+            let Some(Record { registration, is_tagged, is_passing, is_maintained, .. }) = *record else {
+                continue;
+            };
+
+            let matches_tag = is_tagged || !list.is_tagged;
+            let matches_health = (is_passing && !is_maintained) || !list.is_passing;
+            if matches_tag && matches_health {
+                members.push((instance, registration, is_tagged, is_passing, is_maintained));
+            }
+        }
+        members
     }
 }

@@ -10,61 +10,62 @@ impl Registry {
     pub fn apply(&self, state: &State, action: Action) -> State {
         let mut next = state.clone();
         next.now.0 += 1;
+
         let reply = match action {
             Action::Register { instance, is_tagged, seen } => {
                 self.register(&mut next, instance.into(), is_tagged, seen)
             }
             Action::Deregister { instance, registration } => {
-                let record = &mut next.records[usize::from(instance)];
-                let own = record.map(|record| record.registration);
-                if registration.is_some() && registration != own {
-                    Reply::Unknown
-                } else {
-                    *record = None;
-                    next.removed[usize::from(instance)] = next.now;
-                    if own.is_some() { Reply::Done } else { Reply::Unknown }
-                }
+                deregister(&mut next, instance.into(), registration)
             }
             Action::Report { instance, registration, number, is_passing } => {
-                match &mut next.records[usize::from(instance)] {
-                    Some(record)
-                        if record.registration == registration || self.planted == Some(Defect::B23) =>
-                    {
-                        if number > record.number {
-                            record.number = number;
-                            record.is_passing = is_passing;
-                            Reply::Done
-                        } else {
-                            Reply::Stale
-                        }
-                    }
-                    _ => Reply::Unknown,
-                }
+                self.report(&mut next, instance.into(), registration, number, is_passing)
             }
-            Action::Maintain { instance, is_on } => match &mut next.records[usize::from(instance)] {
-                Some(record) => {
-                    record.is_maintained = is_on;
-                    Reply::Done
-                }
-                None => Reply::Unknown,
-            },
+            Action::Maintain { instance, is_on } => set_maintenance(&mut next, instance.into(), is_on),
         };
+
         next.reply = Some(reply);
         self.renumber(state, &mut next);
         next
     }
 
+    /// Records the result of a health check, unless it is for another registration or not newer than the
+    /// last.
+    fn report(
+        &self,
+        next: &mut State,
+        instance: usize,
+        registration: Index,
+        number: Number,
+        is_passing: bool,
+    ) -> Reply {
+        let Some(record) = &mut next.records[instance] else { return Reply::Unknown };
+        if record.registration != registration && self.planted != Some(Defect::B23) {
+            return Reply::Unknown;
+        }
+        if number <= record.number {
+            return Reply::Stale;
+        }
+
+        record.number = number;
+        record.is_passing = is_passing;
+        Reply::Done
+    }
+
+    /// Registers or updates an instance. A change is refused if its sender had not seen the instance's last
+    /// change.
     fn register(&self, next: &mut State, instance: usize, is_tagged: bool, seen: Index) -> Reply {
         let now = next.now;
-        let known = next.records[instance].map_or(next.removed[instance], |record| record.described);
-        let is_known = seen >= known || self.planted == Some(Defect::B21);
+        let last_change = next.records[instance].map_or(next.removed[instance], |record| record.described);
+        let is_current = seen >= last_change || self.planted == Some(Defect::B21);
+
         match &mut next.records[instance] {
             Some(record) if record.is_tagged == is_tagged => {
                 if self.planted == Some(Defect::Anew) {
                     record.registration = now;
                 }
             }
-            _ if !is_known => return Reply::Stale,
+            _ if !is_current => return Reply::Stale,
             Some(record) => {
                 record.described = now;
                 record.is_tagged = is_tagged;
@@ -86,14 +87,33 @@ impl Registry {
 
     /// Sets the index of each changed list to the index of the current request.
     fn renumber(&self, before: &State, next: &mut State) {
-        for (at, list) in LISTS.into_iter().enumerate() {
+        for (position, list) in LISTS.into_iter().enumerate() {
             let members = next.members(list);
             if members != before.members(list) || self.planted == Some(Defect::Crowd) {
-                next.lists[at] = next.now;
+                next.lists[position] = next.now;
             }
             if members.is_empty() && self.planted == Some(Defect::Vanished) {
-                next.lists[at] = Index(1);
+                next.lists[position] = Index(1);
             }
         }
     }
+}
+
+/// Removes an instance, and leaves a tombstone even if it was not registered. If `registration` is given, it
+/// must be the current one.
+fn deregister(next: &mut State, instance: usize, registration: Option<Index>) -> Reply {
+    let current = next.records[instance].map(|record| record.registration);
+    if registration.is_some() && registration != current {
+        return Reply::Unknown;
+    }
+
+    next.records[instance] = None;
+    next.removed[instance] = next.now;
+    if current.is_some() { Reply::Done } else { Reply::Unknown }
+}
+
+fn set_maintenance(next: &mut State, instance: usize, is_on: bool) -> Reply {
+    let Some(record) = &mut next.records[instance] else { return Reply::Unknown };
+    record.is_maintained = is_on;
+    Reply::Done
 }

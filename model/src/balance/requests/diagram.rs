@@ -26,7 +26,8 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
         Action::End { request, fate } => (*request, fate_label(*fate).to_owned()),
         Action::Reply { request } => {
             let is_served = after.requests[usize::from(*request)].client == Client::Served;
-            (*request, if is_served { "is answered" } else { "returns an error to its client" }.to_owned())
+            let label = if is_served { "is answered" } else { "returns an error to its client" };
+            (*request, label.to_owned())
         }
         Action::Expire { request } => (*request, "exceeds its deadline and fails".to_owned()),
         Action::Leave { request } => (*request, "is abandoned by its client".to_owned()),

@@ -50,7 +50,7 @@ mod step;
 use action::Action;
 use planted::Defect;
 use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
-use state::{Fate, Host, Request, State};
+use state::{Fate, Host, RETRY_COST, Request, State};
 use stateright::{Model, Property};
 
 /// Requests that share a retry budget.
@@ -95,7 +95,7 @@ impl Model for Requests {
 
     fn init_states(&self) -> Vec<State> {
         let requests = vec![Request::default(); usize::from(self.requests)];
-        vec![State { requests, left: u16::from(self.burst) * 100 }]
+        vec![State { requests, left: u16::from(self.burst) * RETRY_COST }]
     }
 
     fn actions(&self, _: &State, actions: &mut Vec<Action>) {

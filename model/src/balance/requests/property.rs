@@ -4,7 +4,7 @@ mod reason;
 
 use super::Requests;
 use super::action::Action;
-use super::state::{Client, Fate, State};
+use super::state::{Client, Fate, RETRY_COST, Request, State};
 use quorate_spec::Claims;
 
 /// Adds the claims about attempts, retries and the retry budget.
@@ -47,16 +47,22 @@ pub(super) fn claims(model: &Requests, claims: &mut Claims<Requests>) {
 /// RB-S10: a retry goes to a different host, and retries stay within the budget. Sources: envoy#2259,
 /// envoy#31453, and finagle's documentation of retry budgets.
 pub fn retries_are_bounded(model: &Requests, state: &State) -> bool {
-    let elsewhere = state.requests.iter().all(|request| {
-        request
-            .tries
-            .iter()
-            .enumerate()
-            .all(|(at, one)| request.tries[..at].iter().all(|earlier| earlier.host != one.host))
-    });
-    let earned = usize::from(model.burst) * 100 + usize::from(model.percent) * state.sent();
-    let retries = state.requests.iter().flat_map(|request| request.tries.windows(2));
-    elsewhere && retries.filter(|pair| pair[0].fate != Fate::Unreached).count() * 100 <= earned
+    let cost = usize::from(RETRY_COST);
+    let earned = usize::from(model.burst) * cost + usize::from(model.percent) * state.sent();
+    state.requests.iter().all(has_distinct_hosts) && paid_retries(state) * cost <= earned
+}
+
+/// The number of retries that the budget pays for. A retry is free if the attempt before it did not reach its
+/// host.
+fn paid_retries(state: &State) -> usize {
+    let retries = state.requests.iter().flat_map(|request| request.tries.array_windows());
+    retries.filter(|[previous, _]| previous.fate != Fate::Unreached).count()
+}
+
+/// Whether each attempt of `request` went to another host.
+fn has_distinct_hosts(request: &Request) -> bool {
+    let mut attempts = request.tries.iter().enumerate();
+    attempts.all(|(index, attempt)| request.tries[..index].iter().all(|earlier| earlier.host != attempt.host))
 }
 
 /// A non-idempotent request reaches at most one host. RFC 9110, section 9.2.2 allows an automatic retry only
@@ -66,7 +72,7 @@ pub fn executed_once(_: &Requests, state: &State) -> bool {
         .requests
         .iter()
         .filter(|request| !request.is_safe)
-        .all(|request| request.tries.iter().filter(|one| one.fate != Fate::Unreached).count() <= 1)
+        .all(|request| request.tries.iter().filter(|attempt| attempt.fate != Fate::Unreached).count() <= 1)
 }
 
 /// RB-S9 for a single request: an attempt is in flight only while its client waits. Compare
@@ -78,14 +84,18 @@ pub fn nothing_is_left(_: &Requests, state: &State) -> bool {
 /// A request fails only if it cannot be retried. Otherwise its client would retry by itself, and bypass the
 /// retry budget.
 pub fn not_given_up(model: &Requests, before: &State, action: &Action, after: &State) -> bool {
-    let Action::Reply { request } = action else { return true };
-    let request = usize::from(*request);
-    let Some(last) = before.requests[request].tries.last() else { return false };
-    let has_failed = after.requests[request].client == Client::Failed;
-    let may_repeat = before.requests[request].is_safe || last.fate == Fate::Unreached;
-    let tries = before.requests[request].tries.len() as u8;
-    let is_spent = before.requests[request].reached() >= model.tries.into() || before.left < 100;
-    !has_failed || !may_repeat || tries >= model.hosts || (is_spent && last.fate != Fate::Unreached)
+    let Action::Reply { request: id } = *action else { return true };
+    let request = &before.requests[usize::from(id)];
+    let Some(last) = request.tries.last() else { return false };
+
+    // An attempt that did not reach its host can always be repeated, at no cost.
+    let is_free = last.fate == Fate::Unreached;
+    let is_within_limits = request.reached() < usize::from(model.tries) && before.left >= RETRY_COST;
+    let has_untried_host = request.tries.len() < usize::from(model.hosts);
+    let may_retry = has_untried_host && (is_free || (request.is_safe && is_within_limits));
+
+    let has_failed = after.requests[usize::from(id)].client == Client::Failed;
+    !(has_failed && may_retry)
 }
 
 /// RB-L1 for a single request: a waiting request can always make progress. Its client therefore gets a reply,
@@ -122,7 +132,7 @@ fn a_request_fails(_: &Requests, _: &State, action: &Action, after: &State) -> b
 
 /// RB-R4: an attempt was abandoned while in flight.
 pub fn cancelled_in_flight(_: &Requests, state: &State) -> bool {
-    state.requests.iter().any(|request| request.tries.iter().any(|one| one.fate == Fate::Abandoned))
+    state.requests.iter().any(|request| request.tries.iter().any(|attempt| attempt.fate == Fate::Abandoned))
 }
 
 /// A retry succeeded: a request was answered after more than one attempt.
@@ -133,7 +143,7 @@ pub fn saved(_: &Requests, state: &State) -> bool {
 /// Whether some request failed only because the retry budget was exhausted.
 pub fn spent(model: &Requests, state: &State) -> bool {
     state.requests.iter().any(|request| {
-        let could = request.is_safe && request.tries.len() < usize::from(model.tries.min(model.hosts));
-        could && state.left < 100 && request.client == Client::Failed
+        let is_retryable = request.is_safe && request.tries.len() < usize::from(model.tries.min(model.hosts));
+        is_retryable && state.left < RETRY_COST && request.client == Client::Failed
     })
 }

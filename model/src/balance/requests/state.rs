@@ -2,6 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+/// The cost of one retry. The budget is counted in hundredths of a retry.
+pub(super) const RETRY_COST: u16 = 100;
+
 /// A host, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Host(pub u8);
@@ -67,7 +70,7 @@ impl Request {
 
     /// The number of attempts that may have reached their host.
     pub(super) fn reached(&self) -> usize {
-        self.tries.iter().filter(|one| one.fate != Fate::Unreached).count()
+        self.tries.iter().filter(|attempt| attempt.fate != Fate::Unreached).count()
     }
 
     /// Whether the last attempt did not reach its host.
@@ -77,7 +80,7 @@ impl Request {
 
     /// Whether the request has been sent to `host`.
     pub fn has_tried(&self, host: Host) -> bool {
-        self.tries.iter().any(|one| one.host == host)
+        self.tries.iter().any(|attempt| attempt.host == host)
     }
 }
 

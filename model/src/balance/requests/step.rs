@@ -3,7 +3,8 @@
 use super::Requests;
 use super::action::Action;
 use super::planted::Defect;
-use super::state::{Attempt, Client, Fate, Host, Request, State};
+use super::state::{Attempt, Client, Fate, Host, RETRY_COST, Request, State};
+use crate::guard::require;
 
 impl Requests {
     /// The state after `action`; `None` if it is not enabled. Search bounds do not apply here.
@@ -12,28 +13,14 @@ impl Requests {
         match action {
             Action::Begin { request, is_safe } => {
                 let request = next.requests.get_mut(usize::from(request))?;
-                if request.client != Client::Absent {
-                    return None;
-                }
+                require(request.client == Client::Absent)?;
                 request.client = Client::Waiting;
                 request.is_safe = is_safe;
             }
-            Action::Try { request, host } => {
-                let request = usize::from(request);
-                if !self.may_try(state, state.requests.get(request)?, host) {
-                    return None;
-                }
-
-                if state.requests[request].tries.is_empty() {
-                    next.left = (state.left + u16::from(self.percent)).min(self.max_budget());
-                } else if self.planted != Some(Defect::Unbounded) && !state.requests[request].is_unreached() {
-                    next.left = state.left.saturating_sub(100);
-                }
-                next.requests[request].tries.push(Attempt { host, fate: Fate::Running });
-            }
+            Action::Try { request, host } => self.begin_attempt(&mut next, request.into(), host)?,
             Action::End { request, fate } => {
                 let request = next.requests.get_mut(usize::from(request))?;
-                request.running().filter(|_| fate != Fate::Running)?;
+                require(request.running().is_some() && fate != Fate::Running)?;
                 request.tries.last_mut().expect("a running request must have an attempt").fate = fate;
             }
             Action::Reply { request } => {
@@ -46,9 +33,25 @@ impl Requests {
         Some(next)
     }
 
+    /// Sends a request to `host`. A first attempt adds to the retry budget. A retry is paid from it, unless
+    /// the attempt before it did not reach its host.
+    fn begin_attempt(&self, state: &mut State, id: usize, host: Host) -> Option<()> {
+        require(self.may_try(state, state.requests.get(id)?, host))?;
+
+        let request = &mut state.requests[id];
+        if request.tries.is_empty() {
+            state.left = (state.left + u16::from(self.percent)).min(self.max_budget());
+        } else if self.planted != Some(Defect::Unbounded) && !request.is_unreached() {
+            state.left = state.left.saturating_sub(RETRY_COST);
+        }
+
+        request.tries.push(Attempt { host, fate: Fate::Running });
+        Some(())
+    }
+
     /// The cap of the retry budget, in hundredths of a retry.
     fn max_budget(&self) -> u16 {
-        u16::from(self.burst.max(1)) * 100
+        u16::from(self.burst.max(1)) * RETRY_COST
     }
 
     /// Whether the request may go to this host now.
@@ -66,7 +69,7 @@ impl Requests {
 
         let is_untried = !request.has_tried(host) || self.planted == Some(Defect::B15);
         let has_budget =
-            state.left >= 100 || request.is_unreached() || self.planted == Some(Defect::Unbounded);
+            state.left >= RETRY_COST || request.is_unreached() || self.planted == Some(Defect::Unbounded);
         may_repeat && is_untried && has_budget && request.reached() < usize::from(self.tries)
     }
 

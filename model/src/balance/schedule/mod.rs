@@ -63,18 +63,22 @@ impl Schedule {
 
     /// Every possible host list: all combinations of weights, with each host up or down.
     fn snapshots(&self) -> Vec<Vec<Host>> {
-        let host = || {
-            let weights = 0..=self.heaviest;
-            weights.flat_map(|weight| [true, false].map(|is_up| Host { weight, is_up }))
-        };
+        let weights = 0..=self.heaviest;
+        let choices: Vec<Host> =
+            weights.flat_map(|weight| [true, false].map(|is_up| Host { weight, is_up })).collect();
 
-        (0..self.hosts).fold(vec![Vec::new()], |snapshots, _| {
-            let longer = |hosts: &Vec<Host>| {
-                let hosts = hosts.clone();
-                host().map(move |host| hosts.iter().copied().chain([host]).collect())
-            };
-            snapshots.iter().flat_map(longer).collect()
-        })
+        // Each round extends every list by one host, in every possible way.
+        let mut snapshots: Vec<Vec<Host>> = vec![Vec::new()];
+        for _ in 0..self.hosts {
+            let mut longer = Vec::new();
+            for snapshot in &snapshots {
+                for host in &choices {
+                    longer.push([snapshot.as_slice(), &[*host]].concat());
+                }
+            }
+            snapshots = longer;
+        }
+        snapshots
     }
 }
 

@@ -33,7 +33,7 @@ pub(super) fn claims(claims: &mut Claims<Schedule>) {
 /// RB-S3: a pick returns a host whenever one is eligible. Compare envoy#7478, where requests failed although
 /// hosts were available.
 pub fn picks_if_it_can(_: &Schedule, _: &State, _: &Action, after: &State) -> bool {
-    after.last.is_some() == (total(after) > 0)
+    after.last.is_some() == (total_weight(after) > 0)
 }
 
 /// RB-S6: a host with weight zero is never picked. Compare traefik#8157 and caddy#6357: when all weights were
@@ -46,9 +46,9 @@ pub fn weight_zero_gets_nothing(_: &Schedule, state: &State) -> bool {
 /// host with a negative credit is `-credit / total` picks ahead. Source: the nginx commit cited in [`super`].
 pub fn smooth(model: &Schedule, state: &State) -> bool {
     let is_exact = state.hosts.iter().zip(&state.turns).all(|(host, turns)| *turns == weight(host));
-    state.credits.iter().sum::<i8>() == 0
-        && state.credits.iter().all(|credit| *credit == 0 || *credit > -total(state))
-        && (!is_cycle_over(model, state) || is_exact)
+    let is_balanced = state.credits.iter().sum::<i8>() == 0;
+    let none_is_ahead = state.credits.iter().all(|credit| *credit == 0 || *credit > -total_weight(state));
+    is_balanced && none_is_ahead && (!is_cycle_over(model, state) || is_exact)
 }
 
 /// RB-L2 as a bounded claim: every healthy host with a positive weight is picked within one cycle.
@@ -62,7 +62,7 @@ fn weight(host: &Host) -> i8 {
     if host.is_up { host.weight } else { 0 }
 }
 
-fn total(state: &State) -> i8 {
+fn total_weight(state: &State) -> i8 {
     state.hosts.iter().map(weight).sum()
 }
 
@@ -72,14 +72,17 @@ fn a_host_was_picked(_: &Schedule, state: &State) -> bool {
 
 fn is_cycle_over(_: &Schedule, state: &State) -> bool {
     let turns: i8 = state.turns.iter().sum();
-    turns > 0 && turns == total(state)
+    turns > 0 && turns == total_weight(state)
 }
 
 fn why_misplaced(run: &Violation<Schedule>) -> Option<String> {
     let state = run.last;
-    let hosts = (0..).zip(&state.hosts).map(|(at, host)| match host.is_up {
-        true => format!("host {at} is up with weight {}", host.weight),
-        false => format!("host {at} is down"),
+    let hosts = (0..).zip(&state.hosts).map(|(index, host)| {
+        if host.is_up {
+            format!("host {index} is up with weight {}", host.weight)
+        } else {
+            format!("host {index} is down")
+        }
     });
     Some(format!("the pick returns {}, although {}", named("host", state.last), list(hosts)))
 }
@@ -104,11 +107,11 @@ fn why_not_smooth(run: &Violation<Schedule>) -> Option<String> {
 
 fn why_starved(run: &Violation<Schedule>) -> Option<String> {
     let state = run.last;
-    let at =
+    let index =
         state.hosts.iter().zip(&state.turns).position(|(host, turns)| *turns == 0 && weight(host) != 0)?;
     Some(format!(
-        "host {at} is up with weight {}, but got none of the {} picks of a whole cycle",
-        state.hosts[at].weight,
-        total(state)
+        "host {index} is up with weight {}, but got none of the {} picks of a whole cycle",
+        state.hosts[index].weight,
+        total_weight(state)
     ))
 }

@@ -3,15 +3,19 @@
 use super::{Sessions, action::Action, state::State};
 use quorate_spec::words::plural;
 
+/// Why the model does not allow `action`, if the cause is a known one.
 pub(super) fn refusal(model: &Sessions, state: &State, action: &Action) -> Option<String> {
     let (Action::Tick(server) | Action::Hear(server) | Action::Propose(server)) = *action else {
         return None;
     };
 
     let watch = state.servers.get(usize::from(server.0))?;
+    if !state.leads(server) {
+        return Some("a server that is not the leader times the session".to_owned());
+    }
+
     let quiet = plural(watch.quiet, "tick");
     Some(match action {
-        _ if !state.leads(server) => "a server that is not the leader times the session".to_owned(),
         Action::Hear(_) if watch.closing => format!(
             "the leader accepts a heartbeat, although it has already proposed to expire the session after \
          {quiet} of silence"

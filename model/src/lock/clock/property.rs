@@ -75,8 +75,9 @@ fn why_premature(run: &Violation<Sessions>) -> Option<String> {
 fn why_late(run: &Violation<Sessions>) -> Option<String> {
     let model = run.model;
     let state = run.last;
-    let waiting = (0..).zip(&state.servers).filter(|(_, it)| !it.closing && state.is_open(it.applied));
-    let (server, watch) = waiting.max_by_key(|(_, it)| it.silence)?;
+    let waiting =
+        (0..).zip(&state.servers).filter(|(_, watch)| !watch.closing && state.is_open(watch.applied));
+    let (server, watch) = waiting.max_by_key(|(_, watch)| watch.silence)?;
 
     Some(format!(
         "server {server} has not proposed the expiry after {} ticks without a heartbeat, although the \

@@ -67,13 +67,15 @@ impl State {
 
     /// Is the session open after the first `upto` entries?
     pub fn is_open(&self, upto: u8) -> bool {
-        let ends = |at: u8| match self.log[usize::from(at)] {
+        // An expiry takes effect only if no term has begun, and no write was ordered, that its proposer had
+        // not applied.
+        let expires_session = |index: u8| match self.log[usize::from(index)] {
             Entry::Expire { reign, known } => {
-                self.reigns(at).count() == usize::from(reign) && self.writes(at) == known
+                self.reigns(index).count() == usize::from(reign) && self.writes(index) == known
             }
             _ => false,
         };
-        self.log[..usize::from(upto)].contains(&Entry::Open) && !(0..upto).any(ends)
+        self.log[..usize::from(upto)].contains(&Entry::Open) && !(0..upto).any(expires_session)
     }
 
     /// Whether the server is the leader, according to the entries that it has applied.

@@ -4,6 +4,7 @@ use super::Sessions;
 use super::action::Action;
 use super::planted::Defect;
 use super::state::{Entry, Server, State, Watch};
+use crate::guard::require;
 
 impl Sessions {
     /// The state after `action`, or `None` if the action is not enabled.
@@ -12,29 +13,44 @@ impl Sessions {
         match action {
             Action::Order(entry) => self.order(&mut next, entry)?,
             Action::Apply(server) => self.catch_up(&mut next, server)?,
-            Action::Tick(server) => {
-                let is_due = self.is_due(state, server);
-                let watch = leader_watch(&mut next, server)?;
-                (!is_due).then(|| (watch.quiet, watch.silence) = (watch.quiet + 1, watch.silence + 1))?;
-            }
-            Action::Hear(server) => {
-                let upto = state.servers[usize::from(server.0)].applied;
-                let watch = leader_watch(&mut next, server)?;
-                let may_live =
-                    state.is_open(upto) && (!watch.closing || self.planted == Some(Defect::Closing));
-                may_live.then(|| (watch.quiet, watch.silence) = (0, 0))?;
-            }
-            Action::Propose(server) => {
-                self.is_due(state, server).then_some(())?;
-                let watch = leader_watch(&mut next, server)?;
-                watch.closing = true;
-                let applied = watch.applied;
-                let reign = state.reigns(applied).count() as u8;
-                let known = state.writes(applied);
-                next.proposed.push(Entry::Expire { reign, known });
-            }
+            Action::Tick(server) => self.tick(&mut next, server)?,
+            Action::Hear(server) => self.receive_heartbeat(&mut next, server)?,
+            Action::Propose(server) => self.propose_expiry(&mut next, server)?,
         }
         Some(next)
+    }
+
+    fn tick(&self, state: &mut State, server: Server) -> Option<()> {
+        require(!self.is_due(state, server))?;
+
+        let watch = leader_watch(state, server)?;
+        watch.quiet += 1;
+        watch.silence += 1;
+        Some(())
+    }
+
+    /// Restarts the leader's timer, unless it has already proposed the expiry.
+    fn receive_heartbeat(&self, state: &mut State, server: Server) -> Option<()> {
+        let applied = state.servers[usize::from(server.0)].applied;
+        require(state.is_open(applied))?;
+        let watch = leader_watch(state, server)?;
+        require(!watch.closing || self.planted == Some(Defect::Closing))?;
+
+        watch.quiet = 0;
+        watch.silence = 0;
+        Some(())
+    }
+
+    fn propose_expiry(&self, state: &mut State, server: Server) -> Option<()> {
+        require(self.is_due(state, server))?;
+        let watch = leader_watch(state, server)?;
+        watch.closing = true;
+
+        let applied = watch.applied;
+        let term = state.reigns(applied).count() as u8;
+        let writes = state.writes(applied);
+        state.proposed.push(Entry::Expire { reign: term, known: writes });
+        Some(())
     }
 
     /// Whether the server must propose the session's expiry before its clock ticks again.
@@ -42,19 +58,20 @@ impl Sessions {
         let watch = state.servers[usize::from(server.0)];
         // Wait for one tick beyond the timeout, because the last heartbeat may have arrived just before a
         // tick.
-        let limit = self.timeout - u8::from(self.planted == Some(Defect::Early));
+        let limit = if self.planted == Some(Defect::Early) { self.timeout - 1 } else { self.timeout };
         watch.quiet > limit && !watch.closing && state.is_open(watch.applied)
     }
 
+    /// Appends `entry` to the log.
     fn order(&self, state: &mut State, entry: Entry) -> Option<()> {
         let end = state.log.len() as u8;
         match entry {
-            Entry::Open => (!state.log.contains(&entry)).then_some(())?,
-            Entry::Write => state.is_open(end).then_some(())?,
+            Entry::Open => require(!state.log.contains(&entry))?,
+            Entry::Write => require(state.is_open(end))?,
             Entry::Lead(_) => {}
             Entry::Expire { .. } => {
-                let at = state.proposed.iter().position(|other| *other == entry)?;
-                state.proposed.remove(at);
+                let index = state.proposed.iter().position(|other| *other == entry)?;
+                state.proposed.remove(index);
                 self.record_silence(state, entry);
             }
         }
@@ -93,7 +110,8 @@ impl Sessions {
     }
 }
 
+/// The timer of `server`, if it considers itself the leader.
 fn leader_watch(state: &mut State, server: Server) -> Option<&mut Watch> {
-    let leads = state.leads(server);
-    state.servers.get_mut(usize::from(server.0)).filter(|_| leads)
+    require(state.leads(server))?;
+    state.servers.get_mut(usize::from(server.0))
 }

@@ -98,19 +98,22 @@ impl CatchUp {
 
     /// The message for a learner that has `applied` entries; `None` if it has them all.
     fn repair(&self, state: &State, learner: usize, applied: u8) -> Option<Message> {
-        match self.planted {
-            _ if applied == state.committed => None,
-            Some(Defect::VotersOnly) if learner == OBSERVER => None,
-            _ if applied >= state.compacted => Some(Message::Entry(applied + 1)),
-            Some(Defect::NoSnapshot) => Some(Message::Entry(state.compacted + 1)),
-            _ => Some(Message::Snapshot(state.compacted)),
+        let is_ignored = self.planted == Some(Defect::VotersOnly) && learner == OBSERVER;
+        if applied == state.committed || is_ignored {
+            None
+        } else if applied >= state.compacted {
+            Some(Message::Entry(applied + 1))
+        } else if self.planted == Some(Defect::NoSnapshot) {
+            Some(Message::Entry(state.compacted + 1))
+        } else {
+            Some(Message::Snapshot(state.compacted))
         }
     }
 }
 
 impl Learner {
     fn next_message(&mut self) -> Option<Message> {
-        (!self.inbox.is_empty()).then(|| self.inbox.remove(0))
+        if self.inbox.is_empty() { None } else { Some(self.inbox.remove(0)) }
     }
 
     fn receive(&mut self) -> Option<()> {
@@ -141,37 +144,46 @@ impl Model for CatchUp {
             actions.push(Action::Compact);
         }
 
-        for (at, learner) in state.learners.iter().enumerate() {
+        for (id, learner) in state.learners.iter().enumerate() {
             if learner.inbox.is_empty() && learner.reply.is_none() {
-                actions.push(Action::Ping(at));
+                actions.push(Action::Ping(id));
             }
-            actions.extend([Action::Receive(at), Action::Repair(at)]);
+            actions.extend([Action::Receive(id), Action::Repair(id)]);
             if state.faults < FAULTS {
-                actions.extend([Action::Lose(at), Action::LoseReply(at), Action::Wipe(at)]);
+                actions.extend([Action::Lose(id), Action::LoseReply(id), Action::Wipe(id)]);
             }
         }
     }
 
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         let mut next = state.clone();
-        next.faults += u8::from(self.is_fault(&action));
+        if self.is_fault(&action) {
+            next.faults += 1;
+        }
+
         match action {
             Action::Commit => {
                 next.committed += 1;
-                for learner in next.learners.iter_mut() {
+                for learner in &mut next.learners {
                     learner.inbox.push(Message::Entry(next.committed));
                 }
             }
             Action::Compact => next.compacted += 1,
-            Action::Ping(at) => next.learners[at].inbox.push(Message::Ping),
-            Action::Receive(at) => next.learners[at].receive()?,
-            Action::Repair(at) => {
-                let applied = next.learners[at].reply.take()?;
-                next.learners[at].inbox.extend(self.repair(state, at, applied));
+            Action::Ping(id) => next.learners[id].inbox.push(Message::Ping),
+            Action::Receive(id) => next.learners[id].receive()?,
+            Action::Repair(id) => {
+                let applied = next.learners[id].reply.take()?;
+                if let Some(message) = self.repair(state, id, applied) {
+                    next.learners[id].inbox.push(message);
+                }
             }
-            Action::Lose(at) => _ = next.learners[at].next_message()?,
-            Action::LoseReply(at) => _ = next.learners[at].reply.take()?,
-            Action::Wipe(at) => next.learners[at].applied = 0,
+            Action::Lose(id) => {
+                next.learners[id].next_message()?;
+            }
+            Action::LoseReply(id) => {
+                next.learners[id].reply.take()?;
+            }
+            Action::Wipe(id) => next.learners[id].applied = 0,
         }
         Some(next)
     }
@@ -203,8 +215,8 @@ impl Spec for CatchUp {
     }
 
     fn owner(&self, action: &Action) -> Option<u64> {
-        let (Action::Ping(at) | Action::Receive(at) | Action::Repair(at)) = action else { return None };
-        Some(*at as u64)
+        let (Action::Ping(id) | Action::Receive(id) | Action::Repair(id)) = action else { return None };
+        Some(*id as u64)
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
@@ -223,63 +235,72 @@ impl Spec for CatchUp {
     }
 
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
-        let mut diagram = Diagram { kind: self.kind(action).to_string(), ..Diagram::default() };
-        let next = |at: usize| before.learners[at].inbox.first().map(|message| to_learner(at, *message));
-        let reply = |state: &State, at: usize| state.learners[at].reply.map(|applied| to_leader(at, applied));
-        for (at, (old, new)) in before.learners.iter().zip(&after.learners).enumerate() {
-            diagram
-                .sends
-                .extend(new.inbox.iter().skip(old.inbox.len()).map(|message| to_learner(at, *message)));
-            diagram.sends.extend(reply(after, at).filter(|_| old.reply.is_none()));
-        }
+        let mut diagram =
+            Diagram { kind: self.kind(action).to_string(), sends: sent(before, after), ..Diagram::default() };
+        let next_message =
+            |id: usize| before.learners[id].inbox.first().map(|message| to_learner(id, *message));
+        let reply = |id: usize| before.learners[id].reply.map(|applied| to_leader(id, applied));
+        let name = |message: Option<DiagramMessage>| message.map_or(String::new(), |message| message.label);
 
-        let name =
-            |message: &Option<DiagramMessage>| message.as_ref().map_or(String::new(), |it| it.label.clone());
         let (actor, label) = match *action {
             Action::Commit => ("leader", format!("commits entry {}", after.committed)),
             Action::Compact => ("leader", format!("compacts entry {}", after.compacted)),
-            Action::Ping(at) => ("leader", format!("pings the {}", LEARNERS[at])),
-            Action::Receive(at) => {
-                diagram.receives = next(at);
-                (
-                    LEARNERS[at],
-                    format!("receives {}; has applied {}", name(&next(at)), after.learners[at].applied),
-                )
+            Action::Ping(id) => ("leader", format!("pings the {}", LEARNERS[id])),
+            Action::Receive(id) => {
+                diagram.receives = next_message(id);
+                let applied = after.learners[id].applied;
+                (LEARNERS[id], format!("receives {}; has applied {applied}", name(next_message(id))))
             }
-            Action::Repair(at) => {
-                diagram.receives = reply(before, at);
-                ("leader", format!("receives {} from the {}", name(&diagram.receives), LEARNERS[at]))
+            Action::Repair(id) => {
+                diagram.receives = reply(id);
+                ("leader", format!("receives {} from the {}", name(reply(id)), LEARNERS[id]))
             }
-            Action::Lose(at) => {
-                diagram.drops = Vec::from_iter(next(at));
+            Action::Lose(id) => {
+                diagram.drops = Vec::from_iter(next_message(id));
                 diagram.fault = Some("loss".to_owned());
-                (LEARNERS[at], format!("misses {}", name(&next(at))))
+                (LEARNERS[id], format!("misses {}", name(next_message(id))))
             }
-            Action::LoseReply(at) => {
-                diagram.drops = Vec::from_iter(reply(before, at));
+            Action::LoseReply(id) => {
+                diagram.drops = Vec::from_iter(reply(id));
                 diagram.fault = Some("loss".to_owned());
-                ("leader", format!("misses the reply of the {}", LEARNERS[at]))
+                ("leader", format!("misses the reply of the {}", LEARNERS[id]))
             }
-            Action::Wipe(at) => {
+            Action::Wipe(id) => {
                 diagram.fault = Some("restart".to_owned());
-                (LEARNERS[at], "restarts without any entries".to_owned())
+                (LEARNERS[id], "restarts without any entries".to_owned())
             }
         };
         Diagram { actor: Some(actor.to_owned()), label, ..diagram }
     }
 }
 
-fn to_learner(at: usize, message: Message) -> DiagramMessage {
+/// The messages that a step sends.
+fn sent(before: &State, after: &State) -> Vec<DiagramMessage> {
+    let mut sent = Vec::new();
+    for (id, (old, new)) in before.learners.iter().zip(&after.learners).enumerate() {
+        for message in new.inbox.iter().skip(old.inbox.len()) {
+            sent.push(to_learner(id, *message));
+        }
+        if old.reply.is_none()
+            && let Some(applied) = new.reply
+        {
+            sent.push(to_leader(id, applied));
+        }
+    }
+    sent
+}
+
+fn to_learner(id: usize, message: Message) -> DiagramMessage {
     let (kind, label) = match message {
         Message::Ping => ("Ping", "Ping".to_owned()),
         Message::Entry(position) => ("Entry", format!("Entry {position}")),
         Message::Snapshot(length) => ("Snapshot", format!("Snapshot {length}")),
     };
-    arrow(kind, label, "leader", LEARNERS[at])
+    arrow(kind, label, "leader", LEARNERS[id])
 }
 
-fn to_leader(at: usize, applied: u8) -> DiagramMessage {
-    arrow("Applied", format!("Applied {applied}"), LEARNERS[at], "leader")
+fn to_leader(id: usize, applied: u8) -> DiagramMessage {
+    arrow("Applied", format!("Applied {applied}"), LEARNERS[id], "leader")
 }
 
 fn arrow(kind: &str, label: String, from: &str, to: &str) -> DiagramMessage {
@@ -290,7 +311,7 @@ fn arrow(kind: &str, label: String, from: &str, to: &str) -> DiagramMessage {
 fn why_behind(run: &Violation<CatchUp>) -> Option<String> {
     let state = run.last;
     let (name, learner) =
-        LEARNERS.iter().zip(&state.learners).find(|(_, it)| it.applied != state.committed)?;
+        LEARNERS.iter().zip(&state.learners).find(|(_, learner)| learner.applied != state.committed)?;
     Some(format!(
         "the leader has committed {}, but the {name} stays at {}, because entry {} never reaches it",
         plural(state.committed, "entry"),

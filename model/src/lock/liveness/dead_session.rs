@@ -60,6 +60,7 @@ impl DeadSession {
         DeadSession { clock: Sessions { reigns: 3, ticks: u8::MAX, ..Sessions::new() }, planted }
     }
 
+    /// Takes a step of [`Sessions`], and caps its counters so that the state space stays finite.
     fn step(&self, state: &State, action: clock::action::Action) -> Option<State> {
         let mut clock = self.clock.apply(&state.clock, action)?;
         // Only the safety claims read `silence` and `ended_after`.
@@ -68,7 +69,9 @@ impl DeadSession {
             watch.quiet = watch.quiet.min(self.clock.timeout + 1);
             watch.silence = 0;
         }
-        Some(State { clock, is_dead: state.is_dead }).filter(|next| next != state)
+
+        let next = State { clock, is_dead: state.is_dead };
+        (next != *state).then_some(next)
     }
 }
 
@@ -80,7 +83,7 @@ impl Model for DeadSession {
     fn init_states(&self) -> Vec<State> {
         let mut clock = self.clock.init_states().remove(0);
         clock.log = vec![Entry::Open, Entry::Lead(Server(0))];
-        for watch in clock.servers.iter_mut() {
+        for watch in &mut clock.servers {
             watch.applied = 2;
         }
         vec![State { clock, is_dead: false }]
@@ -176,11 +179,13 @@ impl Spec for DeadSession {
 
 fn why_open(run: &Violation<DeadSession>) -> Option<String> {
     let state = run.last;
-    let open =
-        (0..).zip(&state.clock.servers).filter(|(_, it)| state.clock.is_open(it.applied)).map(|it| it.0);
+    let open = (0..)
+        .zip(&state.clock.servers)
+        .filter(|(_, watch)| state.clock.is_open(watch.applied))
+        .map(|(server, _)| server);
     Some(format!(
         "the client died {}, but its session stays open at {}",
-        run.when(|it| it.is_dead),
+        run.when(|past| past.is_dead),
         named("server", open)
     ))
 }

@@ -58,6 +58,8 @@ impl Model for Grants {
         let patience = Patience::Endless;
         let acquire = |share| Action::Acquire { client: PATIENT, share, patience, is_delayed: false };
         actions.extend([1, self.native.capacity].map(acquire));
+
+        // The patient client never cancels and never loses its session. It only releases.
         for action in self.native.requests(state) {
             let is_offered = client(&action) != Some(PATIENT) || matches!(action, Action::Release { .. });
             if is_offered && !actions.contains(&action) {
@@ -68,10 +70,14 @@ impl Model for Grants {
 
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         let mut before = state.clone();
-        if let (Some(Defect::Requeued), Action::Acquire { client, share, .. }) = (self.planted, action) {
-            before.queue.retain(|wait| (wait.client, wait.share) != (client, share));
+        if self.planted == Some(Defect::Requeued)
+            && let Action::Acquire { client, share, .. } = action
+        {
+            before.queue.retain(|wait| wait.client != client || wait.share != share);
         }
-        Some(without_tokens(self.native.apply(&before, action))).filter(|next| next != state)
+
+        let next = without_tokens(self.native.apply(&before, action));
+        (next != *state).then_some(next)
     }
 }
 
@@ -110,8 +116,9 @@ impl Spec for Grants {
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
         let mut diagram = self.native.picture(before, action, after);
         if let Action::Release { .. } = action {
-            "releases".clone_into(&mut diagram.label);
+            diagram.label = "releases".to_owned();
         }
+
         let holders: Vec<String> = after.holders.iter().map(|hold| hold.client.0.to_string()).collect();
         let queue: Vec<String> = after.queue.iter().map(|wait| wait.client.0.to_string()).collect();
         diagram.label += &format!("; holders [{}], queue [{}]", holders.join(", "), queue.join(", "));
@@ -133,7 +140,7 @@ fn client(action: &Action) -> Option<Client> {
 
 /// The state without its log position, its tokens and its last reply.
 fn without_tokens(mut state: State) -> State {
-    for hold in state.holders.iter_mut() {
+    for hold in &mut state.holders {
         hold.token = Token(0);
     }
     State { now: Token(0), reply: None, ..state }
@@ -142,7 +149,7 @@ fn without_tokens(mut state: State) -> State {
 fn why_waiting(run: &Violation<Grants>) -> Option<String> {
     let model = run.model;
     let state = run.last;
-    let when = run.when(|it| it.standing(PATIENT) == Reply::Waits);
+    let when = run.when(|past| past.standing(PATIENT) == Reply::Waits);
     Some(format!(
         "client {} began to wait {when} for {} of the lock's {} shares, and is passed over forever",
         PATIENT.0,

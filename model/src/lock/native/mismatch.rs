@@ -3,11 +3,15 @@
 use super::state::State;
 use quorate_spec::words::named;
 
+/// How the code's state `found` differs from the model's state `expected`.
 pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
     let holders = |state: &State| {
-        named("client", state.holders.iter().map(|it| format!("{} (token {})", it.client.0, it.token.0)))
+        named(
+            "client",
+            state.holders.iter().map(|hold| format!("{} (token {})", hold.client.0, hold.token.0)),
+        )
     };
-    let queue = |state: &State| named("client", state.queue.iter().map(|it| it.client.0));
+    let queue = |state: &State| named("client", state.queue.iter().map(|wait| wait.client.0));
 
     if holders(expected) != holders(found) {
         return Some(format!(

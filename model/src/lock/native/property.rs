@@ -91,33 +91,37 @@ pub fn tokens_grow(_: &Native, before: &State, _: &Action, after: &State) -> boo
 
 /// LK-S5. The lock is granted only to the front of the queue, or when the queue is empty.
 pub fn first_come_first_served(_: &Native, before: &State, _: &Action, after: &State) -> bool {
-    let waited =
-        |client: Client| before.queue.iter().position(|wait| wait.client == client).unwrap_or(usize::MAX);
-    let left = after.queue.iter().map(|wait| waited(wait.client)).min().unwrap_or(usize::MAX);
-    granted(before, after).all(|(client, _)| waited(client) < left || left == usize::MAX)
+    let old_position = |client: Client| before.queue.iter().position(|wait| wait.client == client);
+    let Some(first_still_waiting) = after.queue.iter().filter_map(|wait| old_position(wait.client)).min()
+    else {
+        return true;
+    };
+
+    granted(before, after)
+        .all(|(client, _)| old_position(client).is_some_and(|position| position < first_still_waiting))
 }
 
 /// LK-S8: only the holder can release the lock. Source: Kleppmann, *How to do distributed locking* (2016).
 pub fn released_by_its_holder(_: &Native, before: &State, action: &Action, after: &State) -> bool {
     let Action::Release { client, .. } = action else { return true };
-    let others = before.holders.iter().filter(|hold| hold.client != *client);
-    others.into_iter().all(|hold| after.holders.contains(hold))
+    let mut others = before.holders.iter().filter(|hold| hold.client != *client);
+    others.all(|hold| after.holders.contains(hold))
 }
 
 /// LK-S18. Burrows §2.4: "if a lock becomes free because the holder has failed or become inaccessible, the lock server will
 /// prevent other clients from claiming the lock for a period called the lock-delay".
 pub fn delay_honoured(_: &Native, before: &State, action: &Action, after: &State) -> bool {
-    let held = |client: &Client| {
-        let held = before.holders.iter().filter(|hold| hold.client == *client && hold.is_delayed);
-        held.map(|hold| hold.share).sum::<u8>()
+    let delayed_share = |client: &Client| {
+        let holds = before.holders.iter().filter(|hold| hold.client == *client && hold.is_delayed);
+        holds.map(|hold| hold.share).sum::<u8>()
     };
 
-    after.delayed
-        == match action {
-            Action::Expire { client } => before.delayed + held(client),
-            Action::Elapsed { is_over: true } => 0,
-            _ => before.delayed,
-        }
+    let expected = match action {
+        Action::Expire { client } => before.delayed + delayed_share(client),
+        Action::Elapsed { is_over: true } => 0,
+        _ => before.delayed,
+    };
+    after.delayed == expected
 }
 
 /// LK-L1 as an invariant: the first waiter never waits while its share fits, because the step that frees
@@ -136,6 +140,7 @@ pub fn ended_while_waiting(model: &Native, state: &State) -> bool {
     state.open.len() < model.clients.into() && !state.queue.is_empty()
 }
 
+/// The clients that become holders in a step, each with its token.
 fn granted<'s>(before: &'s State, after: &'s State) -> impl Iterator<Item = (Client, Token)> {
     let is_new = |client: Client| !before.holders.iter().any(|hold| hold.client == client);
     after.holders.iter().filter(move |hold| is_new(hold.client)).map(|hold| (hold.client, hold.token))

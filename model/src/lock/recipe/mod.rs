@@ -133,16 +133,26 @@ impl Spec for Recipe {
     }
 
     fn kinds(&self) -> Vec<Kind> {
-        let optional = [
-            (self.expiries > 0, &["Expire", "Learn"][..]),
-            (self.losses > 0, &["Lose"]),
-            (self.losses + self.failovers > 0, &["Retry"]),
-            (self.moves > 0, &["Move"]),
-            (self.servers > 1, &["Apply"]),
-            (self.failovers > 0, &["Failover"]),
-        ];
-        let there = optional.into_iter().filter(|(is_on, _)| *is_on).flat_map(|(_, kinds)| kinds);
-        ["Create", "List", "Notify", "Write", "Release"].iter().chain(there).map(|kind| Kind(kind)).collect()
+        let mut kinds = vec!["Create", "List", "Notify", "Write", "Release"];
+        if self.expiries > 0 {
+            kinds.extend(["Expire", "Learn"]);
+        }
+        if self.losses > 0 {
+            kinds.push("Lose");
+        }
+        if self.losses > 0 || self.failovers > 0 {
+            kinds.push("Retry");
+        }
+        if self.moves > 0 {
+            kinds.push("Move");
+        }
+        if self.servers > 1 {
+            kinds.push("Apply");
+        }
+        if self.failovers > 0 {
+            kinds.push("Failover");
+        }
+        kinds.into_iter().map(Kind).collect()
     }
 
     fn kind(&self, action: &Action) -> Kind {

@@ -106,9 +106,12 @@ pub fn mutual_exclusion(_: &Recipe, state: &State) -> Result<(), Reason> {
     if holders().count() <= 1 {
         return Ok(());
     }
-    Err(holders().fold(Reason::default(), |reason, (client, _)| {
-        reason.rests_on(format!("clients.{}.phase", client.0))
-    }))
+
+    let mut reason = Reason::default();
+    for (client, _) in holders() {
+        reason = reason.rests_on(format!("clients.{}.phase", client.0));
+    }
+    Err(reason)
 }
 
 /// LK-S2: the tokens of the writes that the guarded resource accepts never decrease. Sources: Kleppmann, *How
@@ -147,16 +150,17 @@ pub fn holder_has_node(_: &Recipe, before: &State, action: &Action, after: &Stat
 /// protected mode.
 pub fn no_orphan(_: &Recipe, state: &State) -> bool {
     state.members().all(|(client, member)| {
-        let own = state.queue(state.end()).filter(|(_, owner)| *owner == client).count();
-        own <= usize::from(member.phase != Phase::Done)
+        let nodes = state.queue(state.end()).filter(|(_, owner)| *owner == client).count();
+        if member.phase == Phase::Done { nodes == 0 } else { nodes <= 1 }
     })
 }
 
 /// LK-S14. ZooKeeper's recipes, *Locks*: each node is watched by exactly one client. Clients whose sessions
 /// have ended do not count.
 pub fn no_herd(_: &Recipe, state: &State) -> bool {
-    let lives = |(client, _): &(Client, Token)| !state.has_ended(*client, state.end());
-    let mut watched: Vec<Token> = waiting(state).filter(lives).map(|(_, before)| before).collect();
+    let is_live = |(client, _): &(Client, Token)| !state.has_ended(*client, state.end());
+    let mut watched: Vec<Token> =
+        waiting(state).filter(is_live).map(|(_, predecessor)| predecessor).collect();
     let count = watched.len();
     watched.sort();
     watched.dedup();
@@ -167,18 +171,18 @@ pub fn no_herd(_: &Recipe, state: &State) -> bool {
 pub fn granted_in_the_end(_: &Recipe, state: &State) -> Result<(), Reason> {
     let head = state.queue(state.end()).next().map(|(_, owner)| owner);
     let stuck = waiting(state).find(|(client, _)| head.is_none_or(|owner| owner == *client));
-    stuck.map_or(Ok(()), |(Client(number), _)| {
-        let why = format!("no further step is possible, and client {number} waits for a lock that is free");
-        Err(Reason::new(why).rests_on(format!("clients.{number}.phase")))
-    })
+    let Some((Client(number), _)) = stuck else { return Ok(()) };
+
+    let why = format!("no further step is possible, and client {number} waits for a lock that is free");
+    Err(Reason::new(why).rests_on(format!("clients.{number}.phase")))
 }
 
 /// LK-S12. ZooKeeper's programmer's guide, *ZooKeeper Sessions*: the client is notified that its session has
 /// expired.
 pub fn expiry_is_reported(_: &Recipe, state: &State) -> bool {
     let has_released = |client: Client| {
-        let own = (0..).zip(&state.log).filter(|(_, entry)| **entry == Entry::Create(client));
-        own.into_iter().any(|(at, _)| state.log.contains(&Entry::Delete(Token(at))))
+        let mut creations = (0..).zip(&state.log).filter(|(_, entry)| **entry == Entry::Create(client));
+        creations.any(|(index, _)| state.log.contains(&Entry::Delete(Token(index))))
     };
     state.members().all(|(client, member)| member.phase != Phase::Done || has_released(client))
 }
@@ -220,7 +224,7 @@ pub fn unsure(_: &Recipe, state: &State) -> bool {
 /// LK-R5: some client has changed servers, and a watcher's server has already deleted the watched node.
 pub fn missed_while_away(model: &Recipe, state: &State) -> bool {
     state.moves < model.moves
-        && waiting(state).any(|(client, before)| !state.exists(before, state.view(client)))
+        && waiting(state).any(|(client, watched)| !state.exists(watched, state.view(client)))
 }
 
 /// LK-R6: an active client is connected to a server that has not applied the whole log.
@@ -228,6 +232,7 @@ pub fn served_by_a_laggard(_: &Recipe, state: &State) -> bool {
     state.members().any(|(client, member)| member.phase != Phase::Idle && state.view(client) < state.end())
 }
 
+/// The waiting clients, each with the node that it watches.
 fn waiting(state: &State) -> impl Iterator<Item = (Client, Token)> {
     state.members().filter_map(|(client, member)| match member.phase {
         Phase::Waiting { before, .. } => Some((client, before)),
@@ -240,7 +245,7 @@ fn waiting(state: &State) -> impl Iterator<Item = (Client, Token)> {
 fn granted(before: &State, action: &Action, after: &State) -> Option<(Client, Token)> {
     let (Action::List(client) | Action::Notify(client)) = action else { return None };
     let held = |state: &State| state.believers().find(|(holder, _)| holder == client);
-    held(after).filter(|_| held(before).is_none())
+    if held(before).is_some() { None } else { held(after) }
 }
 
 fn the_lock_is_granted(_: &Recipe, before: &State, action: &Action, after: &State) -> bool {

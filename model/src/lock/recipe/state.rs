@@ -101,9 +101,9 @@ impl State {
     /// The queue after `upto` entries: the nodes that exist, with their owners, oldest first.
     pub fn queue(&self, upto: u8) -> impl Iterator<Item = (Token, Client)> {
         let log = &self.log[..usize::from(upto)];
-        (0..).zip(log).filter_map(move |(at, entry)| {
+        (0..).zip(log).filter_map(move |(index, entry)| {
             let Entry::Create(client) = *entry else { return None };
-            let token = Token(at);
+            let token = Token(index);
             let is_gone = log.contains(&Entry::Delete(token)) || log.contains(&Entry::End(client));
             (!is_gone).then_some((token, client))
         })

@@ -4,6 +4,7 @@ use super::Recipe;
 use super::action::Action;
 use super::planted::Defect;
 use super::state::{Client, Entry, Phase, Server, State, Token};
+use crate::guard::require;
 
 impl Recipe {
     /// The state after `action`, or `None` if the action is not enabled.
@@ -11,11 +12,11 @@ impl Recipe {
         let mut next = state.clone();
         let phase = |client: Client| state.clients[usize::from(client.0)].phase;
         match action {
-            Action::Create(client) if phase(client) == Phase::Idle => self.create(&mut next, client)?,
+            Action::Create(client) if phase(client) == Phase::Idle => self.create(&mut next, client),
             Action::Lose(client) if matches!(phase(client), Phase::Asked(_)) => {
                 self.lose(&mut next, client)?
             }
-            Action::Retry(client) if phase(client) == Phase::Unsure => self.retry(&mut next, client)?,
+            Action::Retry(client) if phase(client) == Phase::Unsure => self.retry(&mut next, client),
             Action::Create(_) | Action::Lose(_) | Action::Retry(_) => return None,
             Action::List(client) => self.list(&mut next, client)?,
             Action::Notify(client) => self.notify(&mut next, client)?,
@@ -62,36 +63,40 @@ impl Recipe {
     }
 
     /// Creates the client's node. The leader checks that the session is open when the write takes effect.
-    fn create(&self, state: &mut State, client: Client) -> Option<()> {
+    fn create(&self, state: &mut State, client: Client) {
         if state.has_ended(client, state.end()) {
-            return set(state, client, Phase::Lost);
+            set_phase(state, client, Phase::Lost);
+        } else {
+            let token = append(state, Entry::Create(client));
+            set_phase(state, client, Phase::Asked(token));
         }
-        let token = append(state, Entry::Create(client));
-        set(state, client, Phase::Asked(token))
     }
 
+    /// Loses the reply to the client's create request.
     fn lose(&self, state: &mut State, client: Client) -> Option<()> {
         state.losses = state.losses.checked_sub(1)?;
-        set(state, client, Phase::Unsure)
+        set_phase(state, client, Phase::Unsure);
+        Some(())
     }
 
     /// Looks for the client's node after a lost reply; a node's name identifies its owner. The client first
     /// makes its server catch up with the leader (`sync`). Otherwise a lagging server might not show the node
     /// yet.
-    fn retry(&self, state: &mut State, client: Client) -> Option<()> {
+    fn retry(&self, state: &mut State, client: Client) {
         if self.planted == Some(Defect::L03) {
-            return self.create(state, client);
+            self.create(state, client);
+            return;
         }
 
         let upto = match self.planted {
             Some(Defect::L03Sync) => state.view(client),
             _ => sync(state, client),
         };
-        let own = state.queue(upto).find(|(_, owner)| *owner == client);
+        let node = state.queue(upto).find(|(_, owner)| *owner == client);
 
-        match own {
-            Some((token, _)) => set(state, client, Phase::Queued(token)),
-            None if state.has_ended(client, upto) => set(state, client, Phase::Lost),
+        match node {
+            Some((token, _)) => set_phase(state, client, Phase::Queued(token)),
+            None if state.has_ended(client, upto) => set_phase(state, client, Phase::Lost),
             None => self.create(state, client),
         }
     }
@@ -109,18 +114,21 @@ impl Recipe {
         let queue: Vec<Token> = state.queue(upto).map(|(token, _)| token).collect();
         state.clients[usize::from(client.0)].seen = upto;
 
-        let before = queue.iter().copied().filter(|other| *other < node).max();
+        let predecessor = queue.iter().copied().filter(|other| *other < node).max();
         let exists = queue.contains(&node) || self.planted == Some(Defect::L09);
-        match before {
-            _ if !exists => set(state, client, Phase::Lost),
-            Some(before) => set(state, client, Phase::Waiting { node, before }),
-            None => self.grant(state, client, node),
+        if !exists {
+            set_phase(state, client, Phase::Lost);
+        } else if let Some(before) = predecessor {
+            set_phase(state, client, Phase::Waiting { node, before });
+        } else {
+            self.grant(state, client, node);
         }
+        Some(())
     }
 
-    fn grant(&self, state: &mut State, client: Client, node: Token) -> Option<()> {
+    fn grant(&self, state: &mut State, client: Client, node: Token) {
         state.granted = state.granted.max(Some(self.token(node)));
-        set(state, client, Phase::Holding(node))
+        set_phase(state, client, Phase::Holding(node));
     }
 
     /// The fencing token of a client that holds the lock through `node`.
@@ -136,19 +144,22 @@ impl Recipe {
     /// belonged to an expired waiter rather than to the holder.
     fn notify(&self, state: &mut State, client: Client) -> Option<()> {
         let Phase::Waiting { node, before } = state.clients[usize::from(client.0)].phase else { return None };
-        (!state.exists(before, state.view(client))).then_some(())?;
+        require(!state.exists(before, state.view(client)))?;
+
         match self.planted {
             Some(Defect::L01) => self.grant(state, client, node),
-            _ => set(state, client, Phase::Queued(node)),
+            _ => set_phase(state, client, Phase::Queued(node)),
         }
+        Some(())
     }
 
     /// Writes to the guarded resource, which refuses a token smaller than one that it has already accepted.
     fn write(&self, state: &mut State, client: Client) -> Option<()> {
         let Phase::Holding(node) = state.clients[usize::from(client.0)].phase else { return None };
         let token = self.token(node);
-        let is_fenced = state.accepted.is_none_or(|accepted| accepted <= token);
-        (is_fenced || self.planted == Some(Defect::Unfenced)).then_some(())?;
+        let is_current = state.accepted.is_none_or(|accepted| accepted <= token);
+        require(is_current || self.planted == Some(Defect::Unfenced))?;
+
         state.accepted = Some(token);
         Some(())
     }
@@ -161,15 +172,20 @@ impl Recipe {
         if !has_ended && self.planted != Some(Defect::L05) {
             append(state, Entry::Delete(node));
         }
+
         // With L17, the client library has silently opened another session.
         let is_notified = has_ended && self.planted != Some(Defect::L17);
-        set(state, client, if is_notified { Phase::Lost } else { Phase::Done })
+        set_phase(state, client, if is_notified { Phase::Lost } else { Phase::Done });
+        Some(())
     }
 
+    /// The client learns from its server that its session has ended.
     fn learn(&self, state: &mut State, client: Client) -> Option<()> {
         let is_over = matches!(state.clients[usize::from(client.0)].phase, Phase::Done | Phase::Lost);
-        (!is_over && state.has_ended(client, state.view(client))).then_some(())?;
-        set(state, client, Phase::Lost)
+        require(!is_over && state.has_ended(client, state.view(client)))?;
+
+        set_phase(state, client, Phase::Lost);
+        Some(())
     }
 
     /// Moves a client to another server. The server refuses the client if it lags behind what the client has
@@ -178,10 +194,13 @@ impl Recipe {
     fn relocate(&self, state: &mut State, client: Client, server: Server) -> Option<()> {
         let member = &mut state.clients[usize::from(client.0)];
         let is_behind = state.servers[usize::from(server.0)] < member.seen;
-        (!is_behind || self.planted == Some(Defect::Behind)).then_some(())?;
+        require(!is_behind || self.planted == Some(Defect::Behind))?;
+
         state.moves = state.moves.checked_sub(1)?;
         member.server = server;
-        if let (Some(Defect::L19), Phase::Waiting { node, .. }) = (self.planted, member.phase) {
+        if self.planted == Some(Defect::L19)
+            && let Phase::Waiting { node, .. } = member.phase
+        {
             // L19 loses the watch. To model that, the client waits for its own node, which no other client
             // deletes.
             member.phase = Phase::Waiting { node, before: node };
@@ -190,9 +209,8 @@ impl Recipe {
     }
 }
 
-fn set(state: &mut State, client: Client, phase: Phase) -> Option<()> {
+fn set_phase(state: &mut State, client: Client, phase: Phase) {
     state.clients[usize::from(client.0)].phase = phase;
-    Some(())
 }
 
 /// Appends an entry to the log. The leader applies it at once.
@@ -203,6 +221,7 @@ fn append(state: &mut State, entry: Entry) -> Token {
     Token(state.end() - 1)
 }
 
+/// Makes the client's server apply the whole log, and returns the log's end.
 fn sync(state: &mut State, client: Client) -> u8 {
     let end = state.end();
     let server = state.clients[usize::from(client.0)].server;
@@ -213,16 +232,20 @@ fn sync(state: &mut State, client: Client) -> u8 {
 
 /// Expires a session. The leader cannot tell whether the client has crashed, is paused, or is cut off.
 fn expire(state: &mut State, client: Client) -> Option<()> {
-    (!state.has_ended(client, state.end())).then_some(())?;
+    require(!state.has_ended(client, state.end()))?;
     state.expiries = state.expiries.checked_sub(1)?;
     append(state, Entry::End(client));
     Some(())
 }
 
+/// Applies the next entry of the log at `server`.
 fn catch_up(state: &mut State, server: Server) -> Option<()> {
     let end = state.end();
     let applied = &mut state.servers[usize::from(server.0)];
-    (*applied < end).then(|| *applied += 1)
+    require(*applied < end)?;
+
+    *applied += 1;
+    Some(())
 }
 
 /// Makes the next server the leader; it has the whole log. The old leader's pending replies are lost, and its
@@ -232,7 +255,8 @@ fn failover(state: &mut State) -> Option<()> {
     let old = state.leader;
     let end = state.end();
     state.leader = Server((old.0 + 1) % state.servers.len() as u8);
-    (state.leader != old).then_some(())?;
+    require(state.leader != old)?;
+
     state.servers[usize::from(state.leader.0)] = end;
     for member in state.clients.iter_mut().filter(|member| member.server == old) {
         member.server = state.leader;

@@ -8,8 +8,8 @@ use quorate_spec::{Actor, Diagram};
 /// The diagram's lanes: the sessions, the leader, the tree.
 pub(super) fn actors() -> Vec<Actor> {
     let sessions = (1..=OPENED).map(|number| Actor::new(format!("c{number}"), "client", number));
-    let one = |id: &str| Actor { id: id.to_owned(), name: id.to_owned(), role: id.to_owned() };
-    sessions.chain([one("leader"), one("tree")]).collect()
+    let actor = |id: &str| Actor { id: id.to_owned(), name: id.to_owned(), role: id.to_owned() };
+    sessions.chain([actor("leader"), actor("tree")]).collect()
 }
 
 /// The diagram of one step.
@@ -23,7 +23,7 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
         Action::Reap { path } => ("leader".to_owned(), format!("removes {path} if it is empty")),
         Action::Lead { reign } => ("leader".to_owned(), format!("begins term {reign}")),
         Action::Expire { session, .. } => {
-            ("leader".to_owned(), format!("expires the session of client {}", session.0.0))
+            ("leader".to_owned(), format!("expires the session of client {}", session.client()))
         }
     };
 
@@ -48,5 +48,5 @@ fn operation(operation: &Operation) -> String {
 }
 
 fn lane(session: Session) -> String {
-    format!("c{}", session.0.0)
+    format!("c{}", session.client())
 }

@@ -77,18 +77,20 @@ impl Tree {
 
     /// The writes that a search tries in `state`.
     pub fn writes(&self, state: &State) -> Vec<Action> {
-        let [one, two] = [1, 2].map(|number| Session(Point(number)));
+        let one = Session(Point(1));
+        let two = Session(Point(2));
         let create = |path: &str, lifetime, sequential| {
             let path = path.to_owned();
             Operation::Create { path, lifetime, sequential }
         };
         let write = |session, operation| Action::Write { session, operations: vec![operation] };
-        let below = || create("/l/n-", Lifetime::Ephemeral, true);
+        let create_lock_node = || create("/l/n-", Lifetime::Ephemeral, true);
+
         let mut writes = vec![
             write(one, create("/l", Lifetime::Persistent, false)),
             write(two, create("/l", Lifetime::Container, false)),
-            write(one, below()),
-            write(two, below()),
+            write(one, create_lock_node()),
+            write(two, create_lock_node()),
             write(two, Operation::Delete { path: "/l/n-0000000000".to_owned(), expected: None }),
             write(one, Operation::Delete { path: "/l".to_owned(), expected: Some(0) }),
             write(two, Operation::Set { path: "/l".to_owned(), expected: Some(0) }),
@@ -104,14 +106,13 @@ impl Tree {
             Action::Lead { reign: state.reign + 1 },
         ];
 
+        // A valid expiry, one from an earlier term, and one that has missed a write.
         if let Some(known) = state.sessions.get(&one) {
             writes.push(Action::Expire { session: one, reign: state.reign, known: *known });
             writes.push(Action::Expire { session: one, reign: state.reign - 1, known: *known });
-            writes.extend(known.checked_sub(1).map(|known| Action::Expire {
-                session: one,
-                reign: state.reign,
-                known,
-            }));
+            if *known > 0 {
+                writes.push(Action::Expire { session: one, reign: state.reign, known: known - 1 });
+            }
         }
         writes
     }
@@ -123,14 +124,17 @@ impl Model for Tree {
 
     /// The initial state, in which two sessions are open and the first leader term has begun.
     fn init_states(&self) -> Vec<State> {
-        let begin = [Action::Open, Action::Open, Action::Lead { reign: 1 }];
-        let state = begin.iter().fold(State::new(), |state, action| self.apply(&state, action));
+        let mut state = State::new();
+        for action in [Action::Open, Action::Open, Action::Lead { reign: 1 }] {
+            state = self.apply(&state, &action);
+        }
         vec![State { reply: None, ..state }]
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
-        let begun = OPENED + 1;
-        if state.now.0 < begun + self.longest {
+        // The initial state has one write for each session, and one for the first term.
+        let setup_writes = OPENED + 1;
+        if state.now.0 < setup_writes + self.longest {
             actions.extend(self.writes(state));
         }
     }

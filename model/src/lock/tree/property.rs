@@ -64,9 +64,9 @@ pub fn owners_live(_: &Tree, state: &State) -> bool {
 /// LK-S9: a new sequential node never has a smaller number than an earlier one under the same parent. Source:
 /// Hunt et al. §2.1.
 pub fn numbers_grow(_: &Tree, state: &State) -> bool {
-    let mut numbered: Vec<(&str, u64, Point)> = numbered(state).collect();
+    let mut numbered: Vec<Sequential> = numbered(state).collect();
     numbered.sort();
-    numbered.windows(2).all(|pair| pair[0].0 != pair[1].0 || pair[0].2 < pair[1].2)
+    numbered.array_windows().all(|[low, high]| low.prefix != high.prefix || low.created < high.created)
 }
 
 /// LK-S10: an expiry has no effect after a leader change or a later write of the session. The cluster may
@@ -98,11 +98,22 @@ fn created_nodes<'s>(before: &'s State, after: &'s State) -> impl Iterator<Item 
     after.nodes.iter().filter(is_new).map(|(_, node)| node)
 }
 
-/// The sequential nodes: the path without the number, the number, and the write that created the node.
-fn numbered(state: &State) -> impl Iterator<Item = (&str, u64, Point)> {
+/// A sequential node. Sorting groups these by prefix, in the order of their numbers.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Sequential<'s> {
+    /// The path without the number.
+    prefix: &'s str,
+    number: u64,
+    created: Point,
+}
+
+/// The sequential nodes.
+fn numbered(state: &State) -> impl Iterator<Item = Sequential<'_>> {
+    const SEQUENCE_DIGITS: usize = 10;
+
     state.nodes.iter().filter_map(|(path, node)| {
-        let (name, number) = path.split_at_checked(path.len().checked_sub(10)?)?;
-        Some((name, number.parse().ok()?, node.created))
+        let (prefix, number) = path.split_at_checked(path.len().checked_sub(SEQUENCE_DIGITS)?)?;
+        Some(Sequential { prefix, number: number.parse().ok()?, created: node.created })
     })
 }
 

@@ -11,6 +11,14 @@ pub struct Point(pub u64);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Session(pub Point);
 
+impl Session {
+    /// The number by which labels and reasons name the session's client.
+    pub(super) fn client(self) -> u64 {
+        let Session(Point(opened_at)) = self;
+        opened_at
+    }
+}
+
 /// The lifetime of a node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Kind {
@@ -129,7 +137,7 @@ impl Default for State {
 /// The path of the parent.
 pub fn parent(path: &str) -> &str {
     match path.rfind('/') {
-        Some(at) if at > 0 => &path[..at],
+        Some(slash) if slash > 0 => &path[..slash],
         _ => "/",
     }
 }

@@ -10,6 +10,7 @@ impl Tree {
     pub fn apply(&self, state: &State, action: &Action) -> State {
         let mut next = state.clone();
         next.now.0 += 1;
+
         let reply = match action {
             Action::Open => {
                 let session = Session(next.now);
@@ -19,18 +20,19 @@ impl Tree {
             Action::Close { session } => self.end(&mut next, *session),
             Action::Write { session, operations } => self.write(&mut next, *session, operations),
             Action::Reap { path } => self.reap(&mut next, path),
-            Action::Lead { reign } => {
-                let is_new = *reign > next.reign;
-                next.reign = next.reign.max(*reign);
-                if is_new { Reply::Over } else { Reply::Void }
+            Action::Lead { reign } if *reign > next.reign => {
+                next.reign = *reign;
+                Reply::Over
             }
+            Action::Lead { .. } => Reply::Void,
             Action::Expire { session, reign, known } => {
-                let is_in_force = *reign == next.reign || self.planted == Some(Defect::L15Reign);
+                let is_current_term = *reign == next.reign || self.planted == Some(Defect::L15Reign);
                 let is_silent =
                     next.sessions.get(session) == Some(known) || self.planted == Some(Defect::L15Touch);
-                if is_in_force && is_silent { self.end(&mut next, *session) } else { Reply::Void }
+                if is_current_term && is_silent { self.end(&mut next, *session) } else { Reply::Void }
             }
         };
+
         next.reply = Some(reply);
         next
     }
@@ -43,13 +45,14 @@ impl Tree {
 
         let belongs = |(_, node): &(&String, &Node)| node.kind == Kind::Ephemeral(session);
         let paths: Vec<String> = state.nodes.iter().filter(belongs).map(|(path, _)| path.clone()).collect();
-        let left = usize::from(self.planted == Some(Defect::L13Close));
-        for path in paths.iter().skip(left) {
+        let forgotten = if self.planted == Some(Defect::L13Close) { 1 } else { 0 };
+        for path in paths.iter().skip(forgotten) {
             remove(state, path);
         }
         Reply::Over
     }
 
+    /// Performs all operations, or none if one is refused.
     fn write(&self, state: &mut State, session: Session, operations: &[Operation]) -> Reply {
         match state.sessions.get_mut(&session) {
             Some(writes) => *writes += 1,
@@ -79,10 +82,12 @@ impl Tree {
         session: Session,
         operation: &Operation,
     ) -> Result<Outcome, Refusal> {
-        let version = |path: &str, expected: &Option<u64>| {
+        let check_version = |path: &str, expected: &Option<u64>| {
             let node = state.nodes.get(path).ok_or(Refusal::NoNode)?;
-            let fits = expected.is_none_or(|expected| expected == node.version);
-            fits.then_some(node.version).ok_or(Refusal::BadVersion)
+            if expected.is_some_and(|expected| expected != node.version) {
+                return Err(Refusal::BadVersion);
+            }
+            Ok(())
         };
 
         match operation {
@@ -90,7 +95,7 @@ impl Tree {
                 self.create(state, session, path, *lifetime, *sequential)
             }
             Operation::Delete { path, expected } => {
-                version(path, expected)?;
+                check_version(path, expected)?;
                 if state.children(path).next().is_some() {
                     return Err(Refusal::NotEmpty);
                 }
@@ -98,14 +103,14 @@ impl Tree {
                 Ok(Outcome::Deleted)
             }
             Operation::Set { path, expected } => {
-                version(path, expected)?;
+                check_version(path, expected)?;
                 let now = state.now;
                 let node = state.nodes.get_mut(path).ok_or(Refusal::NoNode)?;
-                node.version = node.version + 1;
+                node.version += 1;
                 node.changed = now;
                 Ok(Outcome::Set(node.version))
             }
-            Operation::Check { path, expected } => version(path, expected).map(|_| Outcome::Checked),
+            Operation::Check { path, expected } => check_version(path, expected).map(|_| Outcome::Checked),
         }
     }
 
@@ -117,16 +122,17 @@ impl Tree {
         lifetime: Lifetime,
         sequential: bool,
     ) -> Result<Outcome, Refusal> {
-        let above = state.nodes.get(parent(path)).ok_or(Refusal::NoNode)?;
+        let parent_node = state.nodes.get(parent(path)).ok_or(Refusal::NoNode)?;
         let number = match self.planted {
-            Some(Defect::L07) => above.births % 2,
-            _ => above.births,
+            Some(Defect::L07) => parent_node.births % 2,
+            _ => parent_node.births,
         };
         let path = if sequential { format!("{path}{number:010}") } else { path.to_owned() };
+
         if state.nodes.contains_key(&path) {
             return Err(Refusal::NodeExists);
         }
-        if matches!(above.kind, Kind::Ephemeral(_)) {
+        if matches!(parent_node.kind, Kind::Ephemeral(_)) {
             return Err(Refusal::NoChildrenForEphemerals);
         }
 
@@ -140,12 +146,12 @@ impl Tree {
         let mut node =
             Node { kind, created: now, changed: now, children_changed: now, version: 0, births: 0 };
         if self.planted == Some(Defect::L11) {
-            node.created.0 = above.births + 1;
+            node.created.0 = parent_node.births + 1;
         }
 
-        if let Some(above) = state.nodes.get_mut(parent(&path)) {
-            above.births = above.births + 1;
-            above.children_changed = now;
+        if let Some(parent_node) = state.nodes.get_mut(parent(&path)) {
+            parent_node.births += 1;
+            parent_node.children_changed = now;
         }
 
         state.nodes.insert(path.clone(), node);
@@ -154,12 +160,13 @@ impl Tree {
 
     /// Removes a container only if it is empty now, whatever the leader saw when it proposed this.
     fn reap(&self, state: &mut State, path: &str) -> Reply {
-        let is_used =
-            state.nodes.get(path).is_none_or(|node| node.kind != Kind::Container || node.births == 0);
+        let is_used_container =
+            state.nodes.get(path).is_some_and(|node| node.kind == Kind::Container && node.births > 0);
         let has_children = state.children(path).next().is_some() && self.planted != Some(Defect::Reap);
-        if is_used || has_children {
+        if !is_used_container || has_children {
             return Reply::Void;
         }
+
         remove(state, path);
         Reply::Over
     }
@@ -169,7 +176,7 @@ impl Tree {
 fn remove(state: &mut State, path: &str) {
     state.nodes.remove(path);
     let now = state.now;
-    if let Some(above) = state.nodes.get_mut(parent(path)) {
-        above.children_changed = now;
+    if let Some(parent_node) = state.nodes.get_mut(parent(path)) {
+        parent_node.children_changed = now;
     }
 }

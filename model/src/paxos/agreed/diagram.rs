@@ -17,22 +17,24 @@ pub(super) fn actors(model: &Agreed) -> Vec<Actor> {
 /// The diagram of one step. Only a defect shortens the log.
 pub(super) fn picture(action: &Action, is_shortened: bool) -> Diagram {
     let (actor, label) = match *action {
-        Action::Ask { stamp } => (client(stamp.client), format!("submits {}", name(stamp))),
+        Action::Ask { stamp } => (client_lane(stamp.client), format!("submits {}", name(stamp))),
         Action::Order { stamp } => ("log".to_owned(), format!("{} is appended to the log", name(stamp))),
         Action::Evict { client } => ("log".to_owned(), format!("client {} is evicted", client.0)),
-        Action::Apply { server } => (lane(server), "applies the next entry".to_owned()),
-        Action::Install { server, upto } => (lane(server), format!("installs the snapshot {}", after(upto))),
-        Action::Restart { server, upto } => {
-            (lane(server), format!("crashes and restarts from the state {}", after(upto)))
+        Action::Apply { server } => (server_lane(server), "applies the next entry".to_owned()),
+        Action::Install { server, upto } => {
+            (server_lane(server), format!("installs the snapshot {}", after(upto)))
         }
-        Action::Answer { stamp, server } => (lane(server), format!("answers {}", name(stamp))),
-        Action::Lose { stamp } => (client(stamp.client), format!("gets no reply to {}", name(stamp))),
-        Action::Refuse { stamp, server } => (lane(server), format!("refuses {}", name(stamp))),
+        Action::Restart { server, upto } => {
+            (server_lane(server), format!("crashes and restarts from the state {}", after(upto)))
+        }
+        Action::Answer { stamp, server } => (server_lane(server), format!("answers {}", name(stamp))),
+        Action::Lose { stamp } => (client_lane(stamp.client), format!("gets no reply to {}", name(stamp))),
+        Action::Refuse { stamp, server } => (server_lane(server), format!("refuses {}", name(stamp))),
         Action::AskRead { read } => ("log".to_owned(), format!("read {} begins", read.0)),
         Action::ReadIndex { read, index } => {
             ("log".to_owned(), format!("read {} must see the state {}", read.0, after(index)))
         }
-        Action::Read { read, server } => (lane(server), format!("answers read {}", read.0)),
+        Action::Read { read, server } => (server_lane(server), format!("answers read {}", read.0)),
     };
 
     let label = if is_shortened { format!("{label}, and the log drops its last entry") } else { label };
@@ -44,18 +46,18 @@ pub(super) fn picture(action: &Action, is_shortened: bool) -> Diagram {
     Diagram { actor: Some(actor), kind: kind(action).to_string(), label, fault, ..Diagram::default() }
 }
 
-fn name(stamp: CommandId) -> String {
-    format!("command {} of client {}", stamp.sequence, stamp.client.0)
+fn name(id: CommandId) -> String {
+    format!("command {} of client {}", id.sequence, id.client.0)
 }
 
 fn after(index: Index) -> String {
     format!("after {}", plural(index.0, "entry"))
 }
 
-fn client(client: Client) -> String {
+fn client_lane(client: Client) -> String {
     format!("c{}", client.0)
 }
 
-fn lane(server: Server) -> String {
+fn server_lane(server: Server) -> String {
     format!("s{}", server.0)
 }

@@ -4,23 +4,30 @@ use super::action::Action;
 use super::state::State;
 use quorate_spec::words::plural;
 
+/// Why the model does not allow `action`, if the cause is a known one.
 pub(super) fn refusal(state: &State, action: &Action) -> Option<String> {
     Some(match *action {
         Action::ReadIndex { index, .. } if index > state.end() => {
             format!("a read waits for {}, but the log has only {}", plural(index.0, "entry"), state.end().0)
         }
         Action::ReadIndex { read, index } => {
-            let covers = state.reads.get(&read).filter(|read| index < read.covers)?.covers.0;
+            let covers = state.reads.get(&read)?.covers;
+            if index >= covers {
+                return None;
+            }
             format!(
                 "the read is served from the state after {} of the log, but a client had been told of {} before \
          it began",
                 plural(index.0, "entry"),
-                plural(covers, "entry")
+                plural(covers.0, "entry")
             )
         }
         Action::Read { read, server } => {
             let upto = state.applied(server)?.upto;
-            let index = state.reads.get(&read)?.index.filter(|index| upto < *index)?;
+            let index = state.reads.get(&read)?.index?;
+            if upto >= index {
+                return None;
+            }
             format!(
                 "server {} answers a read after {}, but must wait for {}",
                 server.0,

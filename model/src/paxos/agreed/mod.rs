@@ -164,14 +164,20 @@ impl Spec for Agreed {
     }
 
     fn kinds(&self) -> Vec<Kind> {
-        let optional = [
-            (self.snapshots, &["Install"][..]),
-            (self.evictions > 0, &["Evict", "Refuse"]),
-            (self.reads > 0, &["AskRead", "ReadIndex", "Read"]),
-            (self.restarts > 0, &["Restart"]),
-        ];
-        let there = optional.into_iter().filter(|(is_on, _)| *is_on).flat_map(|(_, kinds)| kinds);
-        ["Ask", "Order", "Apply", "Answer", "Lose"].iter().chain(there).map(|kind| Kind(kind)).collect()
+        let mut kinds = vec!["Ask", "Order", "Apply", "Answer", "Lose"];
+        if self.snapshots {
+            kinds.push("Install");
+        }
+        if self.evictions > 0 {
+            kinds.extend(["Evict", "Refuse"]);
+        }
+        if self.reads > 0 {
+            kinds.extend(["AskRead", "ReadIndex", "Read"]);
+        }
+        if self.restarts > 0 {
+            kinds.push("Restart");
+        }
+        kinds.into_iter().map(Kind).collect()
     }
 
     fn kind(&self, action: &Action) -> Kind {

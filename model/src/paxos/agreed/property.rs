@@ -87,10 +87,10 @@ pub fn executed_prefix(_: &Agreed, state: &State) -> bool {
 
 /// PX-S14. *Paxos Made Moderately Complex* §2.1; *Viewstamped Replication Revisited* §4.1: the client table.
 pub fn exactly_once(_: &Agreed, state: &State) -> bool {
-    let occurs_once = |(at, entry)| !state.order[..at].contains(entry);
-    let are_first =
+    let occurs_once = |(index, entry)| !state.order[..index].contains(entry);
+    let replies_match_first_execution =
         |(id, call): (&CommandId, &Call)| call.answers.iter().all(|answer| state.place(*id) == Some(*answer));
-    state.order.iter().enumerate().all(occurs_once) && state.calls.iter().all(are_first)
+    state.order.iter().enumerate().all(occurs_once) && state.calls.iter().all(replies_match_first_execution)
 }
 
 /// PX-S15. *Paxos Made Live* §5.5: a snapshot is consistent with its position in the log.
@@ -104,6 +104,7 @@ pub fn snapshot_exact(_: &Agreed, state: &State) -> bool {
 pub fn reads_see_answers(_: &Agreed, state: &State) -> Result<(), Reason> {
     let misses = |read: &Read| read.answer.is_some_and(|answer| answer < read.covers);
     let Some((id, read)) = state.reads.iter().find(|(_, read)| misses(read)) else { return Ok(()) };
+
     let shown = read.answer.unwrap_or_default().0;
     let covers = read.covers.0;
     let why =
@@ -113,9 +114,9 @@ pub fn reads_see_answers(_: &Agreed, state: &State) -> Result<(), Reason> {
 
 /// PX-S25. Ongaro, *Consensus: Bridging Theory and Practice* §6.3: a command of an expired session is not executed.
 pub fn evicted_for_good(_: &Agreed, state: &State) -> bool {
-    let ended = |client: Client| state.order.iter().position(|entry| *entry == Entry::Evict(client));
-    (0..).zip(&state.order).all(|(at, entry)| match entry {
-        Entry::Command(id) => ended(id.client).is_none_or(|end| at < end),
+    let eviction_index = |client: Client| state.order.iter().position(|entry| *entry == Entry::Evict(client));
+    (0..).zip(&state.order).all(|(index, entry)| match entry {
+        Entry::Command(id) => eviction_index(id.client).is_none_or(|eviction| index < eviction),
         Entry::Evict(_) => true,
     })
 }

@@ -102,13 +102,13 @@ impl State {
     }
 
     /// The index at which a command first took effect, if it did.
-    pub fn place(&self, stamp: CommandId) -> Option<Index> {
-        place(&self.order, stamp)
+    pub fn place(&self, id: CommandId) -> Option<Index> {
+        first_index(&self.order, id)
     }
 
     /// The highest index that a reply has revealed to any client.
     pub fn shown(&self) -> Index {
-        let commands = self.calls.values().flat_map(|call| &call.answers).map(|place| Index(place.0 + 1));
+        let commands = self.calls.values().flat_map(|call| &call.answers).map(|index| Index(index.0 + 1));
         let reads = self.reads.values().filter_map(|read| read.answer);
         commands.chain(reads).max().unwrap_or_default()
     }
@@ -121,8 +121,8 @@ impl State {
 
 impl Applied {
     /// The reply that this server's client table holds for a command.
-    pub fn knows(&self, stamp: CommandId) -> Option<Index> {
-        if self.has_evicted(stamp.client) { None } else { place(&self.entries, stamp) }
+    pub fn knows(&self, id: CommandId) -> Option<Index> {
+        if self.has_evicted(id.client) { None } else { first_index(&self.entries, id) }
     }
 
     /// Whether the client has been evicted from this server's client table.
@@ -131,9 +131,9 @@ impl Applied {
     }
 }
 
-fn place(entries: &[Entry], stamp: CommandId) -> Option<Index> {
-    let place = entries.iter().position(|entry| *entry == Entry::Command(stamp))?;
-    Some(Index(place as u64))
+fn first_index(entries: &[Entry], id: CommandId) -> Option<Index> {
+    let index = entries.iter().position(|entry| *entry == Entry::Command(id))?;
+    Some(Index(index as u64))
 }
 
 #[doc(hidden)]

@@ -4,6 +4,7 @@ use super::Agreed;
 use super::action::Action;
 use super::planted::Defect;
 use super::state::{Applied, Call, Client, CommandId, Entry, Index, Read, ReadId, Server, State};
+use crate::guard::require;
 
 impl Agreed {
     /// The state after `action`, or `None` if the action is not enabled or changes nothing (a stutter).
@@ -46,19 +47,19 @@ impl Agreed {
         actions.extend((0..self.evictions).map(|client| Action::Evict { client: Client(client) }));
         for server in servers() {
             actions.push(Action::Apply { server });
-            let points = || (0..=state.end().0).map(Index);
+            let indices = || (0..=state.end().0).map(Index);
             if self.snapshots {
-                actions.extend(points().map(|upto| Action::Install { server, upto }));
+                actions.extend(indices().map(|upto| Action::Install { server, upto }));
             }
             if server.0 < self.restarts {
-                actions.extend(points().map(|upto| Action::Restart { server, upto }));
+                actions.extend(indices().map(|upto| Action::Restart { server, upto }));
             }
         }
 
         for read in (0..self.reads).map(ReadId) {
             actions.push(Action::AskRead { read });
-            let points = (0..=state.end().0).map(Index);
-            actions.extend(points.map(|index| Action::ReadIndex { read, index }));
+            let indices = (0..=state.end().0).map(Index);
+            actions.extend(indices.map(|index| Action::ReadIndex { read, index }));
             actions.extend(servers().map(|server| Action::Read { read, server }));
         }
     }
@@ -68,15 +69,17 @@ impl Agreed {
     ///
     /// A command that a real log has chosen twice has one entry here, whatever the server did with the
     /// duplicate. If the server executed it again, the next reply, read or snapshot reveals that.
-    fn order(&self, state: &mut State, stamp: CommandId) -> Option<()> {
-        let is_new = state.place(stamp).is_none() || self.planted == Some(Defect::P19);
-        let is_known = !state.order.contains(&Entry::Evict(stamp.client))
-            || (self.planted == Some(Defect::P19Evicted) && state.place(stamp).is_none());
-        (state.calls.contains_key(&stamp) && is_new && is_known).then_some(())?;
-        state.order.push(Entry::Command(stamp));
+    fn order(&self, state: &mut State, id: CommandId) -> Option<()> {
+        let is_new = state.place(id).is_none() || self.planted == Some(Defect::P19);
+        let is_known = !state.order.contains(&Entry::Evict(id.client))
+            || (self.planted == Some(Defect::P19Evicted) && state.place(id).is_none());
+        require(state.calls.contains_key(&id) && is_new && is_known)?;
+
+        state.order.push(Entry::Command(id));
         Some(())
     }
 
+    /// Applies the next entry of the log at `server`.
     fn apply_next(&self, state: &mut State, server: Server) -> Option<()> {
         let State { order, servers, .. } = state;
         let applied = servers.get_mut(usize::from(server.0))?;
@@ -84,6 +87,7 @@ impl Agreed {
             Some(Defect::P17Skip) => order.last(),
             _ => order.get(applied.entries.len()),
         };
+
         applied.entries.push(*next?);
         applied.upto.0 += 1;
         Some(())
@@ -93,25 +97,28 @@ impl Agreed {
     fn install(&self, state: &mut State, server: Server, upto: Index) -> Option<()> {
         let State { order, servers, .. } = state;
         let applied = servers.get_mut(usize::from(server.0))?;
-        (upto > applied.upto || self.planted == Some(Defect::P21Older)).then_some(())?;
-        let ahead = u64::from(self.planted == Some(Defect::P21Label));
-        *applied = Applied { upto, ..from_snapshot(order, Index(upto.0 + ahead))? };
+        require(upto > applied.upto || self.planted == Some(Defect::P21Older))?;
+
+        // The defect labels the snapshot with one entry fewer than it holds.
+        let contents_end = if self.planted == Some(Defect::P21Label) { Index(upto.0 + 1) } else { upto };
+        *applied = Applied { upto, ..from_snapshot(order, contents_end)? };
         Some(())
     }
 
     /// Replies to a command. A retry gets the same reply as the first attempt.
-    fn answer(&self, state: &mut State, stamp: CommandId, server: Server) -> Option<()> {
+    fn answer(&self, state: &mut State, id: CommandId, server: Server) -> Option<()> {
         let applied = state.applied(server)?;
-        let mut place = applied.knows(stamp)?;
+        let mut reply = applied.knows(id)?;
         if self.planted == Some(Defect::P19Answer) {
-            place = Index(applied.upto.0 - 1);
+            reply = Index(applied.upto.0 - 1);
         }
-        attempt(state, stamp)?.answers.insert(place);
+        end_attempt(state, id)?.answers.insert(reply);
         Some(())
     }
 
-    fn lose(&self, state: &mut State, stamp: CommandId) -> Option<()> {
-        attempt(state, stamp)?.lost = true;
+    /// Ends an attempt without a reply.
+    fn lose(&self, state: &mut State, id: CommandId) -> Option<()> {
+        end_attempt(state, id)?.lost = true;
         if self.planted == Some(Defect::P01) {
             state.order.pop();
         }
@@ -123,15 +130,18 @@ impl Agreed {
         let end = state.end();
         let read = state.reads.get_mut(&read).filter(|read| read.index.is_none())?;
         let covers = index >= read.covers || self.planted == Some(Defect::P23Index);
-        (covers && index <= end).then_some(())?;
+        require(covers && index <= end)?;
+
         read.index = Some(index);
         Some(())
     }
 
+    /// Answers a read, once `server` has applied the log up to the read index.
     fn read(&self, state: &mut State, read: ReadId, server: Server) -> Option<()> {
         let upto = state.applied(server)?.upto;
         let read = state.reads.get_mut(&read).filter(|read| read.answer.is_none())?;
-        (upto >= read.index? || self.planted == Some(Defect::P23Early)).then_some(())?;
+        require(upto >= read.index? || self.planted == Some(Defect::P23Early))?;
+
         read.answer = Some(upto);
         Some(())
     }
@@ -139,35 +149,37 @@ impl Agreed {
 
 /// Ends one attempt of a command, and returns the command's record. Returns `None` if no attempt is in
 /// flight.
-fn attempt(state: &mut State, stamp: CommandId) -> Option<&mut Call> {
-    let call = state.calls.get_mut(&stamp)?;
+fn end_attempt(state: &mut State, id: CommandId) -> Option<&mut Call> {
+    let call = state.calls.get_mut(&id)?;
     call.open = call.open.checked_sub(1)?;
     Some(call)
 }
 
 fn evict(state: &mut State, client: Client) -> Option<()> {
-    (!state.order.contains(&Entry::Evict(client))).then_some(())?;
+    require(!state.order.contains(&Entry::Evict(client)))?;
     state.order.push(Entry::Evict(client));
     Some(())
 }
 
+/// Restarts `server` from its snapshot at `upto`.
 fn restart(state: &mut State, server: Server, upto: Index) -> Option<()> {
     let State { order, servers, .. } = state;
     let applied = servers.get_mut(usize::from(server.0))?;
-    (upto <= applied.upto).then_some(())?;
+    require(upto <= applied.upto)?;
     *applied = from_snapshot(order, upto)?;
     Some(())
 }
 
-fn refuse(state: &mut State, stamp: CommandId, server: Server) -> Option<()> {
-    state.applied(server)?.has_evicted(stamp.client).then_some(())?;
-    attempt(state, stamp)?.refused = true;
+/// Refuses a command whose client `server` has evicted.
+fn refuse(state: &mut State, id: CommandId, server: Server) -> Option<()> {
+    require(state.applied(server)?.has_evicted(id.client))?;
+    end_attempt(state, id)?.refused = true;
     Some(())
 }
 
 fn ask_read(state: &mut State, read: ReadId) -> Option<()> {
     let covers = state.shown();
-    (!state.reads.contains_key(&read)).then_some(())?;
+    require(!state.reads.contains_key(&read))?;
     state.reads.insert(read, Read { covers, ..Read::default() });
     Some(())
 }

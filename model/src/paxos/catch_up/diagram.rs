@@ -21,20 +21,25 @@ pub(super) fn picture(model: &CatchUp, before: &State, action: Action) -> Diagra
         Action::Choose => "leader gets more commands chosen".to_owned(),
         Action::Compact => format!("leader takes snapshot {}, and truncates its log", before.end),
         Action::Heartbeat | Action::EarlyHeartbeat => {
-            diagram.sends.push(drawn(Message::Heartbeat));
-            diagram.fault = (action == Action::EarlyHeartbeat).then(|| "timeout".to_owned());
+            diagram.sends.push(to_arrow(Message::Heartbeat));
+            if action == Action::EarlyHeartbeat {
+                diagram.fault = Some("timeout".to_owned());
+            }
             "leader sends a heartbeat".to_owned()
         }
         Action::Deliver { index } => {
             let message = before.network[usize::from(index)];
-            diagram.sends.extend(model.receive(&mut before.clone(), message).map(drawn));
-            let received = diagram.receives.insert(drawn(message));
+            if let Some(reply) = model.receive(&mut before.clone(), message) {
+                diagram.sends.push(to_arrow(reply));
+            }
+
+            let received = diagram.receives.insert(to_arrow(message));
             diagram.actor = Some(received.to.clone());
             let reply = diagram.sends.first().map_or("nothing", |reply| &reply.label);
             format!("{} receives {}, and sends {reply}", received.to, received.label)
         }
         Action::Lose { index } => {
-            diagram.drops.push(drawn(before.network[usize::from(index)]));
+            diagram.drops.push(to_arrow(before.network[usize::from(index)]));
             diagram.actor = None;
             diagram.fault = Some("loss".to_owned());
             format!("{} is lost", diagram.drops[0].label)
@@ -44,13 +49,14 @@ pub(super) fn picture(model: &CatchUp, before: &State, action: Action) -> Diagra
             "leader restarts, and forgets its pin".to_owned()
         }
     };
+
     if model.apply(before, action).is_some_and(|after| after.clone().normalised() != after) {
         diagram.label += "; positions are renumbered";
     }
     diagram
 }
 
-fn drawn(message: Message) -> DiagramMessage {
+fn to_arrow(message: Message) -> DiagramMessage {
     match message {
         Message::Heartbeat => arrow("Heartbeat", "Heartbeat".to_owned(), LEADER, FOLLOWER),
         Message::CatchUp(from) => arrow("CatchUp", format!("CatchUp from {from}"), FOLLOWER, LEADER),

@@ -80,7 +80,9 @@ impl Spec for CatchUp {
         let mut kinds =
             ["Choose", "Compact", "Heartbeat", "Deliver", "Lose", "EarlyHeartbeat"].map(Kind).to_vec();
         // A restart only loses the pin.
-        kinds.extend(self.planted.is_none().then_some(Kind("Restart")));
+        if self.planted.is_none() {
+            kinds.push(Kind("Restart"));
+        }
         kinds
     }
 

@@ -43,6 +43,6 @@ fn why_behind(run: &Violation<CatchUp>) -> Option<String> {
 fn why_receiving(run: &Violation<CatchUp>) -> Option<String> {
     Some(format!(
         "the follower began to receive a snapshot {}, but never has more than the first chunk of one",
-        run.when(|it| it.partial.is_some())
+        run.when(|past| past.partial.is_some())
     ))
 }

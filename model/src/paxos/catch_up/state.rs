@@ -69,10 +69,12 @@ impl State {
     /// This state with every position replaced by its rank.
     pub(super) fn normalised(mut self) -> State {
         let State { end, snapshot, pin, learned, partial, network, faults: _, target } = &mut self;
-        let in_flight = network.iter_mut().filter_map(Message::position);
-        by_rank(
-            [end, snapshot, learned, target].into_iter().chain(pin).chain(partial).chain(in_flight).collect(),
-        );
+        let mut positions = vec![end, snapshot, learned, target];
+        positions.extend(pin.as_mut());
+        positions.extend(partial.as_mut());
+        positions.extend(network.iter_mut().filter_map(Message::position));
+
+        by_rank(positions);
         self
     }
 }

@@ -9,12 +9,19 @@ use super::state::{Message, State};
 pub(super) fn possible(state: &State, actions: &mut Vec<Action>) {
     let indices = 0..state.network.len() as u8;
     actions.extend(indices.clone().map(|index| Action::Deliver { index }));
-    actions.extend(state.network.is_empty().then_some(Action::Heartbeat));
+    if state.network.is_empty() {
+        actions.push(Action::Heartbeat);
+    }
     actions.extend([Action::Choose, Action::Compact]);
+
     if state.faults > 0 {
         actions.extend(indices.map(|index| Action::Lose { index }));
-        actions.extend((!state.network.is_empty()).then_some(Action::EarlyHeartbeat));
-        actions.extend(state.pin.map(|_| Action::Restart));
+        if !state.network.is_empty() {
+            actions.push(Action::EarlyHeartbeat);
+        }
+        if state.pin.is_some() {
+            actions.push(Action::Restart);
+        }
     }
 }
 
@@ -29,10 +36,13 @@ impl CatchUp {
             Action::Heartbeat | Action::EarlyHeartbeat => next.network.push(Message::Heartbeat),
             Action::Deliver { index } => {
                 let message = next.network.remove(index.into());
-                let reply = self.receive(&mut next, message);
-                next.network.extend(reply);
+                if let Some(reply) = self.receive(&mut next, message) {
+                    next.network.push(reply);
+                }
             }
-            Action::Lose { index } => _ = next.network.remove(index.into()),
+            Action::Lose { index } => {
+                next.network.remove(index.into());
+            }
             Action::Restart => next.pin = None,
         }
 
@@ -49,18 +59,28 @@ impl CatchUp {
 
     /// Handles a message, and returns the reply.
     pub(super) fn receive(&self, state: &mut State, message: Message) -> Option<Message> {
+        // The leader has truncated its log below this position.
+        let log_start = state.pin.unwrap_or(state.snapshot);
+
         match message {
-            Message::CatchUp(from) if from >= state.pin.unwrap_or(state.snapshot) => {
-                state.pin = state.pin.filter(|_| from < state.snapshot);
+            // Requests, which the leader handles.
+            Message::CatchUp(from) if from >= log_start => {
+                if from >= state.snapshot {
+                    state.pin = None;
+                }
                 (from < state.end).then_some(Message::Learn(state.end))
             }
             Message::CatchUp(_) if self.planted == Some(Defect::P35) => None,
             Message::Fetch(upto) if upto == state.snapshot || Some(upto) == state.pin => {
-                Some(Message::LastChunk(self.pin(state, upto)))
+                self.pin(state, upto);
+                Some(Message::LastChunk(upto))
             }
             Message::CatchUp(_) | Message::Fetch(_) => {
-                Some(Message::FirstChunk(self.pin(state, state.pin.unwrap_or(state.snapshot))))
+                self.pin(state, log_start);
+                Some(Message::FirstChunk(log_start))
             }
+
+            // Messages from the leader, which the follower handles.
             Message::Heartbeat => Some(request(state)),
             Message::FirstChunk(upto) if upto > state.learned && state.partial != Some(upto) => {
                 state.partial = Some(upto);
@@ -72,18 +92,20 @@ impl CatchUp {
         }
     }
 
-    /// Keeps the snapshot that ends at `upto` for the follower, and returns `upto`.
-    fn pin(&self, state: &mut State, upto: u8) -> u8 {
+    /// Keeps the snapshot that ends at `upto` for the follower.
+    fn pin(&self, state: &mut State, upto: u8) {
         if self.planted != Some(Defect::P37) {
             state.pin = Some(upto);
         }
-        upto
     }
 }
 
 /// The follower's request for what it lacks.
 fn request(state: &State) -> Message {
-    state.partial.map_or(Message::CatchUp(state.learned), Message::Fetch)
+    match state.partial {
+        Some(upto) => Message::Fetch(upto),
+        None => Message::CatchUp(state.learned),
+    }
 }
 
 /// The follower now has every slot before `upto`, and asks for more.

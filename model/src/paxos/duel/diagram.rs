@@ -8,6 +8,7 @@ use quorate_spec::{Diagram, Spec};
 /// The part of a promise's label that would mislead, since this model reports no votes.
 const NO_VOTE: &str = " (no vote)";
 
+/// The diagram of one step. That of a Paxos phase is adapted from the single-decree model.
 pub(super) fn picture(model: &Duel, before: &State, action: Action) -> Diagram {
     let mut diagram = Diagram { kind: action.kind().to_string(), ..Diagram::default() };
     let Some(after) = model.apply(before, action) else { return diagram };
@@ -16,6 +17,8 @@ pub(super) fn picture(model: &Duel, before: &State, action: Action) -> Diagram {
     }
 
     diagram.label = diagram.label.replace(NO_VOTE, "");
+
+    // Rebuild the arrows with keys that omit the ballot, because ballots are renumbered between steps.
     for sent in diagram.sends.iter_mut().chain(&mut diagram.reads).chain(&mut diagram.receives) {
         *sent = arrow(&sent.kind, sent.label.replace(NO_VOTE, ""), &sent.from, &sent.to);
     }

@@ -82,7 +82,9 @@ impl Model for Duel {
 impl Spec for Duel {
     fn kinds(&self) -> Vec<Kind> {
         let mut kinds = ["Prepare", "Promise", "Propose", "Accept", "Crash"].map(Kind).to_vec();
-        kinds.extend(self.stabilises().then_some(Kind("Stabilise")));
+        if self.stabilises() {
+            kinds.push(Kind("Stabilise"));
+        }
         kinds
     }
 
@@ -100,11 +102,14 @@ impl Spec for Duel {
 
     fn fairness(&self) -> Vec<Fairness> {
         let mut fairness = vec![Fairness::progress().per("node")];
-        fairness.extend(self.stabilises().then(|| Fairness::weak("Stabilise")));
+        if self.stabilises() {
+            fairness.push(Fairness::weak("Stabilise"));
+        }
         fairness
     }
 
     fn owner(&self, action: &Action) -> Option<u64> {
+        // The proposers are numbered first, and the acceptors after them.
         match *action {
             Action::Prepare { proposer } | Action::Propose { proposer } => Some(proposer.0.into()),
             Action::Promise { acceptor, .. } | Action::Accept { acceptor, .. } => {

@@ -49,12 +49,20 @@ impl State {
     pub(super) fn normalised(mut self) -> State {
         let old = self.ballots();
         let mut new = Vec::new();
-        for ballot in old.iter() {
+        for ballot in &old {
             new.push(ballot_above(new.last().copied(), owner(*ballot)));
         }
 
-        let renumber = |ballot: &mut Ballot| *ballot = new[old.range(..*ballot).len()];
-        self.paxos.acceptors.iter_mut().filter_map(|memory| memory.promised.as_mut()).for_each(renumber);
+        let renumber = |ballot: &mut Ballot| {
+            let rank = old.range(..*ballot).len();
+            *ballot = new[rank];
+        };
+        for memory in &mut self.paxos.acceptors {
+            if let Some(promised) = &mut memory.promised {
+                renumber(promised);
+            }
+        }
+
         let messages = self.paxos.messages.iter().copied().map(|mut message| {
             match &mut message {
                 Message::Prepare { ballot, .. } | Message::Promise { ballot, .. } => renumber(ballot),
@@ -74,8 +82,10 @@ pub(super) fn owner(ballot: Ballot) -> Proposer {
 
 /// The smallest ballot of `proposer` above `other`.
 pub(super) fn ballot_above(other: Option<Ballot>, proposer: Proposer) -> Ballot {
-    let first = other.map_or(0, |other| other.0 + 1);
-    Ballot(first + (PROPOSERS + proposer.0 - first % PROPOSERS) % PROPOSERS)
+    let lowest = other.map_or(0, |other| other.0 + 1);
+    // Ballots are owned round-robin, so this is the number of ballots until it is the turn of `proposer`.
+    let distance = (PROPOSERS + proposer.0 - owner(Ballot(lowest)).0) % PROPOSERS;
+    Ballot(lowest + distance)
 }
 
 /// The ballot to which `message` belongs.

@@ -16,8 +16,8 @@ impl Duel {
         for proposer in (0..PROPOSERS).map(Proposer) {
             actions.push(Action::Propose { proposer });
             for acceptor in live(state) {
-                actions
-                    .extend([Action::Promise { acceptor, proposer }, Action::Accept { acceptor, proposer }]);
+                actions.push(Action::Promise { acceptor, proposer });
+                actions.push(Action::Accept { acceptor, proposer });
             }
 
             if state.leader.is_none_or(|leader| leader == proposer) && needs_ballot(state, proposer) {
@@ -29,8 +29,10 @@ impl Duel {
         }
 
         // The acceptors are interchangeable, so it suffices that the last one can crash.
-        if state.crashed.is_none() {
-            actions.extend(live(state).last().map(|acceptor| Action::Crash { acceptor }));
+        if state.crashed.is_none()
+            && let Some(acceptor) = live(state).last()
+        {
+            actions.push(Action::Crash { acceptor });
         }
     }
 
@@ -40,22 +42,26 @@ impl Duel {
         match action {
             Action::Stabilise { leader } => Some(State { leader: Some(leader), ..state.clone() }),
             Action::Crash { acceptor } => Some(State { crashed: Some(acceptor), ..state.clone() }),
-            _ => {
-                let phase = phase(state, action)?;
-                let mut paxos = PAXOS.apply(&state.paxos, phase)?;
-                if let Phase::Prepare { ballot, proposer } = phase {
-                    paxos
-                        .messages
-                        .retain(|sent| owner(ballot_of(sent)) != proposer || ballot_of(sent) == ballot);
-                }
-
-                for memory in paxos.acceptors.iter_mut() {
-                    memory.accepted = None;
-                }
-                (paxos != state.paxos).then_some(State { paxos, ..*state })
-            }
+            _ => apply_phase(state, phase(state, action)?),
         }
     }
+}
+
+/// Takes a step of single-decree Paxos, and forgets the history that does not matter for progress.
+fn apply_phase(state: &State, phase: Phase) -> Option<State> {
+    let mut paxos = PAXOS.apply(&state.paxos, phase)?;
+
+    // A proposer that starts a ballot abandons its earlier ones.
+    if let Phase::Prepare { ballot, proposer } = phase {
+        paxos.messages.retain(|sent| owner(ballot_of(sent)) != proposer || ballot_of(sent) == ballot);
+    }
+
+    // There is only one value, so a promise need not report the last vote.
+    for memory in &mut paxos.acceptors {
+        memory.accepted = None;
+    }
+
+    (paxos != state.paxos).then_some(State { paxos, ..*state })
 }
 
 /// The action of single-decree Paxos that `action` stands for in `state`, if any.
@@ -77,12 +83,13 @@ pub(super) fn phase(state: &State, action: Action) -> Option<Phase> {
     })
 }
 
+/// The acceptors that have not crashed.
 fn live(state: &State) -> impl Iterator<Item = Acceptor> {
     state.paxos.acceptors().filter(|acceptor| state.crashed != Some(*acceptor))
 }
 
 fn proposal(state: &State, proposer: Proposer) -> Option<Vote> {
-    state.paxos.proposals().find(|(by, _)| *by == proposer).map(|(_, vote)| vote)
+    state.paxos.proposals().find(|(sender, _)| *sender == proposer).map(|(_, vote)| vote)
 }
 
 /// Whether `proposer` has no ballot yet, or a live acceptor rejects its latest message: that acceptor has not answered
@@ -91,7 +98,7 @@ fn needs_ballot(state: &State, proposer: Proposer) -> bool {
     let Some(ballot) = state.ballot(proposer) else { return true };
     let has_answered = |acceptor: Acceptor| match proposal(state, proposer) {
         Some(vote) => state.paxos.voted(acceptor, vote),
-        None => state.paxos.promises(ballot, proposer).any(|(by, _)| by == acceptor),
+        None => state.paxos.promises(ballot, proposer).any(|(sender, _)| sender == acceptor),
     };
     live(state)
         .any(|acceptor| state.paxos.memory(acceptor).promised > Some(ballot) && !has_answered(acceptor))

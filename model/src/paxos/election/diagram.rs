@@ -17,6 +17,7 @@ pub(super) fn picture(before: &State, action: Action, after: &State) -> Diagram 
     let kind = action.kind().0;
     let message = |kind: &str, from, to| arrow(kind, kind.to_owned(), &lane(from), &lane(to));
     let mut diagram = Diagram { kind: kind.to_owned(), ..Diagram::default() };
+
     let (actor, what) = match action {
         Action::Campaign { replica, .. } => {
             diagram.sends = peers(replica).map(|to| message("Prepare", replica, to)).collect();
@@ -24,16 +25,14 @@ pub(super) fn picture(before: &State, action: Action, after: &State) -> Diagram 
         }
         Action::Prepare { from, to } => {
             diagram.receives = Some(message(kind, from, to));
-            (to, exchange(before, (from, to), "promises", ", which now leads"))
+            (to, exchange_label(before, from, to, "promises", ", which now leads"))
         }
         Action::Heartbeat { from, to } => {
             diagram.sends = vec![message(kind, from, to)];
-            (
-                from,
-                format!("sends a heartbeat; replica {to} {}", exchange(before, (from, to), "confirms", "")),
-            )
+            let reply = exchange_label(before, from, to, "confirms", "");
+            (from, format!("sends a heartbeat; replica {to} {reply}"))
         }
-        Action::Timer { replica } => (replica, period(before, replica, after).to_owned()),
+        Action::Timer { replica } => (replica, timer_label(before, replica, after).to_owned()),
         Action::EarlyTimeout { replica } => {
             diagram.fault = Some("timeout".to_owned());
             (replica, "times out early".to_owned())
@@ -46,14 +45,16 @@ pub(super) fn picture(before: &State, action: Action, after: &State) -> Diagram 
     Diagram { actor: Some(lane(actor)), label: format!("replica {actor} {what}"), ..diagram }
 }
 
-fn exchange(before: &State, (from, to): (u8, u8), agrees: &str, success: &str) -> String {
+/// How the peer `to` answers the ballot of `from`. If it accepts, `agrees` is the verb and `success` the
+/// outcome.
+fn exchange_label(before: &State, from: u8, to: u8, agrees: &str, success: &str) -> String {
     let is_rejected = before.replica(from).promised < before.replica(to).promised;
     let (verb, outcome) = if is_rejected { ("rejects", ", which steps down") } else { (agrees, success) };
     let outcome = if before.is_up(to, from) { outcome } else { ", but the reply is lost" };
     format!("{verb} the ballot of replica {from}{outcome}")
 }
 
-fn period(before: &State, replica: u8, after: &State) -> &'static str {
+fn timer_label(before: &State, replica: u8, after: &State) -> &'static str {
     match (before.replica(replica).role, after.replica(replica).role) {
         (Role::Leader, Role::PreCandidate) => "had no answer for a period, and steps down",
         (Role::Candidate, _) => "had no promise for a period, and gives up its campaign",

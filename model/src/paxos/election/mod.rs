@@ -78,7 +78,8 @@ impl Model for Election {
     }
 
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
-        Some(self.apply(state, action)).filter(|next| next != state)
+        let next = self.apply(state, action);
+        (next != *state).then_some(next)
     }
 }
 

@@ -49,7 +49,7 @@ fn is_settled(model: &Election, state: &State) -> bool {
 fn why_cut_off(run: &Violation<Election>) -> Option<String> {
     let state = run.last;
     let leader = state.with_role(Role::Leader).find(|leader| !has_quorum(state, *leader))?;
-    let when = run.when(|it| it.replica(leader).role == Role::Leader && !has_quorum(it, leader));
+    let when = run.when(|past| past.replica(leader).role == Role::Leader && !has_quorum(past, leader));
     Some(format!("replica {leader} lost its last connected follower {when}, but never steps down"))
 }
 
@@ -59,10 +59,11 @@ fn why_not_led(run: &Violation<Election>) -> Option<String> {
     let connected = named("replica", REPLICAS.into_iter().filter(|id| state.connected(*id).next().is_some()));
     let contenders = state.with_role(Role::Leader).chain(state.with_role(Role::Candidate));
 
+    if is_led(model, state) {
+        return Some(format!("{} keep competing for the leadership", named("replica", contenders)));
+    }
+
     Some(match state.with_role(Role::Leader).next() {
-        _ if is_led(model, state) => {
-            format!("{} keep competing for the leadership", named("replica", contenders))
-        }
         Some(leader) => format!(
             "{connected} are connected as a quorum, but replica {leader} leads without a connected follower"
         ),

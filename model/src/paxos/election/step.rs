@@ -13,17 +13,20 @@ impl Election {
         for replica in REPLICAS {
             self.messages(state, replica, &mut messages);
         }
-
         messages.retain(|action| self.apply(state, *action) != *state);
+
+        // Timers are slower than messages: a period ends only when no exchange would change the state.
         if messages.is_empty() {
             actions.extend(REPLICAS.map(|replica| Action::Timer { replica }));
         }
-
         actions.extend(messages);
+
         for from in REPLICAS {
-            actions.extend(
-                peers(from).filter(|to| state.is_up(from, *to)).map(|to| Action::LinkDown { from, to }),
-            );
+            for to in peers(from) {
+                if state.is_up(from, to) {
+                    actions.push(Action::LinkDown { from, to });
+                }
+            }
         }
 
         if state.early_timeouts > 0 {
@@ -46,6 +49,7 @@ impl Election {
         }
     }
 
+    /// Whether the replica wins its pre-vote. Among three replicas, one peer's grant makes a quorum.
     fn may_campaign(&self, state: &State, id: u8) -> bool {
         let grants = |peer| state.replica(peer).role == Role::PreCandidate;
         self.planted == Some(Defect::P41) || state.connected(id).any(grants)
@@ -55,17 +59,13 @@ impl Election {
     pub(super) fn apply(&self, state: &State, action: Action) -> State {
         let mut next = state.clone();
         match action {
-            Action::Campaign { replica, above } => {
-                for other in next.replicas.iter_mut() {
-                    other.promised += u8::from(other.promised > above);
-                }
-                next.replicas[usize::from(replica)] =
-                    Replica { role: Role::Candidate, promised: above + 1, has_contact: false };
-            }
+            Action::Campaign { replica, above } => campaign(&mut next, replica, above),
             Action::Prepare { from, to } | Action::Heartbeat { from, to } => exchange(&mut next, from, to),
             Action::Timer { replica } => {
                 let replica = &mut next.replicas[usize::from(replica)];
-                if !std::mem::take(&mut replica.has_contact) {
+                if replica.has_contact {
+                    replica.has_contact = false;
+                } else {
                     self.time_out(replica);
                 }
             }
@@ -82,11 +82,26 @@ impl Election {
 
     /// A replica has had no contact for a period. For a leader, this is the quorum check.
     fn time_out(&self, replica: &mut Replica) {
-        if !(replica.role == Role::Leader && self.planted == Some(Defect::P39)) {
-            replica.role = Role::PreCandidate;
-            replica.has_contact = false;
+        if replica.role == Role::Leader && self.planted == Some(Defect::P39) {
+            return;
+        }
+
+        replica.role = Role::PreCandidate;
+        replica.has_contact = false;
+    }
+}
+
+/// Makes a replica a candidate, with a new ballot directly above the rank `above`.
+fn campaign(state: &mut State, id: u8, above: u8) {
+    // The higher ballots move up by one rank, to leave a gap for the new one.
+    for replica in &mut state.replicas {
+        if replica.promised > above {
+            replica.promised += 1;
         }
     }
+
+    state.replicas[usize::from(id)] =
+        Replica { role: Role::Candidate, promised: above + 1, has_contact: false };
 }
 
 /// The peer `to` receives the ballot of the candidate or leader `from`, and replies.

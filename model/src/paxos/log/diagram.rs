@@ -6,7 +6,7 @@ mod execution;
 use quorate_spec::{Actor, Diagram, DiagramMessage};
 
 use super::action::Action;
-use super::state::{Acceptor, Ballot, Incarnation, Replica, Slot, State, Value};
+use super::state::{Acceptor, Ballot, Incarnation, Learner, Replica, Slot, State, Value};
 use super::{Log, kind};
 
 /// The lane of all clients.
@@ -25,7 +25,8 @@ pub(super) fn actors(model: &Log) -> Vec<Actor> {
 /// The diagram of the step that `action` takes from `before` to `after`.
 pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &State) -> Diagram {
     let mut diagram = Diagram { kind: kind(action).to_string(), ..Diagram::default() };
-    let acceptors = || after.acceptors().map(|it| replica_id(model, Replica(it.0)));
+    let acceptors = || after.acceptors().map(|acceptor| replica_id(model, Replica(acceptor.0)));
+
     match *action {
         Action::Submit { command } => {
             diagram.actor = Some(CLIENTS.to_owned());
@@ -38,18 +39,18 @@ pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &Stat
             diagram.sends = acceptors().map(prepare).collect();
         }
         Action::Promise { acceptor, ballot } => {
-            let own = replica_id(model, Replica(acceptor.0));
-            let owner = owner(before, ballot);
+            let lane = replica_id(model, Replica(acceptor.0));
+            let owner = owner_lane(before, ballot);
             let promise = promise(model, before, acceptor, ballot);
             diagram.label = format!("{} answers {}", voter(model, acceptor), promise.label);
-            diagram.receives = Some(message("Prepare", ballot, "", owner, own.clone()));
+            diagram.receives = Some(message("Prepare", ballot, "", owner, lane.clone()));
             if after.disks.is_empty() {
                 diagram.sends = vec![promise];
             }
-            diagram.actor = Some(own);
+            diagram.actor = Some(lane);
         }
         Action::Propose { ballot, slot, value } => {
-            let owner = owner(before, ballot);
+            let owner = owner_lane(before, ballot);
             let what = in_slot(slot, value);
             diagram.label = format!("ballot {} proposes {what}", ballot.0);
             diagram.reads =
@@ -59,35 +60,56 @@ pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &Stat
             diagram.actor = Some(owner);
         }
         Action::Accept { acceptor, ballot, slot } => {
-            let own = replica_id(model, Replica(acceptor.0));
-            let voter = voter(model, acceptor);
-            let what =
-                before.proposed.get(&(ballot, slot)).map_or(String::new(), |value| in_slot(slot, *value));
-
-            // With slow disks, a separate step sends the vote.
-            let learners = if after.disks.is_empty() { after.learned.len() } else { 0 };
-            diagram.label = format!("{voter} votes for {what} at ballot {}", ballot.0);
-            diagram.receives = Some(message("Propose", ballot, &what, owner(before, ballot), own.clone()));
-            diagram.sends = (0..learners)
-                .map(|to| message("Accept", ballot, &what, own.clone(), format!("l{to}")))
-                .collect();
-            diagram.actor = Some(own);
+            accept(model, before, acceptor, ballot, slot, &mut diagram)
         }
-        Action::Learn { learner, slot, value } => {
-            diagram.actor = Some(format!("l{}", learner.0));
-            let what = in_slot(slot, value);
-            let ballots = before.proposed.iter().filter(|((_, at), other)| (*at, **other) == (slot, value));
-            let vote = |ballot, acceptor| {
-                message("Accept", ballot, &what, acceptor_id(acceptor), format!("l{}", learner.0))
-            };
-            let votes = ballots
-                .flat_map(|((ballot, _), _)| before.acceptors().map(|acceptor| vote(*ballot, acceptor)));
-            diagram.reads = votes.collect();
-            diagram.label = format!("learner {} learns {what}", learner.0);
-        }
+        Action::Learn { learner, slot, value } => learn(before, learner, slot, value, &mut diagram),
         _ => execution::picture(model, before, *action, after, &mut diagram),
     }
     diagram
+}
+
+fn accept(
+    model: &Log,
+    before: &State,
+    acceptor: Acceptor,
+    ballot: Ballot,
+    slot: Slot,
+    diagram: &mut Diagram,
+) {
+    let lane = replica_id(model, Replica(acceptor.0));
+    let voter = voter(model, acceptor);
+    let what = proposal(before, ballot, slot);
+    diagram.label = format!("{voter} votes for {what} at ballot {}", ballot.0);
+    diagram.receives = Some(message("Propose", ballot, &what, owner_lane(before, ballot), lane.clone()));
+
+    // With slow disks, a separate step sends the vote.
+    if before.disks.is_empty() {
+        for to in 0..before.learned.len() {
+            diagram.sends.push(message("Accept", ballot, &what, lane.clone(), format!("l{to}")));
+        }
+    }
+    diagram.actor = Some(lane);
+}
+
+fn learn(before: &State, learner: Learner, slot: Slot, value: Value, diagram: &mut Diagram) {
+    let lane = format!("l{}", learner.0);
+    let what = in_slot(slot, value);
+    diagram.label = format!("learner {} learns {what}", learner.0);
+
+    // The learner reads the votes of every ballot that has proposed this value.
+    for (&(ballot, proposed_in), &proposed) in &before.proposed {
+        if proposed_in == slot && proposed == value {
+            for acceptor in before.acceptors() {
+                diagram.reads.push(message("Accept", ballot, &what, acceptor_id(acceptor), lane.clone()));
+            }
+        }
+    }
+    diagram.actor = Some(lane);
+}
+
+/// The proposal of `ballot` in `slot`, in words; empty if there is none.
+fn proposal(state: &State, ballot: Ballot, slot: Slot) -> String {
+    state.proposed.get(&(ballot, slot)).map_or_else(String::new, |value| in_slot(slot, *value))
 }
 
 fn message(kind: &str, ballot: Ballot, what: &str, from: String, to: String) -> DiagramMessage {
@@ -98,7 +120,8 @@ fn message(kind: &str, ballot: Ballot, what: &str, from: String, to: String) -> 
 
 /// The promise of `ballot` by `acceptor`, with its report: its last vote in each slot.
 fn promise(model: &Log, state: &State, acceptor: Acceptor, ballot: Ballot) -> DiagramMessage {
-    let base = message("Promise", ballot, "", replica_id(model, Replica(acceptor.0)), owner(state, ballot));
+    let base =
+        message("Promise", ballot, "", replica_id(model, Replica(acceptor.0)), owner_lane(state, ballot));
     // A faulty implementation may report a promise from a node that is not an acceptor. The diagram must
     // still be drawn, to explain the violation.
     let votes = state.votes.get(acceptor.0 as usize).into_iter().flat_map(|votes| votes.keys());
@@ -106,13 +129,18 @@ fn promise(model: &Log, state: &State, acceptor: Acceptor, ballot: Ballot) -> Di
     slots.dedup();
 
     let first = state.reports_from(acceptor, ballot);
-    let votes = slots.into_iter().filter(|slot| *slot >= first).filter_map(|slot| {
-        let (voted, value) = state.report(acceptor, slot, ballot)?;
-        Some(format!("{} at ballot {}", in_slot(slot, value), voted.0))
-    });
-    let compacted = (first > Slot(0)).then(|| format!("votes below slot {} are forgotten", first.0));
-    let votes: Vec<String> = compacted.into_iter().chain(votes).collect();
-    let report = if votes.is_empty() { "no vote".to_owned() } else { votes.join(", ") };
+    let mut clauses = Vec::new();
+    if first > Slot(0) {
+        clauses.push(format!("votes below slot {} are forgotten", first.0));
+    }
+    for slot in slots {
+        if slot >= first
+            && let Some((voted, value)) = state.report(acceptor, slot, ballot)
+        {
+            clauses.push(format!("{} at ballot {}", in_slot(slot, value), voted.0));
+        }
+    }
+    let report = if clauses.is_empty() { "no vote".to_owned() } else { clauses.join(", ") };
 
     // Only the label includes the reported votes. The message's key must not change when the acceptor votes
     // again.
@@ -134,7 +162,7 @@ fn in_slot(slot: Slot, value: Value) -> String {
     }
 }
 
-fn owner(state: &State, ballot: Ballot) -> String {
+fn owner_lane(state: &State, ballot: Ballot) -> String {
     state.owner.get(&ballot).map_or_else(String::new, |owner| proposer_id(*owner))
 }
 

@@ -291,15 +291,30 @@ impl Spec for Log {
 
     fn kinds(&self) -> Vec<Kind> {
         let mut kinds = ["Prepare", "Promise", "Propose", "Accept"].to_vec();
-        let mut also = |when: bool, more: &[&'static str]| kinds.extend(more.iter().filter(|_| when));
-        also(!self.submitted_at_start, &["Submit"]);
-        also(self.learners > 0, &["Learn"]);
-        also(self.disks, &["Sync", "Tell"]);
-        also(self.restarts > 0, &["Restart"]);
-        also(self.executes(), &["Decide", "Execute"]);
-        also(self.executes() && self.commands > 0, &["Answer"]);
-        also(self.snapshots, &["Capture", "Install", "Compact"]);
-        also(self.reads > 0, &["ReadIndex", "Confirm", "Read"]);
+        if !self.submitted_at_start {
+            kinds.push("Submit");
+        }
+        if self.learners > 0 {
+            kinds.push("Learn");
+        }
+        if self.disks {
+            kinds.extend(["Sync", "Tell"]);
+        }
+        if self.restarts > 0 {
+            kinds.push("Restart");
+        }
+        if self.executes() {
+            kinds.extend(["Decide", "Execute"]);
+        }
+        if self.executes() && self.commands > 0 {
+            kinds.push("Answer");
+        }
+        if self.snapshots {
+            kinds.extend(["Capture", "Install", "Compact"]);
+        }
+        if self.reads > 0 {
+            kinds.extend(["ReadIndex", "Confirm", "Read"]);
+        }
         kinds.into_iter().map(Kind).collect()
     }
 

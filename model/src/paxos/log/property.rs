@@ -26,6 +26,7 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
     execution::claims(model, claims);
     durable::claims(model, claims);
     linear::claims(model, claims);
+
     claims.sometimes("PX-R1", "a value is chosen", something_is_chosen);
     if model.ballots > 1 {
         claims.sometimes("PX-R2", "a value is adopted from an earlier ballot", a_value_is_adopted).sometimes(
@@ -140,9 +141,10 @@ pub fn agreement(model: &Log, state: &State) -> Result<(), String> {
     let differs = |(slot, value): &(Slot, Value)| {
         decisions(model, state).any(|(other_slot, other)| other_slot == *slot && other != *value)
     };
-    decisions(model, state)
-        .find(differs)
-        .map_or(Ok(()), |(slot, _)| Err(reason::decided_in(model, state, slot, |_| String::new())))
+    match decisions(model, state).find(differs) {
+        Some((slot, _)) => Err(reason::decided_in(model, state, slot, |_| String::new())),
+        None => Ok(()),
+    }
 }
 
 /// PX-S2. *Paxos Made Simple* §2.1: only a proposed value is chosen; §3: or the no-op.
@@ -205,7 +207,9 @@ pub fn accepted_ballot_monotone(_: &Log, before: &State, _: &Action, after: &Sta
     for (acceptor, (slot, ballot)) in new_votes(before, after) {
         let votes = before.votes[acceptor.0 as usize].keys();
         let last = votes.filter(|(voted_in, _)| *voted_in == slot).map(|(_, ballot)| *ballot).max();
-        if let Some(last) = last.filter(|last| *last >= ballot) {
+        if let Some(last) = last
+            && last >= ballot
+        {
             return Err(format!(
                 "acceptor {} votes in slot {} at ballot {}, after it has voted in that slot at ballot {}",
                 acceptor.0, slot.0, ballot.0, last.0
@@ -248,9 +252,8 @@ pub fn quorum_distinct(model: &Log, before: &State, action: &Action, _: &State) 
         }
         Action::Learn { slot, value, .. } => chosen(model, before).any(|chosen| chosen == (*slot, *value)),
         Action::Decide { ballot, slot } => {
-            let value = before.proposed.get(&(*ballot, *slot)).copied();
-            value
-                .is_some_and(|value| votes_for(model, before, *slot, *ballot, value) >= model.phase2 as usize)
+            let Some(value) = before.proposed.get(&(*ballot, *slot)) else { return false };
+            votes_for(model, before, *slot, *ballot, *value) >= model.phase2 as usize
         }
         _ => true,
     }
@@ -258,16 +261,21 @@ pub fn quorum_distinct(model: &Log, before: &State, action: &Action, _: &State) 
 
 /// PX-L2: at the end of a run the log has no hole. *Paxos Made Simple* §3 fills gaps with no-ops.
 pub fn no_hole(_: &Log, state: &State) -> Result<(), Reason> {
-    let hole = |learned: &Map<Slot, Value>| {
-        (0..).zip(learned.keys()).find(|(expected, slot)| slot.0 != *expected).map(|(expected, _)| expected)
-    };
-    let first = (0..).zip(&state.learned).find_map(|(learner, learned)| Some((learner, hole(learned)?)));
+    for (learner, learned) in state.learned.iter().enumerate() {
+        if let Some(slot) = first_hole(learned) {
+            let why = format!(
+                "no further step is possible, and learner {learner} has learned nothing in slot {slot}"
+            );
+            return Err(Reason::new(why).rests_on(format!("learned.{learner}")));
+        }
+    }
+    Ok(())
+}
 
-    first.map_or(Ok(()), |(learner, slot): (usize, u64)| {
-        let why =
-            format!("no further step is possible, and learner {learner} has learned nothing in slot {slot}");
-        Err(Reason::new(why).rests_on(format!("learned.{learner}")))
-    })
+/// The first slot that is not learned although a later one is.
+fn first_hole(learned: &Map<Slot, Value>) -> Option<u64> {
+    let (last, _) = learned.last_key_value()?;
+    (0..last.0).find(|slot| !learned.contains_key(&Slot(*slot)))
 }
 
 /// PX-R1: some value is chosen. This is also the trigger of the claims about chosen values.
@@ -295,11 +303,11 @@ pub fn a_proposal_is_refused(_: &Log, state: &State) -> bool {
 /// PX-R7: a proposer led at one ballot, another proposer led at a higher ballot, and the first led again at a
 /// still higher one. A proposer has led at a ballot if it proposed a value at that ballot.
 pub fn a_leader_returns(_: &Log, state: &State) -> bool {
-    let won = || state.proposed.keys().filter_map(|(ballot, _)| Some((*ballot, *state.owner.get(ballot)?)));
-    won().any(|(first, leader)| {
-        won().any(|(last, again)| {
-            let between = |(ballot, other)| first < ballot && ballot < last && other != leader;
-            again == leader && won().any(between)
+    let terms = || state.proposed.keys().filter_map(|(ballot, _)| Some((*ballot, *state.owner.get(ballot)?)));
+    terms().any(|(first, leader)| {
+        terms().any(|(last, last_leader)| {
+            let is_other_term_between = |(ballot, other)| first < ballot && ballot < last && other != leader;
+            last_leader == leader && terms().any(is_other_term_between)
         })
     })
 }
@@ -327,6 +335,7 @@ fn acceptors(model: &Log) -> impl Iterator<Item = Acceptor> {
     (0..model.acceptors).map(Acceptor)
 }
 
+/// The values that are chosen, learned or decided, with repetitions.
 fn decisions(model: &Log, state: &State) -> impl Iterator<Item = (Slot, Value)> {
     chosen(model, state).chain(learned_or_decided(state))
 }
@@ -341,6 +350,7 @@ fn votes(state: &State) -> impl Iterator<Item = (Slot, Ballot, Value)> {
     state.votes.iter().flatten().map(|((slot, ballot), value)| (*slot, *ballot, *value))
 }
 
+/// The votes that became durable in a step, each with its acceptor.
 fn new_votes(before: &State, after: &State) -> impl Iterator<Item = (Acceptor, (Slot, Ballot))> {
     after.acceptors().flat_map(|acceptor| {
         let earlier = &before.votes[acceptor.0 as usize];

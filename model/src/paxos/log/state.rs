@@ -121,6 +121,11 @@ impl State {
         (0..self.promised.len() as u8).map(Acceptor)
     }
 
+    /// Whether the state has this acceptor. An observer has none.
+    pub(super) fn has_acceptor(&self, acceptor: Acceptor) -> bool {
+        usize::from(acceptor.0) < self.promised.len()
+    }
+
     /// The acceptors that have sent a promise of `ballot` or a higher one, in order. They never again vote
     /// below `ballot`.
     pub fn promisers(&self, ballot: Ballot) -> impl Iterator<Item = Acceptor> + '_ {

@@ -11,6 +11,7 @@ use super::Log;
 use super::action::Action;
 use super::planted::Defect;
 use super::state::{Acceptor, Ballot, Call, Incarnation, Learner, Operation, Slot, State, Value};
+use crate::guard::require;
 use disk::{restart, sync, write_promise, write_vote};
 use execute::answer;
 use read::confirm;
@@ -59,13 +60,14 @@ impl Log {
         if ballot == Ballot::NONE || state.owner.contains_key(&ballot) {
             return None;
         }
+
         let mut next = state.clone();
         next.owner.insert(ballot, owner);
         Some(next)
     }
 
     fn promise(&self, state: &State, acceptor: Acceptor, ballot: Ballot) -> Option<State> {
-        state.promised.get(acceptor.0 as usize)?;
+        require(state.has_acceptor(acceptor))?;
         let promised = state.believed(acceptor);
         let high_enough = ballot > promised || (ballot < promised && self.planted == Some(Defect::P07));
         if !high_enough || !state.owner.contains_key(&ballot) {
@@ -82,6 +84,7 @@ impl Log {
         if !is_first || !self.shown_safe(state, ballot, slot, value) {
             return None;
         }
+
         let mut next = state.clone();
         next.proposed.insert((ballot, slot), value);
         Some(next)
@@ -97,16 +100,18 @@ impl Log {
 
         // An acceptor that has compacted the slot reports nothing about it. That must not be read as "no
         // vote".
-        let silent = |acceptor: &Acceptor| slot < state.reports_from(*acceptor, ballot);
-        let report = |acceptor| if silent(&acceptor) { None } else { state.report(acceptor, slot, ballot) };
-        let heeded = |acceptor: &Acceptor| !silent(acceptor) || self.planted == Some(Defect::P21);
+        let has_compacted = |acceptor: &Acceptor| slot < state.reports_from(*acceptor, ballot);
+        let report =
+            |acceptor| if has_compacted(&acceptor) { None } else { state.report(acceptor, slot, ballot) };
+        let counts = |acceptor: &Acceptor| !has_compacted(acceptor) || self.planted == Some(Defect::P21);
 
         // Whether enough acceptors for a quorum have promised `ballot` and report no vote above `highest`.
         let quorum_up_to = |highest: Option<Ballot>| {
             let reported = |acceptor| report(acceptor).map(|(ballot, _)| ballot);
-            let fitting = |acceptor: &Acceptor| heeded(acceptor) && reported(*acceptor) <= highest;
+            let fitting = |acceptor: &Acceptor| counts(acceptor) && reported(*acceptor) <= highest;
             state.promisers(ballot).filter(fitting).count() >= self.phase1 as usize
         };
+
         if self.planted == Some(Defect::P01) {
             return submitted && state.promisers(ballot).count() >= self.phase1 as usize;
         }
@@ -120,7 +125,7 @@ impl Log {
     }
 
     fn accept(&self, state: &State, acceptor: Acceptor, ballot: Ballot, slot: Slot) -> Option<State> {
-        state.promised.get(acceptor.0 as usize)?;
+        require(state.has_acceptor(acceptor))?;
         let value = *state.proposed.get(&(ballot, slot))?;
         if ballot < state.believed(acceptor) || state.has_voted(acceptor, slot, ballot) {
             return None;
@@ -133,11 +138,11 @@ impl Log {
     }
 
     fn learn(&self, state: &State, learner: Learner, slot: Slot, value: Value) -> Option<State> {
-        if state.learned.get(learner.0 as usize)?.get(&slot) == Some(&value)
-            || !self.looks_chosen(state, slot, value)
-        {
+        let is_known = state.learned.get(learner.0 as usize)?.get(&slot) == Some(&value);
+        if is_known || !self.looks_chosen(state, slot, value) {
             return None;
         }
+
         let mut next = state.clone();
         next.learned[learner.0 as usize].insert(slot, value);
         Some(next)
@@ -155,21 +160,25 @@ impl Log {
         }
 
         let mut proposals = state.proposed.iter().filter(|((_, other_slot), _)| *other_slot == slot);
-        proposals.any(|((ballot, _), proposed)| *proposed == value && self.counted(state, *ballot, slot))
+        proposals
+            .any(|((ballot, _), proposed)| *proposed == value && self.has_vote_quorum(state, *ballot, slot))
     }
 
     /// Whether a phase-2 quorum has sent votes in `slot` at `ballot`. At one ballot there is only one value to vote
     /// for.
-    fn counted(&self, state: &State, ballot: Ballot, slot: Slot) -> bool {
-        let told = |acceptor: &Acceptor| match self.planted {
+    fn has_vote_quorum(&self, state: &State, ballot: Ballot, slot: Slot) -> bool {
+        let has_sent_vote = |acceptor: &Acceptor| match self.planted {
+            // The defect counts a vote in any later slot of the ballot as a vote in this one.
             Some(Defect::P27) => {
-                let mut later =
-                    state.proposed.range((ballot, slot)..).take_while(|((at, _), _)| *at == ballot);
+                let mut later = state
+                    .proposed
+                    .range((ballot, slot)..)
+                    .take_while(|((proposed_at, _), _)| *proposed_at == ballot);
                 later.any(|((_, other_slot), _)| state.told_vote(*acceptor, *other_slot, ballot))
             }
             _ => state.told_vote(*acceptor, slot, ballot),
         };
-        state.acceptors().filter(told).count() >= self.phase2 as usize
+        state.acceptors().filter(has_sent_vote).count() >= self.phase2 as usize
     }
 }
 

@@ -14,6 +14,7 @@ impl Log {
         if is_distinguished(state) {
             return state.clone();
         }
+
         let mut order: Vec<Acceptor> = state.acceptors().collect();
         order.sort_by_key(|acceptor| (state.promised(*acceptor), &state.votes[acceptor.0 as usize]));
         let mut canonical = reordered(state, &order);

@@ -39,9 +39,10 @@ pub(super) fn picture(before: &State, action: &Action, after: &State) -> Diagram
         }
         Action::Learn(agree) => {
             let message = agreed(agree);
-            let learned = after.learners[agree.learner as usize].learned;
-            let learned =
-                learned.map_or("has learned nothing".to_owned(), |value| format!("has learned {value}"));
+            let learned = match after.learners[agree.learner as usize].learned {
+                Some(value) => format!("has learned {value}"),
+                None => "has learned nothing".to_owned(),
+            };
             diagram.actor = Some(message.to.clone());
             diagram.label = format!("learner {} receives {} and {learned}", agree.learner, message.label);
             diagram.receives = Some(message);

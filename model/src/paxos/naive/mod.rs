@@ -141,6 +141,7 @@ impl Naive {
         self.proposers
     }
 
+    /// The acceptors' values in each initial state.
     fn starts(&self) -> Vec<[Option<Number>; 3]> {
         if !self.variant.has_own_state() {
             return vec![[None; 3]];
@@ -149,19 +150,19 @@ impl Naive {
             return vec![start.map(Some)];
         }
 
-        let mut own = Vec::new();
+        let mut starts = Vec::new();
         for first in 1..=3 {
             for second in 1..=3 {
-                own.extend((1..=3).map(|third| [Some(first), Some(second), Some(third)]));
+                starts.extend((1..=3).map(|third| [Some(first), Some(second), Some(third)]));
             }
         }
 
         if self.variant == Variant::N6 {
             // Try the highest initial values first: no proposer can propose them, which gives the simplest
             // counterexample.
-            own.reverse();
+            starts.reverse();
         }
-        own
+        starts
     }
 }
 

@@ -35,8 +35,14 @@ pub fn agreement(_: &Naive, state: &State) -> Result<(), Reason> {
     if learned.all(|value| Some(value) == first) {
         return Ok(());
     }
-    let learned = (0..).zip(&state.learners).filter(|(_, learner)| learner.learned.is_some());
-    Err(learned.fold(Reason::default(), |reason, (at, _)| reason.rests_on(format!("learners.{at}.learned"))))
+
+    let mut reason = Reason::default();
+    for (id, learner) in state.learners.iter().enumerate() {
+        if learner.learned.is_some() {
+            reason = reason.rests_on(format!("learners.{id}.learned"));
+        }
+    }
+    Err(reason)
 }
 
 /// PX-S2. *Paxos Made Simple* §2.1: "only a value that has been proposed may be chosen".
@@ -95,9 +101,9 @@ fn values(state: &State) -> impl Iterator<Item = Number> {
 
 fn why_no_agreement(run: &Violation<Naive>) -> Option<String> {
     let state = run.last;
-    let learned = state.learners.iter().enumerate().filter_map(|(at, learner)| {
-        let when = run.when(|it| it.learners[at].learned == learner.learned);
-        Some(format!("learner {at} learned the value {} {when}", learner.learned?))
+    let learned = state.learners.iter().enumerate().filter_map(|(id, learner)| {
+        let when = run.when(|past| past.learners[id].learned == learner.learned);
+        Some(format!("learner {id} learned the value {} {when}", learner.learned?))
     });
     Some(list(learned))
 }
@@ -113,11 +119,15 @@ fn why_invalid(run: &Violation<Naive>) -> Option<String> {
 
 fn why_unstable(run: &Violation<Naive>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    before.learners.iter().zip(&after.learners).enumerate().find_map(|(at, (old, new))| {
-        let value = old.learned.filter(|_| old.learned != new.learned)?;
-        let when = run.when(|it| it.learners[at].learned == old.learned);
+    before.learners.iter().zip(&after.learners).enumerate().find_map(|(id, (old, new))| {
+        let value = old.learned?;
+        if new.learned == Some(value) {
+            return None;
+        }
+
+        let when = run.when(|past| past.learners[id].learned == old.learned);
         Some(format!(
-            "learner {at} learned the value {value} {when}, and now replaces it with {}",
+            "learner {id} learned the value {value} {when}, and now replaces it with {}",
             or_none(new.learned)
         ))
     })

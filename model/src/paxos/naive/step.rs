@@ -36,9 +36,11 @@ impl Naive {
     fn propose(&self, state: &State, proposer: u8, number: Number) -> Option<State> {
         let mut next = state.clone();
         let drawn = next.drawn.get_mut(proposer as usize)?;
-        if drawn.replace(number).is_some() {
+        if drawn.is_some() {
             return None;
         }
+
+        *drawn = Some(number);
         next.proposals.extend((0..self.acceptors()).map(|acceptor| Proposal { proposer, acceptor }));
         Some(next)
     }
@@ -84,6 +86,7 @@ impl Naive {
         if !next.agrees.remove(&agree) {
             return None;
         }
+
         let learner = &mut next.learners[agree.learner as usize];
         learner.agreed.insert((agree.acceptor, agree.number));
         learner.learned = self.conclude(learner);
@@ -93,25 +96,30 @@ impl Naive {
     /// The value that `learner` learns from the `Agree` messages received so far; `None` if they are too few.
     fn conclude(&self, learner: &Learner) -> Option<Number> {
         let smallest = learner.agreed.iter().map(|(_, number)| *number).min();
-        let acceptors =
-            (0..self.acceptors()).filter(|acceptor| learner.agreed.iter().any(|(a, _)| a == acceptor));
+        let has_agreed = |acceptor: &u8| learner.agreed.iter().any(|(sender, _)| sender == acceptor);
+        let senders = (0..self.acceptors()).filter(has_agreed).count();
+
         match self.variant {
             Variant::N1 | Variant::N5 | Variant::N6 => smallest,
-            Variant::N2 => smallest.filter(|_| acceptors.count() >= 2),
+            Variant::N2 if senders >= 2 => smallest,
             Variant::N3 | Variant::N4 => {
-                let agreed = |number: &Number| learner.agreed.iter().filter(|(_, n)| n == number).count();
+                let agreed =
+                    |number: &Number| learner.agreed.iter().filter(|(_, other)| other == number).count();
                 (1..=self.numbers()).find(|number| agreed(number) >= 2)
             }
-            Variant::N7 => smallest.filter(|_| acceptors.count() == self.acceptors() as usize),
+            Variant::N7 if senders == self.acceptors() as usize => smallest,
+            Variant::N2 | Variant::N7 => None,
         }
     }
 
     fn crash(&self, state: &State, acceptor: u8) -> Option<State> {
         let mut next = state.clone();
         let acceptor = next.acceptors.get_mut(acceptor as usize)?;
-        if std::mem::replace(&mut acceptor.crashed, true) {
+        if acceptor.crashed {
             return None;
         }
+
+        acceptor.crashed = true;
         Some(next)
     }
 }

@@ -103,10 +103,14 @@ impl Spec for Reconfiguration {
     }
 
     fn bounds(&self) -> String {
-        let proposals =
-            self.proposals.iter().map(|(number, vote)| format!("; {vote} in configuration {number}"));
-        let wipe = self.wiped.map(|node| format!("; node {node} may lose its disk"));
-        format!("{} nodes{}", self.start.nodes.len(), String::from_iter(proposals.chain(wipe)))
+        let mut bounds = format!("{} nodes", self.start.nodes.len());
+        for (number, vote) in &self.proposals {
+            bounds += &format!("; {vote} in configuration {number}");
+        }
+        if let Some(node) = self.wiped {
+            bounds += &format!("; node {node} may lose its disk");
+        }
+        bounds
     }
 
     fn actors(&self, state: &State) -> Vec<Actor> {

@@ -36,19 +36,17 @@ pub(super) fn claims(model: &Reconfiguration, claims: &mut Claims<Reconfiguratio
         )
         .when_step(|_, _, action, _| matches!(action, Action::Enter(..)))
         .sometimes("RC-R1", "an entry of a later configuration is executed", has_continued);
+
     match model.witness {
         Some(Witness::DroppedEntry) => {
             claims.sometimes("RC-R2", "an entry that was chosen after the stop is dropped", has_dropped)
         }
         Some(Witness::ReplacedDisk) => {
-            claims.sometimes("RC-R3", "a node votes with a new disk", |_, state| {
-                state.acceptors.iter().any(|((_, (_, disk)), it)| *disk > 0 && !it.votes.is_empty())
-            })
+            claims.sometimes("RC-R3", "a node votes with a new disk", has_voted_with_new_disk)
         }
-        Some(Witness::StaleStop) => claims.sometimes("RC-R4", "a stale stop entry is skipped", |_, state| {
-            let stops = |node: &Node| node.log.iter().filter(|it| matches!(it, Entry::Stop(_))).count();
-            state.nodes.iter().any(|node| stops(node) >= node.configurations.len())
-        }),
+        Some(Witness::StaleStop) => {
+            claims.sometimes("RC-R4", "a stale stop entry is skipped", has_skipped_stop)
+        }
         None => claims,
     };
 }
@@ -59,12 +57,13 @@ fn executed(state: &State) -> impl Iterator<Item = (usize, usize, &Entry)> {
     nodes.flat_map(|(id, node)| node.log.iter().enumerate().map(move |(slot, entry)| (id, slot, entry)))
 }
 
+/// RC-S1: no two nodes execute different entries in one slot.
 fn agreement(_: &Reconfiguration, state: &State) -> Result<(), String> {
     for (id, slot, entry) in executed(state) {
         for (other, node) in state.nodes[..id].iter().enumerate() {
-            if let Some(its) = node.log.get(slot).filter(|its| *its != entry) {
+            if let Some(other_entry) = node.log.get(slot).filter(|other_entry| *other_entry != entry) {
                 return Err(format!(
-                    "in slot {slot}, node {other} has executed {its}, but node {id} {entry}"
+                    "in slot {slot}, node {other} has executed {other_entry}, but node {id} {entry}"
                 ));
             }
         }
@@ -72,6 +71,7 @@ fn agreement(_: &Reconfiguration, state: &State) -> Result<(), String> {
     Ok(())
 }
 
+/// RC-S2: an executed entry was chosen by the configuration that decides its slot.
 fn validity(_: &Reconfiguration, state: &State) -> Result<(), String> {
     for (id, slot, entry) in executed(state) {
         let number = state.nodes[id].deciding(slot);
@@ -84,6 +84,7 @@ fn validity(_: &Reconfiguration, state: &State) -> Result<(), String> {
     Ok(())
 }
 
+/// RC-S3: a node's newest configuration directly succeeds its previous one.
 fn succession(_: &Reconfiguration, _: &State, action: &Action, after: &State) -> Result<(), String> {
     let id = action.node();
     match &after.nodes[id].configurations[..] {
@@ -96,9 +97,12 @@ fn succession(_: &Reconfiguration, _: &State, action: &Action, after: &State) ->
     }
 }
 
+/// RC-S4: a node has no promise and no vote in the configuration that it has just entered.
 fn fresh_start(_: &Reconfiguration, _: &State, action: &Action, after: &State) -> Result<(), String> {
     let Action::Enter(id, number) = *action else { return Ok(()) };
-    let Some(kept) = after.acceptors.get(&(number, (id, after.nodes[id].disk))) else { return Ok(()) };
+    let voter = (id, after.nodes[id].disk);
+    let Some(kept) = after.acceptors.get(&(number, voter)) else { return Ok(()) };
+
     Err(match kept.votes.last() {
         Some(vote) => format!("node {id} enters configuration {number}, but keeps its old vote for {vote}"),
         None => format!(
@@ -112,13 +116,27 @@ fn has_executed(_: &Reconfiguration, state: &State) -> bool {
     executed(state).next().is_some()
 }
 
+/// RC-R1: an entry of a later configuration is executed.
 fn has_continued(_: &Reconfiguration, state: &State) -> bool {
     executed(state).any(|(id, slot, _)| state.nodes[id].deciding(slot) > 0)
 }
 
+/// RC-R2: an earlier configuration has chosen another entry in an executed slot.
 fn has_dropped(_: &Reconfiguration, state: &State) -> bool {
     executed(state).any(|(id, slot, entry)| {
         let node = &state.nodes[id];
         (0..node.deciding(slot)).any(|old| state.chosen(node, old, slot).any(|chosen| chosen != entry))
     })
+}
+
+/// RC-R3: a node has voted after losing its first disk.
+fn has_voted_with_new_disk(_: &Reconfiguration, state: &State) -> bool {
+    state.acceptors.iter().any(|((_, (_, disk)), acceptor)| *disk > 0 && !acceptor.votes.is_empty())
+}
+
+/// RC-R4: a node has executed a stop entry that began no configuration.
+fn has_skipped_stop(_: &Reconfiguration, state: &State) -> bool {
+    let stops = |node: &Node| node.log.iter().filter(|entry| matches!(entry, Entry::Stop(_))).count();
+    // The first configuration needs no stop entry.
+    state.nodes.iter().any(|node| stops(node) >= node.configurations.len())
 }

@@ -124,13 +124,15 @@ impl State {
     pub(super) fn acceptors_of(&self, number: usize) -> impl Iterator<Item = (usize, &Acceptor)> {
         self.acceptors
             .iter()
-            .filter(move |((of, _), _)| *of == number)
-            .map(|((_, (node, _)), it)| (*node, it))
+            .filter(move |((configuration, _), _)| *configuration == number)
+            .map(|((_, (node, _)), acceptor)| (*node, acceptor))
     }
 
     /// The votes of a configuration in one slot.
     pub(super) fn votes(&self, number: usize, slot: usize) -> impl Iterator<Item = &Vote> {
-        self.acceptors_of(number).flat_map(|(_, it)| it.votes.iter()).filter(move |vote| vote.slot == slot)
+        self.acceptors_of(number)
+            .flat_map(|(_, acceptor)| acceptor.votes.iter())
+            .filter(move |vote| vote.slot == slot)
     }
 
     /// Whether a majority of a configuration that `known_by` knows satisfies `holds`. A message names its node, but not its disk.
@@ -140,16 +142,18 @@ impl State {
         number: usize,
         holds: impl Fn(&Acceptor) -> bool,
     ) -> bool {
-        let voters = &known_by.configurations[number].1.voters;
-        let counts =
-            |voter: &&Voter| self.acceptors_of(number).any(|(node, it)| node == voter.0 && holds(it));
+        let (_, Configuration { voters, .. }) = &known_by.configurations[number];
+        let counts = |(voter, _): &&Voter| {
+            self.acceptors_of(number).any(|(node, acceptor)| node == *voter && holds(acceptor))
+        };
         voters.iter().filter(counts).count() * 2 > voters.len()
     }
 
     /// The entries for which a majority of a configuration has voted at one ballot, with repetitions.
     pub(super) fn chosen(&self, known_by: &Node, number: usize, slot: usize) -> impl Iterator<Item = &Entry> {
-        let is_chosen =
-            move |vote: &&Vote| self.has_majority(known_by, number, |it| it.votes.contains(*vote));
+        let is_chosen = move |vote: &&Vote| {
+            self.has_majority(known_by, number, |acceptor| acceptor.votes.contains(*vote))
+        };
         self.votes(number, slot).filter(is_chosen).map(|vote| &vote.entry)
     }
 }

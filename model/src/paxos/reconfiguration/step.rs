@@ -4,6 +4,7 @@ use super::Reconfiguration;
 use super::action::Action;
 use super::planted::Defect;
 use super::state::{Acceptor, Entry, Node, State, Vote};
+use crate::guard::require;
 
 /// The actions within the bounds of a search.
 pub(super) fn possible(model: &Reconfiguration, state: &State, actions: &mut Vec<Action>) {
@@ -33,20 +34,21 @@ pub(super) fn possible(model: &Reconfiguration, state: &State, actions: &mut Vec
 
 fn is_enabled(model: &Reconfiguration, state: &State, action: &Action) -> bool {
     let id = action.node();
-    let node = &state.nodes[action.node()];
-    let Some((first, own)) = node.configurations.get(node.entered) else { return false };
+    let node = &state.nodes[id];
+    let Some((first_slot, configuration)) = node.configurations.get(node.entered) else { return false };
 
-    let is_voter = own
+    let is_voter = configuration
         .voters
         .iter()
         .any(|(voter, disk)| *voter == id && (*disk == node.disk || model.has(Defect::AnyDisk)));
-    let promised = state.acceptors.get(&(node.entered, (id, node.disk))).map_or(0, |it| it.promised);
+    let promised =
+        state.acceptors.get(&(node.entered, (id, node.disk))).map_or(0, |acceptor| acceptor.promised);
 
     match action {
         Action::Promise(_, ballot) => is_voter && *ballot > promised,
         Action::Vote(_, vote) => {
             is_voter
-                && vote.slot >= *first
+                && vote.slot >= *first_slot
                 && vote.ballot >= promised
                 && (is_safe(state, node, vote) || is_old_proposal(model, state, node, vote))
         }
@@ -61,34 +63,46 @@ fn is_enabled(model: &Reconfiguration, state: &State, action: &Action) -> bool {
 
 /// The rule of `Voting`, within the node's configuration: a ballot has one entry for a slot, and a majority that has promised the
 /// ballot shows that no other entry can be chosen below it.
-fn is_safe(state: &State, node: &Node, Vote { slot, ballot, entry }: &Vote) -> bool {
-    let votes = || state.votes(node.entered, *slot);
+fn is_safe(state: &State, node: &Node, vote: &Vote) -> bool {
+    let votes_in_slot = || state.votes(node.entered, vote.slot);
+    if votes_in_slot().any(|other| other.ballot == vote.ballot && other.entry != vote.entry) {
+        return false;
+    }
+
+    // Whether a majority has promised the ballot, and has not voted from `lowest` up to that ballot.
     let has_no_vote_from = |lowest: u64| {
-        state.has_majority(node, node.entered, |it: &Acceptor| {
-            it.promised >= *ballot
-                && !it.votes.iter().any(|it| it.slot == *slot && (lowest..*ballot).contains(&it.ballot))
+        let is_between =
+            |other: &Vote| other.slot == vote.slot && (lowest..vote.ballot).contains(&other.ballot);
+        state.has_majority(node, node.entered, |acceptor: &Acceptor| {
+            acceptor.promised >= vote.ballot && !acceptor.votes.iter().any(is_between)
         })
     };
-    let is_adopted = |it: &Vote| it.ballot < *ballot && it.entry == *entry && has_no_vote_from(it.ballot + 1);
-    votes().all(|it| it.ballot != *ballot || it.entry == *entry)
-        && (*ballot == 0 || has_no_vote_from(0) || votes().any(is_adopted))
+    let is_adopted = |earlier: &Vote| {
+        earlier.ballot < vote.ballot && earlier.entry == vote.entry && has_no_vote_from(earlier.ballot + 1)
+    };
+
+    vote.ballot == 0 || has_no_vote_from(0) || votes_in_slot().any(is_adopted)
 }
 
+/// Whether the planted defect lets the node accept `vote` as a late message of an earlier configuration.
 fn is_old_proposal(model: &Reconfiguration, state: &State, node: &Node, vote: &Vote) -> bool {
     model.has(Defect::OldMessage)
-        && (0..node.entered).any(|old| state.votes(old, vote.slot).any(|it| it == vote))
+        && (0..node.entered).any(|old| state.votes(old, vote.slot).any(|cast| cast == vote))
 }
 
+/// The state after `action`, or `None` if the action is not enabled.
 pub(super) fn apply(model: &Reconfiguration, state: &State, action: Action) -> Option<State> {
-    let mut next = is_enabled(model, state, &action).then(|| state.clone())?;
+    require(is_enabled(model, state, &action))?;
+
+    let mut next = state.clone();
     let node = &mut next.nodes[action.node()];
     let voter = (action.node(), node.disk);
-    let own = (node.entered, voter);
+    let acceptor_key = (node.entered, voter);
 
     match action {
-        Action::Promise(_, ballot) => next.acceptors.entry(own).or_default().promised = ballot,
+        Action::Promise(_, ballot) => next.acceptors.entry(acceptor_key).or_default().promised = ballot,
         Action::Vote(_, vote) => {
-            let acceptor = next.acceptors.entry(own).or_default();
+            let acceptor = next.acceptors.entry(acceptor_key).or_default();
             acceptor.promised = vote.ballot;
             acceptor.votes.insert(vote);
         }
@@ -102,7 +116,9 @@ pub(super) fn apply(model: &Reconfiguration, state: &State, action: Action) -> O
         }
         Action::Enter(_, number) => {
             node.entered = number;
-            if let Some(old) = state.acceptors.get(&own).filter(|_| model.has(Defect::VotesKept)) {
+            if model.has(Defect::VotesKept)
+                && let Some(old) = state.acceptors.get(&acceptor_key)
+            {
                 next.acceptors.insert((number, voter), old.clone());
             }
         }

@@ -17,8 +17,9 @@ fn lane(follower: u8) -> String {
 }
 
 pub(super) fn picture(before: &State, action: Action, after: &State) -> Diagram {
-    let sends = after.network.difference(&before.network).copied().map(drawn).collect();
+    let sends = after.network.difference(&before.network).copied().map(to_arrow).collect();
     let mut diagram = Diagram { kind: action.kind().to_string(), sends, ..Diagram::default() };
+
     let (actor, what) = match action {
         Action::Recover => {
             let slots = (0..).zip(&after.log).filter(|(_, slot)| **slot == Slot::Proposed);
@@ -31,7 +32,7 @@ pub(super) fn picture(before: &State, action: Action, after: &State) -> Diagram 
         Action::Request => ("client".to_owned(), "retries its command".to_owned()),
         Action::Resend => ("leader".to_owned(), "repeats its first unchosen proposal".to_owned()),
         Action::Deliver(message) => {
-            let received = diagram.receives.insert(drawn(message));
+            let received = diagram.receives.insert(to_arrow(message));
             let outcome = match message {
                 Message::Accepted { .. } => ", so the slot is chosen",
                 Message::Request | Message::Accept { .. } if diagram.sends.is_empty() => {
@@ -42,7 +43,7 @@ pub(super) fn picture(before: &State, action: Action, after: &State) -> Diagram 
             (received.to.clone(), format!("receives {}{outcome}", received.label))
         }
         Action::Lose(message) => {
-            let lost = drawn(message);
+            let lost = to_arrow(message);
             let label = format!("{} from {} to {} is lost", lost.label, lost.from, lost.to);
             return Diagram { label, drops: vec![lost], fault: Some("loss".to_owned()), ..diagram };
         }
@@ -54,7 +55,7 @@ pub(super) fn picture(before: &State, action: Action, after: &State) -> Diagram 
     Diagram { label: format!("{actor} {what}"), actor: Some(actor), ..diagram }
 }
 
-fn drawn(message: Message) -> DiagramMessage {
+fn to_arrow(message: Message) -> DiagramMessage {
     let of_slot = |kind: &str, slot: u8, from: &str, to: &str| {
         let sent = arrow(kind, format!("{kind} slot {slot}"), from, to);
         DiagramMessage { key: format!("{} {slot}", sent.key), ..sent }

@@ -68,7 +68,8 @@ impl Model for Replication {
     }
 
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
-        Some(self.apply(state, action)).filter(|next| next != state)
+        let next = self.apply(state, action);
+        (next != *state).then_some(next)
     }
 }
 
@@ -97,6 +98,8 @@ impl Spec for Replication {
 
     fn owner(&self, action: &Action) -> Option<u64> {
         let Action::Deliver(message) = *action else { return None };
+
+        // Fairness is per message, so each message gets its own number: a tag, followed by its fields.
         let bytes = match message {
             Message::Request => [0, 0, 0, 0],
             Message::Reply => [1, 0, 0, 0],

@@ -70,15 +70,13 @@ pub enum Message {
 impl State {
     /// The state after phase 1, whose promises reported `log`.
     pub(super) fn new(log: Vec<Slot>) -> State {
-        let votes = Set::new();
-        let network = Set::new();
         State {
             log,
             command: None,
-            votes,
+            votes: Set::new(),
             live_followers: FOLLOWERS,
             client: Client::Idle,
-            network,
+            network: Set::new(),
             losses: 2,
         }
     }

@@ -13,12 +13,17 @@ pub(super) fn possible(state: &State, actions: &mut Vec<Action>) {
     }
 
     actions.extend(state.network.iter().copied().map(Action::Deliver));
-    actions.extend((state.client != Client::Answered).then_some(Action::Request));
+    if state.client != Client::Answered {
+        actions.push(Action::Request);
+    }
     actions.push(Action::Resend);
+
     if state.losses > 0 {
         actions.extend(state.network.iter().copied().map(Action::Lose));
     }
-    actions.extend((state.live_followers == FOLLOWERS).then_some(Action::Crash));
+    if state.live_followers == FOLLOWERS {
+        actions.push(Action::Crash);
+    }
 }
 
 impl Replication {
@@ -26,13 +31,7 @@ impl Replication {
     pub(super) fn apply(&self, state: &State, action: Action) -> State {
         let mut next = state.clone();
         match action {
-            Action::Recover => {
-                let is_skipped = |slot: Slot| slot == Slot::Hole && self.planted == Some(Defect::P17);
-                let open = (0..).zip(&state.log).filter(|(_, slot)| !is_skipped(**slot));
-                for (slot, _) in open {
-                    propose(&mut next, slot);
-                }
-            }
+            Action::Recover => self.recover(&mut next),
             Action::Request => {
                 next.client = Client::Waiting;
                 next.network.insert(Message::Request);
@@ -50,15 +49,19 @@ impl Replication {
                 next.network.remove(&message);
                 next.losses -= 1;
             }
-            Action::Crash => {
-                let down = FOLLOWERS - 1;
-                next.live_followers = down;
-                next.votes.retain(|(follower, _)| *follower != down);
-                next.network
-                    .retain(|sent| !matches!(sent, Message::Accept { follower, .. } if *follower == down));
-            }
+            Action::Crash => crash_last_follower(&mut next),
         }
         next
+    }
+
+    /// The new leader proposes a value in every slot of its log.
+    fn recover(&self, state: &mut State) {
+        for slot in 0..state.log.len() {
+            let is_skipped = state.log[slot] == Slot::Hole && self.planted == Some(Defect::P17);
+            if !is_skipped {
+                propose(state, slot as u8);
+            }
+        }
     }
 
     fn receive(&self, state: &mut State, message: Message) {
@@ -84,6 +87,13 @@ impl Replication {
             Message::Accepted { slot, .. } => choose(state, slot),
         }
     }
+}
+
+fn crash_last_follower(state: &mut State) {
+    let crashed = FOLLOWERS - 1;
+    state.live_followers = crashed;
+    state.votes.retain(|(follower, _)| *follower != crashed);
+    state.network.retain(|sent| !matches!(sent, Message::Accept { follower, .. } if *follower == crashed));
 }
 
 fn propose(state: &mut State, slot: u8) {

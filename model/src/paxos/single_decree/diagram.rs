@@ -21,8 +21,10 @@ pub(super) fn picture(model: &Paxos, before: &State, action: &Action, after: &St
     let sends: Vec<DiagramMessage> = new.flat_map(|message| copies(message, after)).collect();
     let kind = super::kind(action).to_string();
     let what = sends.first().map_or("nothing new", |message| message.label.as_str()).to_owned();
-    let received =
-        |message: &Message, by: Acceptor| copies(message, after).find(|copy| copy.to == acceptor_id(by));
+    let received = |message: &Message, receiver: Acceptor| {
+        copies(message, after).find(|copy| copy.to == acceptor_id(receiver))
+    };
+
     let (actor, label, receives) = match *action {
         Action::Prepare { proposer, .. } => {
             (proposer_id(proposer), format!("proposer {} sends {what} to all acceptors", proposer.0), None)
@@ -42,7 +44,7 @@ pub(super) fn picture(model: &Paxos, before: &State, action: &Action, after: &St
             if new != old {
                 label += &format!(
                     "; the learner now learns {}",
-                    named("value", new.difference(&old).map(|it| it.0))
+                    named("value", new.difference(&old).map(|value| value.0))
                 );
             }
             (acceptor_id(acceptor), label, received(&Message::Propose { proposer, vote }, acceptor))
@@ -62,11 +64,11 @@ pub(super) fn picture(model: &Paxos, before: &State, action: &Action, after: &St
 
 /// The promises for `ballot` that were sent to `proposer`.
 fn promises(state: &State, proposer: Proposer, ballot: Ballot) -> Vec<DiagramMessage> {
-    let is_own = |message: &&Message| match message {
-        Message::Promise { ballot: to, proposer: by, .. } => (*to, *by) == (ballot, proposer),
+    let is_wanted = |message: &&Message| match message {
+        Message::Promise { ballot: promised, proposer: to, .. } => *promised == ballot && *to == proposer,
         _ => false,
     };
-    state.messages.iter().filter(is_own).flat_map(|message| copies(message, state)).collect()
+    state.messages.iter().filter(is_wanted).flat_map(|message| copies(message, state)).collect()
 }
 
 /// The copies of a message, one for each receiver.
@@ -76,16 +78,17 @@ fn copies(message: &Message, state: &State) -> impl Iterator<Item = DiagramMessa
             ("Prepare", format!("Prepare {}", ballot.0), proposer_id(proposer), all_acceptors(state))
         }
         Message::Promise { acceptor, ballot, proposer, reported } => {
-            let report = reported.map_or("no vote".to_owned(), |vote| format!("voted for {}", cast(vote)));
+            let report =
+                reported.map_or("no vote".to_owned(), |vote| format!("voted for {}", describe(vote)));
             let label = format!("Promise {} ({report})", ballot.0);
             ("Promise", label, acceptor_id(acceptor), vec![proposer_id(proposer)])
         }
         Message::Propose { proposer, vote } => {
-            let label = format!("Propose {}", cast(vote));
+            let label = format!("Propose {}", describe(vote));
             ("Propose", label, proposer_id(proposer), all_acceptors(state))
         }
         Message::Accept { acceptor, vote } => {
-            let label = format!("Accept {}", cast(vote));
+            let label = format!("Accept {}", describe(vote));
             ("Accept", label, acceptor_id(acceptor), vec!["l".to_owned()])
         }
     };
@@ -99,7 +102,7 @@ fn copies(message: &Message, state: &State) -> impl Iterator<Item = DiagramMessa
     })
 }
 
-fn cast(vote: Vote) -> String {
+fn describe(vote: Vote) -> String {
     format!("value {} at ballot {}", vote.value.0, vote.ballot.0)
 }
 

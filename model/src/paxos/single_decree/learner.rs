@@ -13,8 +13,11 @@ impl Paxos {
             Some(Defect::P15a) => {
                 // Once a quorum has voted, even for different values, the learner takes whichever vote
                 // arrived last.
-                let enough = self.is_quorum(state, |_| true);
-                state.votes().filter(|_| enough).map(|(_, vote)| vote.value).collect()
+                if self.is_quorum(state, |_| true) {
+                    state.votes().map(|(_, vote)| vote.value).collect()
+                } else {
+                    Set::new()
+                }
             }
             Some(Defect::P15b) => {
                 self.values().filter(|value| self.is_quorum(state, |vote| vote.value == *value)).collect()
@@ -30,6 +33,7 @@ impl Paxos {
         cast.filter(|vote| votes(*vote) >= self.quorum as usize).map(|vote| vote.value).collect()
     }
 
+    /// Whether a quorum of acceptors have each cast a vote that `counts`.
     fn is_quorum(&self, state: &State, counts: impl Fn(Vote) -> bool) -> bool {
         let voted =
             |acceptor: &Acceptor| state.votes().any(|(voter, vote)| voter == *acceptor && counts(vote));

@@ -109,8 +109,8 @@ impl Paxos {
     /// defect makes proposers share ballots.
     pub fn owners(&self, ballot: Ballot) -> impl Iterator<Item = Proposer> + use<> {
         let shared = matches!(self.planted, Some(Defect::P11 | Defect::P11Ballots));
-        let turn = ballot.0 % self.proposers;
-        (0..self.proposers).filter(move |proposer| shared || *proposer == turn).map(Proposer)
+        let owner = ballot.0 % self.proposers;
+        (0..self.proposers).filter(move |proposer| shared || *proposer == owner).map(Proposer)
     }
 }
 

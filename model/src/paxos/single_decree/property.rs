@@ -93,33 +93,35 @@ pub fn agreement(model: &Paxos, state: &State) -> Result<(), String> {
 /// Describes each value that is chosen, with its votes, and each value that is learned but not chosen. `when` dates a
 /// chosen value.
 fn quorums(model: &Paxos, state: &State, when: impl Fn(Value) -> String) -> String {
+    let quorum = model.quorum;
+    let mut clauses = Vec::new();
+
     let votes: Set<Vote> = state.votes().map(|(_, vote)| vote).collect();
-    let voters = |vote: Vote| {
-        let voters = state.acceptors().filter(|acceptor| state.voted(*acceptor, vote));
-        voters.map(|acceptor| acceptor.0.to_string()).collect::<Vec<_>>()
-    };
-    let chosen = votes.into_iter().map(|vote| (vote, voters(vote)));
-    let chosen = chosen.filter(|(_, voters)| voters.len() >= model.quorum as usize).map(|(vote, voters)| {
-        format!(
-            "value {} was chosen{} (by {} at ballot {})",
-            vote.value.0,
-            when(vote.value),
-            named("acceptor", voters),
-            vote.ballot.0
-        )
-    });
+    for vote in votes {
+        let voters: Vec<Acceptor> =
+            state.acceptors().filter(|acceptor| state.voted(*acceptor, vote)).collect();
+        if voters.len() >= quorum as usize {
+            clauses.push(format!(
+                "value {} was chosen{} (by {} at ballot {})",
+                vote.value.0,
+                when(vote.value),
+                named("acceptor", voters.iter().map(|acceptor| acceptor.0)),
+                vote.ballot.0
+            ));
+        }
+    }
 
     let learned = model.learned(state);
-    let known = model.chosen(state);
-    let learned = learned.difference(&known);
-    let learned: Vec<_> = learned.map(|value| value.0).collect();
-    let learned = (!learned.is_empty()).then(|| {
-        let values = named("value", learned);
-        let quorum = model.quorum;
-        format!("the learner learns {values} without {quorum} votes for the same value at one ballot")
-    });
-    chosen.chain(learned).collect::<Vec<_>>().join(", and ")
-        + &disjoint(model.quorum, model.quorum, model.acceptors)
+    let chosen = model.chosen(state);
+    let only_learned: Vec<_> = learned.difference(&chosen).map(|value| value.0).collect();
+    if !only_learned.is_empty() {
+        let values = named("value", only_learned);
+        clauses.push(format!(
+            "the learner learns {values} without {quorum} votes for the same value at one ballot"
+        ));
+    }
+
+    clauses.join(", and ") + &disjoint(quorum, quorum, model.acceptors)
 }
 
 /// PX-S2. *Paxos Made Simple* §2.1: only a value that has been proposed is learned.
@@ -146,7 +148,7 @@ pub fn ballot_unique(_: &Paxos, state: &State) -> bool {
             _ => None,
         })
     };
-    started().all(|(ballot, proposer)| started().all(|(other, by)| other != ballot || by == proposer))
+    started().all(|(ballot, proposer)| started().all(|(other, owner)| other != ballot || owner == proposer))
 }
 
 /// PX-S6: all proposals at one ballot are of one value. `OneValuePerBallot` of the TLA+ `Voting`.
@@ -172,7 +174,7 @@ pub fn promise_respected(_: &Paxos, before: &State, action: &Action, after: &Sta
 /// PX-S9. *Paxos Made Simple* §2.2: an acceptor remembers the highest-numbered proposal that it accepted, and answers
 /// a prepare with it.
 pub fn vote_honest(_: &Paxos, before: &State, _: &Action, after: &State) -> Result<(), String> {
-    let cast = |vote: Option<Vote>| match vote {
+    let describe = |vote: Option<Vote>| match vote {
         Some(vote) => format!("value {} at ballot {}", vote.value.0, vote.ballot.0),
         None => "none".to_owned(),
     };
@@ -184,8 +186,8 @@ pub fn vote_honest(_: &Paxos, before: &State, _: &Action, after: &State) -> Resu
             return Err(format!(
                 "the last vote of acceptor {} goes back from {} to {}",
                 acceptor.0,
-                cast(last),
-                cast(now)
+                describe(last),
+                describe(now)
             ));
         }
     }
@@ -194,10 +196,10 @@ pub fn vote_honest(_: &Paxos, before: &State, _: &Action, after: &State) -> Resu
         if let Message::Promise { acceptor, reported: Some(vote), .. } = message
             && !before.voted(*acceptor, *vote)
         {
-            let own = cast(Some(*vote));
-            let last = cast(before.memory(*acceptor).accepted);
+            let reported = describe(Some(*vote));
+            let last = describe(before.memory(*acceptor).accepted);
             return Err(format!(
-                "acceptor {} reports a vote for {own}, but its last vote is {last}",
+                "acceptor {} reports a vote for {reported}, but its last vote is {last}",
                 acceptor.0
             ));
         }
@@ -217,9 +219,10 @@ pub fn safe_at(model: &Paxos, state: &State) -> bool {
 /// The acceptors that have voted, or can still vote, for another value than `value` at `ballot`.
 fn dissenters(state: &State, ballot: u8, value: Value) -> impl Iterator<Item = Acceptor> {
     state.acceptors().filter(move |acceptor| {
-        let mut there = state.votes().filter(|(voter, vote)| voter == acceptor && vote.ballot.0 == ballot);
-        match there.next() {
-            Some((_, vote)) => vote.value != value || there.next().is_some(),
+        let mut votes_at_ballot =
+            state.votes().filter(|(voter, vote)| voter == acceptor && vote.ballot.0 == ballot);
+        match votes_at_ballot.next() {
+            Some((_, vote)) => vote.value != value || votes_at_ballot.next().is_some(),
             None => state.memory(*acceptor).promised.is_none_or(|promised| promised.0 <= ballot),
         }
     })
@@ -234,7 +237,7 @@ pub fn quorums_intersect(model: &Paxos) -> bool {
 pub fn quorum_distinct(model: &Paxos, before: &State, action: &Action, _: &State) -> bool {
     let Action::Propose { proposer, vote } = action else { return true };
     let promised =
-        |acceptor: &Acceptor| before.promises(vote.ballot, *proposer).any(|(by, _)| by == *acceptor);
+        |acceptor: &Acceptor| before.promises(vote.ballot, *proposer).any(|(sender, _)| sender == *acceptor);
     before.acceptors().filter(promised).count() >= model.quorum as usize
 }
 
@@ -245,10 +248,9 @@ pub fn a_value_is_chosen(model: &Paxos, state: &State) -> bool {
 
 /// PX-R2: a proposed value already has a vote at a lower ballot.
 pub fn a_value_is_adopted(_: &Paxos, state: &State) -> bool {
-    let adopts = |proposal: Vote| {
-        move |(_, vote): (Acceptor, Vote)| vote.ballot < proposal.ballot && vote.value == proposal.value
-    };
-    state.proposals().any(|(_, proposal)| state.votes().any(adopts(proposal)))
+    state.proposals().any(|(_, proposal)| {
+        state.votes().any(|(_, vote)| vote.ballot < proposal.ballot && vote.value == proposal.value)
+    })
 }
 
 /// PX-R3: an acceptor can no longer vote for a proposal, because it has promised a higher ballot. The model

@@ -106,8 +106,8 @@ impl State {
 
     /// Every proposal ever made, in order.
     pub fn proposals(&self) -> impl Iterator<Item = (Proposer, Vote)> + '_ {
-        self.messages.range(Message::FIRST_PROPOSE..Message::FIRST_ACCEPT).filter_map(|message| match message
-        {
+        let proposals = self.messages.range(Message::FIRST_PROPOSE..Message::FIRST_ACCEPT);
+        proposals.filter_map(|message| match message {
             Message::Propose { proposer, vote } => Some((*proposer, *vote)),
             _ => None,
         })
@@ -134,7 +134,7 @@ impl State {
     ) -> impl Iterator<Item = (Acceptor, Option<Vote>)> + '_ {
         self.messages.range(..Message::FIRST_PROPOSE).filter_map(move |message| match message {
             Message::Promise { acceptor, ballot: promised, proposer: to, reported }
-                if (*promised, *to) == (ballot, proposer) =>
+                if *promised == ballot && *to == proposer =>
             {
                 Some((*acceptor, *reported))
             }

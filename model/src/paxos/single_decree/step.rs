@@ -28,13 +28,12 @@ impl Paxos {
                     continue;
                 }
 
-                actions.extend(state.acceptors().map(|acceptor| Action::Promise {
-                    acceptor,
-                    ballot,
-                    proposer,
-                }));
-                let propose = |value| Action::Propose { proposer, vote: Vote { ballot, value } };
-                actions.extend(self.values().map(propose));
+                for acceptor in state.acceptors() {
+                    actions.push(Action::Promise { acceptor, ballot, proposer });
+                }
+                for value in self.values() {
+                    actions.push(Action::Propose { proposer, vote: Vote { ballot, value } });
+                }
             }
         }
 
@@ -51,6 +50,7 @@ impl Paxos {
         if !self.owners(ballot).any(|owner| owner == proposer) {
             return None;
         }
+
         let mut next = state.clone();
         next.messages.insert(Message::Prepare { ballot, proposer });
         Some(next)
@@ -88,10 +88,12 @@ impl Paxos {
     /// `Phase2a(b, v)`: the proposer proposes the value, if nothing was proposed at the ballot yet and a
     /// quorum of promises shows that the value is safe.
     fn propose(&self, state: &State, proposer: Proposer, vote: Vote) -> Option<State> {
-        let proposed = |(by, earlier): (Proposer, Vote)| by == proposer && earlier.ballot == vote.ballot;
+        let proposed =
+            |(sender, earlier): (Proposer, Vote)| sender == proposer && earlier.ballot == vote.ballot;
         if state.proposals().any(proposed) || !self.shown_safe(state, proposer, vote) {
             return None;
         }
+
         let mut next = state.clone();
         next.messages.insert(Message::Propose { proposer, vote });
         Some(next)
@@ -114,6 +116,7 @@ impl Paxos {
                 _ => promisers.len() >= self.quorum as usize,
             }
         };
+
         if self.planted == Some(Defect::P01) {
             return quorum_up_to(Some(ballot));
         }
@@ -126,9 +129,8 @@ impl Paxos {
     /// nothing.
     fn accept(&self, state: &State, acceptor: Acceptor, proposer: Proposer, vote: Vote) -> Option<State> {
         let memory = state.acceptors.get(acceptor.0 as usize)?;
-        if Some(vote.ballot) < memory.promised
-            || !state.messages.contains(&Message::Propose { proposer, vote })
-        {
+        let is_proposed = state.messages.contains(&Message::Propose { proposer, vote });
+        if !is_proposed || Some(vote.ballot) < memory.promised {
             return None;
         }
 
@@ -146,6 +148,7 @@ impl Paxos {
         if self.planted == Some(Defect::P05) {
             memory.accepted = None;
         }
+
         next.restarts += 1;
         (next.restarts <= self.restarts).then_some(next)
     }

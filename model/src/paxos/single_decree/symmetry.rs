@@ -20,12 +20,11 @@ impl Paxos {
     pub fn images(&self, state: &State) -> Vec<State> {
         let orders = permutations(state.acceptors.len());
         let mut images = Vec::new();
-        for named in self.value_permutations(state) {
-            let image = |order: &Vec<usize>| {
+        for renamed in self.value_permutations(state) {
+            for order in &orders {
                 let order: Vec<Acceptor> = order.iter().map(|acceptor| Acceptor(*acceptor as u8)).collect();
-                reordered(&named, &order)
-            };
-            images.extend(orders.iter().map(image));
+                images.push(reordered(&renamed, &order));
+            }
         }
         images
     }
@@ -33,25 +32,27 @@ impl Paxos {
     /// `state` with its values renamed in every possible way.
     fn value_permutations(&self, state: &State) -> impl Iterator<Item = State> {
         let orders = permutations(self.values as usize).into_iter();
+        // Values are numbered from 1, and the elements of a permutation from 0.
         orders.map(|order| renamed(state, |value| Value(order[value.0 as usize - 1] as u8 + 1)))
     }
 }
 
-fn renamed(state: &State, name: impl Fn(Value) -> Value) -> State {
-    let vote = |vote: Vote| Vote { value: name(vote.value), ..vote };
-    let message = |message: &Message| match *message {
+/// `state` with `rename` applied to every value in it.
+fn renamed(state: &State, rename: impl Fn(Value) -> Value) -> State {
+    let rename_vote = |vote: Vote| Vote { value: rename(vote.value), ..vote };
+    let rename_memory = |memory: &Memory| Memory { accepted: memory.accepted.map(rename_vote), ..*memory };
+    let rename_message = |message: &Message| match *message {
         Message::Promise { acceptor, ballot, proposer, reported } => {
-            Message::Promise { acceptor, ballot, proposer, reported: reported.map(vote) }
+            Message::Promise { acceptor, ballot, proposer, reported: reported.map(rename_vote) }
         }
-        Message::Propose { proposer, vote: proposed } => Message::Propose { proposer, vote: vote(proposed) },
-        Message::Accept { acceptor, vote: cast } => Message::Accept { acceptor, vote: vote(cast) },
+        Message::Propose { proposer, vote } => Message::Propose { proposer, vote: rename_vote(vote) },
+        Message::Accept { acceptor, vote } => Message::Accept { acceptor, vote: rename_vote(vote) },
         Message::Prepare { .. } => *message,
     };
 
-    let memory = |memory: &Memory| Memory { accepted: memory.accepted.map(vote), ..*memory };
     State {
-        acceptors: state.acceptors.iter().map(memory).collect(),
-        messages: state.messages.iter().map(message).collect(),
+        acceptors: state.acceptors.iter().map(rename_memory).collect(),
+        messages: state.messages.iter().map(rename_message).collect(),
         restarts: state.restarts,
     }
 }
@@ -59,6 +60,7 @@ fn renamed(state: &State, name: impl Fn(Value) -> Value) -> State {
 /// The acceptors, sorted by their state and the messages that they sent.
 fn order(state: &State) -> Vec<Acceptor> {
     let mut order: Vec<Acceptor> = state.acceptors().collect();
+    // The messages get one sender, so that the order does not depend on the acceptors' numbers.
     let placeholder = Acceptor(u8::MAX);
     order.sort_by_cached_key(|acceptor| {
         (*state.memory(*acceptor), sent_by(state, *acceptor, placeholder).collect::<Vec<_>>())

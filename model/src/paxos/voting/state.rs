@@ -81,6 +81,7 @@ impl State {
 
     /// The state as a number below [`State::COUNT`].
     pub fn pack(&self) -> u128 {
+        // Each acceptor is one digit, and the first is the least significant.
         self.acceptors.iter().rev().fold(0, |packed, memory| packed * acceptor_state_count() + memory.pack())
     }
 
@@ -95,22 +96,34 @@ impl State {
     }
 }
 
+/// The number of possible votes at one ballot: a value, or none.
+const VOTE_STATES: u128 = VALUES as u128 + 1;
+
+/// The number of possible promises: a ballot, or none.
+const PROMISE_STATES: u128 = BALLOTS as u128 + 1;
+
 /// The number of possible states of one acceptor.
 const fn acceptor_state_count() -> u128 {
-    (VALUES as u128 + 1).pow(BALLOTS as u32) * (BALLOTS as u128 + 1)
+    VOTE_STATES.pow(BALLOTS as u32) * PROMISE_STATES
 }
 
 impl Memory {
+    /// The acceptor as a number. The votes are its low digits, in base [`VOTE_STATES`], and the promise is
+    /// the rest. In both, 0 stands for none.
     fn pack(&self) -> u128 {
-        let promised = self.promised.map_or(0, |ballot| ballot.0 as u128 + 1);
-        let vote = |value: Option<Value>| value.map_or(0, |value| value.0 as u128);
-        self.votes.iter().rev().fold(promised, |packed, value| packed * (VALUES as u128 + 1) + vote(*value))
+        let mut packed = self.promised.map_or(0, |ballot| ballot.0 as u128 + 1);
+        for vote in self.votes.iter().rev() {
+            let digit = vote.map_or(0, |value| value.0 as u128);
+            packed = packed * VOTE_STATES + digit;
+        }
+        packed
     }
 
+    /// The inverse of [`Memory::pack`].
     fn unpack(mut packed: u128) -> Memory {
         let votes = std::array::from_fn(|_| {
-            let value = packed % (VALUES as u128 + 1);
-            packed /= VALUES as u128 + 1;
+            let value = packed % VOTE_STATES;
+            packed /= VOTE_STATES;
             (value > 0).then_some(Value(value as u8))
         });
         Memory { promised: (packed > 0).then(|| Ballot(packed as u8 - 1)), votes }

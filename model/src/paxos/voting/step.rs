@@ -25,6 +25,7 @@ fn increase_max_bal(state: &State, acceptor: Acceptor, ballot: Ballot) -> Option
     if Some(ballot) <= state.promised(acceptor) {
         return None;
     }
+
     let mut next = *state;
     next.acceptors[acceptor.0 as usize].promised = Some(ballot);
     Some(next)
@@ -32,8 +33,9 @@ fn increase_max_bal(state: &State, acceptor: Acceptor, ballot: Ballot) -> Option
 
 fn vote_for(state: &State, acceptor: Acceptor, ballot: Ballot, value: Value) -> Option<State> {
     let may_vote = Some(ballot) >= state.promised(acceptor) && state.vote(acceptor, ballot).is_none();
-    let alone = State::acceptors().all(|other| state.vote(other, ballot).is_none_or(|vote| vote == value));
-    if !may_vote || !alone || !some_quorum_shows_safe(state, ballot, value) {
+    let is_only_value =
+        State::acceptors().all(|other| state.vote(other, ballot).is_none_or(|vote| vote == value));
+    if !may_vote || !is_only_value || !some_quorum_shows_safe(state, ballot, value) {
         return None;
     }
 

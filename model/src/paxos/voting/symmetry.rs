@@ -21,15 +21,17 @@ impl Voting {
     /// All states that differ from `state` only by a permutation of acceptors and values; `state` itself first.
     pub fn images(&self, state: &State) -> Vec<State> {
         let mut images = Vec::new();
-        for named in [*state, values_swapped(state)] {
-            let reordered =
-                |order: Vec<usize>| State { acceptors: std::array::from_fn(|at| named.acceptors[order[at]]) };
-            images.extend(permutations(state.acceptors.len()).into_iter().map(reordered));
+        for renamed in [*state, values_swapped(state)] {
+            for order in permutations(state.acceptors.len()) {
+                let acceptors = std::array::from_fn(|index| renamed.acceptors[order[index]]);
+                images.push(State { acceptors });
+            }
         }
         images
     }
 }
 
+/// `state` with the values 1 and 2 exchanged.
 fn values_swapped(state: &State) -> State {
     let mut swapped = *state;
     for memory in &mut swapped.acceptors {

@@ -12,29 +12,27 @@ pub(super) fn no_replaced_snapshot(run: &Violation<Choose>) -> Option<String> {
     Some(format!(
         "the pick uses the previous snapshot, although a newer one was announced {}, before the pick \
          began",
-        run.when(|it| it.is_announced)
+        run.when(|past| past.is_announced)
     ))
 }
 
 pub(super) fn no_host_that_is_down(run: &Violation<Choose>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let model = run.model;
-    let is_down = |snapshot: &[HostStatus], host: &Host| !snapshot[usize::from(host.0)].is_up();
-    let host = look(before, event)?
-        .1
-        .iter()
-        .find(|it| is_down(&before.newest, it) && is_down(&before.previous, it))?;
-    let snapshot = look(before, event)?.0;
-    let when = run.when(|it| is_down(&it.newest, host));
-    let up = (0..)
-        .zip(snapshot)
-        .zip(&model.weights)
-        .filter(|((_, status), weight)| **weight > 0 && status.is_up() && !status.is_draining);
+    let is_down = |snapshot: &[HostStatus], host: &Host| !snapshot[host.index()].is_up();
+    let (snapshot, candidates) = look(before, event)?;
+    let host =
+        candidates.iter().find(|host| is_down(&before.newest, host) && is_down(&before.previous, host))?;
+    let when = run.when(|past| is_down(&past.newest, host));
+
+    let is_available =
+        |host: &usize| model.weights[*host] > 0 && snapshot[*host].is_up() && !snapshot[*host].is_draining;
+    let available_hosts = (0..snapshot.len()).filter(is_available);
 
     Some(format!(
         "h{} went down {when}, but is a candidate of this pick, whose snapshot lists {} as available",
         host.0,
-        list(up.map(|((host, _), _)| format!("h{host}")))
+        list(available_hosts.map(|host| format!("h{host}")))
     ))
 }
 
@@ -53,7 +51,7 @@ pub(super) fn availability(run: &Violation<Choose>) -> Option<String> {
     }
 
     let mode = if is_panic(model, snapshot) { "on" } else { "off" };
-    let outcome = match hosts.iter().find(|host| !snapshot[usize::from(host.0)].is_up()) {
+    let outcome = match hosts.iter().find(|host| !snapshot[host.index()].is_up()) {
         Some(host) => format!("h{}, which is down", host.0),
         None => names(hosts),
     };
@@ -68,11 +66,13 @@ pub(super) fn availability(run: &Violation<Choose>) -> Option<String> {
 pub(super) fn few_are_ejected(run: &Violation<Choose>) -> Option<String> {
     let model = run.model;
     let state = run.last;
-    let ejected = state.newest.iter().filter(|it| it.ejected > 0).count();
+    let ejected = state.newest.iter().filter(|status| status.ejected > 0).count();
     let all = model.weights.len();
-    let fault = match ejected * 100 > all * usize::from(model.ejected) {
-        true => format!("is more than the limit of {}%", model.ejected),
-        false => "leaves no host to serve requests".to_owned(),
+
+    let fault = if ejected * 100 > all * usize::from(model.ejected) {
+        format!("is more than the limit of {}%", model.ejected)
+    } else {
+        "leaves no host to serve requests".to_owned()
     };
     Some(format!("the balancer has ejected {ejected} of {}, which {fault}", plural(all, "host")))
 }
@@ -80,20 +80,22 @@ pub(super) fn few_are_ejected(run: &Violation<Choose>) -> Option<String> {
 pub(super) fn weight_zero_gets_nothing(run: &Violation<Choose>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let model = run.model;
-    let host = look(before, event)?.1.iter().find(|host| model.weights[usize::from(host.0)] == 0)?;
+    let (_, candidates) = look(before, event)?;
+    let host = candidates.iter().find(|host| model.weights[host.index()] == 0)?;
     Some(format!("h{} has weight 0, but is a candidate of this pick, so it can be picked", host.0))
 }
 
 pub(super) fn least_loaded(run: &Violation<Choose>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let (candidates, host) = decision(before, event, after)?;
-    if let Err(twice) = property::uniqueness("host", candidates.iter().map(|it| format!("h{}", it.host.0))) {
+    let hosts = candidates.iter().map(|candidate| format!("h{}", candidate.host.0));
+    if let Err(twice) = property::uniqueness("host", hosts) {
         return Some(format!("{twice} among the candidates, so the pick compares a host with itself"));
     }
 
-    let loads = candidates
-        .iter()
-        .map(|it| format!("h{} has {} in flight at weight {}", it.host.0, it.load.unwrap_or(0), it.weight));
+    let loads = candidates.iter().map(|Candidate { host, weight, load }| {
+        format!("h{} has {} in flight at weight {weight}", host.0, load.unwrap_or(0))
+    });
     Some(format!(
         "the pick takes h{}, which does not have the lowest load per weight: {}",
         host.0,
@@ -104,7 +106,8 @@ pub(super) fn least_loaded(run: &Violation<Choose>) -> Option<String> {
 pub(super) fn in_flight_is_conserved(run: &Violation<Choose>) -> Option<String> {
     let state = run.last;
     (0..).zip(&state.in_flight).find_map(|(host, counted)| {
-        let served = state.requests.iter().filter(|it| **it == Request::Running(Host(host))).count();
+        let served =
+            state.requests.iter().filter(|request| **request == Request::Running(Host(host))).count();
         (usize::try_from(*counted) != Ok(served)).then(|| {
             format!(
                 "h{host} is serving {}, but its in-flight counter is {counted}",
@@ -117,14 +120,15 @@ pub(super) fn in_flight_is_conserved(run: &Violation<Choose>) -> Option<String> 
 pub(super) fn starts_slowly(run: &Violation<Choose>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let model = run.model;
-    before.newest.iter().zip(&after.newest).zip(0..).find_map(|((old, new), host)| {
-        let (most, how) = if old.is_up() { (old.warmth + 1, "jumps to") } else { (0, "is readmitted with") };
+    before.newest.iter().zip(&after.newest).enumerate().find_map(|(host, (old, new))| {
+        let max_warmth = if old.is_up() { old.warmth + 1 } else { 0 };
+        let how = if old.is_up() { "jumps to" } else { "is readmitted with" };
         let parts = model.slow_start + 1;
-        (new.is_up() && new.warmth > most).then(|| {
+        (new.is_up() && new.warmth > max_warmth).then(|| {
             format!(
                 "h{host} {how} {}/{parts} of its weight, but slow start allows only {}/{parts}",
                 new.warmth + 1,
-                most + 1
+                max_warmth + 1
             )
         })
     })
@@ -133,19 +137,24 @@ pub(super) fn starts_slowly(run: &Violation<Choose>) -> Option<String> {
 pub(super) fn is_of_one_version(run: &Violation<Choose>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let model = run.model;
-    let (Action::Look { request, .. }, (snapshot, _)) = (event, look(before, event)?) else { return None };
+    let Action::Look { request, .. } = event else { return None };
+    let (snapshot, _) = look(before, event)?;
     let Request::Comparing(candidates) = &after.requests[usize::from(*request)] else { return None };
 
     let is_panic = is_panic(model, snapshot);
     candidates.iter().find_map(|Candidate { host, weight, .. }| {
-        let status = snapshot[usize::from(host.0)];
-        let due = model.weights[usize::from(host.0)] * if is_panic { 1 } else { status.warmth + 1 };
+        let status = snapshot[host.index()];
+        let slow_start_factor = if is_panic { 1 } else { status.warmth + 1 };
+        let expected = model.weights[host.index()] * slow_start_factor;
+
         let fact = if status.is_draining {
             "is draining".to_owned()
         } else if !is_panic && !status.is_up() {
             "is down".to_owned()
+        } else if expected != *weight {
+            format!("has weight {expected}")
         } else {
-            (due != *weight).then(|| format!("has weight {due}"))?
+            return None;
         };
 
         Some(format!(
@@ -160,7 +169,7 @@ pub(super) fn ejected_hosts_return(run: &Violation<Choose>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let mut hosts = before.newest.iter().zip(&after.newest).enumerate();
     let (host, (old, new)) = hosts.find(|(_, (old, new))| old.ejected > 0 && new.ejected >= old.ejected)?;
-    let when = run.when(|it| it.newest[host].ejected > 0);
+    let when = run.when(|past| past.newest[host].ejected > 0);
 
     Some(format!(
         "h{host} was ejected {when} and had {} left, but after this tick it has {} left",

@@ -17,8 +17,11 @@ pub(super) fn thresholds(run: &Violation<Check>) -> Option<String> {
 
 pub(super) fn registered_twice_is_once(run: &Violation<Check>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    let [old, new] =
-        [before, after].map(|it| format!("{} with {}", status(it), plural(it.results.len(), "result")));
+    let describe =
+        |state: &State| format!("{} with {}", status(state), plural(state.results.len(), "result"));
+    let old = describe(before);
+    let new = describe(after);
+
     Some(format!(
         "the check already has registration {} and must ignore it, but is reset from {old} to {new}",
         before.incarnation
@@ -33,8 +36,8 @@ pub(super) fn no_stale_result(run: &Violation<Check>) -> Option<String> {
 
 pub(super) fn reaped_in_time(run: &Violation<Check>) -> Option<String> {
     let model = run.model;
-    let timed = run.when(|it| it.critical_since.is_some());
-    let fell = run.when(|it| is_critical(model, it));
+    let timed = run.when(|past| past.critical_since.is_some());
+    let fell = run.when(|past| is_critical(model, past));
     Some(format!(
         "removal is requested by a timer that started {timed}, but the instance recovered in between, \
          and only became critical again {fell}"
@@ -43,7 +46,7 @@ pub(super) fn reaped_in_time(run: &Violation<Check>) -> Option<String> {
 
 pub(super) fn no_resurrection(run: &Violation<Check>) -> Option<String> {
     let after = run.last;
-    let when = run.when(|it| it.status.is_none() && it.incarnation >= after.incarnation);
+    let when = run.when(|past| past.status.is_none() && past.incarnation >= after.incarnation);
     Some(format!(
         "registration {} was ended {when}, but its late notification brings the instance back as {}",
         after.incarnation,
@@ -55,6 +58,6 @@ pub(super) fn is_reaped(run: &Violation<Check>) -> Option<String> {
     let model = run.model;
     Some(format!(
         "the instance became critical {} and stayed so, but the run ends without a request to remove it",
-        run.when(|it| is_critical(model, it))
+        run.when(|past| is_critical(model, past))
     ))
 }

@@ -20,8 +20,8 @@ pub(super) fn holder_is_open(run: &Violation<Keys>) -> Option<String> {
 
 pub(super) fn only_free_keys_are_taken(run: &Violation<Keys>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    let new = named("session", after.holder().map(|it| it.session));
-    let when = run.when(|it| it.holder() == before.holder());
+    let new = named("session", after.holder().map(|holder| holder.session));
+    let when = run.when(|past| past.holder() == before.holder());
     Some(format!(
         "the key passes to {new}, although session {} acquired it {when} and has not released it",
         before.holder()?.session
@@ -30,17 +30,18 @@ pub(super) fn only_free_keys_are_taken(run: &Violation<Keys>) -> Option<String> 
 
 pub(super) fn delay_honoured(run: &Violation<Keys>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
+    if loses(before, event) {
+        let session = before.holder()?.session;
+        return Some(format!("session {session} ends while it holds the key, but no lock-delay starts"));
+    }
+
     Some(match after.holder() {
-        _ if loses(before, event) => format!(
-            "session {} ends while it holds the key, but no lock-delay starts",
-            before.holder()?.session
-        ),
         Some(holder) => format!(
             "session {} acquires the key during the lock-delay that began {}",
             holder.session,
-            run.when(|it| it.is_resting)
+            run.when(|past| past.is_resting)
         ),
-        None => format!("the lock-delay that began {} ends early", run.when(|it| it.is_resting)),
+        None => format!("the lock-delay that began {} ends early", run.when(|past| past.is_resting)),
     })
 }
 

@@ -6,8 +6,8 @@ use quorate_spec::{Step, Violation, property};
 
 pub(super) fn indices_grow(run: &Violation<Queries>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    before.replicas.iter().zip(&after.replicas).zip(0..).find_map(|((old, new), replica)| {
-        let changes = old.indices.iter().zip(new.indices).zip(0..).map(|((old, new), at)| (at, old.0, new.0));
+    before.replicas.iter().zip(&after.replicas).enumerate().find_map(|(replica, (old, new))| {
+        let changes = (0..old.indices.len()).map(|list| (list, old.indices[list].0, new.indices[list].0));
         property::monotonicity(&format!("at replica {replica}, the index of list"), changes).err()
     })
 }
@@ -15,27 +15,26 @@ pub(super) fn indices_grow(run: &Violation<Queries>) -> Option<String> {
 pub(super) fn answers_are_newer(run: &Violation<Queries>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let Action::Hear { watcher } = *event else { return None };
-    let known = |it: &State| it.watchers[usize::from(watcher)].known.0;
+    let known = |state: &State| state.watchers[usize::from(watcher)].known.0;
     Some(format!(
         "watcher {watcher} receives the result with index {}, although it got index {} {}",
         known(after),
         known(before),
-        run.when(|it| known(it) == known(before))
+        run.when(|past| known(past) == known(before))
     ))
 }
 
 pub(super) fn indices_follow_the_log(run: &Violation<Queries>) -> Option<String> {
     let state = run.last;
     (0..).zip(&state.replicas).find_map(|(number, replica)| {
-        let (at, (own, due)) = (0..)
-            .zip(replica.indices.into_iter().zip(state.indices(replica.applied)))
-            .find(|(_, it)| it.0 != it.1)?;
+        let expected = state.indices(replica.applied);
+        let list = (0..expected.len()).find(|list| replica.indices[*list] != expected[*list])?;
         Some(format!(
-            "replica {number} gives list {at} the index {}, but after {} of the log that list must have \
+            "replica {number} gives list {list} the index {}, but after {} of the log that list must have \
              index {}, that of its last change",
-            own.0,
+            replica.indices[list].0,
             plural(replica.applied, "entry"),
-            due.0
+            expected[list].0
         ))
     })
 }
@@ -43,7 +42,7 @@ pub(super) fn indices_follow_the_log(run: &Violation<Queries>) -> Option<String>
 pub(in crate::balance) fn replicas_converge(run: &Violation<Queries>) -> Option<String> {
     let state = run.last;
     let (number, replica) =
-        (0..).zip(&state.replicas).find(|(_, it)| usize::from(it.applied) != state.log.len())?;
+        (0..).zip(&state.replicas).find(|(_, replica)| usize::from(replica.applied) != state.log.len())?;
     Some(format!(
         "the log has {}, but replica {number} is left with {} applied",
         plural(state.log.len(), "entry"),
@@ -55,9 +54,12 @@ pub(in crate::balance) fn watchers_have_the_last_answer(run: &Violation<Queries>
     let model = run.model;
     let state = run.last;
     (0..).zip(&state.watchers).find_map(|(number, watcher)| {
-        let latest = |it: &State| it.indices(it.log.len() as u8)[model.list(number)];
-        (watcher.known != latest(state)).then_some(())?;
-        let when = run.when(|it| latest(it) == latest(state));
+        let latest = |state: &State| state.indices(state.log.len() as u8)[model.list(number)];
+        if watcher.known == latest(state) {
+            return None;
+        }
+
+        let when = run.when(|past| latest(past) == latest(state));
         Some(format!(
             "watcher {number} is left with the result of index {}, and never hears that its list changed \
              to index {} {when}",

@@ -7,16 +7,19 @@ use quorate_spec::{Step, Violation, property};
 
 pub(super) fn nothing_unchecked_passes(run: &Violation<Registry>) -> Option<String> {
     let state = run.last;
-    let at =
-        state.records.iter().position(|it| it.is_some_and(|it| it.is_passing && it.number == Number(0)))?;
-    Some(format!("instance {at} is listed as passing, but no health check has reported on it yet"))
+    let is_unchecked = |record: Record| record.is_passing && record.number == Number(0);
+    let instance = state.records.iter().position(|record| record.is_some_and(is_unchecked))?;
+    Some(format!("instance {instance} is listed as passing, but no health check has reported on it yet"))
 }
 
 pub(super) fn twice_is_once(run: &Violation<Registry>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let Action::Register { instance, .. } = *event else { return None };
-    let [old, new] =
-        [before, after].map(|it| or_none(it.records[usize::from(instance)].map(|it| it.registration.0)));
+    let registration =
+        |state: &State| or_none(state.records[usize::from(instance)].map(|record| record.registration.0));
+    let old = registration(before);
+    let new = registration(after);
+
     Some(format!(
         "instance {instance} is registered again with the same data, but the registry changes: it had \
          registration {old}, and now has registration {new}"
@@ -27,16 +30,17 @@ pub(super) fn late_results_are_void(run: &Violation<Registry>) -> Option<String>
     let Step { before, event, .. } = run.step()?;
     let Action::Report { instance, registration, number, .. } = *event else { return None };
     let record = before.records[usize::from(instance)]?;
-    Some(match record.registration == registration {
-        true => format!(
+
+    if record.registration == registration {
+        return Some(format!(
             "result {} changes instance {instance}, which already had result {}",
             number.0, record.number.0
-        ),
-        false => format!(
-            "a result for registration {} changes instance {instance}, whose current registration is {}",
-            registration.0, record.registration.0
-        ),
-    })
+        ));
+    }
+    Some(format!(
+        "a result for registration {} changes instance {instance}, whose current registration is {}",
+        registration.0, record.registration.0
+    ))
 }
 
 pub(super) fn nothing_comes_back(run: &Violation<Registry>) -> Option<String> {
@@ -52,21 +56,22 @@ pub(super) fn nothing_comes_back(run: &Violation<Registry>) -> Option<String> {
 
 pub(super) fn indices_never_go_back(run: &Violation<Registry>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    property::monotonicity(
-        "the index of",
-        (0..LISTS.len()).map(|at| (name(at), before.lists[at].0, after.lists[at].0)),
-    )
-    .err()
+    let changes = (0..LISTS.len()).map(|list| (name(list), before.lists[list].0, after.lists[list].0));
+    property::monotonicity("the index of", changes).err()
 }
 
 pub(super) fn an_index_is_that_of_the_last_change(run: &Violation<Registry>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    (0..LISTS.len()).find_map(|at| {
-        let old = before.lists[at].0;
-        let new = after.lists[at].0;
-        let has_changed = before.members(LISTS[at]) != after.members(LISTS[at]);
+    (0..LISTS.len()).find_map(|list| {
+        let old = before.lists[list].0;
+        let new = after.lists[list].0;
+        let has_changed = before.members(LISTS[list]) != after.members(LISTS[list]);
+        let has_grown = new > old;
+        if has_grown == has_changed {
+            return None;
+        }
+
         let how = if has_changed { "changes" } else { "does not change" };
-        ((new > old) != has_changed)
-            .then(|| format!("{} {how}, but its index goes from {old} to {new}", name(at)))
+        Some(format!("{} {how}, but its index goes from {old} to {new}", name(list)))
     })
 }

@@ -8,22 +8,16 @@ pub(super) fn retries_are_bounded(run: &Violation<Requests>) -> Option<String> {
     let model = run.model;
     let state = run.last;
     for (number, request) in state.requests.iter().enumerate() {
-        if let Err(twice) = property::uniqueness("host", request.tries.iter().map(|it| it.host.0)) {
+        if let Err(twice) = property::uniqueness("host", request.tries.iter().map(|attempt| attempt.host.0)) {
             return Some(format!(
                 "request {number} is retried where it has already failed: {twice} among its attempts"
             ));
         }
     }
 
-    let retries = state
-        .requests
-        .iter()
-        .flat_map(|it| it.tries.windows(2))
-        .filter(|pair| pair[0].fate != Fate::Unreached);
-
     Some(format!(
         "the balancer has made {}, but its budget is {} plus {}% of {}",
-        plural(retries.count(), "retry"),
+        plural(paid_retries(state), "retry"),
         model.burst,
         model.percent,
         plural(state.sent(), "request")
@@ -32,15 +26,18 @@ pub(super) fn retries_are_bounded(run: &Violation<Requests>) -> Option<String> {
 
 pub(super) fn executed_once(run: &Violation<Requests>) -> Option<String> {
     let state = run.last;
-    let (number, request) = (0..).zip(&state.requests).find(|(_, it)| !it.is_safe && it.reached() > 1)?;
-    let hosts = request.tries.iter().filter(|it| it.fate != Fate::Unreached).map(|it| it.host.0);
+    let (number, request) =
+        (0..).zip(&state.requests).find(|(_, request)| !request.is_safe && request.reached() > 1)?;
+    let hosts =
+        request.tries.iter().filter(|attempt| attempt.fate != Fate::Unreached).map(|attempt| attempt.host.0);
     Some(format!("request {number} is not idempotent, but may be executed by {}", named("host", hosts)))
 }
 
 pub(super) fn nothing_is_left(run: &Violation<Requests>) -> Option<String> {
     let state = run.last;
-    let (number, request) =
-        (0..).zip(&state.requests).find(|(_, it)| it.client != Client::Waiting && it.running().is_some())?;
+    let (number, request) = (0..)
+        .zip(&state.requests)
+        .find(|(_, request)| request.client != Client::Waiting && request.running().is_some())?;
     Some(format!(
         "the client of request {number} no longer waits, but its attempt on host {} is still in flight",
         request.running()?.0
@@ -63,10 +60,14 @@ pub(super) fn not_given_up(run: &Violation<Requests>) -> Option<String> {
 pub(super) fn all_go_on(run: &Violation<Requests>) -> Option<String> {
     let model = run.model;
     let state = run.last;
-    let mut idle =
-        (0..).zip(&state.requests).filter(|(_, it)| it.client == Client::Waiting && it.running().is_none());
-    let (number, request) =
-        idle.find(|(_, it)| !model.may_try_any_host(state, it) && model.reply(state, it).is_none())?;
+    let is_stuck = |request: &Request| {
+        request.client == Client::Waiting
+            && request.running().is_none()
+            && !model.may_try_any_host(state, request)
+            && model.reply(state, request).is_none()
+    };
+    let (number, request) = state.requests.iter().enumerate().find(|(_, request)| is_stuck(request))?;
+
     Some(format!(
         "request {number} cannot be retried after {}, but its client gets no error and waits forever",
         plural(request.tries.len(), "failed attempt")

@@ -16,7 +16,7 @@ pub(super) fn told_right(run: &Violation<Native>) -> Option<String> {
 
 pub(super) fn tokens_grow(run: &Violation<Native>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    let (client, token) = granted(before, after).find(|it| it.1 <= before.now)?;
+    let (client, token) = granted(before, after).find(|(_, token)| *token <= before.now)?;
     Some(format!(
         "client {} is granted the lock with token {}, but the log had already reached index {}, so \
          the token must be greater",
@@ -26,13 +26,13 @@ pub(super) fn tokens_grow(run: &Violation<Native>) -> Option<String> {
 
 pub(super) fn first_come_first_served(run: &Violation<Native>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    let winner = granted(before, after).last()?.0;
+    let (winner, _) = granted(before, after).last()?;
     let waiter = after.queue.first()?.client;
     Some(format!(
         "client {} is granted the lock ahead of client {}, which began to wait {}",
         winner.0,
         waiter.0,
-        run.when(|it| it.standing(waiter) == Reply::Waits)
+        run.when(|past| past.standing(waiter) == Reply::Waits)
     ))
 }
 

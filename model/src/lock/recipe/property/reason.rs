@@ -7,15 +7,16 @@ use quorate_spec::{Step, Violation, property};
 pub(super) fn mutual_exclusion(run: &Violation<Recipe>) -> Option<String> {
     let state = run.last;
     let holders = state.believers().filter(|(client, _)| !state.has_ended(*client, state.end()));
-    let holders = holders.map(|holder| {
-        format!("{} (granted {})", holder.0.0, run.when(|it| it.believers().any(|one| one == holder)))
+    let holders = holders.map(|(client, token)| {
+        let when = run.when(|past| past.believers().any(|believer| believer == (client, token)));
+        format!("{} (granted {when})", client.0)
     });
     property::mutual_exclusion("client", "the lock, and both sessions are open", holders).err()
 }
 
 pub(super) fn fenced_writes(run: &Violation<Recipe>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    let when = run.when(|it| it.accepted == before.accepted);
+    let when = run.when(|past| past.accepted == before.accepted);
     Some(format!(
         "the resource accepts a write with token {}, although it accepted the greater token {} {when}",
         after.accepted?.0, before.accepted?.0
@@ -26,7 +27,7 @@ pub(super) fn tokens_grow(run: &Violation<Recipe>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let model = run.model;
     let (client, node) = granted(before, event, after)?;
-    let when = run.when(|it| it.granted == before.granted);
+    let when = run.when(|past| past.granted == before.granted);
 
     Some(format!(
         "client {} is granted the lock with token {}, but token {} was already granted {when}",
@@ -43,28 +44,29 @@ pub(super) fn holder_has_node(run: &Violation<Recipe>) -> Option<String> {
         "client {} takes the lock, but its node {} was deleted {}",
         client.0,
         node.0,
-        run.when(|it| !it.exists(node, it.end()))
+        run.when(|past| !past.exists(node, past.end()))
     ))
 }
 
 pub(super) fn no_orphan(run: &Violation<Recipe>) -> Option<String> {
     let state = run.last;
     state.members().find_map(|(client, member)| {
-        let own = state.queue(state.end()).filter(|it| it.1 == client);
-        let own: Vec<_> = own
-            .map(|(node, _)| format!("{} (created {})", node.0, run.when(|it| it.end() > node.0)))
+        let nodes: Vec<_> = state
+            .queue(state.end())
+            .filter(|(_, owner)| *owner == client)
+            .map(|(node, _)| format!("{} (created {})", node.0, run.when(|past| past.end() > node.0)))
             .collect();
 
-        match (own.len(), member.phase) {
+        match (nodes.len(), member.phase) {
             (1.., Phase::Done) => Some(format!(
                 "client {} has released the lock, but the queue still has its {}",
                 client.0,
-                named("node", own)
+                named("node", nodes)
             )),
             (2.., _) => Some(format!(
                 "client {} is in the queue more than once, with {}",
                 client.0,
-                named("node", own)
+                named("node", nodes)
             )),
             _ => None,
         }
@@ -75,22 +77,22 @@ pub(super) fn no_herd(run: &Violation<Recipe>) -> Option<String> {
     let state = run.last;
     let live = || waiting(state).filter(|(client, _)| !state.has_ended(*client, state.end()));
     live().find_map(|(_, node)| {
-        let watchers = live().filter(|it| it.1 == node).map(|(client, _)| client.0);
+        let watchers = live().filter(|(_, watched)| *watched == node).map(|(client, _)| client.0);
         property::mutual_exclusion("client", &format!("a watch on node {}", node.0), watchers).err()
     })
 }
 
 pub(super) fn expiry_is_reported(run: &Violation<Recipe>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    let is_done = |it: &State, client: Client| it.clients[usize::from(client.0)].phase == Phase::Done;
+    let is_done = |state: &State, client: Client| state.clients[usize::from(client.0)].phase == Phase::Done;
     let (client, _) =
         after.members().find(|(client, _)| is_done(after, *client) && !is_done(before, *client))?;
-    let fact = match after.has_ended(client, after.end()) {
-        true => format!(
-            "it lost the lock when its session ended {}",
-            run.when(|it| it.has_ended(client, it.end()))
-        ),
-        false => "its node was not deleted".to_owned(),
+
+    let fact = if after.has_ended(client, after.end()) {
+        let when = run.when(|past| past.has_ended(client, past.end()));
+        format!("it lost the lock when its session ended {when}")
+    } else {
+        "its node was not deleted".to_owned()
     };
     Some(format!("client {} is told that its release succeeded, but {fact}", client.0))
 }

@@ -20,7 +20,7 @@ pub(super) fn owners_live(run: &Violation<Tree>) -> Option<String> {
         Kind::Ephemeral(session) if !state.sessions.contains_key(&session) => Some(format!(
             "the ephemeral node {path} still exists, although the session of its owner, client {}, has \
          ended",
-            session.0.0
+            session.client()
         )),
         _ => None,
     })
@@ -29,12 +29,16 @@ pub(super) fn owners_live(run: &Violation<Tree>) -> Option<String> {
 pub(super) fn numbers_grow(run: &Violation<Tree>) -> Option<String> {
     let state = run.last;
     numbered(state).find_map(|low| {
-        let high = numbered(state).find(|high| high.0 == low.0 && high.1 > low.1 && high.2 <= low.2)?;
-        let [first, second] = [high, low].map(|node| run.when(|it| it.now >= node.2));
+        let high = numbered(state).find(|high| {
+            high.prefix == low.prefix && high.number > low.number && high.created <= low.created
+        })?;
+
+        let first = run.when(|past| past.now >= high.created);
+        let second = run.when(|past| past.now >= low.created);
         Some(format!(
             "the node {}… that was created {second} has the number {}, but the one created {first} has \
          the greater number {}",
-            low.0, low.1, high.1
+            low.prefix, low.number, high.number
         ))
     })
 }
@@ -42,14 +46,18 @@ pub(super) fn numbers_grow(run: &Violation<Tree>) -> Option<String> {
 pub(super) fn expiry_is_due(run: &Violation<Tree>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let Action::Expire { session, reign, known } = event else { return None };
-    let objection = match *reign == before.reign {
-        true => format!(
+    let objection = if *reign == before.reign {
+        format!(
             "when the leader had seen {known} of its writes, but the session has made {} by now",
             before.sessions.get(session)?
-        ),
-        false => format!("in term {reign}, but the current term is {}", before.reign),
+        )
+    } else {
+        format!("in term {reign}, but the current term is {}", before.reign)
     };
-    Some(format!("the session of client {} ends by an expiry that was proposed {objection}", session.0.0))
+    Some(format!(
+        "the session of client {} ends by an expiry that was proposed {objection}",
+        session.client()
+    ))
 }
 
 pub(super) fn no_late_write(run: &Violation<Tree>) -> Option<String> {
@@ -57,8 +65,8 @@ pub(super) fn no_late_write(run: &Violation<Tree>) -> Option<String> {
     let Action::Write { session, .. } = event else { return None };
     Some(format!(
         "the session of client {} ended {}, but its write is not refused as expired",
-        session.0.0,
-        run.when(|it| !it.sessions.contains_key(session))
+        session.client(),
+        run.when(|past| !past.sessions.contains_key(session))
     ))
 }
 
@@ -67,6 +75,7 @@ pub(super) fn whole(run: &Violation<Tree>) -> Option<String> {
     if let Some(path) = after.nodes.keys().find(|path| !after.nodes.contains_key(parent(path))) {
         return Some(format!("{} is removed, but its child {path} still exists", parent(path)));
     }
+
     let paths: quorate_flat::Set<_> = before.nodes.keys().chain(after.nodes.keys()).collect();
     let changed = paths.into_iter().filter(|path| before.nodes.get(*path) != after.nodes.get(*path));
     Some(format!("the write is refused, but it has changed {}", named("node", changed)))

@@ -4,7 +4,7 @@ use super::*;
 use quorate_spec::words::{list, named, plural};
 use quorate_spec::{Step, Violation, property};
 
-fn entry(entry: &Entry) -> String {
+fn describe(entry: &Entry) -> String {
     match entry {
         Entry::Command(id) => format!("command {} of client {}", id.sequence, id.client.0),
         Entry::Evict(client) => format!("the eviction of client {}", client.0),
@@ -13,55 +13,55 @@ fn entry(entry: &Entry) -> String {
 
 pub(super) fn stability(run: &Violation<Agreed>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    let lost = before.order.iter().enumerate().find(|(at, old)| after.order.get(*at) != Some(old));
-    if let Some((at, old)) = lost {
-        let when = run.when(|it| it.order.get(at) == Some(old));
-        let new = list(after.order.get(at).map(entry));
+    let lost = before.order.iter().enumerate().find(|(index, old)| after.order.get(*index) != Some(old));
+    if let Some((index, old)) = lost {
+        let when = run.when(|past| past.order.get(index) == Some(old));
+        let new = list(after.order.get(index).map(describe));
         return Some(format!(
-            "{} got index {at} of the log {when}, but that index now holds {new}",
-            entry(old)
+            "{} got index {index} of the log {when}, but that index now holds {new}",
+            describe(old)
         ));
     }
 
-    let changes = before
-        .servers
-        .iter()
-        .zip(&after.servers)
-        .zip(0..)
-        .map(|((old, new), at)| (at, old.upto.0, new.upto.0));
+    let servers = before.servers.iter().zip(&after.servers).enumerate();
+    let changes = servers.map(|(server, (old, new))| (server, old.upto.0, new.upto.0));
     property::monotonicity("without a crash, the number of entries applied by server", changes).err()
 }
 
 pub(super) fn executed_prefix(run: &Violation<Agreed>) -> Option<String> {
     let state = run.last;
     let (server, applied) =
-        (0..).zip(&state.servers).find(|(_, it)| !state.order.starts_with(&it.entries))?;
-    let (at, own) = applied.entries.iter().enumerate().find(|(at, own)| state.order.get(*at) != Some(own))?;
+        (0..).zip(&state.servers).find(|(_, applied)| !state.order.starts_with(&applied.entries))?;
+    let (index, applied_entry) = applied
+        .entries
+        .iter()
+        .enumerate()
+        .find(|(index, applied_entry)| state.order.get(*index) != Some(applied_entry))?;
 
     Some(format!(
-        "server {server} applied {} as entry {at}, but the log has {} there",
-        entry(own),
-        list(state.order.get(at).map(entry))
+        "server {server} applied {} as entry {index}, but the log has {} there",
+        describe(applied_entry),
+        list(state.order.get(index).map(describe))
     ))
 }
 
 pub(super) fn exactly_once(run: &Violation<Agreed>) -> Option<String> {
     let state = run.last;
-    for (at, one) in state.order.iter().enumerate() {
-        if let Some(first) = state.order[..at].iter().position(|other| other == one) {
+    for (index, entry) in state.order.iter().enumerate() {
+        if let Some(first) = state.order[..index].iter().position(|other| other == entry) {
             return Some(format!(
-                "{} takes effect twice, as entries {first} and {at} of the log",
-                entry(one)
+                "{} takes effect twice, as entries {first} and {index} of the log",
+                describe(entry)
             ));
         }
     }
 
     state.calls.iter().find_map(|(id, call)| {
         let answer = call.answers.iter().find(|answer| state.place(*id) != Some(**answer))?;
-        let place = named("entry", state.place(*id).map(|place| place.0));
+        let position = named("entry", state.place(*id).map(|position| position.0));
         Some(format!(
-            "{} took effect as {place} of the log, but is answered with the result of entry {}",
-            entry(&Entry::Command(*id)),
+            "{} took effect as {position} of the log, but is answered with the result of entry {}",
+            describe(&Entry::Command(*id)),
             answer.0
         ))
     })
@@ -69,32 +69,34 @@ pub(super) fn exactly_once(run: &Violation<Agreed>) -> Option<String> {
 
 pub(super) fn snapshot_exact(run: &Violation<Agreed>) -> Option<String> {
     let state = run.last;
-    let (server, it) = (0..).zip(&state.servers).find(|(_, it)| it.entries.len() as u64 != it.upto.0)?;
+    let (server, applied) =
+        (0..).zip(&state.servers).find(|(_, applied)| applied.entries.len() as u64 != applied.upto.0)?;
     Some(format!(
         "server {server} has a snapshot that is labelled as the state after {}, but contains {}",
-        plural(it.upto.0, "entry"),
-        it.entries.len()
+        plural(applied.upto.0, "entry"),
+        applied.entries.len()
     ))
 }
 
 pub(super) fn evicted_for_good(run: &Violation<Agreed>) -> Option<String> {
     let state = run.last;
-    state.order.iter().enumerate().find_map(|(at, one)| {
-        let Entry::Command(id) = one else { return None };
-        let end = state.order[..at].iter().position(|other| *other == Entry::Evict(id.client))?;
+    state.order.iter().enumerate().find_map(|(index, entry)| {
+        let Entry::Command(id) = entry else { return None };
+        let eviction = state.order[..index].iter().position(|other| *other == Entry::Evict(id.client))?;
         Some(format!(
             "{} takes effect, although its client was evicted {}",
-            entry(one),
-            run.when(|it| it.order.len() > end)
+            describe(entry),
+            run.when(|past| past.order.len() > eviction)
         ))
     })
 }
 
 pub(super) fn reads_see_answers(run: &Violation<Agreed>) -> Option<String> {
     let state = run.last;
-    let (id, read) = state.reads.iter().find(|(_, it)| it.answer.is_some_and(|answer| answer < it.covers))?;
-    let shown = run.when(|it| it.shown() >= read.covers);
-    let began = run.when(|it| it.reads.contains_key(id));
+    let (id, read) =
+        state.reads.iter().find(|(_, read)| read.answer.is_some_and(|answer| answer < read.covers))?;
+    let shown = run.when(|past| past.shown() >= read.covers);
+    let began = run.when(|past| past.reads.contains_key(id));
 
     Some(format!(
         "read {} began {began} and sees {} of the log, but a reply {shown} had already shown {}",

@@ -1,6 +1,6 @@
 //! Sequence diagrams of the steps that belong to the optional parts of the model.
 
-use super::{acceptor_id, in_slot, message, owner, promise, replica_id};
+use super::{acceptor_id, in_slot, message, owner_lane, promise, proposal, replica_id};
 use crate::paxos::log::Log;
 use crate::paxos::log::action::Action;
 use crate::paxos::log::state::{Acceptor, Ballot, Operation, Replica, Slot, State};
@@ -15,7 +15,8 @@ pub(super) fn picture(model: &Log, before: &State, action: Action, after: &State
             diagram.sends = newly_sent(model, before, acceptor, after);
         }
         Action::Restart { replica } => {
-            let has_snapshot = after.replicas.get(&replica).is_some_and(|it| it.snapshot.is_some());
+            let has_snapshot =
+                after.replicas.get(&replica).is_some_and(|execution| execution.snapshot.is_some());
             let from = if has_snapshot { " from its snapshot" } else { "" };
             at_replica(diagram, model, replica, &format!("crashes and restarts{from}"));
             diagram.fault = Some("restart".to_owned());
@@ -24,15 +25,16 @@ pub(super) fn picture(model: &Log, before: &State, action: Action, after: &State
         Action::Execute { replica, slot } => {
             at_replica(diagram, model, replica, &format!("executes {}", decided(before, slot)));
             let ballot = before.decided.get(&slot).map_or(Ballot::NONE, |decision| decision.ballot);
-            let from = owner(before, ballot);
+            let from = owner_lane(before, ballot);
             let to = replica_id(model, replica);
             diagram.receives = Some(message("Decide", ballot, &decided(before, slot), from, to));
         }
         Action::Answer { replica, slot } => {
-            let is_command = |call: &&Operation| matches!(call, Operation::Command(_));
-            let mut calls = after.calls.iter().filter(|(call, _)| is_command(call));
+            let mut calls =
+                after.calls.iter().filter(|(operation, _)| matches!(operation, Operation::Command(_)));
             let count = calls.find_map(|(_, call)| call.answers.get(&slot).copied()).unwrap_or_default();
-            let (command, earlier) = (decided(before, slot), plural(count, "command"));
+            let command = decided(before, slot);
+            let earlier = plural(count, "command");
             let what = format!("answers {command}: {earlier} ran before it");
             at_replica(diagram, model, replica, &what);
         }
@@ -45,9 +47,10 @@ pub(super) fn picture(model: &Log, before: &State, action: Action, after: &State
         }
         Action::ReadIndex { read, ballot, index } => {
             diagram.label = format!("ballot {} begins read {read}, index {}", ballot.0, index.0);
-            let probe = |to| message("Probe", ballot, &format!("read {read}"), owner(before, ballot), to);
+            let probe =
+                |to| message("Probe", ballot, &format!("read {read}"), owner_lane(before, ballot), to);
             diagram.sends = before.acceptors().map(acceptor_id).map(probe).collect();
-            diagram.actor = Some(owner(before, ballot));
+            diagram.actor = Some(owner_lane(before, ballot));
         }
         Action::Confirm { read, acceptor } => confirm(before, read, acceptor, diagram),
         Action::Read { read, replica } => {
@@ -78,38 +81,42 @@ fn at_replica(diagram: &mut Diagram, model: &Log, replica: Replica, what: &str) 
 
 /// The promises and votes that `acceptor` sends for the first time in this step.
 fn newly_sent(model: &Log, before: &State, acceptor: Acceptor, after: &State) -> Vec<DiagramMessage> {
-    let (Some(earlier), Some(now)) = (before.disk(acceptor), after.disk(acceptor)) else { return Vec::new() };
-    let own = acceptor_id(acceptor);
-    let promised = now.told.promised;
-    let promise = (promised > earlier.told.promised).then(|| promise(model, before, acceptor, promised));
-    let votes = now.told.votes.difference(&earlier.told.votes).flat_map(|(slot, ballot)| {
-        let what =
-            before.proposed.get(&(*ballot, *slot)).map_or_else(String::new, |value| in_slot(*slot, *value));
-        let own = own.clone();
-        let learners = 0..before.learned.len();
-        learners.map(move |to| message("Accept", *ballot, &what, own.clone(), format!("l{to}")))
-    });
-    promise.into_iter().chain(votes).collect()
+    let mut sent = Vec::new();
+    let (Some(old), Some(new)) = (before.disk(acceptor), after.disk(acceptor)) else { return sent };
+
+    if new.told.promised > old.told.promised {
+        sent.push(promise(model, before, acceptor, new.told.promised));
+    }
+    for &(slot, ballot) in new.told.votes.difference(&old.told.votes) {
+        let what = proposal(before, ballot, slot);
+        for to in 0..before.learned.len() {
+            sent.push(message("Accept", ballot, &what, acceptor_id(acceptor), format!("l{to}")));
+        }
+    }
+    sent
 }
 
+/// The decision in `slot`, in words; empty if there is none.
 fn decided(state: &State, slot: Slot) -> String {
     state.decided.get(&slot).map_or_else(String::new, |decision| in_slot(slot, decision.value))
 }
 
 fn decide(model: &Log, before: &State, ballot: Ballot, slot: Slot, diagram: &mut Diagram) {
-    let what = before.proposed.get(&(ballot, slot)).map_or_else(String::new, |value| in_slot(slot, *value));
+    let what = proposal(before, ballot, slot);
     diagram.label = format!("ballot {} decides {what}", ballot.0);
-    let tell = |to: &Replica| message("Decide", ballot, &what, owner(before, ballot), replica_id(model, *to));
-    diagram.sends = before.replicas.keys().map(tell).collect();
-    diagram.actor = Some(owner(before, ballot));
+    let announce =
+        |to: &Replica| message("Decide", ballot, &what, owner_lane(before, ballot), replica_id(model, *to));
+    diagram.sends = before.replicas.keys().map(announce).collect();
+    diagram.actor = Some(owner_lane(before, ballot));
 }
 
 fn confirm(before: &State, read: u8, acceptor: Acceptor, diagram: &mut Diagram) {
     let Some(begun) = before.reads.get(&read) else { return };
-    let leader = owner(before, begun.ballot);
-    let own = acceptor_id(acceptor);
+    let leader = owner_lane(before, begun.ballot);
+    let lane = acceptor_id(acceptor);
     let what = format!("read {read}");
+
     at_acceptor(diagram, acceptor, &format!("confirms ballot {} for read {read}", begun.ballot.0));
-    diagram.receives = Some(message("Probe", begun.ballot, &what, leader.clone(), own.clone()));
-    diagram.sends = vec![message("Confirm", begun.ballot, &what, own, leader)];
+    diagram.receives = Some(message("Probe", begun.ballot, &what, leader.clone(), lane.clone()));
+    diagram.sends = vec![message("Confirm", begun.ballot, &what, lane, leader)];
 }

@@ -36,8 +36,9 @@ pub fn acknowledged_is_durable(model: &Log, state: &State) -> bool {
     let mut acknowledged = learned_or_decided(state);
     acknowledged.all(|(slot, value)| {
         let quorum_holds = |ballot: &Ballot| {
-            let holders =
-                (0..model.acceptors).map(Acceptor).filter(|at| holds(state, *at, slot, *ballot, value));
+            let holders = (0..model.acceptors)
+                .map(Acceptor)
+                .filter(|acceptor| holds(state, *acceptor, slot, *ballot, value));
             holders.count() >= model.phase2 as usize
         };
         state.owner.keys().any(quorum_holds)
@@ -51,6 +52,7 @@ fn holds(state: &State, acceptor: Acceptor, slot: Slot, ballot: Ballot, value: V
     let forgotten = execution
         .and_then(|execution| execution.compacted.last_key_value())
         .is_some_and(|(kept, _)| slot < *kept);
+
     let voted = !forgotten && state.vote(acceptor, slot, ballot) == Some(value);
     voted || snapshot.is_some_and(|snapshot| slot < snapshot.upto)
 }
@@ -59,10 +61,9 @@ fn holds(state: &State, acceptor: Acceptor, slot: Slot, ballot: Ballot, value: V
 /// the response".
 pub fn told_is_synced(_: &Log, state: &State) -> bool {
     state.acceptors().all(|acceptor| {
-        state.disk(acceptor).is_none_or(|disk| {
-            let synced = |key: &(Slot, Ballot)| state.vote(acceptor, key.0, key.1).is_some();
-            disk.told.promised <= state.promised(acceptor) && disk.told.votes.iter().all(synced)
-        })
+        let Some(disk) = state.disk(acceptor) else { return true };
+        let is_synced = |&(slot, ballot): &(Slot, Ballot)| state.vote(acceptor, slot, ballot).is_some();
+        disk.told.promised <= state.promised(acceptor) && disk.told.votes.iter().all(is_synced)
     })
 }
 
@@ -80,8 +81,8 @@ fn something_is_acknowledged(model: &Log, state: &State) -> bool {
 
 fn something_is_sent_and_more_is_unsynced(_: &Log, state: &State) -> bool {
     state.disks.iter().zip(&state.promised).any(|(disk, promised)| {
-        let told = disk.told.promised > Ballot::NONE;
-        told && (disk.promised > *promised || !disk.unsynced.is_empty())
+        let has_sent = disk.told.promised > Ballot::NONE;
+        has_sent && (disk.promised > *promised || !disk.unsynced.is_empty())
     })
 }
 
@@ -89,21 +90,21 @@ fn why_not_durable(run: &Violation<Log>) -> Option<String> {
     let model = run.model;
     let state = run.last;
     learned_or_decided(state).find_map(|(slot, value)| {
-        let holders = |ballot: &Ballot| {
-            Vec::from_iter(
-                (0..model.acceptors).filter(|at| holds(state, Acceptor(*at), slot, *ballot, value)),
-            )
+        let holders = |ballot: &Ballot| -> Vec<u8> {
+            (0..model.acceptors).filter(|id| holds(state, Acceptor(*id), slot, *ballot, value)).collect()
         };
+        let most_holders = state.owner.keys().map(holders).max_by_key(Vec::len).unwrap_or_default();
+        if most_holders.len() >= model.phase2.into() {
+            return None;
+        }
 
-        let most = state.owner.keys().map(holders).max_by_key(Vec::len).unwrap_or_default();
-        (most.len() < model.phase2.into()).then_some(())?;
-        let when = run.when(|it| learned_or_decided(it).any(|one| one == (slot, value)));
+        let when = run.when(|past| learned_or_decided(past).any(|decision| decision == (slot, value)));
         Some(format!(
             "{value} was decided in slot {} {when}, so {} acceptors must keep it as a vote or in a \
          snapshot, but it is on the disk of {}",
             slot.0,
             model.phase2,
-            only("acceptor", most)
+            only("acceptor", most_holders)
         ))
     })
 }
@@ -111,11 +112,13 @@ fn why_not_durable(run: &Violation<Log>) -> Option<String> {
 fn why_not_synced(run: &Violation<Log>) -> Option<String> {
     let state = run.last;
     state.acceptors().find_map(|acceptor| {
-        let told = &state.disk(acceptor)?.told;
-        let what = match told.votes.iter().find(|it| state.vote(acceptor, it.0, it.1).is_none()) {
+        let sent = &state.disk(acceptor)?.told;
+        let unsynced_vote =
+            sent.votes.iter().find(|(slot, ballot)| state.vote(acceptor, *slot, *ballot).is_none());
+        let what = match unsynced_vote {
             Some((slot, ballot)) => format!("vote in slot {} at ballot {}", slot.0, ballot.0),
-            None if told.promised > state.promised(acceptor) => {
-                format!("promise of ballot {}", told.promised.0)
+            None if sent.promised > state.promised(acceptor) => {
+                format!("promise of ballot {}", sent.promised.0)
             }
             None => return None,
         };

@@ -58,7 +58,7 @@ pub fn executed_prefix(model: &Log, state: &State) -> bool {
     state.replicas.values().all(|execution| {
         let contiguous = (0..execution.executed.0).all(|slot| chosen.contains_key(&Slot(slot)));
         contiguous
-            && firsts(execution.object.applied.iter().copied()) == commands(&chosen, execution.executed)
+            && distinct(execution.object.applied.iter().copied()) == commands(&chosen, execution.executed)
     })
 }
 
@@ -67,8 +67,9 @@ pub fn executed_prefix(model: &Log, state: &State) -> bool {
 pub fn exactly_once(model: &Log, state: &State) -> bool {
     let once = state.replicas.values().all(|execution| {
         let applied = &execution.object.applied;
-        firsts(applied.iter().copied()).len() == applied.len()
+        distinct(applied.iter().copied()).len() == applied.len()
     });
+
     let order = commands(&chosen_log(model, state), Slot(u64::MAX));
     let replied_as_executed = state.calls.iter().all(|(operation, call)| match operation {
         Operation::Command(command) => {
@@ -77,6 +78,7 @@ pub fn exactly_once(model: &Log, state: &State) -> bool {
         }
         Operation::Read(_) => true,
     });
+
     once && replied_as_executed
 }
 
@@ -114,25 +116,28 @@ fn chosen_log(model: &Log, state: &State) -> Map<Slot, Value> {
 /// The distinct chosen commands in slot order, up to slot `upto` or the first gap in the log.
 fn commands(chosen: &Map<Slot, Value>, upto: Slot) -> Vec<u8> {
     let contiguous = (0..upto.0).map_while(|slot| chosen.get(&Slot(slot)));
-    firsts(contiguous.filter_map(|value| match value {
+    distinct(contiguous.filter_map(|value| match value {
         Value::Noop => None,
         Value::Command(command) => Some(*command),
     }))
 }
 
 /// The elements without repetitions, in order of their first occurrence.
-fn firsts(commands: impl Iterator<Item = u8>) -> Vec<u8> {
+fn distinct(commands: impl Iterator<Item = u8>) -> Vec<u8> {
     let mut seen = Set::new();
     commands.filter(|command| seen.insert(*command)).collect()
 }
 
 fn snapshots(state: &State) -> impl Iterator<Item = &Snapshot> {
-    let own = state.replicas.values().filter_map(|execution| execution.snapshot.as_ref());
-    state.snapshots.iter().chain(own)
+    let stored = state.replicas.values().filter_map(|execution| execution.snapshot.as_ref());
+    state.snapshots.iter().chain(stored)
 }
 
 fn something_is_executed(_: &Log, state: &State) -> bool {
-    state.replicas.values().any(|it| it.executed > Slot(0) || !it.object.applied.is_empty())
+    state
+        .replicas
+        .values()
+        .any(|execution| execution.executed > Slot(0) || !execution.object.applied.is_empty())
 }
 
 fn a_command_is_executed_again(model: &Log, state: &State) -> bool {
@@ -163,25 +168,31 @@ fn why_no_prefix(run: &Violation<Log>) -> Option<String> {
             ));
         }
 
-        let applied = firsts(execution.object.applied.iter().copied());
-let due = commands(&chosen, execution.executed);
-        (applied != due).then(|| {
-            let is_contested = |slot: &Slot| super::chosen(model, state).filter(|it| it.0 == *slot).count() > 1;
-            if let Some(slot) = (0..execution.executed.0).map(Slot).find(is_contested) {
-                let values = list(super::chosen(model, state).filter(|it| it.0 == slot).map(|it| it.1));
-                let replica = replica.0;
-let slot = slot.0;
-                return format!("replica {replica} has executed slot {slot}, but now both {values} are chosen there");
-            }
+        let applied = distinct(execution.object.applied.iter().copied());
+        let expected = commands(&chosen, execution.executed);
+        if applied == expected {
+            return None;
+        }
 
-            format!(
-                "replica {} counts {} as executed, and its state contains {}, but the chosen log up to there has {}",
-                replica.0,
-                plural(execution.executed.0, "slot"),
-                named("command", applied),
-                named("command", due)
-            )
-        })
+        let replica = replica.0;
+        for slot in 0..execution.executed.0 {
+            let in_slot = super::chosen(model, state).filter(|(chosen_in, _)| *chosen_in == Slot(slot));
+            let values: Vec<Value> = in_slot.map(|(_, value)| value).collect();
+            if values.len() > 1 {
+                let values = list(values);
+                return Some(format!(
+                    "replica {replica} has executed slot {slot}, but now both {values} are chosen there"
+                ));
+            }
+        }
+
+        Some(format!(
+            "replica {replica} counts {} as executed, and its state contains {}, but the chosen log up to \
+             there has {}",
+            plural(execution.executed.0, "slot"),
+            named("command", applied),
+            named("command", expected)
+        ))
     })
 }
 
@@ -210,24 +221,28 @@ fn why_not_exact(run: &Violation<Log>) -> Option<String> {
     let model = run.model;
     let state = run.last;
     snapshots(state).find_map(|Snapshot { upto, object }| {
-        let due = commands(&chosen_log(model, state), *upto);
+        let expected = commands(&chosen_log(model, state), *upto);
         let name = format!("the snapshot of the state after {}", plural(upto.0, "slot"));
-        if object.applied != due {
+        if object.applied != expected {
             return Some(format!(
                 "{name} contains {}, but the log up to there has {}",
                 named("command", &object.applied),
-                named("command", due)
+                named("command", expected)
             ));
+        }
+
+        // The reply to a command is the number of commands before it.
+        let expected_table: Map<u8, u64> = expected.iter().copied().zip(0..).collect();
+        if object.table == expected_table {
+            return None;
         }
 
         let replies = list(
             object.table.iter().map(|(command, reply)| format!("the reply {reply} to command {command}")),
         );
-        (object.table != due.iter().copied().zip(0..).collect()).then(|| {
-            format!(
-                "{name} contains {}, but its client table, which detects retries, has {replies}",
-                named("command", due)
-            )
-        })
+        Some(format!(
+            "{name} contains {}, but its client table, which detects retries, has {replies}",
+            named("command", expected)
+        ))
     })
 }

@@ -31,26 +31,26 @@ pub fn linearizable(_: &Log, state: &State) -> Result<(), Reason> {
 fn contradiction(calls: &[(Operation, &Call)]) -> Reason {
     let is_command = |operation: &&Operation| matches!(operation, Operation::Command(_));
     for (operation, call) in calls {
-        let before = call.after.iter().filter(is_command).count() as u64;
+        let answered_before = call.after.iter().filter(is_command).count() as u64;
         let others = calls.iter().map(|(other, _)| other).filter(|other| *other != operation);
-        let others = others.filter(is_command).count() as u64;
+        let other_commands = others.filter(is_command).count() as u64;
         let mut answers = call.answers.values();
         let Some(first) = answers.next() else { continue };
 
         let reason = match answers.find(|other| *other != first) {
             Some(other) => format!("{operation} returned {first} and then {other}"),
-            None if *first < before => {
+            None if *first < answered_before => {
                 format!(
                     "{operation} sees {}, but {} had been answered before it began",
                     plural(first, "executed command"),
-                    plural(before, "command")
+                    plural(answered_before, "command")
                 )
             }
-            None if *first > others => {
+            None if *first > other_commands => {
                 format!(
                     "a reply to {operation} says that {} ran before it, but clients have submitted {}",
                     plural(first, "command"),
-                    plural(others, "other command")
+                    plural(other_commands, "other command")
                 )
             }
             None => continue,
@@ -63,17 +63,24 @@ fn contradiction(calls: &[(Operation, &Call)]) -> Reason {
 /// Whether the remaining calls can extend a partial linearization. `done` holds the calls that are already
 /// ordered, and `count` is the counter's value after them.
 fn can_follow(calls: &[(Operation, &Call)], done: &Set<Operation>, count: u64) -> bool {
-    let mut left = calls.iter().filter(|(operation, _)| !done.contains(operation));
-    if left.clone().all(|(_, call)| call.answers.is_empty()) {
+    let mut remaining = calls.iter().filter(|(operation, _)| !done.contains(operation));
+    if remaining.clone().all(|(_, call)| call.answers.is_empty()) {
         return true;
     }
 
-    left.any(|(operation, call)| {
-        let in_time = call.after.is_subset(done);
-        let fits = call.answers.values().all(|answer| *answer == count);
-        let added = u64::from(matches!(operation, Operation::Command(_)));
-        let with_it = || done.iter().chain([operation]).copied().collect();
-        in_time && fits && can_follow(calls, &with_it(), count + added)
+    remaining.any(|(operation, call)| {
+        let respects_real_time = call.after.is_subset(done);
+        let explains_replies = call.answers.values().all(|answer| *answer == count);
+        if !respects_real_time || !explains_replies {
+            return false;
+        }
+
+        let next_done = done.iter().chain([operation]).copied().collect();
+        let next_count = match operation {
+            Operation::Command(_) => count + 1,
+            Operation::Read(_) => count,
+        };
+        can_follow(calls, &next_done, next_count)
     })
 }
 

@@ -51,9 +51,16 @@ pub(super) fn restart(state: &State, replica: Replica) -> Option<State> {
     }
 
     if let Some(execution) = next.replicas.get_mut(&replica) {
-        let durable = execution.snapshot.clone();
-        execution.executed = durable.as_ref().map_or(Slot(0), |snapshot| snapshot.upto);
-        execution.object = durable.map_or_else(Default::default, |snapshot| snapshot.object);
+        match &execution.snapshot {
+            Some(snapshot) => {
+                execution.executed = snapshot.upto;
+                execution.object = snapshot.object.clone();
+            }
+            None => {
+                execution.executed = Slot(0);
+                execution.object = Default::default();
+            }
+        }
     }
     (next != *state).then_some(next)
 }
@@ -62,20 +69,20 @@ impl Log {
     /// `acceptor` sends all promises and votes on its disk. Receivers may ignore those that they do not need.
     pub(super) fn tell(&self, state: &State, acceptor: Acceptor) -> Option<State> {
         let disk = state.disk(acceptor)?;
-        let mut told = disk.told.clone();
-        told.promised = told.promised.max(state.promised(acceptor));
-        told.votes.extend(state.votes[acceptor.0 as usize].keys());
+        let mut sent = disk.told.clone();
+        sent.promised = sent.promised.max(state.promised(acceptor));
+        sent.votes.extend(state.votes[acceptor.0 as usize].keys());
         if self.planted == Some(Defect::P05Early) {
-            told.promised = told.promised.max(disk.promised);
-            told.votes.extend(disk.unsynced.keys());
+            sent.promised = sent.promised.max(disk.promised);
+            sent.votes.extend(disk.unsynced.keys());
         }
 
-        if told == disk.told {
+        if sent == disk.told {
             return None;
         }
 
         let mut next = state.clone();
-        next.disks[acceptor.0 as usize].told = told;
+        next.disks[acceptor.0 as usize].told = sent;
         Some(next)
     }
 }

@@ -8,9 +8,10 @@ impl Log {
     /// Marks `slot` as decided, if the leader of `ballot` has received a quorum of votes for it.
     pub(super) fn decide(&self, state: &State, ballot: Ballot, slot: Slot) -> Option<State> {
         let value = *state.proposed.get(&(ballot, slot))?;
-        if state.decided.contains_key(&slot) || !self.counted(state, ballot, slot) {
+        if state.decided.contains_key(&slot) || !self.has_vote_quorum(state, ballot, slot) {
             return None;
         }
+
         let mut next = state.clone();
         next.decided.insert(slot, Decision { ballot, value });
         Some(next)
@@ -20,8 +21,8 @@ impl Log {
     pub(super) fn execute(&self, state: &State, replica: Replica, slot: Slot) -> Option<State> {
         let executed = state.replicas.get(&replica)?.executed;
         let decision = state.decided.get(&slot)?;
-        let next_one = slot == executed || (slot > executed && self.planted == Some(Defect::P17Skip));
-        if !next_one {
+        let is_next = slot == executed || (slot > executed && self.planted == Some(Defect::P17Skip));
+        if !is_next {
             return None;
         }
 
@@ -42,6 +43,7 @@ impl Log {
         if self.planted == Some(Defect::P19Last) {
             object.table.clear();
         }
+
         object.table.insert(command, object.applied.len() as u64);
         object.applied.push(command);
     }

@@ -31,7 +31,7 @@ impl Log {
 
         self.possible_on_disks(state, actions);
         for replica in state.replicas.keys() {
-            self.possible_at(state, *replica, actions);
+            self.possible_at_replica(state, *replica, actions);
         }
         for read in 1..=self.reads {
             self.possible_reads(state, read, actions);
@@ -40,6 +40,7 @@ impl Log {
 
     /// The proposer that starts `ballot` in a search.
     fn owner(&self, ballot: Ballot) -> Incarnation {
+        // Ballots and proposers are both numbered from 1.
         Incarnation((ballot.0 - 1) % self.proposers.max(1) + 1)
     }
 
@@ -48,13 +49,15 @@ impl Log {
             actions.extend(state.acceptors().map(|acceptor| Action::Sync { acceptor }));
             actions.extend(state.acceptors().map(|acceptor| Action::Tell { acceptor }));
         }
-        let observers = state.replicas.keys().filter(|replica| replica.0 >= self.acceptors);
-        let restarting =
-            (0..self.restarts).map(Replica).chain(observers.copied().filter(|_| self.restarts > 0));
-        actions.extend(restarting.map(|replica| Action::Restart { replica }));
+
+        if self.restarts > 0 {
+            let observers = state.replicas.keys().copied().filter(|replica| replica.0 >= self.acceptors);
+            let restarting = (0..self.restarts).map(Replica).chain(observers);
+            actions.extend(restarting.map(|replica| Action::Restart { replica }));
+        }
     }
 
-    fn possible_at(&self, state: &State, replica: Replica, actions: &mut Vec<Action>) {
+    fn possible_at_replica(&self, state: &State, replica: Replica, actions: &mut Vec<Action>) {
         actions.extend(state.decided.keys().map(|slot| Action::Execute { replica, slot: *slot }));
         actions.extend(state.decided.keys().map(|slot| Action::Answer { replica, slot: *slot }));
         if self.snapshots {
@@ -77,7 +80,9 @@ impl Log {
             // Try only the lowest allowed read index, because a higher one merely delays the answer.
             let read_index = |index| Action::ReadIndex { read, ballot: *ballot, index: Slot(index) };
             let allowed = |action: &Action| self.apply(state, *action).is_some();
-            actions.extend((0..=self.slots).map(read_index).find(allowed));
+            if let Some(action) = (0..=self.slots).map(read_index).find(allowed) {
+                actions.push(action);
+            }
         }
     }
 
@@ -92,6 +97,7 @@ impl Log {
         }
     }
 
+    /// The values that may be proposed: the no-op, and the submitted commands.
     fn values<'a>(&self, state: &'a State) -> impl Iterator<Item = Value> + use<'a> {
         std::iter::once(Value::Noop).chain(state.submitted.iter().map(|command| Value::Command(*command)))
     }

@@ -1,6 +1,7 @@
 //! Reads that use a read index instead of a log slot. Ongaro describes them for Raft: *Consensus: Bridging
 //! Theory and Practice*, §6.4.
 
+use crate::guard::require;
 use crate::paxos::log::Log;
 use crate::paxos::log::planted::Defect;
 use crate::paxos::log::state::{Acceptor, Ballot, Call, Operation, Read, Replica, Slot, State};
@@ -16,11 +17,11 @@ impl Log {
             return None;
         }
 
-        let own = state.decided.iter().filter(|(_, decision)| decision.ballot == ballot);
-        let covers_own = own.into_iter().all(|(slot, _)| *slot < index);
+        let mut decided_by_leader = state.decided.iter().filter(|(_, decision)| decision.ballot == ballot);
+        let covers_decisions = decided_by_leader.all(|(slot, _)| *slot < index);
         let covered = |acceptor: &Acceptor| reported_end(state, *acceptor, ballot) <= index;
         let covers_reports = state.promisers(ballot).filter(covered).count() >= self.phase1 as usize;
-        if !covers_own || !(covers_reports || self.planted == Some(Defect::P23Index)) {
+        if !covers_decisions || !(covers_reports || self.planted == Some(Defect::P23Index)) {
             return None;
         }
 
@@ -59,10 +60,11 @@ fn reported_end(state: &State, acceptor: Acceptor, ballot: Ballot) -> Slot {
 /// `acceptor` confirms `read` if it has promised no ballot above that of the leader.
 pub(super) fn confirm(state: &State, read: u8, acceptor: Acceptor) -> Option<State> {
     let begun = state.reads.get(&read)?;
-    state.promised.get(acceptor.0 as usize)?;
+    require(state.has_acceptor(acceptor))?;
     if state.believed(acceptor) > begun.ballot || begun.confirmed.contains(&acceptor) {
         return None;
     }
+
     let mut next = state.clone();
     next.reads.get_mut(&read)?.confirmed.insert(acceptor);
     Some(next)

@@ -1,5 +1,6 @@
 //! Snapshots, and the compaction that they allow.
 
+use crate::guard::require;
 use crate::paxos::log::Log;
 use crate::paxos::log::planted::Defect;
 use crate::paxos::log::state::{Acceptor, Replica, Slot, Snapshot, State};
@@ -28,18 +29,20 @@ impl Log {
     /// The acceptor of `replica` forgets its votes below `upto`, which its own snapshot covers.
     pub(super) fn compact(&self, state: &State, replica: Replica, upto: Slot) -> Option<State> {
         let execution = state.replicas.get(&replica)?;
-        let promised = state.promised.get(replica.0 as usize).map(|_| state.believed(Acceptor(replica.0)))?;
+        let acceptor = Acceptor(replica.0);
+        require(state.has_acceptor(acceptor))?;
+
         let covered = match self.planted {
             Some(Defect::P21Unsaved) => execution.executed,
             _ => execution.snapshot.as_ref()?.upto,
         };
-        let kept = execution.compacted.last_key_value().map_or(Slot(0), |(kept, _)| *kept);
-        if upto > covered || upto <= kept {
+        let first_kept = execution.compacted.last_key_value().map_or(Slot(0), |(first_kept, _)| *first_kept);
+        if upto > covered || upto <= first_kept {
             return None;
         }
 
         let mut next = state.clone();
-        next.replicas.get_mut(&replica)?.compacted.insert(upto, promised);
+        next.replicas.get_mut(&replica)?.compacted.insert(upto, state.believed(acceptor));
         Some(next)
     }
 

@@ -8,14 +8,14 @@ use quorate_spec::{Step, Violation, property};
 pub(super) fn agreement(run: &Violation<Paxos>) -> Option<String> {
     let model = run.model;
     let state = run.last;
-    Some(quorums(model, state, |value| format!(" {}", run.when(|it| model.chosen(it).contains(&value)))))
+    Some(quorums(model, state, |value| format!(" {}", run.when(|past| model.chosen(past).contains(&value)))))
 }
 
 pub(super) fn validity(run: &Violation<Paxos>) -> Option<String> {
     let model = run.model;
     let state = run.last;
-    let value =
-        model.learned(state).into_iter().find(|value| state.proposals().all(|it| it.1.value != *value))?;
+    let is_proposed = |value: Value| state.proposals().any(|(_, proposal)| proposal.value == value);
+    let value = model.learned(state).into_iter().find(|value| !is_proposed(*value))?;
     Some(format!("value {} is learned, but no proposer has proposed it", value.0))
 }
 
@@ -25,8 +25,8 @@ pub(super) fn integrity(run: &Violation<Paxos>) -> Option<String> {
     let value = *model.learned(state).difference(&model.chosen(state)).next()?;
     let votes = state
         .votes()
-        .filter(|it| it.1.value == value)
-        .map(|(by, vote)| format!("acceptor {} at ballot {}", by.0, vote.ballot.0));
+        .filter(|(_, vote)| vote.value == value)
+        .map(|(acceptor, vote)| format!("acceptor {} at ballot {}", acceptor.0, vote.ballot.0));
 
     Some(format!(
         "value {} counts as learned, which takes {} votes at one ballot, but its only votes are by {}",
@@ -52,7 +52,7 @@ pub(super) fn ballot_unique(run: &Violation<Paxos>) -> Option<String> {
         _ => None,
     });
     started.clone().find_map(|(ballot, _)| {
-        let owners = started.clone().filter(|it| it.0 == ballot).map(|it| it.1);
+        let owners = started.clone().filter(|(other, _)| *other == ballot).map(|(_, proposer)| proposer);
         property::mutual_exclusion("proposer", &format!("ballot {ballot}"), owners).err()
     })
 }
@@ -60,7 +60,8 @@ pub(super) fn ballot_unique(run: &Violation<Paxos>) -> Option<String> {
 pub(super) fn one_value_per_ballot(run: &Violation<Paxos>) -> Option<String> {
     let state = run.last;
     state.proposals().find_map(|(first, one)| {
-        let (second, other) = state.proposals().find(|it| it.1.ballot == one.ballot && it.1 != one)?;
+        let (second, other) =
+            state.proposals().find(|(_, other)| other.ballot == one.ballot && *other != one)?;
         Some(format!(
             "at ballot {}, proposer {} proposed value {} and proposer {} proposed value {}",
             one.ballot.0, first.0, one.value.0, second.0, other.value.0
@@ -68,17 +69,26 @@ pub(super) fn one_value_per_ballot(run: &Violation<Paxos>) -> Option<String> {
     })
 }
 
+/// The promised ballot of `acceptor`, in words.
+fn promised(state: &State, acceptor: Acceptor) -> String {
+    or_none(state.memory(acceptor).promised.map(|ballot| ballot.0))
+}
+
 pub(super) fn promise_monotone(run: &Violation<Paxos>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    let acceptor = after.acceptors().find(|it| after.memory(*it).promised < before.memory(*it).promised)?;
-    let [old, new] = [before, after].map(|it| or_none(it.memory(acceptor).promised.map(|ballot| ballot.0)));
+    let acceptor = after
+        .acceptors()
+        .find(|acceptor| after.memory(*acceptor).promised < before.memory(*acceptor).promised)?;
+    let old = promised(before, acceptor);
+    let new = promised(after, acceptor);
     Some(format!("the promised ballot of acceptor {} goes back from {old} to {new}", acceptor.0))
 }
 
 pub(super) fn promise_respected(run: &Violation<Paxos>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let Action::Accept { acceptor, vote, .. } = event else { return None };
-    let [old, new] = [before, after].map(|it| or_none(it.memory(*acceptor).promised.map(|ballot| ballot.0)));
+    let old = promised(before, *acceptor);
+    let new = promised(after, *acceptor);
     Some(format!(
         "acceptor {} votes at ballot {}, but its promise is {old} before the vote and {new} after it",
         acceptor.0, vote.ballot.0
@@ -88,14 +98,21 @@ pub(super) fn promise_respected(run: &Violation<Paxos>) -> Option<String> {
 pub(super) fn safe_at(run: &Violation<Paxos>) -> Option<String> {
     let model = run.model;
     let state = run.last;
-    let mut pairs = state.proposals().flat_map(|(_, it)| (0..it.ballot.0).map(move |lower| (it, lower)));
-    let (proposal, lower) =
-        pairs.find(|(it, lower)| dissenters(state, *lower, it.value).count() >= model.quorum.into())?;
+
+    // Find a proposal, and a lower ballot at which a quorum can still choose another value.
+    let mut pairs = state
+        .proposals()
+        .flat_map(|(_, proposal)| (0..proposal.ballot.0).map(move |lower| (proposal, lower)));
+    let (proposal, lower) = pairs
+        .find(|(proposal, lower)| dissenters(state, *lower, proposal.value).count() >= model.quorum.into())?;
+
     let has_voted = |acceptor| state.votes().any(|(voter, vote)| voter == acceptor && vote.ballot.0 == lower);
-    let quorum = dissenters(state, lower, proposal.value).map(|it| (it.0.into(), has_voted(it)));
-    let other = state.proposals().find(|(_, it)| it.ballot.0 == lower && it.value != proposal.value);
-    let other = other.map_or("another value".to_owned(), |(_, it)| format!("value {}", it.value.0));
-    let when = run.when(|it| it.proposals().any(|(_, one)| one == proposal));
+    let quorum =
+        dissenters(state, lower, proposal.value).map(|acceptor| (acceptor.0.into(), has_voted(acceptor)));
+    let other = state.proposals().find(|(_, vote)| vote.ballot.0 == lower && vote.value != proposal.value);
+    let other = other.map_or("another value".to_owned(), |(_, vote)| format!("value {}", vote.value.0));
+
+    let when = run.when(|past| past.proposals().any(|(_, vote)| vote == proposal));
     let clash = choosable(&other, lower.into(), quorum);
     Some(format!("ballot {} proposed value {} {when}, but {clash}", proposal.ballot.0, proposal.value.0))
 }
@@ -105,13 +122,14 @@ pub(super) fn quorum_distinct(run: &Violation<Paxos>) -> Option<String> {
     let model = run.model;
     let Action::Propose { proposer, vote } = event else { return None };
 
-    let promised: Set<u8> = before.promises(vote.ballot, *proposer).map(|(by, _)| by.0).collect();
+    let promisers: Set<u8> =
+        before.promises(vote.ballot, *proposer).map(|(acceptor, _)| acceptor.0).collect();
     Some(format!(
         "proposer {} proposes at ballot {}, which takes promises from {} different acceptors, but it \
          has heard from {}",
         proposer.0,
         vote.ballot.0,
         model.quorum,
-        only("acceptor", promised)
+        only("acceptor", promisers)
     ))
 }
