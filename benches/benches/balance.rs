@@ -11,7 +11,7 @@ mod queueing;
 mod threads;
 
 use criterion::{BenchmarkId, Criterion};
-use quorate_benches::clock::{self, lap, race};
+use quorate_benches::clock::{lap, race};
 use quorate_benches::picks::{self, HOSTS, PICKS, POLICIES, ask, balancer, name, picking, send};
 use quorate_benches::rounding::rounded;
 use quorate_core::balance::{
