@@ -6,8 +6,7 @@ use std::collections::BTreeSet;
 
 #[test]
 fn a_passing_check_exits_0_and_writes_json_results() {
-    let folder = Folder::new();
-    let ran = folder.run(&["check", "calibration", "--json", "results.jsonl"]).exits(0);
+    let (folder, ran) = Folder::calibrated();
     assert!(ran.stdout.contains("refuted as expected in 15 steps"), "{}", ran.stdout);
     assert!(ran.stdout.contains("296,448 states  depth 23"), "{}", ran.stdout);
     assert!(ran.stdout.contains("Everything came out as expected."), "{}", ran.stdout);
@@ -56,10 +55,9 @@ fn a_passing_check_exits_0_and_writes_json_results() {
 
 #[test]
 fn results_do_not_depend_on_the_thread_count() {
-    let found = |threads| {
-        let folder = Folder::new();
-        let ran = folder.run(&["check", "calibration", "--threads", threads, "--json", "-"]).exits(0);
-        let results = ran.stdout.lines().map(|line| {
+    let found = |folder: &Folder| {
+        let json = std::fs::read_to_string(folder.path("results.jsonl")).unwrap();
+        let results = json.lines().map(|line| {
             let mut result: Value = serde_json::from_str(line).unwrap();
             result.as_object_mut().unwrap().remove("cpu_seconds");
             result.to_string()
@@ -68,13 +66,19 @@ fn results_do_not_depend_on_the_thread_count() {
         let planted = std::fs::read_to_string(folder.planted()).unwrap();
         (results, planted)
     };
-    assert!(found("1") == found("2"), "results and traces are the same at any thread count");
+
+    let single = Folder::new();
+    single.run(&["check", "calibration", "--threads", "1", "--json", "results.jsonl"]).exits(0);
+    assert!(
+        found(&single) == found(&Folder::calibrated().0),
+        "results and traces are the same at any thread count"
+    );
 }
 
 #[test]
 fn the_property_flag_selects_one_property() {
     let folder = Folder::new();
-    let ran = folder.run(&["check", "--property", "2pc-1", "--json", "-"]).exits(0);
+    let ran = folder.run(&["check", "--property", "2pc-1", "--scope", "5-managers", "--json", "-"]).exits(0);
     let properties: BTreeSet<String> = ran
         .stdout
         .lines()
@@ -129,7 +133,7 @@ fn an_unwritable_output_path_is_an_error_before_any_check_runs() {
 #[test]
 fn pipes_and_no_color_get_plain_text() {
     let folder = Folder::new();
-    for command in [&["list"][..], &["check", "calibration", "--property", "2PC-1"]] {
+    for command in [&["list"][..], &["check", "calibration", "--property", "8T-1"]] {
         let plain = folder.run(command).exits(0);
         assert!(!plain.stdout.contains('\u{1b}'), "a pipe gets no colour");
         let refused = folder.command(command).env("NO_COLOR", "1").output().unwrap();
@@ -142,7 +146,7 @@ fn a_closed_pipe_is_not_an_error() {
     use std::io::Read;
     let folder = Folder::new();
     let mut child = folder
-        .command(&["check", "calibration"])
+        .command(&["check", "calibration", "--property", "8T-1"])
         .stdout(std::process::Stdio::piped())
         .stderr(std::process::Stdio::piped())
         .spawn()

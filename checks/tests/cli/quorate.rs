@@ -53,15 +53,22 @@ impl Folder {
         Ran::of(self.command(arguments).output().unwrap())
     }
 
-    /// A folder with the traces of the calibration checks, which run once for all tests.
-    pub(crate) fn with_traces() -> Folder {
-        static MADE: OnceLock<Folder> = OnceLock::new();
-        let made = MADE.get_or_init(|| {
+    /// The folder and the output of the calibration checks, which run once for all tests, on two threads. Their results
+    /// are in `results.jsonl`.
+    pub(crate) fn calibrated() -> &'static (Folder, Ran) {
+        static MADE: OnceLock<(Folder, Ran)> = OnceLock::new();
+        MADE.get_or_init(|| {
             // A static is never dropped, so its folder is never deleted. Keep it under `target`.
             let folder = Folder(tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap());
-            folder.run(&["check", "calibration"]).exits(0);
-            folder
-        });
+            let ran =
+                folder.run(&["check", "calibration", "--threads", "2", "--json", "results.jsonl"]).exits(0);
+            (folder, ran)
+        })
+    }
+
+    /// A folder with a copy of the traces of the calibration checks.
+    pub(crate) fn with_traces() -> Folder {
+        let (made, _) = Folder::calibrated();
         let folder = Folder::new();
         std::fs::create_dir_all(folder.path(TRACES)).unwrap();
         for file in std::fs::read_dir(made.path(TRACES)).unwrap() {
