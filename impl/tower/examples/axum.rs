@@ -11,6 +11,7 @@ use axum::{
 };
 use hyper_util::{client::legacy::Client, rt::TokioExecutor};
 use quorate_tower::{Config, HttpBalance, Replay, balance_http};
+use std::net::SocketAddr;
 use tokio::net::TcpListener;
 use tower::{ServiceExt, discover::ServiceList, util::BoxService};
 
@@ -25,16 +26,25 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     Ok(())
 }
 
+/// Starts one backend server. The server with number 1 accepts requests and never answers.
+async fn start_backend(number: u8) -> std::io::Result<SocketAddr> {
+    let handler = move || async move {
+        if number == 1 {
+            std::future::pending::<()>().await;
+        }
+        format!("hello from server {number}\n")
+    };
+
+    let listener = TcpListener::bind("127.0.0.1:0").await?;
+    let address = listener.local_addr()?;
+    tokio::spawn(async move { axum::serve(listener, Router::new().route("/", get(handler))).await });
+    Ok(address)
+}
+
 async fn router() -> Result<Router, Box<dyn std::error::Error>> {
-    // The backend servers.
     let mut addresses = Vec::new();
     for number in 1..=3 {
-        let answer = move || async move {
-            if number == 1 { std::future::pending().await } else { format!("hello from server {number}\n") }
-        };
-        let listener = TcpListener::bind("127.0.0.1:0").await?;
-        addresses.push(listener.local_addr()?);
-        tokio::spawn(async move { axum::serve(listener, Router::new().route("/", get(answer))).await });
+        addresses.push(start_backend(number).await?);
     }
 
     // One client per backend, and a balancer over them.
@@ -52,11 +62,12 @@ async fn router() -> Result<Router, Box<dyn std::error::Error>> {
     config.requests.try_ms = 500;
     let (balance, discovery) = balance_http(ServiceList::new::<Request>(servers), config)?;
     tokio::spawn(discovery.run(|never| match never {}));
-    Ok(Router::new().route("/", get(front)).with_state(balance))
+
+    Ok(Router::new().route("/", get(forward)).with_state(balance))
 }
 
 /// Streams the request to a backend, and the response back.
-async fn front(State(balance): State<HttpBalance<Server>>, request: axum::extract::Request) -> Response {
+async fn forward(State(balance): State<HttpBalance<Server>>, request: axum::extract::Request) -> Response {
     match balance.oneshot(request).await {
         Ok(response) => response.into_response(),
         Err(error) => (StatusCode::BAD_GATEWAY, error.to_string()).into_response(),

@@ -24,6 +24,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let address = listener.local_addr()?;
         tokio::spawn(serve(listener, number));
+
         hosts.push(client.clone().map_request(move |mut request: Request<Body>| {
             let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
             *request.uri_mut() = format!("http://{address}{path}").parse().expect("both parts are valid");
@@ -37,8 +38,10 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     tokio::spawn(discovery.run(|never| match never {}));
 
     for _ in 0..6 {
-        let response = balance.clone().oneshot(Request::get("/").body(Body::default())?).await?;
-        println!("{}", str::from_utf8(&response.into_body().collect().await?.to_bytes())?);
+        let request = Request::get("/").body(Body::default())?;
+        let response = balance.clone().oneshot(request).await?;
+        let body = response.into_body().collect().await?.to_bytes();
+        println!("{}", str::from_utf8(&body)?);
     }
     Ok(())
 }
@@ -51,6 +54,7 @@ async fn serve(listener: TcpListener, number: u8) {
         }
         Ok::<_, Infallible>(Response::new(Body::from(format!("hello from server {number}"))))
     });
+
     while let Ok((stream, _)) = listener.accept().await {
         tokio::spawn(http1::Builder::new().serve_connection(TokioIo::new(stream), answer));
     }

@@ -55,7 +55,8 @@ async fn main() -> Result<(), BoxError> {
         let balance = balance.clone();
         async move {
             let (head, body) = request.into_parts();
-            let call = Call::from_parts(head, Full::new(body.collect().await?.to_bytes()));
+            let bytes = body.collect().await?.to_bytes();
+            let call = Call::from_parts(head, Full::new(bytes));
             balance.oneshot(call).await.map_err(|error| Status::unavailable(error.to_string()))
         }
     });

@@ -26,22 +26,40 @@ use tower::Service;
 pub(crate) type Call<T, E> = Pin<Box<dyn Future<Output = Result<T, E>> + Send>>;
 
 /// The effects of the state machine that are still to be performed.
-struct Agenda {
+struct PendingEffects {
     config: Config,
-    now: Instant,
-    /// The number of the attempt to make.
-    number: u8,
+    /// When the current attempt began. Timers run from here.
+    attempt_began: Instant,
+    attempt_number: u8,
     reply: Option<Reply>,
-    /// The deadlines of the current attempt and of the whole request.
-    one: Instant,
-    total: Option<Instant>,
+    attempt_deadline: Instant,
+    total_deadline: Option<Instant>,
 }
 
-impl Agenda {
-    fn deadline(&self) -> (Instant, Timer) {
-        self.total
-            .filter(|total| *total <= self.one)
-            .map_or((self.one, Timer::Try), |total| (total, Timer::Total))
+impl PendingEffects {
+    fn new(config: Config, now: Instant) -> PendingEffects {
+        PendingEffects {
+            config,
+            attempt_began: now,
+            attempt_number: 0,
+            reply: None,
+            attempt_deadline: now,
+            total_deadline: None,
+        }
+    }
+
+    /// The earlier of the two deadlines, and its timer.
+    fn next_deadline(&self) -> (Instant, Timer) {
+        match self.total_deadline {
+            Some(total) if total <= self.attempt_deadline => (total, Timer::Total),
+            _ => (self.attempt_deadline, Timer::Try),
+        }
+    }
+
+    /// Restarts both timeouts at `start`, unless that would shorten them.
+    fn extend_deadlines(&mut self, start: Instant) {
+        self.attempt_deadline = self.attempt_deadline.max(start + ms(self.config.try_ms));
+        self.total_deadline = self.total_deadline.map(|total| total.max(start + ms(self.config.total_ms)));
     }
 }
 
@@ -49,10 +67,10 @@ fn ms(count: u32) -> Duration {
     Duration::from_millis(count.into())
 }
 
-impl Shell<Attempts> for Agenda {
+impl Shell<Attempts> for PendingEffects {
     fn send(&mut self, _: NodeId, message: AttemptMessage) {
         if let AttemptMessage::Try { number, .. } = message {
-            self.number = number;
+            self.attempt_number = number;
         }
     }
 
@@ -62,8 +80,8 @@ impl Shell<Attempts> for Agenda {
 
     fn set_timer(&mut self, timer: Timer) {
         match timer {
-            Timer::Try => self.one = self.now + ms(self.config.try_ms),
-            Timer::Total => self.total = Some(self.now + ms(self.config.total_ms)),
+            Timer::Try => self.attempt_deadline = self.attempt_began + ms(self.config.try_ms),
+            Timer::Total => self.total_deadline = Some(self.attempt_began + ms(self.config.total_ms)),
         }
     }
 
@@ -76,10 +94,10 @@ impl Shell<Attempts> for Agenda {
 }
 
 /// A request in flight. Dropping it cancels the call to the host.
-pub(crate) struct Serving<S: Service<R>, C, R, E> {
+pub(crate) struct InFlightRequest<S: Service<R>, C, R, E> {
     shared: Arc<Shared<S>>,
     classify: C,
-    convert: fn(S::Error) -> E,
+    convert_error: fn(S::Error) -> E,
     key: u64,
     repeat: Repeat,
     /// The request for the next attempt, and the copy from which later ones are made.
@@ -88,63 +106,79 @@ pub(crate) struct Serving<S: Service<R>, C, R, E> {
     upload: Option<Upload>,
     failed: Vec<(HostId, Ending)>,
     /// The first attempt starts at once, so that the balancer's next `poll_ready` counts it.
-    first: Option<(Lease, Started<S, R>)>,
-    /// The attempt in flight, and when it began.
-    running: Option<(Lease, Instant)>,
+    first: Option<Started<S, R>>,
+    running: Option<RunningAttempt>,
 }
 
-impl<S: Service<R>, C, R, E> Serving<S, C, R, E> {
+struct RunningAttempt {
+    lease: Lease,
+    began: Instant,
+}
+
+impl<S: Service<R>, C, R, E> InFlightRequest<S, C, R, E> {
     fn progress(&self) -> Option<Progress> {
         self.upload.as_deref().map(|upload| *lock(upload))
     }
 
-    /// Ends the attempt in flight. It stays counted until the result is dropped.
-    fn end(&mut self, ending: Ending) -> Option<Lease> {
-        let (lease, since) = self.running.take()?;
-        self.shared.report(&lease, ending, since);
-        self.failed.extend((ending != Ending::Answered).then_some((lease.assignment.host(), ending)));
+    /// Reports the end of the attempt in flight. It counts towards its host's load until the lease is dropped.
+    fn end_attempt(&mut self, ending: Ending) -> Option<Lease> {
+        let RunningAttempt { lease, began } = self.running.take()?;
+        self.shared.report(&lease, ending, began);
+
+        if ending != Ending::Answered {
+            self.failed.push((lease.assignment.host(), ending));
+        }
         Some(lease)
+    }
+
+    /// The wait after which a dropped request counts against its host: twice the usual latency and at least 5 ms, or
+    /// a fiftieth of the attempt timeout if that is less.
+    fn abandonment_threshold(&self) -> Duration {
+        let state = self.shared.lock();
+        let unusually_slow = (2 * state.latency).max(ms(5));
+        unusually_slow.min(ms(state.config.requests.try_ms) / 50)
     }
 }
 
-impl<S: Service<R>, C, R, E> Drop for Serving<S, C, R, E> {
-    /// A dropped request counts as a failure of its host if it has waited twice as long as usual and at least 5 ms,
-    /// or for a fiftieth of the attempt timeout. So an outer timeout ejects a hanging host.
+impl<S: Service<R>, C, R, E> Drop for InFlightRequest<S, C, R, E> {
+    /// A request that is dropped after a long wait counts as a failure of its host. So an outer timeout ejects a
+    /// hanging host.
     fn drop(&mut self) {
-        let Some((_, since)) = self.running else { return };
-        let since = match self.progress() {
+        let Some(running) = &self.running else { return };
+        let waiting_since = match self.progress() {
+            // The client has caused the delay.
             Some(Progress::Starved | Progress::Failed) => return,
-            Some(Progress::Moved(at)) => since.max(at),
-            None => since,
+            Some(Progress::Moved(moved_at)) => running.began.max(moved_at),
+            None => running.began,
         };
 
-        let state = self.shared.lock();
-        let patience = (2 * state.latency).max(ms(5)).min(ms(state.config.requests.try_ms) / 50);
-        drop(state);
-        if since.elapsed() >= patience && !std::thread::panicking() {
-            self.end(Ending::Abandoned);
+        let threshold = self.abandonment_threshold();
+        if waiting_since.elapsed() >= threshold && !std::thread::panicking() {
+            self.end_attempt(Ending::Abandoned);
         }
     }
 }
 
-impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> Serving<S, C, R, E> {
+impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> InFlightRequest<S, C, R, E> {
+    /// Starts the first attempt if a host is free. Otherwise `run` waits for one.
     pub(crate) fn new(
         shared: Arc<Shared<S>>,
         classify: C,
-        convert: fn(S::Error) -> E,
+        convert_error: fn(S::Error) -> E,
         request: R,
         upload: Option<Upload>,
     ) -> Self {
         let key = classify.key(&request);
         let repeat = classify.repeat(&request);
         let spare = classify.copy(&request);
+
         let mut request = Some(request);
         let first = shared.start(key, &[], &mut request).ok();
 
-        Serving {
+        InFlightRequest {
             shared,
             classify,
-            convert,
+            convert_error,
             key,
             repeat,
             request,
@@ -159,67 +193,81 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> Serving<S, C, R, E> {
     /// Tries one host after another until the request is answered or may not be retried.
     pub(crate) async fn run(&mut self) -> Result<(S::Response, Option<Lease>), Error<E>> {
         let config = self.shared.lock().config.requests;
-        let now = Instant::now();
-        let agenda = &mut Agenda { config, now, number: 0, reply: None, one: now, total: None };
-        let mut attempts = Driver::<Attempts>::start(&config, NodeId(1), &(), agenda);
-        attempts.request(RequestId(0), ClientInput::Begin(self.repeat), agenda);
+        let began = Instant::now();
+        let effects = &mut PendingEffects::new(config, began);
+        let mut machine = Driver::<Attempts>::start(&config, NodeId(1), &(), effects);
+        machine.request(RequestId(0), ClientInput::Begin(self.repeat), effects);
 
         // The result of the last attempt, unless that timed out.
-        let mut answer = None;
+        let mut last_result = None;
         loop {
-            let (lease, started) = match self.first.take() {
+            let Started { lease, call } = match self.first.take() {
                 Some(first) => first,
                 // This future is large, and most requests do not need it.
-                None => match Box::pin(self.start(agenda)).await {
+                None => match Box::pin(self.start_attempt(effects)).await {
                     Ok(started) => started,
                     Err(Stop::Refused(why)) if self.failed.is_empty() => return Err(Error::Refused(why)),
-                    Err(why) => return finish(answer, None, why),
+                    Err(why) => return finish(last_result, None, why),
                 },
             };
 
-            let to = Attempt { number: agenda.number, host: lease.assignment.host() };
-            drop(answer.take());
-            self.running = Some((lease, agenda.now));
-            attempts.message(BALANCER, AttemptMessage::Sent(to), agenda);
+            // The previous response may hold a connection, and is no longer needed.
+            last_result = None;
+            let attempt = Attempt { number: effects.attempt_number, host: lease.assignment.host() };
+            self.running = Some(RunningAttempt { lease, began: effects.attempt_began });
+            machine.message(BALANCER, AttemptMessage::Sent(attempt), effects);
 
-            let (is_sent, result) = match started {
-                Ok(call) => (true, self.within_deadlines(pin!(call), agenda).await),
-                Err(error) => (false, Ok(Err(error))),
+            let is_sent = call.is_ok();
+            let result_or_timer = match call {
+                Ok(call) => self.within_deadlines(pin!(call), effects).await,
+                Err(not_ready) => Ok(Err(not_ready)),
             };
-            let ending = match result {
+
+            let ending = match result_or_timer {
                 Ok(result) => {
-                    let result = answer.insert(result.map_err(self.convert));
-                    let (failure, ending) = self.judge(is_sent, result.as_ref());
-                    let message =
-                        failure.map_or(AttemptMessage::Answered(to), |it| AttemptMessage::Failed(to, it));
-                    attempts.message(BALANCER, message, agenda);
+                    let result = result.map_err(self.convert_error);
+                    let (message, ending) = self.classify_result(attempt, is_sent, result.as_ref());
+                    machine.message(BALANCER, message, effects);
+                    last_result = Some(result);
                     ending
                 }
                 Err(timer) => {
-                    attempts.timer(timer, agenda);
+                    machine.timer(timer, effects);
                     // Earlier attempts may have left this host hardly any of the total time.
-                    let is_cut_short = timer == Timer::Total && agenda.now > now;
+                    let is_cut_short = timer == Timer::Total && effects.attempt_began > began;
                     if is_cut_short { Ending::Abandoned } else { Ending::TimedOut }
                 }
             };
+
+            // A broken request body cannot be retried, and is not the host's fault.
             if self.progress() == Some(Progress::Failed) {
-                return finish(answer, None, Stop::Unsafe);
+                return finish(last_result, None, Stop::Unsafe);
             }
 
-            match (self.end(ending), agenda.reply) {
-                (_, Some(Reply::Failed { last: Some((_, Failure::Late)), why })) => {
-                    return Err(Error::Late(why));
-                }
-                (lease, Some(Reply::Failed { why, .. })) => return finish(answer, lease, why),
-                (lease, Some(Reply::Served(_))) => return finish(answer, lease, Stop::Tries),
-                (_, None) => {}
-            }
+            let lease = self.end_attempt(ending);
+            // The state machine replies once it wants no further attempt.
+            let Some(reply) = effects.reply else { continue };
+            return match reply {
+                Reply::Failed { last: Some((_, Failure::Late)), why } => Err(Error::Late(why)),
+                Reply::Failed { why, .. } => finish(last_result, lease, why),
+                Reply::Served(_) => finish(last_result, lease, Stop::Tries),
+            };
         }
     }
 
-    /// What a result means for the request, and for its host.
-    fn judge(&self, is_sent: bool, result: Result<&S::Response, &E>) -> (Option<Failure>, Ending) {
+    /// Translates a result into a message for the state machine, and an ending for the host's record.
+    fn classify_result(
+        &self,
+        attempt: Attempt,
+        is_sent: bool,
+        result: Result<&S::Response, &E>,
+    ) -> (AttemptMessage, Ending) {
         let failure = if is_sent { self.classify.failure(result) } else { Some(Failure::Unreached) };
+
+        let message = match failure {
+            Some(failure) => AttemptMessage::Failed(attempt, failure),
+            None => AttemptMessage::Answered(attempt),
+        };
         let ending = match (failure, result) {
             (None, Ok(response)) if self.classify.is_fault(response) => Ending::ServerError,
             (None, _) => Ending::Answered,
@@ -228,36 +276,44 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> Serving<S, C, R, E> {
             (Some(Failure::Broken), Ok(_)) => Ending::ServerError,
             (Some(Failure::Broken), Err(_)) => Ending::Disconnected,
         };
-        (failure, ending)
+        (message, ending)
     }
 
     /// Starts an attempt. Waits until the total deadline if the hosts are full, or if none was discovered yet.
-    async fn start(&mut self, agenda: &mut Agenda) -> Result<(Lease, Started<S, R>), Stop> {
+    async fn start_attempt(&mut self, effects: &mut PendingEffects) -> Result<Started<S, R>, Stop> {
         if self.request.is_none() {
-            self.request =
-                Some(self.spare.as_ref().and_then(|spare| self.classify.copy(spare)).ok_or(Stop::Tries)?);
+            let copy = self.spare.as_ref().and_then(|spare| self.classify.copy(spare));
+            self.request = Some(copy.ok_or(Stop::Tries)?);
         }
 
-        let deadline = agenda.total.unwrap_or_else(|| Instant::now() + ms(agenda.config.try_ms));
+        let deadline = effects.total_deadline.unwrap_or_else(|| Instant::now() + ms(effects.config.try_ms));
+        let is_retry = !self.failed.is_empty();
         let shared = &*self.shared;
-        let mut turn = None;
+        let mut queue_permit = None;
+
         loop {
+            // Subscribe before picking, so that no change is missed.
             let changed = shared.changed.notified();
             let is_discovered = shared.lock().is_discovered;
-            agenda.now = Instant::now();
+            effects.attempt_began = Instant::now();
 
-            let why = match shared.start(self.key, &self.failed, &mut self.request) {
-                Err(why) if (why == Refused::Full || !is_discovered) && agenda.now < deadline => {
-                    Stop::Refused(why)
-                }
-                result => return result.map_err(Stop::Refused),
+            let refusal = match shared.start(self.key, &self.failed, &mut self.request) {
+                Ok(started) => return Ok(started),
+                Err(refusal) => refusal,
             };
+            let stop = Stop::Refused(refusal);
+            let is_worth_waiting = refusal == Refused::Full || !is_discovered;
+            if !is_worth_waiting || effects.attempt_began >= deadline {
+                return Err(stop);
+            }
 
-            // A retry may be waiting for one particular host, so it must not hold up the queue.
-            if turn.is_none() && self.failed.is_empty() {
-                turn = Some(timeout_at(deadline, shared.queue.acquire()).await.map_err(|_| why)?);
+            // A first attempt queues behind older ones. A retry may be waiting for one particular host, so it must not
+            // hold up that queue.
+            if !is_retry && queue_permit.is_none() {
+                queue_permit = Some(timeout_at(deadline, shared.queue.acquire()).await.map_err(|_| stop)?);
             } else {
-                timeout_at(deadline, changed).await.map_err(|_| why)?;
+                timeout_at(deadline, changed).await.map_err(|_| stop)?;
+                // A host may signal a change each time it is polled, so let other tasks run.
                 tokio::task::coop::consume_budget().await;
             }
         }
@@ -268,23 +324,24 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> Serving<S, C, R, E> {
     async fn within_deadlines<F: Future>(
         &mut self,
         mut call: Pin<&mut F>,
-        agenda: &mut Agenda,
+        effects: &mut PendingEffects,
     ) -> Result<F::Output, Timer> {
         loop {
-            let (deadline, timer) = agenda.deadline();
+            let (deadline, timer) = effects.next_deadline();
             if let Ok(result) = timeout_at(deadline, call.as_mut()).await {
                 return Ok(result);
             }
 
-            let moved = match self.progress() {
+            let last_progress = match self.progress() {
+                // The extra millisecond moves even a timeout of zero into the future.
                 Some(Progress::Starved) => Instant::now() + ms(1),
-                Some(Progress::Moved(at)) => at,
+                Some(Progress::Moved(moved_at)) => moved_at,
                 Some(Progress::Failed) | None => return Err(timer),
             };
 
-            agenda.one = agenda.one.max(moved + ms(agenda.config.try_ms));
-            agenda.total = agenda.total.map(|total| total.max(moved + ms(agenda.config.total_ms)));
-            if agenda.deadline().0 == deadline {
+            effects.extend_deadlines(last_progress);
+            let (extended, _) = effects.next_deadline();
+            if extended == deadline {
                 return Err(timer);
             }
         }
@@ -294,10 +351,13 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> Serving<S, C, R, E> {
 /// The result for the client. It is the last response, even if that counted as a host failure. If there was
 /// no response, it is an error that says why.
 fn finish<T, E>(
-    answer: Option<Result<T, E>>,
+    last_result: Option<Result<T, E>>,
     lease: Option<Lease>,
     why: Stop,
 ) -> Result<(T, Option<Lease>), Error<E>> {
-    let response = answer.ok_or(Error::Late(why))?.map_err(|error| Error::Host(error, why))?;
-    Ok((response, lease))
+    match last_result {
+        Some(Ok(response)) => Ok((response, lease)),
+        Some(Err(error)) => Err(Error::Host(error, why)),
+        None => Err(Error::Late(why)),
+    }
 }

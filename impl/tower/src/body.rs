@@ -56,48 +56,75 @@ struct Recording<B> {
 }
 
 impl<B> Replay<B> {
+    /// The body for the first attempt. Unless it is empty, a handle on its progress comes with it.
     pub(crate) fn new(body: B, is_idempotent: bool) -> (Self, Option<Upload>)
     where
         B: Body,
     {
-        let upload = (!body.is_end_stream()).then(|| Arc::new(Mutex::new(Progress::Moved(Instant::now()))));
-        let recording = upload.clone().map(|upload| {
-            let source = Some(Box::pin(body));
-            let limit = if is_idempotent { MAX_REPLAY_BYTES } else { 0 };
-            Arc::new(Mutex::new(Recording {
-                source,
-                data: Some(Vec::new()),
-                trailers: None,
-                limit,
-                attempt: 0,
-                upload,
-            }))
-        });
-        (Replay { recording, attempt: Some(0), offset: 0, is_over: false }, upload)
+        if body.is_end_stream() {
+            return (Replay::from_start(None, Some(0)), None);
+        }
+
+        let upload = Arc::new(Mutex::new(Progress::Moved(Instant::now())));
+        let recording = Arc::new(Mutex::new(Recording {
+            source: Some(Box::pin(body)),
+            data: Some(Vec::new()),
+            trailers: None,
+            limit: if is_idempotent { MAX_REPLAY_BYTES } else { 0 },
+            attempt: 0,
+            upload: Arc::clone(&upload),
+        }));
+        (Replay::from_start(Some(recording), Some(0)), Some(upload))
+    }
+
+    fn from_start(recording: Option<Arc<Mutex<Recording<B>>>>, attempt: Option<u32>) -> Self {
+        Replay { recording, attempt, offset: 0, is_over: false }
     }
 
     /// A copy of an attempt's body is a spare. A copy of a spare starts the next attempt, and cuts off the last.
     pub(crate) fn copy(&self) -> Option<Self> {
-        let mut attempt = None;
-        if let (Some(recording), None) = (&self.recording, self.attempt) {
-            let mut recording = lock(recording);
-            recording.data.as_ref()?;
-            recording.attempt += 1;
-            attempt = Some(recording.attempt);
-            if let progress @ Progress::Starved = &mut *lock(&recording.upload) {
-                *progress = Progress::Moved(Instant::now());
-            }
+        let is_spare = self.attempt.is_none();
+        let attempt = match &self.recording {
+            Some(recording) if is_spare => Some(lock(recording).begin_attempt()?),
+            _ => None,
+        };
+        Some(Replay::from_start(self.recording.clone(), attempt))
+    }
+}
+
+impl<B> Recording<B> {
+    /// Hands the body to the next attempt, and returns its number. `None` if the body cannot be replayed.
+    fn begin_attempt(&mut self) -> Option<u32> {
+        let can_replay = self.data.is_some();
+        if !can_replay {
+            return None;
         }
-        Some(Replay { recording: self.recording.clone(), attempt, offset: 0, is_over: false })
+
+        // The new host is not waiting for the client yet, so its timeouts must run.
+        let mut progress = lock(&self.upload);
+        if *progress == Progress::Starved {
+            *progress = Progress::Moved(Instant::now());
+        }
+
+        self.attempt += 1;
+        Some(self.attempt)
+    }
+
+    /// Keeps the bytes for a retry, or gives up the recording if they exceed its limit.
+    fn record(&mut self, bytes: &[u8]) {
+        match &mut self.data {
+            Some(data) if data.len() + bytes.len() <= self.limit => data.extend_from_slice(bytes),
+            _ => self.data = None,
+        }
+    }
+
+    fn recorded_from(&self, offset: usize) -> &[u8] {
+        self.data.as_ref().and_then(|data| data.get(offset..)).unwrap_or_default()
     }
 }
 
 impl<B: Body<Error: Into<BoxError>>> Recording<B> {
-    fn after(&self, offset: usize) -> &[u8] {
-        self.data.as_ref().and_then(|data| data.get(offset..)).unwrap_or_default()
-    }
-
-    /// Reads and records the client's next data.
+    /// Reads and records the client's next data. `None` is the end of the data.
     fn poll_data(&mut self, context: &mut Context<'_>) -> Poll<Result<Option<Bytes>, BoxError>> {
         let Some(source) = &mut self.source else { return Poll::Ready(Ok(None)) };
         let polled = source.as_mut().poll_frame(context);
@@ -107,22 +134,30 @@ impl<B: Body<Error: Into<BoxError>>> Recording<B> {
             Poll::Ready(_) => Progress::Moved(Instant::now()),
         };
 
-        let frame = ready!(polled).transpose().inspect_err(|_| self.data = None).map_err(Into::into)?;
-        match frame.map(Frame::into_data) {
-            Some(Ok(mut data)) => {
-                let bytes = data.copy_to_bytes(data.remaining());
-                self.data.take_if(|kept| kept.len() + bytes.len() > self.limit);
-                for kept in self.data.iter_mut() {
-                    kept.extend_from_slice(&bytes);
-                }
-                return Poll::Ready(Ok(Some(bytes)));
+        let frame = match ready!(polled) {
+            Some(Ok(frame)) => frame,
+            Some(Err(error)) => {
+                self.data = None;
+                return Poll::Ready(Err(error.into()));
             }
-            Some(Err(frame)) => self.trailers = frame.into_trailers().ok(),
-            None => {}
-        }
+            None => {
+                self.source = None;
+                return Poll::Ready(Ok(None));
+            }
+        };
 
-        self.source = None;
-        Poll::Ready(Ok(None))
+        match frame.into_data() {
+            Ok(mut data) => {
+                let bytes = data.copy_to_bytes(data.remaining());
+                self.record(&bytes);
+                Poll::Ready(Ok(Some(bytes)))
+            }
+            Err(last_frame) => {
+                self.trailers = last_frame.into_trailers().ok();
+                self.source = None;
+                Poll::Ready(Ok(None))
+            }
+        }
     }
 }
 
@@ -134,23 +169,28 @@ impl<B: Body<Error: Into<BoxError>>> Body for Replay<B> {
         self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, BoxError>>> {
-        let Replay { recording: Some(recording), attempt, offset, is_over: is_over @ false } = self.get_mut()
-        else {
-            return Poll::Ready(None);
+        let this = self.get_mut();
+        let mut recording = match &this.recording {
+            Some(recording) if !this.is_over => lock(recording),
+            _ => return Poll::Ready(None),
         };
-
-        let mut recording = lock(recording);
-        if *attempt != Some(recording.attempt) {
+        if this.attempt != Some(recording.attempt) {
             return Poll::Ready(Some(Err("the request has moved to another host".into())));
         }
 
-        let data = match recording.after(*offset) {
+        // A retry first gets what earlier attempts have read.
+        let data = match recording.recorded_from(this.offset) {
             [] => ready!(recording.poll_data(context))?,
             recorded => Some(Bytes::copy_from_slice(recorded)),
         };
-        *offset = recording.after(0).len();
-        *is_over = data.is_none();
-        Poll::Ready(data.map(Frame::data).or_else(|| recording.trailers.clone().map(Frame::trailers)).map(Ok))
+        this.offset = recording.data.as_ref().map_or(0, Vec::len);
+        this.is_over = data.is_none();
+
+        let frame = match data {
+            Some(data) => Some(Frame::data(data)),
+            None => recording.trailers.clone().map(Frame::trailers),
+        };
+        Poll::Ready(frame.map(Ok))
     }
 
     fn is_end_stream(&self) -> bool {
@@ -159,12 +199,18 @@ impl<B: Body<Error: Into<BoxError>>> Body for Replay<B> {
 
     fn size_hint(&self) -> SizeHint {
         let Some(recording) = self.recording.as_deref().map(lock) else { return SizeHint::with_exact(0) };
-        let rest = recording.source.as_ref().map_or(Some(0), |source| source.size_hint().exact());
-        // HTTP/1.1 can send trailers only with a body of unknown length.
-        let rest = rest.filter(|_| recording.trailers.is_none());
-        rest.map_or_else(SizeHint::new, |rest| {
-            SizeHint::with_exact(rest + recording.after(self.offset).len() as u64)
-        })
+
+        let to_replay = recording.recorded_from(self.offset).len() as u64;
+        let unread = match &recording.source {
+            Some(source) => source.size_hint().exact(),
+            None => Some(0),
+        };
+
+        match unread {
+            // HTTP/1.1 can send trailers only with a body of unknown length.
+            Some(unread) if recording.trailers.is_none() => SizeHint::with_exact(to_replay + unread),
+            _ => SizeHint::new(),
+        }
     }
 }
 
@@ -206,7 +252,9 @@ impl<B: Body> Body for Tracked<B> {
     ) -> Poll<Option<Result<Frame<B::Data>, B::Error>>> {
         let mut this = self.project();
         let frame = ready!(this.body.as_mut().poll_frame(context));
-        if !matches!(frame, Some(Ok(_))) || this.body.is_end_stream() {
+
+        let has_ended = matches!(frame, None | Some(Err(_))) || this.body.is_end_stream();
+        if has_ended {
             *this.lease = None;
         }
         Poll::Ready(frame)

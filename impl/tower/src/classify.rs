@@ -1,6 +1,10 @@
 //! Classifying requests and responses, to decide on retries.
 
-use crate::{body::Replay, error::HostError, hash::HashKey};
+use crate::{
+    body::Replay,
+    error::HostError,
+    hash::{self, HashKey},
+};
 use quorate_core::balance::requests::{Failure, Repeat};
 use std::{error::Error, io};
 
@@ -116,14 +120,19 @@ impl<B, C> Classify<http::Request<Replay<B>>, http::Response<C>, HostError> for 
     }
 }
 
+/// Whether a request may be executed twice: as its extension says, or else by its method.
 pub(crate) fn repeat<B>(request: &http::Request<B>) -> Repeat {
-    let by_method = if request.method().is_idempotent() { Repeat::Safe } else { Repeat::Unsafe };
-    request.extensions().get().copied().unwrap_or(by_method)
+    match request.extensions().get::<Repeat>() {
+        Some(repeat) => *repeat,
+        None if request.method().is_idempotent() => Repeat::Safe,
+        None => Repeat::Unsafe,
+    }
 }
 
 fn failure<C, E: Error + 'static>(answer: Result<&http::Response<C>, &E>) -> Option<Failure> {
     match answer {
-        Ok(response) => matches!(response.status().as_u16(), 502..=504).then_some(Failure::Broken),
+        Ok(response) if matches!(response.status().as_u16(), 502..=504) => Some(Failure::Broken),
+        Ok(_) => None,
         Err(error) if is_unreached(error) => Some(Failure::Unreached),
         Err(_) => Some(Failure::Broken),
     }
@@ -133,9 +142,14 @@ fn is_fault<C>(response: &http::Response<C>) -> bool {
     response.status() == http::StatusCode::INTERNAL_SERVER_ERROR
 }
 
+/// The hash key in a request's extension, or else the hash of its path and query.
 fn key<B>(request: &http::Request<B>) -> u64 {
+    if let Some(HashKey(key)) = request.extensions().get() {
+        return *key;
+    }
+
     let path = request.uri().path_and_query().map_or("", |path| path.as_str());
-    request.extensions().get().copied().unwrap_or_else(|| HashKey::new(path.as_bytes())).0
+    hash::of_bytes(path.as_bytes())
 }
 
 /// Whether the error or one of its sources is a refused connection, which proves that the request was not

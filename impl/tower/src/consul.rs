@@ -15,9 +15,10 @@
 //! ```
 
 use crate::{config::HostSettings, hash::zone_id};
+use bytes::Bytes;
 use http::{Request, StatusCode, header::HOST};
-use http_body_util::{BodyExt, Limited};
-use hyper_util::rt::TokioIo;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use quorate_net::client::{self, Transport};
 use serde::Deserialize;
 use std::{collections::BTreeMap, fmt, io, net::Ipv6Addr, pin::Pin, time::Duration};
 use tokio::{
@@ -31,15 +32,13 @@ use tower::BoxError;
 const WAIT: Duration = Duration::from_secs(20);
 const GRACE: Duration = Duration::from_secs(5);
 /// The least time between the starts of two queries, after an answer and after an error.
-const PACE: Duration = Duration::from_millis(50);
-const RETRY: Duration = Duration::from_millis(500);
+const MIN_INTERVAL: Duration = Duration::from_millis(50);
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 const MAX_ANSWER_BYTES: usize = 256 << 20;
+/// The part of an error's body that is reported.
+const EXCERPT_BYTES: usize = 200;
 
-trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
-
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
-
-type Connecting = Pin<Box<dyn Future<Output = io::Result<Box<dyn Stream>>> + Send>>;
+type Connecting = Pin<Box<dyn Future<Output = io::Result<Box<dyn Transport>>> + Send>>;
 
 /// A client that follows the instances of one service.
 ///
@@ -51,8 +50,9 @@ pub struct Watch {
     path: String,
     token: Option<String>,
     connect: Option<Box<dyn Fn(String) -> Connecting + Send + Sync>>,
+    /// The index of the last list. With 0, the next query does not block.
     index: u64,
-    earliest: Instant,
+    next_query_at: Instant,
 }
 
 impl Watch {
@@ -60,7 +60,7 @@ impl Watch {
     pub fn new(servers: impl IntoIterator<Item: Into<String>>, service: &str) -> Watch {
         let servers = servers.into_iter().map(Into::into).collect();
         let path = format!("/v1/health/service/{}?wait={}s", encode(service), WAIT.as_secs());
-        Watch { servers, path, token: None, connect: None, index: 0, earliest: Instant::now() }
+        Watch { servers, path, token: None, connect: None, index: 0, next_query_at: Instant::now() }
     }
 
     /// Sends this token with each query.
@@ -82,11 +82,14 @@ impl Watch {
         F: Future<Output = io::Result<T>> + Send + 'static,
         T: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     {
-        let connect = move |server| -> Connecting {
+        let connect_boxed = move |server| -> Connecting {
             let connecting = connect(server);
-            Box::pin(async { Ok(Box::new(connecting.await?) as Box<dyn Stream>) })
+            Box::pin(async {
+                let stream: Box<dyn Transport> = Box::new(connecting.await?);
+                Ok(stream)
+            })
         };
-        Watch { connect: Some(Box::new(connect)), ..self }
+        Watch { connect: Some(Box::new(connect_boxed)), ..self }
     }
 
     /// The `host:port` and the settings of every instance. After the first list, it waits up to 20 s for a change.
@@ -94,20 +97,24 @@ impl Watch {
     /// # Errors
     /// If a server gives no list. Call it again: it limits its own rate.
     pub async fn next(&mut self) -> Result<Vec<(String, HostSettings)>, BoxError> {
-        sleep_until(self.earliest).await;
+        sleep_until(self.next_query_at).await;
         let began = Instant::now();
-        self.earliest = began + RETRY;
+        self.next_query_at = began + RETRY_INTERVAL;
 
         let server =
             self.servers.first().ok_or("expected the address of at least one registry server")?.clone();
         let limit = if self.index == 0 { GRACE } else { WAIT + GRACE };
-        match timeout(limit, self.query(&server)).await.unwrap_or_else(|late| Err(late.into())) {
-            Ok((index, entries)) => {
+        let result = timeout(limit, self.query(&server)).await.unwrap_or_else(|elapsed| Err(elapsed.into()));
+
+        match result {
+            Ok(Listing { index, entries }) => {
                 // A lower index is accepted, because the registry may have been restored.
                 self.index = index.max(1);
-                self.earliest = began + PACE;
-                let mut hosts: Vec<_> = entries.iter().map(Entry::host).collect();
-                // Of two instances at one address, the last one counts.
+                self.next_query_at = began + MIN_INTERVAL;
+
+                let mut hosts: Vec<_> =
+                    entries.iter().map(|entry| (entry.address(), entry.settings())).collect();
+                // Of two instances at one address the last one counts, so the healthy ones come last.
                 hosts.sort_by_key(|(_, settings)| settings.is_healthy);
                 Ok(hosts)
             }
@@ -119,32 +126,27 @@ impl Watch {
         }
     }
 
-    async fn query(&self, server: &str) -> Result<(u64, Vec<Entry>), BoxError> {
+    async fn query(&self, server: &str) -> Result<Listing, BoxError> {
         let stream = match &self.connect {
             Some(connect) => connect(server.to_owned()).await?,
             None => Box::new(TcpStream::connect(server).await?),
         };
-        let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
-        tokio::spawn(connection);
 
         let mut request = Request::get(format!("{}&index={}", self.path, self.index)).header(HOST, server);
         if let Some(token) = &self.token {
             request = request.header("x-consul-token", token);
         }
 
-        let (head, body) = sender.send_request(request.body(String::new())?).await?.into_parts();
-        let body = Limited::new(body, MAX_ANSWER_BYTES).collect().await?.to_bytes();
+        let response = client::send(stream, request.body(Bytes::new())?).await?;
+        let (head, body) = response.into_parts();
+        let body = body.collect(MAX_ANSWER_BYTES).await?.to_bytes();
         if head.status != StatusCode::OK {
-            return Err(format!(
-                "{}: {:?}",
-                head.status,
-                String::from_utf8_lossy(&body[..body.len().min(200)])
-            )
-            .into());
+            let excerpt = String::from_utf8_lossy(&body[..body.len().min(EXCERPT_BYTES)]);
+            return Err(format!("{}: {excerpt:?}", head.status).into());
         }
 
         let index = head.headers.get("x-consul-index").ok_or("expected the header X-Consul-Index")?;
-        Ok((index.to_str()?.parse()?, serde_json::from_slice(&body)?))
+        Ok(Listing { index: index.to_str()?.parse()?, entries: serde_json::from_slice(&body)? })
     }
 }
 
@@ -157,11 +159,14 @@ impl fmt::Debug for Watch {
     }
 }
 
-fn encode(text: &str) -> String {
-    let byte = |byte: u8| {
-        if byte.is_ascii_alphanumeric() { char::from(byte).into() } else { format!("%{byte:02X}") }
-    };
-    text.bytes().map(byte).collect()
+fn encode(text: &str) -> impl fmt::Display {
+    utf8_percent_encode(text, NON_ALPHANUMERIC)
+}
+
+/// The answer to a query.
+struct Listing {
+    index: u64,
+    entries: Vec<Entry>,
 }
 
 #[derive(Deserialize)]
@@ -205,25 +210,45 @@ struct Check {
     output: String,
 }
 
-impl Entry {
-    fn host(&self) -> (String, HostSettings) {
-        let Instance { address, port, weights, meta } = &self.service;
-        let host = address.as_ref().filter(|address| !address.is_empty()).unwrap_or(&self.node.address);
-        let name = if host.parse::<Ipv6Addr>().is_ok() {
-            format!("[{host}]:{port}")
-        } else {
-            format!("{host}:{port}")
-        };
+impl Check {
+    /// An unknown status counts as critical.
+    fn is_critical(&self) -> bool {
+        self.status != "passing" && self.status != "warning"
+    }
 
-        let failing = || self.checks.iter().flatten().filter(|check| check.status != "passing");
-        let critical = || failing().filter(|check| check.status != "warning");
-        let is_withheld = |Check { id, output, .. }: &Check| {
-            id == "_node_maintenance" || id.starts_with("_service_maintenance:") || output.is_empty()
+    /// Whether the check is critical because of maintenance, or because it has no result yet.
+    fn drains_instance(&self) -> bool {
+        let is_maintenance = self.id == "_node_maintenance" || self.id.starts_with("_service_maintenance:");
+        self.is_critical() && (is_maintenance || self.output.is_empty())
+    }
+}
+
+impl Entry {
+    /// The instance's `host:port`. Without a host of its own, it has that of its node.
+    fn address(&self) -> String {
+        let host = match &self.service.address {
+            Some(address) if !address.is_empty() => address,
+            _ => &self.node.address,
         };
-        let is_healthy = critical().next().is_none();
-        let is_warning = is_healthy && failing().next().is_some();
-        let weight = weights.as_ref().map_or(1, |it| if is_warning { it.warning } else { it.passing });
-        let zone = meta.as_ref().and_then(|meta| meta.get("zone")).map_or(0, |name| zone_id(name));
-        (name, HostSettings { weight, zone, is_healthy, is_draining: critical().any(is_withheld) })
+        let port = self.service.port;
+
+        if host.parse::<Ipv6Addr>().is_ok() { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
+    }
+
+    fn settings(&self) -> HostSettings {
+        let checks = self.checks.as_deref().unwrap_or_default();
+        let is_healthy = !checks.iter().any(Check::is_critical);
+        let is_warning = is_healthy && checks.iter().any(|check| check.status == "warning");
+        let is_draining = checks.iter().any(Check::drains_instance);
+
+        let weight = match &self.service.weights {
+            Some(weights) if is_warning => weights.warning,
+            Some(weights) => weights.passing,
+            None => 1,
+        };
+        let zone_name = self.service.meta.as_ref().and_then(|meta| meta.get("zone"));
+        let zone = zone_name.map_or(0, |name| zone_id(name));
+
+        HostSettings { weight, zone, is_healthy, is_draining }
     }
 }

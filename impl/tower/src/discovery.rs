@@ -27,8 +27,26 @@ const MAX_CHANGES: usize = 10_000;
 
 type Describe<K> = AssertUnwindSafe<Box<dyn Fn(&K) -> HostSettings + Send + Sync>>;
 
-/// For each key of a batch, whether it was removed, and the service that it has in the end.
-type Changes<D> = BTreeMap<<D as Discover>::Key, (bool, Option<<D as Discover>::Service>)>;
+/// The net effect of a batch of changes on one key.
+struct NetChange<S> {
+    was_removed: bool,
+    /// The service that the key has in the end.
+    service: Option<S>,
+}
+
+type Batch<K, S> = BTreeMap<K, NetChange<S>>;
+
+fn add_to_batch<K: Ord, S>(batch: &mut Batch<K, S>, change: discover::Change<K, S>) {
+    match change {
+        discover::Change::Insert(key, service) => {
+            let net_change = batch.entry(key).or_insert(NetChange { was_removed: false, service: None });
+            net_change.service = Some(service);
+        }
+        discover::Change::Remove(key) => {
+            batch.insert(key, NetChange { was_removed: true, service: None });
+        }
+    }
+}
 
 /// The background task of a balancer. You must spawn [`run`](Discovery::run). Otherwise the balancer does not
 /// notice added and removed hosts, and does not readmit ejected ones.
@@ -37,10 +55,11 @@ pub struct Discovery<D: Discover> {
     /// Whether the `Discover` stream has ended.
     is_over: bool,
     /// An error that `run` has not yet reported.
-    failed: Option<D::Error>,
+    unreported_error: Option<D::Error>,
     shared: Arc<Shared<D::Service>>,
     keys: BTreeMap<D::Key, HostId>,
-    next: u64,
+    /// The number of hosts so far. Without `hash`, it is the id of the newest.
+    hosts_added: u64,
     weight: fn(&D::Key) -> u32,
     describe: Option<Describe<D::Key>>,
     hash: Option<fn(&D::Key) -> u64>,
@@ -85,29 +104,30 @@ where
         let mut discovery = Discovery {
             discover: Box::pin(discover),
             is_over: false,
-            failed: None,
+            unreported_error: None,
             shared,
             keys: BTreeMap::new(),
-            next: 0,
+            hosts_added: 0,
             hash,
             weight: |_| 1,
             describe: None,
             reloader,
         };
 
-        // Take the hosts that are already available, so that the first request finds them.
+        discovery.take_available_hosts();
+        discovery
+    }
+
+    /// Applies the changes that are ready without waiting, so that the first request finds hosts.
+    fn take_available_hosts(&mut self) {
         let mut context = Context::from_waker(Waker::noop());
-        loop {
+        while !self.is_over && self.unreported_error.is_none() {
             // Without `unconstrained`, tokio's cooperative budget makes a channel look empty after about 100
             // messages.
-            let mut follow = pin!(unconstrained(poll_fn(|context| discovery.follow(context))));
-            let Poll::Ready(followed) = follow.as_mut().poll(&mut context) else { break };
-            discovery.failed = followed.err();
-            if discovery.is_over || discovery.failed.is_some() {
-                break;
-            }
+            let batch = pin!(unconstrained(poll_fn(|context| self.poll_batch(context))));
+            let Poll::Ready(result) = batch.poll(&mut context) else { break };
+            self.unreported_error = result.err();
         }
-        discovery
     }
 
     /// Sets each host's weight from its key. The default weight is 1. A host of weight 0 gets no requests.
@@ -133,11 +153,16 @@ where
         D::Key: Hash,
     {
         self.hash = Some(hash::of);
+
+        // The known hosts move to their new ids.
         self.shared.change(|state| {
             let mut old = std::mem::take(&mut state.hosts);
             for (key, id) in &mut self.keys {
-                let host = old.remove(&std::mem::replace(id, HostId(hash::of(key))));
-                state.hosts.extend(host.map(|host| (*id, host)));
+                let host = old.remove(id);
+                *id = HostId(hash::of(key));
+                if let Some(host) = host {
+                    state.hosts.insert(*id, host);
+                }
             }
             state.publish();
         });
@@ -157,29 +182,30 @@ where
     pub async fn run(mut self, mut complain: impl FnMut(D::Error)) {
         let mut ticks = interval(self.shared.lock().config.period());
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut is_paused = self.failed.is_some();
-        self.failed.take().into_iter().for_each(&mut complain);
+
+        let mut is_paused = false;
+        if let Some(error) = self.unreported_error.take() {
+            complain(error);
+            is_paused = true;
+        }
 
         let mut configs = self.reloader.0.subscribe();
         // A configuration may have been sent before this task started.
         configs.mark_changed();
+
         while Arc::strong_count(&self.shared) > 1 {
-            let is_quiet = self.is_over || is_paused;
+            let should_poll = !self.is_over && !is_paused;
             tokio::select! {
                 _ = ticks.tick() => {
-                    self.shared.change(State::tick);
-                    if self.describe.is_some() {
-                        self.refresh();
-                    }
+                    self.tick();
                     is_paused = false;
                 }
                 Ok(()) = configs.changed() => {
-                    let balancer = *configs.borrow_and_update();
-                    let reloaded = self.shared.change(|state| state.reload(config::Config { balancer, ..state.config }));
-                    reloaded.expect("expected a configuration that the reloader has validated");
+                    let config = *configs.borrow_and_update();
+                    self.reload(config);
                 }
-                followed = poll_fn(|context| self.follow(context)), if !is_quiet => {
-                    if let Err(error) = followed {
+                result = poll_fn(|context| self.poll_batch(context)), if should_poll => {
+                    if let Err(error) = result {
                         complain(error);
                         // Pause until the next tick, because the stream may fail again at once.
                         is_paused = true;
@@ -189,21 +215,29 @@ where
         }
     }
 
+    fn tick(&self) {
+        self.shared.change(State::tick);
+        if self.describe.is_some() {
+            self.refresh();
+        }
+    }
+
+    fn reload(&self, balancer: Config) {
+        self.shared
+            .change(|state| state.reload(config::Config { balancer, ..state.config }))
+            .expect("expected a configuration that the reloader has validated");
+    }
+
     /// Takes all available changes from the `Discover` stream, and publishes them in one snapshot. Building a
     /// snapshot for each change would be slow.
-    fn follow(&mut self, context: &mut Context<'_>) -> Poll<Result<(), D::Error>> {
+    fn poll_batch(&mut self, context: &mut Context<'_>) -> Poll<Result<(), D::Error>> {
         let mut taken = 0;
-        let mut changes = Changes::<D>::new();
-        let followed = loop {
+        let mut batch = Batch::new();
+
+        let result = loop {
             match self.discover.as_mut().poll_discover(context) {
                 Poll::Ready(Some(Ok(change))) => {
-                    match change {
-                        discover::Change::Insert(key, service) => {
-                            changes.entry(key).or_default().1 = Some(service)
-                        }
-                        discover::Change::Remove(key) => drop(changes.insert(key, (true, None))),
-                    }
-
+                    add_to_batch(&mut batch, change);
                     taken += 1;
                     // Limit the batch, because the stream may always have another change ready.
                     if taken == MAX_CHANGES {
@@ -221,23 +255,33 @@ where
         };
 
         if taken > 0 || self.is_over {
-            self.apply(changes);
+            self.apply(batch);
         }
-        followed
+        result
     }
 
     /// Adds, replaces or removes the service of each key. New hosts are numbered in the order of their keys.
-    fn apply(&mut self, changes: Changes<D>) {
-        let settings: Vec<_> =
-            changes.iter().map(|(key, (_, new))| new.as_ref().map(|_| self.settings(key))).collect();
+    fn apply(&mut self, batch: Batch<D::Key, D::Service>) {
+        // The application's callbacks must not run under the lock.
+        let all_settings: Vec<Option<HostSettings>> =
+            batch.iter().map(|(key, change)| change.service.is_some().then(|| self.settings(key))).collect();
+
         self.shared.change(|state| {
-            for ((key, (was_removed, service)), settings) in changes.into_iter().zip(settings) {
-                let known = self.keys.remove(&key).inspect(|id| drop(state.hosts.remove(id)));
-                let Some((service, settings)) = service.zip(settings) else { continue };
-                let id = known.filter(|_| !was_removed).unwrap_or_else(|| {
-                    self.next += 1;
-                    HostId(self.hash.map_or(self.next, |hash| hash(&key)))
-                });
+            for ((key, change), settings) in batch.into_iter().zip(all_settings) {
+                let old_id = self.keys.remove(&key);
+                if let Some(id) = old_id {
+                    state.hosts.remove(&id);
+                }
+
+                let Some((service, settings)) = change.service.zip(settings) else { continue };
+                let id = match old_id {
+                    // A host whose service is only replaced keeps its state in the dispatcher.
+                    Some(id) if !change.was_removed => id,
+                    _ => {
+                        self.hosts_added += 1;
+                        HostId(self.hash.map_or(self.hosts_added, |hash| hash(&key)))
+                    }
+                };
                 state.hosts.insert(id, Entry { settings, ..Entry::new(service, String::new()) });
                 self.keys.insert(key, id);
             }
@@ -249,17 +293,21 @@ where
 
     fn settings(&self, key: &D::Key) -> HostSettings {
         match &self.describe {
-            Some(describe) => describe.0(key),
+            Some(AssertUnwindSafe(describe)) => describe(key),
             None => HostSettings::default().with_weight((self.weight)(key)),
         }
     }
 
     /// Reads the settings of all hosts again.
     fn refresh(&self) {
-        let all: Vec<_> = self.keys.iter().map(|(key, id)| (*id, self.settings(key))).collect();
+        // The application's callbacks must not run under the lock.
+        let all_settings: Vec<_> = self.keys.iter().map(|(key, id)| (*id, self.settings(key))).collect();
+
         self.shared.change(|state| {
-            for (id, settings) in all {
-                state.hosts.entry(id).and_modify(|host| host.settings = settings);
+            for (id, settings) in all_settings {
+                if let Some(host) = state.hosts.get_mut(&id) {
+                    host.settings = settings;
+                }
             }
             state.publish();
         });

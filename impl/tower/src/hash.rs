@@ -13,15 +13,20 @@ pub struct HashKey(pub(crate) u64);
 impl HashKey {
     /// The key for these bytes.
     pub fn new(bytes: &[u8]) -> HashKey {
-        let mut hasher = Fnv::EMPTY;
-        hasher.write(bytes);
-        HashKey(hasher.0)
+        HashKey(of_bytes(bytes))
     }
 }
 
 /// The number of the zone with this name.
 pub fn zone_id(name: &str) -> u32 {
-    HashKey::new(name.as_bytes()).0 as u32
+    of_bytes(name.as_bytes()) as u32
+}
+
+/// Unlike [`of`], this hashes no length before the bytes.
+pub(crate) fn of_bytes(bytes: &[u8]) -> u64 {
+    let mut hasher = Fnv::EMPTY;
+    hasher.write(bytes);
+    hasher.finish()
 }
 
 pub(crate) fn of<K: Hash>(key: &K) -> u64 {
@@ -35,12 +40,14 @@ struct Fnv(u64);
 
 impl Fnv {
     const EMPTY: Fnv = Fnv(0xCBF2_9CE4_8422_2325);
+    const PRIME: u64 = 0x100_0000_01B3;
 }
 
 impl Hasher for Fnv {
     fn write(&mut self, bytes: &[u8]) {
-        self.0 =
-            bytes.iter().fold(self.0, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01B3));
+        for byte in bytes {
+            self.0 = (self.0 ^ u64::from(*byte)).wrapping_mul(Fnv::PRIME);
+        }
     }
 
     fn finish(&self) -> u64 {

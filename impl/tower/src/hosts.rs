@@ -2,11 +2,14 @@
 
 use crate::{
     config::{Config, HostSettings},
-    hash::HashKey,
+    hash,
     shared::{Entry, Shared, State},
 };
 use quorate_core::balance::{HostId, Invalid, SkipReason};
-use std::{fmt, sync::Arc};
+use std::{
+    fmt,
+    sync::{Arc, Weak},
+};
 
 /// The hosts of an [`HttpBalance`](crate::HttpBalance). Each has a name, such as its address, which determines its
 /// place on the hash ring.
@@ -32,18 +35,23 @@ pub struct HostStatus {
     pub share: f64,
 }
 
+/// Advances ejections and slow starts. It holds no strong reference while it sleeps, so it ends with the balancer.
+async fn run_ticks<S>(weak: Weak<Shared<S>>) {
+    while let Some(period) = weak.upgrade().map(|shared| shared.lock().config.period()) {
+        tokio::time::sleep(period).await;
+        if let Some(shared) = weak.upgrade() {
+            shared.change(State::tick);
+        }
+    }
+}
+
 impl<S> Hosts<S> {
+    /// Creates the handle, and starts the balancer's background task.
     pub(crate) fn spawn(shared: Arc<Shared<S>>) -> Self
     where
         S: Send + 'static,
     {
-        let weak = Arc::downgrade(&shared);
-        tokio::spawn(async move {
-            while let Some(period) = weak.upgrade().map(|shared| shared.lock().config.period()) {
-                tokio::time::sleep(period).await;
-                weak.upgrade().inspect(|shared| shared.change(State::tick));
-            }
-        });
+        tokio::spawn(run_ticks(Arc::downgrade(&shared)));
         Hosts(shared)
     }
 
@@ -55,14 +63,20 @@ impl<S> Hosts<S> {
         hosts: impl IntoIterator<Item = (String, HostSettings)>,
         mut connect: impl FnMut(&str) -> S,
     ) {
+        // The caller's iterator must not run under the lock.
         let hosts = Vec::from_iter(hosts);
+
         self.0.change(|state| {
             let mut old = std::mem::take(&mut state.hosts);
             for (name, settings) in hosts {
-                let id = HostId(HashKey::new(name.as_bytes()).0);
-                let host = || old.remove(&id).unwrap_or_else(|| Entry::new(connect(&name), name));
-                state.hosts.entry(id).or_insert_with(host).settings = settings;
+                let id = HostId(hash::of_bytes(name.as_bytes()));
+                let host = state.hosts.entry(id).or_insert_with(|| match old.remove(&id) {
+                    Some(known) => known,
+                    None => Entry::new(connect(&name), name),
+                });
+                host.settings = settings;
             }
+
             state.is_discovered = true;
             state.publish();
         });
@@ -81,18 +95,24 @@ impl<S> Hosts<S> {
         let State { dispatcher, hosts, .. } = &mut *self.0.lock();
         let publisher = dispatcher.publisher();
         let mut picker = publisher.picker();
-        let total = hosts.values().map(|host| host.recent).sum::<f64>();
-        let mut all = Vec::from_iter(hosts.iter().map(|(id, host)| HostStatus {
-            name: host.name.clone(),
-            settings: host.settings,
-            skipped: picker.snapshot().explain(*id).err(),
-            in_flight: publisher.load(*id).map_or(0, |load| load.in_flight()),
-            answers: host.answers,
-            failures: host.failures,
-            share: host.recent / total.max(f64::MIN_POSITIVE),
-        }));
-        all.sort_by(|one, other| one.name.cmp(&other.name));
-        all
+        let recent_answers: f64 = hosts.values().map(|host| host.recent_answers).sum();
+
+        let mut statuses = Vec::with_capacity(hosts.len());
+        for (id, host) in hosts {
+            statuses.push(HostStatus {
+                name: host.name.clone(),
+                settings: host.settings,
+                skipped: picker.snapshot().explain(*id).err(),
+                in_flight: publisher.load(*id).map_or(0, |load| load.in_flight()),
+                answers: host.answers,
+                failures: host.failures,
+                // Without any answer, this avoids a division by zero.
+                share: host.recent_answers / recent_answers.max(f64::MIN_POSITIVE),
+            });
+        }
+
+        statuses.sort_by(|left, right| left.name.cmp(&right.name));
+        statuses
     }
 }
 

@@ -122,5 +122,5 @@ where
     D::Key: Clone + Ord + Hash,
 {
     let shared = shared::Shared::new(config)?;
-    Ok((HttpBalance::over(Arc::clone(&shared)), Discovery::new(discover, shared, Some(hash::of))))
+    Ok((HttpBalance::from_shared(Arc::clone(&shared)), Discovery::new(discover, shared, Some(hash::of))))
 }

@@ -1,7 +1,7 @@
 //! The tower `Service` that balances requests.
 
 use crate::{
-    attempts::{Call, Serving},
+    attempts::{Call, InFlightRequest},
     classify::{Classify, Http},
     error::Error,
     shared::Shared,
@@ -36,22 +36,24 @@ impl<S, C> Balance<S, C> {
         Balance { shared, classify, changed: None }
     }
 
+    /// Pending while every eligible host is unready or at its limit.
     pub(crate) fn poll_capacity<R>(&mut self, context: &mut Context<'_>) -> Poll<()>
     where
         S: Service<R>,
     {
         // The hosts are polled once more after subscribing, so that no change is missed.
         while self.shared.is_full() {
-            if let Some(changed) = &mut self.changed {
-                ready!(changed.0.as_mut().poll(context));
+            if let Some(AssertUnwindSafe(changed)) = &mut self.changed {
+                ready!(changed.as_mut().poll(context));
+
                 // A host may wake its waker each time it is polled, so yield instead of looping.
                 self.changed = None;
                 context.waker().wake_by_ref();
                 return Poll::Pending;
             }
 
-            self.changed =
-                Some(AssertUnwindSafe(Box::pin(Arc::clone(&self.shared.changed).notified_owned())));
+            let changed = Arc::clone(&self.shared.changed).notified_owned();
+            self.changed = Some(AssertUnwindSafe(Box::pin(changed)));
         }
 
         self.changed = None;
@@ -91,8 +93,12 @@ where
     }
 
     fn call(&mut self, request: Request) -> Self::Future {
-        let mut serving =
-            Serving::new(Arc::clone(&self.shared), self.classify.clone(), identity, request, None);
-        Box::pin(async move { Ok(serving.run().await?.0) })
+        let mut in_flight =
+            InFlightRequest::new(Arc::clone(&self.shared), self.classify.clone(), identity, request, None);
+
+        Box::pin(async move {
+            let (response, _lease) = in_flight.run().await?;
+            Ok(response)
+        })
     }
 }

@@ -45,12 +45,19 @@ pub(crate) struct Entry<S> {
     pub(crate) answers: u64,
     pub(crate) failures: u64,
     /// The answers, of which each tick forgets a fifth.
-    pub(crate) recent: f64,
+    pub(crate) recent_answers: f64,
 }
 
 impl<S> Entry<S> {
     pub(crate) fn new(service: S, name: String) -> Self {
-        Entry { service, name, settings: HostSettings::default(), answers: 0, failures: 0, recent: 0.0 }
+        Entry {
+            service,
+            name,
+            settings: HostSettings::default(),
+            answers: 0,
+            failures: 0,
+            recent_answers: 0.0,
+        }
     }
 }
 
@@ -77,13 +84,16 @@ pub(crate) struct Lease {
     _signal: Signal,
 }
 
-/// A call to a host, or the error of that host's `poll_ready`.
-pub(crate) type Started<S, R> = Result<<S as Service<R>>::Future, <S as Service<R>>::Error>;
+/// An attempt that has been assigned a host.
+pub(crate) struct Started<S: Service<R>, R> {
+    pub(crate) lease: Lease,
+    /// The call to the host, or the error of that host's `poll_ready`.
+    pub(crate) call: Result<S::Future, S::Error>,
+}
 
 impl<S> Shared<S> {
     pub(crate) fn new(config: Config) -> Result<Arc<Self>, Invalid> {
         let dispatcher = Dispatcher::new(config.balancer)?;
-        let changed = Arc::new(Notify::new());
         let state = State {
             config,
             dispatcher,
@@ -91,6 +101,8 @@ impl<S> Shared<S> {
             is_discovered: false,
             latency: Duration::ZERO,
         };
+
+        let changed = Arc::new(Notify::new());
         let waker = Arc::new(Signal(Arc::clone(&changed))).into();
         let queue = AssertUnwindSafe(Semaphore::new(1));
         Ok(Arc::new(Shared { state: Mutex::new(state), changed, waker, queue, started: Instant::now() }))
@@ -108,10 +120,11 @@ impl<S> Shared<S> {
     }
 
     /// The balancer's clock. It may wrap around.
-    fn ms(&self, now: Instant) -> u32 {
+    fn clock_ms(&self, now: Instant) -> u32 {
         (now - self.started).as_millis() as u32
     }
 
+    /// Whether every eligible host is unready or at its limit.
     pub(crate) fn is_full<R>(&self) -> bool
     where
         S: Service<R>,
@@ -129,48 +142,64 @@ impl<S> Shared<S> {
         key: u64,
         failed: &[(HostId, Ending)],
         request: &mut Option<R>,
-    ) -> Result<(Lease, Started<S, R>), Refused>
+    ) -> Result<Started<S, R>, Refused>
     where
         S: Service<R>,
     {
-        let pick = PickRequest { random: fastrand::u64(..), key, now_ms: self.ms(Instant::now()) };
+        let pick = PickRequest { random: fastrand::u64(..), key, now_ms: self.clock_ms(Instant::now()) };
         let mut context = Context::from_waker(&self.waker);
         let mut errors = BTreeMap::new();
         let State { dispatcher, hosts, .. } = &mut *self.lock();
-        let assignment = dispatcher.assign(pick, failed, |id| {
-            let polled =
-                hosts.get_mut(&id).map_or(Poll::Pending, |host| host.service.poll_ready(&mut context));
-            polled.map_err(|error| errors.insert(id, error)).is_ready()
-        })?;
+
+        let is_ready = |id| {
+            let Some(host) = hosts.get_mut(&id) else { return false };
+            match host.service.poll_ready(&mut context) {
+                Poll::Pending => false,
+                Poll::Ready(Ok(())) => true,
+                // The host can still be picked, so that its error counts as a failed attempt.
+                Poll::Ready(Err(error)) => {
+                    errors.insert(id, error);
+                    true
+                }
+            }
+        };
+        let assignment = dispatcher.assign(pick, failed, is_ready)?;
 
         let host = hosts.get_mut(&assignment.host()).expect("a ready host has a service");
-        let started = match errors.remove(&assignment.host()) {
+        let call = match errors.remove(&assignment.host()) {
             Some(error) => Err(error),
             None => Ok(host.service.call(request.take().expect("an attempt has a request"))),
         };
-        Ok((Lease { assignment, _signal: Signal(Arc::clone(&self.changed)) }, started))
+
+        let lease = Lease { assignment, _signal: Signal(Arc::clone(&self.changed)) };
+        Ok(Started { lease, call })
     }
 
-    /// Records the end of an attempt that began at `since`.
-    pub(crate) fn report(&self, Lease { assignment, .. }: &Lease, ending: Ending, since: Instant) {
+    /// Records the latency and the outcome of an attempt.
+    pub(crate) fn report(&self, lease: &Lease, ending: Ending, began: Instant) {
         let now = Instant::now();
-        let state = &mut *self.lock();
-        let mut took = now - since;
-        let is_answered = ending == Ending::Answered;
+        let mut state = self.lock();
 
-        if is_answered {
-            state.latency = (state.latency * 15 + took) / 16;
-        } else if ending != Ending::Abandoned {
+        let elapsed = now - began;
+        let latency = match ending {
+            Ending::Answered | Ending::Abandoned => elapsed,
             // Failing fast must not attract requests.
-            took = took.max(Duration::from_millis(state.config.requests.try_ms.into()));
+            _ => elapsed.max(Duration::from_millis(state.config.requests.try_ms.into())),
+        };
+        if ending == Ending::Answered {
+            state.latency = (state.latency * 15 + latency) / 16;
         }
 
-        assignment.took(took.as_micros().try_into().unwrap_or(u32::MAX), self.ms(now));
-        state.dispatcher.report(assignment, ending);
-        match state.hosts.get_mut(&assignment.host()) {
-            Some(host) if is_answered => (host.answers, host.recent) = (host.answers + 1, host.recent + 1.0),
-            Some(host) => host.failures += 1,
-            None => {}
+        let latency_us = latency.as_micros().try_into().unwrap_or(u32::MAX);
+        lease.assignment.took(latency_us, self.clock_ms(now));
+        state.dispatcher.report(&lease.assignment, ending);
+
+        let Some(host) = state.hosts.get_mut(&lease.assignment.host()) else { return };
+        if ending == Ending::Answered {
+            host.answers += 1;
+            host.recent_answers += 1.0;
+        } else {
+            host.failures += 1;
         }
     }
 }
@@ -178,19 +207,26 @@ impl<S> Shared<S> {
 impl<S> State<S> {
     /// Passes the hosts and their settings to the dispatcher.
     pub(crate) fn publish(&mut self) {
-        let settings = || self.hosts.iter().map(|(id, host)| (*id, host.settings));
-        let hosts = settings().map(|(id, HostSettings { weight, zone, .. })| Host { id, weight, zone });
+        let hosts = self.hosts.iter().map(|(&id, entry)| Host {
+            id,
+            weight: entry.settings.weight,
+            zone: entry.settings.zone,
+        });
+
         let mut changes = vec![Change::Hosts(hosts.collect())];
-        for (host, HostSettings { is_healthy, is_draining, .. }) in settings() {
-            changes.extend([Change::Health { host, is_healthy }, Change::Drain { host, is_draining }]);
+        for (&host, entry) in &self.hosts {
+            changes.push(Change::Health { host, is_healthy: entry.settings.is_healthy });
+            changes.push(Change::Drain { host, is_draining: entry.settings.is_draining });
         }
+
         self.dispatcher.publisher().publish(&changes);
     }
 
+    /// Advances ejections and slow starts, and lets the recent answers decay.
     pub(crate) fn tick(&mut self) {
         self.dispatcher.publisher().tick();
         for host in self.hosts.values_mut() {
-            host.recent *= 0.8;
+            host.recent_answers *= 0.8;
         }
     }
 

@@ -1,7 +1,7 @@
 //! The balancer for HTTP requests with streaming bodies.
 
 use crate::{
-    attempts::{Call, Serving},
+    attempts::{Call, InFlightRequest},
     body::{Replay, Tracked},
     classify::{Streaming, repeat},
     config::Config,
@@ -54,10 +54,10 @@ impl<S> HttpBalance<S> {
         S: Send + 'static,
     {
         let shared = Shared::new(config)?;
-        Ok((HttpBalance::over(Arc::clone(&shared)), Hosts::spawn(shared)))
+        Ok((HttpBalance::from_shared(Arc::clone(&shared)), Hosts::spawn(shared)))
     }
 
-    pub(crate) fn over(shared: Arc<Shared<S>>) -> Self {
+    pub(crate) fn from_shared(shared: Arc<Shared<S>>) -> Self {
         HttpBalance(Balance::new(shared, Streaming))
     }
 }
@@ -94,15 +94,20 @@ where
         let is_idempotent = repeat(&request) == Repeat::Safe;
         let (head, body) = request.into_parts();
         let (body, upload) = Replay::new(body, is_idempotent);
-        let shared = Arc::clone(&self.0.shared);
         let request = Request::from_parts(head, body);
-        let mut serving = Serving::new(shared, Streaming, |error| HostError(error.into()), request, upload);
+
+        let shared = Arc::clone(&self.0.shared);
+        let mut in_flight =
+            InFlightRequest::new(shared, Streaming, |error| HostError(error.into()), request, upload);
 
         Box::pin(async move {
-            let (response, lease) = serving.run().await?;
+            let (response, lease) = in_flight.run().await?;
+
+            // The host stays busy while the body streams, or while an upgraded connection is in use.
             let is_open =
                 !response.body().is_end_stream() || response.status() == StatusCode::SWITCHING_PROTOCOLS;
-            Ok(response.map(|body| Tracked::new(body, lease.filter(|_| is_open))))
+            let lease = if is_open { lease } else { None };
+            Ok(response.map(|body| Tracked::new(body, lease)))
         })
     }
 }
