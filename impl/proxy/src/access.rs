@@ -1,5 +1,6 @@
 //! The access log. A thread writes it, so that a slow disk delays no request.
 
+use anyhow::{Context, Result, anyhow};
 use serde::Serialize;
 use std::{
     fs::File,
@@ -15,7 +16,7 @@ use std::{
 };
 
 /// The most lines that wait for the disk. Further ones are dropped and counted.
-const QUEUE: usize = 8_192;
+const MAX_QUEUED_LINES: usize = 8_192;
 
 enum Message {
     Open(Box<dyn Write + Send>),
@@ -53,63 +54,50 @@ pub(crate) struct Entry {
 }
 
 impl AccessLog {
+    /// Starts the writer's thread, which discards lines until a file is opened.
     pub(crate) fn start() -> AccessLog {
-        let (queue, messages) = mpsc::sync_channel(QUEUE);
+        let (queue, messages) = mpsc::sync_channel(MAX_QUEUED_LINES);
         let dropped = Arc::<AtomicU64>::default();
-        let log = AccessLog { queue, dropped: Arc::clone(&dropped) };
-        std::thread::spawn(move || {
-            let mut out = BufWriter::new(Box::new(io::sink()) as Box<dyn Write + Send>);
-            for first in &messages {
-                for message in [first].into_iter().chain(messages.try_iter()) {
-                    match message {
-                        Message::Open(file) => out = BufWriter::new(file),
-                        Message::Line(line) => {
-                            let text = serde_json::to_string(&line)
-                                .expect("a line has only strings and numbers")
-                                + "\n";
-                            dropped.fetch_add(out.write_all(text.as_bytes()).is_err().into(), Relaxed);
-                        }
-                        Message::Flush(_done) => drop(out.flush()),
-                    }
-                }
 
-                // After an error the lines stay in the buffer, until that is full.
-                drop(out.flush());
-            }
-        });
-        log
+        let writer = Writer { output: BufWriter::new(Box::new(io::sink())), dropped: Arc::clone(&dropped) };
+        std::thread::spawn(move || writer.run(&messages));
+        AccessLog { queue, dropped }
     }
 
-    pub(crate) fn open(&self, path: Option<&Path>) -> Result<(), String> {
-        let append = |path| File::options().append(true).create(true).open(path);
-        let out: Box<dyn Write + Send> = match path {
+    /// Sends later lines to this file, to standard output for `-`, or nowhere.
+    pub(crate) fn open(&self, path: Option<&Path>) -> Result<()> {
+        let output: Box<dyn Write + Send> = match path {
             None => Box::new(io::sink()),
             Some(path) if path == "-" => Box::new(io::stdout()),
-            Some(path) => Box::new(append(path).map_err(|error| format!("{}: {error}", path.display()))?),
+            Some(path) => {
+                let file = File::options().append(true).create(true).open(path);
+                Box::new(file.with_context(|| path.display().to_string())?)
+            }
         };
-        self.queue.try_send(Message::Open(out)).map_err(|_| "the access log is not keeping up".to_owned())
+
+        self.queue.try_send(Message::Open(output)).map_err(|_| anyhow!("the access log is not keeping up"))
     }
 
     /// Waits up to two seconds for the queued lines.
     pub(crate) fn flush(&self) {
         let (done, waiting) = mpsc::channel();
-        drop(self.queue.try_send(Message::Flush(done)));
-        let _ = waiting.recv_timeout(Duration::from_secs(2));
+        if self.queue.try_send(Message::Flush(done)).is_ok() {
+            let _ = waiting.recv_timeout(Duration::from_secs(2));
+        }
     }
 
+    /// Starts the line of a request that has just arrived.
     pub(crate) fn begin<B>(&self, request: &http::Request<B>, client: IpAddr) -> Entry {
-        let host = || request.headers().get(http::header::HOST)?.to_str().ok();
+        let host = match request.uri().authority() {
+            Some(authority) => Some(authority.as_str()),
+            None => request.headers().get(http::header::HOST).and_then(|value| value.to_str().ok()),
+        };
+
         let line = Line {
             time_ms: SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64,
             client: Some(client),
             method: request.method().to_string(),
-            host: request
-                .uri()
-                .authority()
-                .map(|it| it.as_str())
-                .or_else(host)
-                .unwrap_or_default()
-                .to_owned(),
+            host: host.unwrap_or_default().to_owned(),
             target: request.uri().path_and_query().map(ToString::to_string).unwrap_or_default(),
             // As in nginx, this status means that the client left before the response.
             status: 499,
@@ -122,8 +110,53 @@ impl AccessLog {
 impl Drop for Entry {
     fn drop(&mut self) {
         self.line.duration_us = self.began.elapsed().as_micros() as u64;
-        if self.log.queue.try_send(Message::Line(std::mem::take(&mut self.line))).is_err() {
+
+        let line = std::mem::take(&mut self.line);
+        if self.log.queue.try_send(Message::Line(line)).is_err() {
             self.log.dropped.fetch_add(1, Relaxed);
         }
+    }
+}
+
+struct Writer {
+    output: BufWriter<Box<dyn Write + Send>>,
+    dropped: Arc<AtomicU64>,
+}
+
+impl Writer {
+    /// Handles the messages, and flushes whenever the queue is empty.
+    fn run(mut self, messages: &mpsc::Receiver<Message>) {
+        while let Ok(first) = messages.recv() {
+            self.handle(first);
+            for queued in messages.try_iter() {
+                self.handle(queued);
+            }
+            self.flush();
+        }
+    }
+
+    fn handle(&mut self, message: Message) {
+        match message {
+            Message::Open(file) => self.output = BufWriter::new(file),
+            Message::Line(line) => self.write(&line),
+            Message::Flush(done) => {
+                self.flush();
+                drop(done);
+            }
+        }
+    }
+
+    fn write(&mut self, line: &Line) {
+        let mut text = serde_json::to_string(line).expect("a line has only strings and numbers");
+        text.push('\n');
+
+        if self.output.write_all(text.as_bytes()).is_err() {
+            self.dropped.fetch_add(1, Relaxed);
+        }
+    }
+
+    fn flush(&mut self) {
+        // After an error the lines stay in the buffer, until that is full.
+        let _ = self.output.flush();
     }
 }

@@ -41,13 +41,15 @@ impl Body for Outgoing {
             Content::Forwarded(body) => Pin::new(body).poll_frame(context),
         });
         self.exchange.advance();
-        match (&mut self.entry, &frame) {
-            (Some(entry), Some(Ok(frame))) => {
-                entry.line.bytes += frame.data_ref().map_or(0, Bytes::len) as u64
+
+        if let Some(entry) = &mut self.entry {
+            match &frame {
+                Some(Ok(frame)) => entry.line.bytes += frame.data_ref().map_or(0, Bytes::len) as u64,
+                Some(Err(error)) => entry.line.error = Some(error.to_string()),
+                None => {}
             }
-            (Some(entry), Some(Err(error))) => entry.line.error = Some(error.to_string()),
-            _ => {}
         }
+
         Poll::Ready(frame)
     }
 

@@ -2,6 +2,7 @@
 
 use crate::UNPOISONED;
 use http::HeaderValue;
+use quorate_net::client::Transport;
 use std::{
     io::{self, IoSlice},
     net::IpAddr,
@@ -16,6 +17,9 @@ use tokio::{
 
 /// The limit on the request line and headers together.
 pub(crate) const MAX_HEAD_BYTES: usize = 64 << 10;
+
+/// The capacity that the buffer for heads keeps between requests.
+const RETAINED_HEAD_BYTES: usize = 2_048;
 
 pub(crate) struct Client {
     pub(crate) ip: IpAddr,
@@ -41,10 +45,21 @@ struct Activity {
 /// What a connection is waiting for.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Phase {
+    /// The next request.
     Idle,
+    /// The head of the first request, or the rest of a later head.
     Head,
+    /// An instance's response.
     Response,
+    /// The transfer of a response's body.
     Body,
+}
+
+/// Stays the same for as long as a connection is stalled.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Observation {
+    pub(crate) phase: Phase,
+    progress: u64,
 }
 
 impl Client {
@@ -57,16 +72,20 @@ impl Client {
         self.activity.lock().expect(UNPOISONED)
     }
 
-    /// The result stays the same for as long as the connection is stalled.
-    pub(crate) fn phase(&self) -> (Phase, u64) {
-        let it = self.activity();
-        let phase = match it.requests {
-            0 if it.progress == 0 || !it.head.is_empty() => Phase::Head,
-            0 => Phase::Idle,
-            requests if requests > it.responses => Phase::Response,
-            _ => Phase::Body,
+    pub(crate) fn observe(&self) -> Observation {
+        let activity = self.activity();
+        let is_new = activity.progress == 0;
+
+        let phase = if activity.requests > activity.responses {
+            Phase::Response
+        } else if activity.requests > 0 {
+            Phase::Body
+        } else if is_new || !activity.head.is_empty() {
+            Phase::Head
+        } else {
+            Phase::Idle
         };
-        (phase, it.progress)
+        Observation { phase, progress: activity.progress }
     }
 }
 
@@ -80,42 +99,56 @@ pub(crate) struct Exchange {
 }
 
 impl Exchange {
+    /// Counts a request whose head hyper has just parsed.
     pub(crate) fn begin<B>(client: &Arc<Client>, request: &http::Request<B>) -> Exchange {
-        let it = &mut *client.activity();
-        let lines = it.head.trim_ascii_start().split(|byte| *byte == b'\n').take_while(|line| line.len() > 1);
-        let mut names = lines.filter_map(|line| line.split(|byte| *byte == b':').next());
+        let mut activity = client.activity();
         let has_two_lengths = request.headers().contains_key(http::header::TRANSFER_ENCODING)
-            && names.any(|name| name.eq_ignore_ascii_case(b"content-length"));
-        it.head.clear();
-        it.head.shrink_to(2_048);
-        it.requests += 1;
-        it.progress += 1;
-        it.is_http2 = request.version() == http::Version::HTTP_2;
+            && has_content_length(&activity.head);
+
+        activity.head.clear();
+        activity.head.shrink_to(RETAINED_HEAD_BYTES);
+        activity.requests += 1;
+        activity.progress += 1;
+        activity.is_http2 = request.version() == http::Version::HTTP_2;
+
         Exchange { client: Arc::clone(client), has_two_lengths, has_response: false }
     }
 
     /// Records that the response has begun or moved.
     pub(crate) fn advance(&mut self) {
-        let mut it = self.client.activity();
-        it.responses += u32::from(!std::mem::replace(&mut self.has_response, true));
-        it.progress += 1;
+        let mut activity = self.client.activity();
+        activity.progress += 1;
+        if !self.has_response {
+            self.has_response = true;
+            activity.responses += 1;
+        }
     }
 }
 
 impl Drop for Exchange {
     fn drop(&mut self) {
-        let mut it = self.client.activity();
-        it.requests -= 1;
-        it.responses -= u32::from(self.has_response);
+        let mut activity = self.client.activity();
+        activity.requests -= 1;
+        if self.has_response {
+            activity.responses -= 1;
+        }
     }
 }
 
-pub(crate) trait Transport: AsyncRead + AsyncWrite + Send {}
-
-impl<T: AsyncRead + AsyncWrite + Send> Transport for T {}
+/// Whether the raw bytes of a request have a `Content-Length` header.
+fn has_content_length(request: &[u8]) -> bool {
+    let lines = request.trim_ascii_start().split(|byte| *byte == b'\n');
+    // The head ends at a blank line, which may still have its carriage return.
+    let head = lines.take_while(|line| line.len() > 1);
+    let mut names = head.filter_map(|line| line.split(|byte| *byte == b':').next());
+    names.any(|name| name.eq_ignore_ascii_case(b"content-length"))
+}
 
 /// A client's byte stream, which records the head of each request.
-pub(crate) struct Stream(pub(crate) Pin<Box<dyn Transport>>, pub(crate) Arc<Client>);
+pub(crate) struct Stream {
+    pub(crate) transport: Pin<Box<dyn Transport>>,
+    pub(crate) client: Arc<Client>,
+}
 
 impl AsyncRead for Stream {
     fn poll_read(
@@ -124,10 +157,12 @@ impl AsyncRead for Stream {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let start = buffer.filled().len();
-        ready!(self.0.as_mut().poll_read(context, buffer))?;
-        let mut it = self.1.activity();
-        if it.requests == 0 && !it.is_http2 && it.head.len() < MAX_HEAD_BYTES {
-            it.head.extend_from_slice(&buffer.filled()[start..]);
+        ready!(self.transport.as_mut().poll_read(context, buffer))?;
+
+        let mut activity = self.client.activity();
+        let is_reading_head = activity.requests == 0 && !activity.is_http2;
+        if is_reading_head && activity.head.len() < MAX_HEAD_BYTES {
+            activity.head.extend_from_slice(&buffer.filled()[start..]);
         }
         Poll::Ready(Ok(()))
     }
@@ -139,7 +174,7 @@ impl AsyncWrite for Stream {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.0.as_mut().poll_write(context, bytes)
+        self.transport.as_mut().poll_write(context, bytes)
     }
 
     fn poll_write_vectored(
@@ -147,18 +182,18 @@ impl AsyncWrite for Stream {
         context: &mut Context<'_>,
         parts: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.0.as_mut().poll_write_vectored(context, parts)
+        self.transport.as_mut().poll_write_vectored(context, parts)
     }
 
     fn is_write_vectored(&self) -> bool {
-        self.0.is_write_vectored()
+        self.transport.is_write_vectored()
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.0.as_mut().poll_flush(context)
+        self.transport.as_mut().poll_flush(context)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.0.as_mut().poll_shutdown(context)
+        self.transport.as_mut().poll_shutdown(context)
     }
 }

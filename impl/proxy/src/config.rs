@@ -1,11 +1,16 @@
 //! The command line and the configuration file.
 
+use anyhow::{Context, Result, ensure};
 use clap::{ArgGroup, Parser, ValueEnum};
 use http::{HeaderName, uri::Authority};
 use quorate_tower::{Policy, core, zone_id};
 use serde::Deserialize;
-use std::{collections::BTreeSet, net::SocketAddr, num::NonZeroU32, path::PathBuf};
-use tower::BoxError;
+use std::{
+    collections::BTreeSet,
+    net::SocketAddr,
+    num::NonZeroU32,
+    path::{Path, PathBuf},
+};
 
 /// An HTTP reverse proxy and load balancer.
 ///
@@ -84,6 +89,39 @@ impl Default for Config {
     }
 }
 
+impl Config {
+    fn read(path: &Path) -> Result<Config> {
+        let text = std::fs::read_to_string(path)?;
+        Ok(toml::from_str(&text)?)
+    }
+
+    fn validate(&self) -> Result<()> {
+        ensure!((1..=1_024).contains(&self.threads), "`threads` must be from 1 to 1024");
+        ensure!(
+            (1..=10_000_000).contains(&self.max_connections),
+            "`max_connections` must be from 1 to 10000000"
+        );
+
+        let timeouts = [self.header_timeout_ms, self.body_timeout_ms, self.idle_timeout_ms];
+        ensure!(!timeouts.contains(&0), "the header, body and idle timeouts must be at least 1 ms");
+        ensure!(!self.routes.is_empty(), "expected at least one [[route]]");
+
+        ensure!(!self.registry.addresses.is_empty(), "expected at least one address of the registry");
+        for address in &self.registry.addresses {
+            validate_address(address)?;
+        }
+
+        let mut names = BTreeSet::new();
+        for route in &self.routes {
+            let name = route.name();
+            route.validate().with_context(|| format!("route {name}"))?;
+            ensure!(!names.contains(&name), "route {name}: it is defined twice");
+            names.insert(name);
+        }
+        Ok(())
+    }
+}
+
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Tls {
@@ -119,6 +157,20 @@ enum PolicyName {
     Hash,
 }
 
+impl From<PolicyName> for Policy {
+    fn from(name: PolicyName) -> Policy {
+        match name {
+            PolicyName::Random => Policy::Random,
+            PolicyName::RoundRobin => Policy::RoundRobin,
+            PolicyName::SmoothRoundRobin => Policy::SmoothRoundRobin,
+            PolicyName::LeastRequests => Policy::LeastRequests,
+            PolicyName::TwoChoices => Policy::TwoChoices,
+            PolicyName::PeakEwma => Policy::PeakEwma { decay_ms: 10_000 },
+            PolicyName::Hash => Policy::Hash { points: 256, bound: 150 },
+        }
+    }
+}
+
 #[derive(Clone, Deserialize)]
 #[serde(
     untagged,
@@ -131,14 +183,16 @@ pub(crate) enum Instance {
 }
 
 impl Instance {
+    /// The address and the settings, as the balancer takes them.
     pub(crate) fn host(&self) -> (String, quorate_tower::HostSettings) {
-        let plain = quorate_tower::HostSettings::default();
+        let defaults = quorate_tower::HostSettings::default();
         match self {
-            Instance::Address(address) => (address.clone(), plain),
-            Instance::Table { address, weight, zone } => (
-                address.clone(),
-                plain.with_weight(weight.unwrap_or(1)).with_zone(zone.as_deref().map_or(0, zone_id)),
-            ),
+            Instance::Address(address) => (address.clone(), defaults),
+            Instance::Table { address, weight, zone } => {
+                let weight = weight.unwrap_or(1);
+                let zone = zone.as_deref().map_or(0, zone_id);
+                (address.clone(), defaults.with_weight(weight).with_zone(zone))
+            }
         }
     }
 }
@@ -174,84 +228,93 @@ impl Route {
         format!("{}{}", self.host, if self.prefix.is_empty() { "/" } else { &self.prefix })
     }
 
+    /// The configuration of this route's balancer.
     pub(crate) fn balancing(&self) -> quorate_tower::Config {
         let mut config = quorate_tower::Config::default();
+
         let balancer = &mut config.balancer;
-        let requests = &mut config.requests;
-        balancer.policy = match self.policy {
-            PolicyName::Random => Policy::Random,
-            PolicyName::RoundRobin => Policy::RoundRobin,
-            PolicyName::SmoothRoundRobin => Policy::SmoothRoundRobin,
-            PolicyName::LeastRequests => Policy::LeastRequests,
-            PolicyName::TwoChoices => Policy::TwoChoices,
-            PolicyName::PeakEwma => Policy::PeakEwma { decay_ms: 10_000 },
-            PolicyName::Hash => Policy::Hash { points: 256, bound: 150 },
-        };
+        balancer.policy = self.policy.into();
         balancer.limit = self.max_requests;
         balancer.slow_start = self.slow_start_s;
         balancer.panic_threshold = self.panic_threshold.unwrap_or(balancer.panic_threshold);
         balancer.near =
             self.zone.as_deref().map(|name| core::ZonePreference { zone: zone_id(name), threshold: 50 });
-        balancer.ejection =
-            balancer.ejection.filter(|_| self.eject_failures != Some(0)).map(|usual| core::Ejection {
-                failures: self.eject_failures.unwrap_or(usual.failures),
-                ticks: self.eject_s.map_or(usual.ticks, u32::from),
-                ..usual
-            });
+
+        if self.eject_failures == Some(0) {
+            balancer.ejection = None;
+        } else if let Some(ejection) = &mut balancer.ejection {
+            ejection.failures = self.eject_failures.unwrap_or(ejection.failures);
+            ejection.ticks = self.eject_s.map_or(ejection.ticks, u32::from);
+        }
+
+        let requests = &mut config.requests;
         requests.tries = self.attempts.map_or(requests.tries, u8::from);
         requests.try_ms = self.attempt_timeout_ms.map_or(requests.try_ms, u32::from);
-        requests.total_ms =
-            self.total_timeout_ms.unwrap_or(requests.try_ms.saturating_mul(2).max(requests.total_ms));
+        // The default leaves time for at least two attempts.
+        let default_total_ms = requests.total_ms.max(requests.try_ms.saturating_mul(2));
+        requests.total_ms = self.total_timeout_ms.unwrap_or(default_total_ms);
+
         config
     }
 
-    fn validate(&self) -> Result<(), BoxError> {
-        let domain = self.host.strip_prefix("*.").unwrap_or(&self.host);
-        let is_name =
-            !domain.contains('*') && domain.parse::<Authority>().is_ok_and(|it| it.host() == domain);
-        ensure(
-            self.host.is_empty() || is_name,
-            "`host` must be like example.com or *.example.com, without a port",
-        )?;
-        ensure(self.prefix.is_empty() || self.prefix.starts_with('/'), "`prefix` must begin with /")?;
-        ensure(
+    fn normalise(&mut self) {
+        self.host.make_ascii_lowercase();
+        self.prefix = self.prefix.trim_end_matches('/').to_owned();
+    }
+
+    fn validate(&self) -> Result<()> {
+        ensure!(
+            self.host.is_empty() || is_host_pattern(&self.host),
+            "`host` must be like example.com or *.example.com, without a port"
+        );
+        ensure!(self.prefix.is_empty() || self.prefix.starts_with('/'), "`prefix` must begin with /");
+        ensure!(
             !self.prefix.contains(['*', '?']),
-            "`prefix` has no wildcards or query: /api also matches /api/x",
-        )?;
-        ensure(
-            self.service.is_some() == self.instances.is_empty(),
-            "expected either `service` or `instances`",
-        )?;
-        ensure(self.service.as_deref() != Some(""), "`service` must not be empty")?;
-        ensure(self.tag.is_none() || self.service.is_some(), "`tag` needs `service`")?;
+            "`prefix` has no wildcards or query: /api also matches /api/x"
+        );
+
+        let has_service = self.service.is_some();
+        let has_instances = !self.instances.is_empty();
+        ensure!(has_service != has_instances, "expected either `service` or `instances`");
+        ensure!(self.service.as_deref() != Some(""), "`service` must not be empty");
+        ensure!(self.tag.is_none() || has_service, "`tag` needs `service`");
+
         if let Some(name) = &self.hash_header {
-            ensure(self.policy == PolicyName::Hash, "`hash_header` needs the policy hash")?;
-            ensure(name.parse::<HeaderName>().is_ok(), "`hash_header` must be the name of a header")?;
+            ensure!(self.policy == PolicyName::Hash, "`hash_header` needs the policy hash");
+            ensure!(name.parse::<HeaderName>().is_ok(), "`hash_header` must be the name of a header");
         }
 
-        for instance in self.instances.iter() {
-            validate_address(&instance.host().0)?;
+        for instance in &self.instances {
+            let (address, _settings) = instance.host();
+            validate_address(&address)?;
         }
-        Ok(self.balancing().balancer.validate()?)
+
+        self.balancing().balancer.validate()?;
+        Ok(())
     }
 }
 
-fn ensure(holds: bool, message: &str) -> Result<(), BoxError> {
-    if holds { Ok(()) } else { Err(message.into()) }
+/// Whether the text is a host without a port, which may begin with `*.`.
+fn is_host_pattern(pattern: &str) -> bool {
+    let domain = pattern.strip_prefix("*.").unwrap_or(pattern);
+    !domain.contains('*') && domain.parse::<Authority>().is_ok_and(|authority| authority.host() == domain)
 }
 
-fn validate_address(address: &str) -> Result<(), BoxError> {
-    let is_valid =
-        address.parse::<Authority>().is_ok_and(|it| it.port_u16() > Some(0) && !it.host().is_empty());
-    ensure(is_valid && !address.contains('@'), &format!("expected host:port, got {address:?}"))
+fn validate_address(address: &str) -> Result<()> {
+    let has_host_and_port = address.parse::<Authority>().is_ok_and(|authority| {
+        !authority.host().is_empty() && authority.port_u16().is_some_and(|port| port != 0)
+    });
+    let has_user = address.contains('@');
+
+    ensure!(has_host_and_port && !has_user, "expected host:port, got {address:?}");
+    Ok(())
 }
 
 impl CommandLine {
-    pub(crate) fn load(&self) -> Result<Config, BoxError> {
-        let read =
-            |path| -> Result<Config, BoxError> { Ok(toml::from_str(&std::fs::read_to_string(path)?)?) };
+    /// The validated configuration: the file or the single route of the flags, overridden by the other flags.
+    pub(crate) fn load(&self) -> Result<Config> {
         let mut config = match &self.config {
-            Some(path) => read(path).map_err(|error| format!("{}: {error}", path.display()))?,
+            Some(path) => Config::read(path).with_context(|| path.display().to_string())?,
             None => {
                 let instances = self.instances.iter().cloned().map(Instance::Address).collect();
                 let route = Route { service: self.service.clone(), instances, ..Route::default() };
@@ -264,28 +327,12 @@ impl CommandLine {
         config.threads = self.threads.unwrap_or(config.threads);
         config.access_log = self.access_log.clone().or(config.access_log);
         config.registry.addresses = self.registry.clone().unwrap_or(config.registry.addresses);
-        ensure((1..=1_024).contains(&config.threads), "`threads` must be from 1 to 1024")?;
-        ensure(
-            (1..=10_000_000).contains(&config.max_connections),
-            "`max_connections` must be from 1 to 10000000",
-        )?;
-
-        let timeouts = [config.header_timeout_ms, config.body_timeout_ms, config.idle_timeout_ms];
-        ensure(!timeouts.contains(&0), "the header, body and idle timeouts must be at least 1 ms")?;
-        ensure(!config.routes.is_empty(), "expected at least one [[route]]")?;
-        ensure(!config.registry.addresses.is_empty(), "expected at least one address of the registry")?;
-        for address in config.registry.addresses.iter() {
-            validate_address(address)?;
-        }
-
-        let mut names = BTreeSet::new();
         for route in &mut config.routes {
-            route.host.make_ascii_lowercase();
-            route.prefix.truncate(route.prefix.trim_end_matches('/').len());
             route.policy = self.policy.unwrap_or(route.policy);
-            let checked = route.validate().and(ensure(names.insert(route.name()), "it is defined twice"));
-            checked.map_err(|error| format!("route {}: {error}", route.name()))?;
+            route.normalise();
         }
+
+        config.validate()?;
         Ok(config)
     }
 }

@@ -2,10 +2,11 @@
 
 use crate::{
     access::Entry,
+    backend::Backend,
     body::{Content, Outgoing},
     client::Exchange,
     headers::{self, Refusal},
-    routes::{Backend, Proxy, Table},
+    routes::{Proxy, Table},
     upload::{Upload, UploadError},
     upstream::Download,
 };
@@ -22,6 +23,7 @@ use quorate_tower::{Error, HashKey, HostError, Tracked};
 use std::{sync::atomic::Ordering::Relaxed, time::Instant};
 use tower::{BoxError, Service};
 
+/// Sends a request to an instance of its route, or refuses it. Either way it is counted and logged.
 pub(crate) async fn forward(
     proxy: &Proxy,
     mut request: Request<Incoming>,
@@ -30,23 +32,28 @@ pub(crate) async fn forward(
     let table = proxy.table();
     let began = Instant::now();
     let is_http2 = request.version() == Version::HTTP_2;
-    let mut entry = table.config.access_log.as_ref().map(|_| proxy.log.begin(&request, exchange.client.ip));
-    let result = match route(&table, &mut request, &exchange) {
-        Ok((backend, upgrade)) => {
-            for entry in entry.iter_mut() {
+    let is_logged = table.config.access_log.is_some();
+    let mut entry = is_logged.then(|| proxy.log.begin(&request, exchange.client.ip));
+
+    let result = match route_request(&table, &mut request, &exchange) {
+        Ok(Routed { backend, upgrade }) => {
+            if let Some(entry) = &mut entry {
                 entry.line.route = Some(backend.name.clone());
             }
+
+            let request = request.map(|body| Upload::new(body, table.config.body_timeout_ms));
             // Without `poll_ready`, the request waits for a free instance within its deadline.
-            let call = backend
-                .balance
-                .clone()
-                .call(request.map(|body| Upload::new(body, table.config.body_timeout_ms)));
+            let call = backend.balance.clone().call(request);
             let result = match call.await {
                 Ok(response) => relay(response, upgrade, &mut entry),
-                Err(error) => Err(explain(&error, &mut entry)),
+                Err(error) => Err(refusal_for_error(&error, &mut entry)),
             };
-            backend
-                .count(result.as_ref().map_or_else(|(status, _)| *status, Response::status), began.elapsed());
+
+            let status = match &result {
+                Ok(response) => response.status(),
+                Err(refusal) => refusal.status,
+            };
+            backend.record_response(status, began.elapsed());
             result
         }
         Err(refusal) => {
@@ -55,40 +62,51 @@ pub(crate) async fn forward(
         }
     };
 
-    let mut response = result.unwrap_or_else(|(status, text)| {
-        entry.iter_mut().for_each(|entry| _ = entry.line.error.get_or_insert_with(|| text.to_owned()));
-        let response = Response::builder().status(status).header(CONTENT_TYPE, "text/plain; charset=utf-8");
-        response.body(Content::Text(format!("{text}\n"))).expect("the status and the header are valid")
-    });
-
+    let mut response = result.unwrap_or_else(|refusal| refuse(&refusal, &mut entry));
     if proxy.is_draining.load(Relaxed) && !is_http2 {
         response.headers_mut().entry(CONNECTION).or_insert(HeaderValue::from_static("close"));
     }
-    for entry in entry.iter_mut() {
+
+    if let Some(entry) = &mut entry {
         entry.line.status = response.status().as_u16();
     }
     response.map(|content| Outgoing::new(content, exchange, entry))
 }
 
-/// Finds a request's route, and rewrites the request for it. Also returns the client's side of a WebSocket.
-fn route<'t>(
+struct Routed<'t> {
+    backend: &'t Backend,
+    /// The client's side of a WebSocket.
+    upgrade: Option<OnUpgrade>,
+}
+
+/// Finds a request's route, and rewrites the request for it.
+fn route_request<'t>(
     table: &'t Table,
     request: &mut Request<Incoming>,
     exchange: &Exchange,
-) -> Result<(&'t Backend, Option<OnUpgrade>), Refusal> {
+) -> Result<Routed<'t>, Refusal> {
     if exchange.has_two_lengths {
-        return Err((StatusCode::BAD_REQUEST, "expected Content-Length or Transfer-Encoding, got both"));
+        return Err(Refusal::new(
+            StatusCode::BAD_REQUEST,
+            "expected Content-Length or Transfer-Encoding, got both",
+        ));
     }
 
     let authority = headers::validate(request)?;
-    let found = table.find(authority.host(), request.uri().path());
-    let (route, backend) = found.ok_or((StatusCode::NOT_FOUND, "no route matches this host and path"))?;
-    headers::count_hop(request)?;
+    let Some(route) = table.find(authority.host(), request.uri().path()) else {
+        return Err(Refusal::new(StatusCode::NOT_FOUND, "no route matches this host and path"));
+    };
+    headers::decrement_max_forwards(request)?;
 
-    let upgrade =
-        request.extensions_mut().remove::<OnUpgrade>().filter(|_| headers::is_websocket(request.headers()));
-    headers::describe_hop(request, &exchange.client, table.config.trust_forwarded);
-    if let Some(value) = route.hash_header.as_ref().and_then(|name| request.headers().get(name)) {
+    let is_websocket = headers::is_websocket(request.headers());
+    let upgrade = request.extensions_mut().remove::<OnUpgrade>().filter(|_| is_websocket);
+    headers::remove_client_hop(request.headers_mut());
+    headers::add_forwarding_headers(request, &exchange.client, table.config.trust_forwarded);
+    headers::join_cookies(request);
+
+    if let Some(name) = &route.config.hash_header
+        && let Some(value) = request.headers().get(name)
+    {
         let key = HashKey::new(value.as_bytes());
         request.extensions_mut().insert(key);
     }
@@ -96,9 +114,16 @@ fn route<'t>(
     if upgrade.is_some() {
         headers::set_websocket(request.headers_mut());
     }
-    let addressed = headers::address(request, authority, route.http2 && upgrade.is_none());
-    addressed.map_err(|_| (StatusCode::BAD_REQUEST, "the request's target is invalid"))?;
-    Ok((backend, upgrade))
+
+    // A WebSocket needs HTTP/1.1.
+    let converted = if route.config.http2 && upgrade.is_none() {
+        headers::convert_to_http2(request, authority)
+    } else {
+        headers::convert_to_http1(request, &authority)
+    };
+    converted.map_err(|_| Refusal::new(StatusCode::BAD_REQUEST, "the request's target is invalid"))?;
+
+    Ok(Routed { backend: &route.backend, upgrade })
 }
 
 /// Rewrites an instance's response for the client. After an upgrade, a task copies the bytes in both directions.
@@ -107,11 +132,14 @@ fn relay(
     upgrade: Option<OnUpgrade>,
     entry: &mut Option<Entry>,
 ) -> Result<Response<Content>, Refusal> {
-    for entry in entry.iter_mut() {
+    if let Some(entry) = entry {
         entry.line.instance = Some(response.body().get_ref().instance().to_owned());
     }
     if headers::has_unknown_coding(response.headers()) {
-        return Err((StatusCode::BAD_GATEWAY, "the instance used a transfer coding other than chunked"));
+        return Err(Refusal::new(
+            StatusCode::BAD_GATEWAY,
+            "the instance used a transfer coding other than chunked",
+        ));
     }
 
     let upgrade = upgrade.filter(|_| headers::is_websocket(response.headers()));
@@ -121,39 +149,64 @@ fn relay(
         return Ok(response.map(Content::Forwarded));
     }
 
-    let client = upgrade
-        .ok_or((StatusCode::BAD_GATEWAY, "the instance switched to a protocol that was not offered"))?;
+    let Some(client) = upgrade else {
+        return Err(Refusal::new(
+            StatusCode::BAD_GATEWAY,
+            "the instance switched to a protocol that was not offered",
+        ));
+    };
     let instance = upgrade::on(&mut response);
     headers::set_websocket(response.headers_mut());
-    Ok(response.map(|body| {
-        tokio::spawn(async move {
-            if let Ok((client, instance)) = tokio::try_join!(client, instance) {
-                drop(
-                    tokio::io::copy_bidirectional(&mut TokioIo::new(client), &mut TokioIo::new(instance))
-                        .await,
-                );
-            }
-            // Until here, the WebSocket counts towards its instance's load.
-            drop(body);
-        });
-        Content::Text(String::new())
-    }))
+
+    let (head, body) = response.into_parts();
+    tokio::spawn(tunnel(client, instance, body));
+    Ok(Response::from_parts(head, Content::Text(String::new())))
 }
 
-/// The response for an error. Only the access log gets the details.
-fn explain(error: &BoxError, entry: &mut Option<Entry>) -> Refusal {
-    for entry in entry.iter_mut() {
+/// Copies the bytes of a WebSocket in both directions. `body` is that of the instance's response.
+async fn tunnel(client: OnUpgrade, instance: OnUpgrade, body: Tracked<Download>) {
+    if let Ok((client, instance)) = tokio::try_join!(client, instance) {
+        let _ = tokio::io::copy_bidirectional(&mut TokioIo::new(client), &mut TokioIo::new(instance)).await;
+    }
+
+    // Until here, the WebSocket counts towards its instance's load.
+    drop(body);
+}
+
+/// What the client learns of the balancer's error. Only the access log gets the details.
+fn refusal_for_error(error: &BoxError, entry: &mut Option<Entry>) -> Refusal {
+    if let Some(entry) = entry {
         entry.line.error = Some(error.to_string());
     }
-    let mut causes = std::iter::successors(error.source(), |error| error.source());
 
-    match (causes.find_map(|cause| cause.downcast_ref()), error.downcast_ref::<Error<HostError>>()) {
-        (Some(UploadError::Stalled), _) => (StatusCode::REQUEST_TIMEOUT, "the request's body stalled"),
-        (Some(UploadError::Broken(_)), _) => {
-            (StatusCode::BAD_REQUEST, "the request's body is malformed or incomplete")
-        }
-        (_, Some(Error::Refused(_))) => (StatusCode::SERVICE_UNAVAILABLE, "no instance is available"),
-        (_, Some(Error::Late(_))) => (StatusCode::GATEWAY_TIMEOUT, "no instance answered in time"),
-        _ => (StatusCode::BAD_GATEWAY, "the connection to the instance failed"),
+    let mut causes = std::iter::successors(error.source(), |error| error.source());
+    if let Some(upload_error) = causes.find_map(|cause| cause.downcast_ref::<UploadError>()) {
+        return match upload_error {
+            UploadError::Stalled => Refusal::new(StatusCode::REQUEST_TIMEOUT, "the request's body stalled"),
+            UploadError::Broken(_) => {
+                Refusal::new(StatusCode::BAD_REQUEST, "the request's body is malformed or incomplete")
+            }
+        };
     }
+
+    match error.downcast_ref::<Error<HostError>>() {
+        Some(Error::Refused(_)) => Refusal::new(StatusCode::SERVICE_UNAVAILABLE, "no instance is available"),
+        Some(Error::Late(_)) => Refusal::new(StatusCode::GATEWAY_TIMEOUT, "no instance answered in time"),
+        _ => Refusal::new(StatusCode::BAD_GATEWAY, "the connection to the instance failed"),
+    }
+}
+
+/// The proxy's own response. Its reason is logged, unless the entry has a more detailed error.
+fn refuse(refusal: &Refusal, entry: &mut Option<Entry>) -> Response<Content> {
+    if let Some(entry) = entry
+        && entry.line.error.is_none()
+    {
+        entry.line.error = Some(refusal.reason.to_owned());
+    }
+
+    Response::builder()
+        .status(refusal.status)
+        .header(CONTENT_TYPE, "text/plain; charset=utf-8")
+        .body(Content::Text(format!("{}\n", refusal.reason)))
+        .expect("the status and the header are valid")
 }

@@ -10,12 +10,22 @@ use http::{
 };
 use hyper::body::{Body, Incoming};
 
-/// The status and the text of a response that the proxy gives itself.
-pub(crate) type Refusal = (StatusCode, &'static str);
+/// A response that the proxy gives itself.
+pub(crate) struct Refusal {
+    pub(crate) status: StatusCode,
+    pub(crate) reason: &'static str,
+}
+
+impl Refusal {
+    pub(crate) fn new(status: StatusCode, reason: &'static str) -> Refusal {
+        Refusal { status, reason }
+    }
+}
 
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 
+/// The comma-separated items in all headers of this name.
 fn tokens(headers: &HeaderMap, name: HeaderName) -> impl Iterator<Item = &[u8]> {
     let values = headers.get_all(name).into_iter();
     values.flat_map(|value| value.as_bytes().split(|byte| *byte == b',')).map(<[u8]>::trim_ascii)
@@ -38,11 +48,14 @@ pub(crate) fn set_websocket(headers: &mut HeaderMap) {
 /// Whether the body has a transfer coding that hyper does not decode.
 pub(crate) fn has_unknown_coding(headers: &HeaderMap) -> bool {
     let mut codings = tokens(headers, TRANSFER_ENCODING);
-    codings.next().is_some_and(|first| !first.eq_ignore_ascii_case(b"chunked") || codings.next().is_some())
+    let Some(first) = codings.next() else { return false };
+    let has_more = codings.next().is_some();
+    has_more || !first.eq_ignore_ascii_case(b"chunked")
 }
 
 fn remove_if(headers: &mut HeaderMap, is_unwanted: impl Fn(&str) -> bool) {
     while let Some(name) = headers.keys().find(|name| is_unwanted(name.as_str())).cloned() {
+        // `Transfer-Encoding` overrides `Content-Length`, which must not take effect without it.
         if name == TRANSFER_ENCODING {
             headers.remove(CONTENT_LENGTH);
         }
@@ -50,11 +63,16 @@ fn remove_if(headers: &mut HeaderMap, is_unwanted: impl Fn(&str) -> bool) {
     }
 }
 
+/// Removes the headers that `Connection` names, and those that always concern only one connection.
 pub(crate) fn remove_hop_by_hop(headers: &mut HeaderMap) {
-    let named = tokens(headers, CONNECTION).filter(|token| !token.eq_ignore_ascii_case(b"keep-alive"));
-    let named =
-        named.filter_map(|token| HeaderName::from_bytes(token).ok()).filter(|name| name != TRANSFER_ENCODING);
-    for name in Vec::from_iter(named) {
+    // Two names are left to `remove_if`: the common `keep-alive`, so that this list usually needs no allocation, and
+    // `transfer-encoding`, which must take `Content-Length` with it.
+    let named: Vec<HeaderName> = tokens(headers, CONNECTION)
+        .filter(|token| !token.eq_ignore_ascii_case(b"keep-alive"))
+        .filter_map(|token| HeaderName::from_bytes(token).ok())
+        .filter(|name| name != TRANSFER_ENCODING)
+        .collect();
+    for name in named {
         headers.remove(name);
     }
 
@@ -66,56 +84,85 @@ pub(crate) fn remove_hop_by_hop(headers: &mut HeaderMap) {
 
 /// Whether the path has a segment `.` or `..`, with which it could leave its route's prefix at the instance.
 fn has_dot_segment(path: &str) -> bool {
-    let has = |path: &str| {
-        path.split(['/', '\\']).any(|segment| matches!(segment, "." | "..") || segment.starts_with("..;"))
+    let decoded: &str = if path.contains('%') {
+        &path.to_ascii_lowercase().replace("%2e", ".").replace("%2f", "/").replace("%5c", "/")
+    } else {
+        path
     };
-    if !path.contains('%') {
-        return has(path);
-    }
-    has(&path.to_ascii_lowercase().replace("%2e", ".").replace("%2f", "/").replace("%5c", "/"))
+
+    // Some servers take a backslash as a separator, or ignore a segment's parameters after `;`.
+    decoded.split(['/', '\\']).any(|segment| matches!(segment, "." | "..") || segment.starts_with("..;"))
 }
 
 /// Checks a request, and returns the host and port that it is for.
 pub(crate) fn validate(request: &Request<Incoming>) -> Result<Authority, Refusal> {
     let headers = request.headers();
-    let uri = request.uri();
-    if headers.iter().map(|(name, value)| name.as_str().len() + value.len()).sum::<usize>() > MAX_HEAD_BYTES {
-        return Err((StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, "the headers exceed 64 KiB"));
-    } else if matches!(*request.method(), Method::CONNECT | Method::TRACE) {
-        return Err((StatusCode::NOT_IMPLEMENTED, "CONNECT and TRACE are not supported"));
-    } else if has_unknown_coding(headers) {
-        return Err((StatusCode::NOT_IMPLEMENTED, "the only supported transfer coding is chunked"));
-    } else if has_dot_segment(uri.path()) {
-        return Err((StatusCode::BAD_REQUEST, "the path must not have the segments . and .."));
-    } else if tokens(headers, VIA).filter(|hop| hop.ends_with(b" quorated")).count() >= 8 {
-        return Err((StatusCode::LOOP_DETECTED, "the request has already passed this proxy 8 times"));
+    let header_bytes: usize = headers.iter().map(|(name, value)| name.as_str().len() + value.len()).sum();
+    if header_bytes > MAX_HEAD_BYTES {
+        return Err(Refusal::new(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, "the headers exceed 64 KiB"));
     }
 
-    let mut hosts = headers.get_all(HOST).into_iter();
-    let authority = match (uri.authority(), hosts.next(), hosts.next()) {
-        (Some(authority), _, None) => Some(authority.clone()),
-        (None, Some(host), None) => Authority::try_from(host.as_bytes()).ok(),
-        (None, None, _) if request.version() == Version::HTTP_10 => {
+    if matches!(*request.method(), Method::CONNECT | Method::TRACE) {
+        return Err(Refusal::new(StatusCode::NOT_IMPLEMENTED, "CONNECT and TRACE are not supported"));
+    }
+    if has_unknown_coding(headers) {
+        return Err(Refusal::new(
+            StatusCode::NOT_IMPLEMENTED,
+            "the only supported transfer coding is chunked",
+        ));
+    }
+    if has_dot_segment(request.uri().path()) {
+        return Err(Refusal::new(StatusCode::BAD_REQUEST, "the path must not have the segments . and .."));
+    }
+
+    let earlier_passes = tokens(headers, VIA).filter(|hop| hop.ends_with(b" quorated")).count();
+    if earlier_passes >= 8 {
+        return Err(Refusal::new(
+            StatusCode::LOOP_DETECTED,
+            "the request has already passed this proxy 8 times",
+        ));
+    }
+
+    match target_authority(request) {
+        Some(authority) if !authority.as_str().contains('@') => Ok(authority),
+        _ => Err(Refusal::new(StatusCode::BAD_REQUEST, "expected one valid Host header")),
+    }
+}
+
+/// The authority in the URI, or else in the `Host` header. `None` if it is missing, invalid or repeated.
+fn target_authority(request: &Request<Incoming>) -> Option<Authority> {
+    let mut hosts = request.headers().get_all(HOST).into_iter();
+    let host = hosts.next();
+    if hosts.next().is_some() {
+        return None;
+    }
+
+    match (request.uri().authority(), host) {
+        (Some(authority), _) => Some(authority.clone()),
+        (None, Some(host)) => Authority::try_from(host.as_bytes()).ok(),
+        // HTTP/1.0 does not require a host.
+        (None, None) if request.version() == Version::HTTP_10 => {
             Some(Authority::from_static("unknown.invalid"))
         }
-        _ => None,
-    };
-    authority
-        .filter(|it| !it.as_str().contains('@'))
-        .ok_or((StatusCode::BAD_REQUEST, "expected one valid Host header"))
+        (None, None) => None,
+    }
 }
 
 /// Counts this hop in an OPTIONS request, or answers the request if it may go no further.
-pub(crate) fn count_hop(request: &mut Request<Incoming>) -> Result<(), Refusal> {
+pub(crate) fn decrement_max_forwards(request: &mut Request<Incoming>) -> Result<(), Refusal> {
     if request.method() == Method::OPTIONS
         && let Some(value) = request.headers_mut().get_mut(MAX_FORWARDS)
         && let Some(hops) = value.to_str().ok().and_then(|text| text.parse::<u64>().ok())
     {
-        *value = hops.checked_sub(1).ok_or((StatusCode::OK, "Max-Forwards is 0"))?.into();
+        if hops == 0 {
+            return Err(Refusal::new(StatusCode::OK, "Max-Forwards is 0"));
+        }
+        *value = HeaderValue::from(hops - 1);
     }
     Ok(())
 }
 
+/// Merges all headers of this name into one.
 fn join(headers: &mut HeaderMap, name: HeaderName, separator: &[u8]) {
     let values = Vec::from_iter(headers.get_all(&name).into_iter().map(HeaderValue::as_bytes));
     if values.len() > 1 {
@@ -124,10 +171,8 @@ fn join(headers: &mut HeaderMap, name: HeaderName, separator: &[u8]) {
     }
 }
 
-/// Replaces the headers of the client's hop by those that describe it.
-pub(crate) fn describe_hop(request: &mut Request<Incoming>, client: &Client, is_trusted: bool) {
-    let version = request.version();
-    let headers = request.headers_mut();
+/// Removes the headers that concern only the client's connection. `TE: trailers` stays, because gRPC needs it.
+pub(crate) fn remove_client_hop(headers: &mut HeaderMap) {
     let takes_trailers = has_token(headers, TE, "trailers");
     remove_hop_by_hop(headers);
     if takes_trailers {
@@ -137,55 +182,66 @@ pub(crate) fn describe_hop(request: &mut Request<Incoming>, client: &Client, is_
 
     // hyper sends `100 Continue` itself, when the body is first read.
     headers.remove(EXPECT);
+}
+
+/// Adds `X-Forwarded-For`, `X-Forwarded-Proto` and `Via`. What an untrusted client claims about its origin is removed.
+pub(crate) fn add_forwarding_headers(request: &mut Request<Incoming>, client: &Client, is_trusted: bool) {
+    let version = request.version();
+    let headers = request.headers_mut();
     if !is_trusted {
         remove_if(headers, |name| {
             name.starts_with("x-forwarded-") || matches!(name, "forwarded" | "x-real-ip")
         });
     }
 
-    if headers.append(FORWARDED_FOR, client.address.clone()) {
+    let has_earlier_hops = headers.append(FORWARDED_FOR, client.address.clone());
+    if has_earlier_hops {
         join(headers, FORWARDED_FOR, b", ");
     }
-    headers.entry(FORWARDED_PROTO).or_insert(HeaderValue::from_static(if client.is_tls {
-        "https"
-    } else {
-        "http"
-    }));
+
+    let scheme = if client.is_tls { "https" } else { "http" };
+    headers.entry(FORWARDED_PROTO).or_insert(HeaderValue::from_static(scheme));
 
     let via = match version {
         Version::HTTP_10 => "1.0 quorated",
         Version::HTTP_2 => "2 quorated",
         _ => "1.1 quorated",
     };
-
     headers.append(VIA, HeaderValue::from_static(via));
-    if version == Version::HTTP_2 {
-        join(headers, COOKIE, b"; ");
+}
+
+/// HTTP/2 may split the cookies into several headers, but HTTP/1.1 allows only one.
+pub(crate) fn join_cookies(request: &mut Request<Incoming>) {
+    if request.version() == Version::HTTP_2 {
+        join(request.headers_mut(), COOKIE, b"; ");
     }
 }
 
-/// Gives a request the form that the instance's HTTP version needs.
-pub(crate) fn address(
-    request: &mut Request<Incoming>,
-    authority: Authority,
-    is_http2: bool,
-) -> http::Result<()> {
-    let path = |uri: &Uri| uri.path_and_query().cloned().unwrap_or(PathAndQuery::from_static("/"));
-    *request.version_mut() = if is_http2 { Version::HTTP_2 } else { Version::HTTP_11 };
-    if is_http2 {
-        remove_if(request.headers_mut(), |name| matches!(name, "host" | "connection"));
-        *request.uri_mut() =
-            Uri::builder().scheme("http").authority(authority).path_and_query(path(request.uri())).build()?;
-        return Ok(());
-    }
+fn path_and_query(uri: &Uri) -> PathAndQuery {
+    uri.path_and_query().cloned().unwrap_or(PathAndQuery::from_static("/"))
+}
 
+/// Gives a request the form of HTTP/2, which has the authority in the URI.
+pub(crate) fn convert_to_http2(request: &mut Request<Incoming>, authority: Authority) -> http::Result<()> {
+    *request.version_mut() = Version::HTTP_2;
+    remove_if(request.headers_mut(), |name| matches!(name, "host" | "connection"));
+
+    let path = path_and_query(request.uri());
+    *request.uri_mut() = Uri::builder().scheme("http").authority(authority).path_and_query(path).build()?;
+    Ok(())
+}
+
+/// Gives a request the form of HTTP/1.1, which has the authority in the `Host` header.
+pub(crate) fn convert_to_http1(request: &mut Request<Incoming>, authority: &Authority) -> http::Result<()> {
+    *request.version_mut() = Version::HTTP_11;
     if request.uri().authority().is_some() || !request.headers().contains_key(HOST) {
         request.headers_mut().insert(HOST, authority.as_str().try_into()?);
-        *request.uri_mut() = path(request.uri()).into();
+        *request.uri_mut() = path_and_query(request.uri()).into();
     }
 
-    // Without this header, hyper would drop the body of a GET.
-    if !request.body().is_end_stream() && request.body().size_hint().exact().is_none() {
+    let has_unknown_length = !request.body().is_end_stream() && request.body().size_hint().exact().is_none();
+    if has_unknown_length {
+        // Without this header, hyper would drop the body of a GET.
         request.headers_mut().insert(TRANSFER_ENCODING, HeaderValue::from_static("chunked"));
     }
     Ok(())

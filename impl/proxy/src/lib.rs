@@ -9,15 +9,18 @@
 
 mod access;
 mod admin;
+mod backend;
 mod body;
 mod client;
 mod config;
 mod forward;
 mod headers;
 mod listener;
+mod metrics;
 mod process;
 mod routes;
 mod tls;
+mod ui;
 mod upload;
 mod upstream;
 

@@ -7,6 +7,7 @@ use crate::{
     listener::{Port, accept, bind},
     routes::{Proxy, Table},
 };
+use anyhow::{Result, ensure};
 use clap::{CommandFactory, FromArgMatches};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::{
@@ -17,17 +18,21 @@ use std::{
     time::Duration,
 };
 use tokio::{
-    runtime::Builder,
+    runtime::{Builder, Runtime},
     signal::unix::{SignalKind, signal},
     sync::Semaphore,
     task::JoinSet,
     time::sleep,
 };
-use tower::BoxError;
 use tracing::{error, info, warn};
 
-const BAD_CONFIG: u8 = 2;
 const MAX_ADMIN_CONNECTIONS: usize = 256;
+
+/// Why the process fails, which decides its exit code.
+enum Failure {
+    BadConfig(anyhow::Error),
+    Other(anyhow::Error),
+}
 
 /// Runs the proxy with these arguments. `program` is its name in usage messages.
 ///
@@ -52,27 +57,24 @@ pub fn main_with_version(
         .log_internal_errors(false)
         .init();
 
-    let Err((code, error)) = run(&command_line) else { return ExitCode::SUCCESS };
-    let _ = writeln!(io::stderr(), "error: {error}");
-    ExitCode::from(code)
+    let (exit_code, error) = match run(&command_line) {
+        Ok(()) => return ExitCode::SUCCESS,
+        Err(Failure::Other(error)) => (1, error),
+        Err(Failure::BadConfig(error)) => (2, error),
+    };
+    let _ = writeln!(io::stderr(), "error: {error:#}");
+    ExitCode::from(exit_code)
 }
 
-fn run(command_line: &CommandLine) -> Result<(), (u8, BoxError)> {
-    let config = command_line.load().map_err(|error| (BAD_CONFIG, error))?;
-    let maximum = getrlimit(Resource::Nofile).maximum;
-    if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
-        warn!(%error, "cannot raise the limit on open files");
-    }
+fn run(command_line: &CommandLine) -> Result<(), Failure> {
+    let config = command_line.load().map_err(Failure::BadConfig)?;
+    raise_open_file_limit();
+    let runtime = build_runtime(config.threads).map_err(Failure::Other)?;
 
-    let mut builder =
-        if config.threads == 1 { Builder::new_current_thread() } else { Builder::new_multi_thread() };
-    let runtime =
-        builder.worker_threads(config.threads).enable_all().build().map_err(|error| (1, error.into()))?;
     let log = AccessLog::start();
     let mut watches = JoinSet::new();
-    let table = runtime
-        .block_on(Table::build(config, None, &log, &mut watches))
-        .map_err(|error| (BAD_CONFIG, error))?;
+    let table =
+        runtime.block_on(Table::build(config, None, &log, &mut watches)).map_err(Failure::BadConfig)?;
     if command_line.check {
         info!("the configuration is valid");
         return Ok(());
@@ -80,64 +82,82 @@ fn run(command_line: &CommandLine) -> Result<(), (u8, BoxError)> {
 
     let proxy = Arc::new(Proxy { table: table.into(), log, is_draining: false.into(), unrouted: 0.into() });
     let result = runtime.block_on(serve(&proxy, command_line, watches));
+
     // A DNS lookup may hang, and must not delay the exit for long.
     runtime.shutdown_timeout(Duration::from_secs(1));
     proxy.log.flush();
-    result.map_err(|error| (1, error))
+    result.map_err(Failure::Other)
 }
 
-async fn serve(
-    proxy: &Arc<Proxy>,
-    command_line: &CommandLine,
-    mut watches: JoinSet<()>,
-) -> Result<(), BoxError> {
+fn raise_open_file_limit() {
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
+        warn!(%error, "cannot raise the limit on open files");
+    }
+}
+
+fn build_runtime(threads: usize) -> Result<Runtime> {
+    let mut builder = if threads == 1 { Builder::new_current_thread() } else { Builder::new_multi_thread() };
+    Ok(builder.worker_threads(threads).enable_all().build()?)
+}
+
+/// Serves both ports until SIGTERM or SIGINT, and then drains the clients' connections.
+async fn serve(proxy: &Arc<Proxy>, command_line: &CommandLine, mut watches: JoinSet<()>) -> Result<()> {
     let Config { listen, admin, max_connections, .. } = proxy.table().config;
     let clients = bind(listen)?;
     let admin = bind(admin)?;
+
     let mut hangup = signal(SignalKind::hangup())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
-    let mut stop = async || tokio::select! { _ = interrupt.recv() => {}, _ = terminate.recv() => {} };
+    let mut stop_signal = async || {
+        tokio::select! {
+            _ = interrupt.recv() => {}
+            _ = terminate.recv() => {}
+        }
+    };
     info!(proxy = %clients.local_addr()?, admin = %admin.local_addr()?, "listening");
 
     let permits = Arc::new(Semaphore::new(max_connections as usize));
     let accepting = tokio::spawn(accept(Arc::clone(proxy), clients, Port::Clients, Arc::clone(&permits)));
     tokio::spawn(accept(Arc::clone(proxy), admin, Port::Admin, Semaphore::new(MAX_ADMIN_CONNECTIONS).into()));
+
     loop {
         tokio::select! {
-            () = stop() => break,
+            () = stop_signal() => break,
             _ = hangup.recv() => match reload(proxy, command_line, &mut watches).await {
                 Ok(()) => info!("reloaded"),
-                Err(error) => error!(%error, "keeping the old configuration"),
+                Err(error) => error!(error = %format_args!("{error:#}"), "keeping the old configuration"),
             }
         }
     }
 
+    // The port is closed once the task has ended.
     accepting.abort();
-    drop(accepting.await);
+    let _ = accepting.await;
     proxy.is_draining.store(true, Relaxed);
     info!("draining");
 
     let timeout = Duration::from_millis(proxy.table().config.drain_timeout_ms.into());
     tokio::select! {
+        // All permits are free when the last connection has closed.
         _ = permits.acquire_many(max_connections) => {}
         () = sleep(timeout) => warn!("closing the connections that outlasted drain_timeout_ms"),
-        () = stop() => warn!("closing all connections after a second signal"),
+        () = stop_signal() => warn!("closing all connections after a second signal"),
     }
     Ok(())
 }
 
-async fn reload(
-    proxy: &Proxy,
-    command_line: &CommandLine,
-    watches: &mut JoinSet<()>,
-) -> Result<(), BoxError> {
+async fn reload(proxy: &Proxy, command_line: &CommandLine, watches: &mut JoinSet<()>) -> Result<()> {
     let config = command_line.load()?;
     let old = proxy.table();
-    let fixed = |config: &Config| (config.listen, config.admin, config.threads, config.max_connections);
-    if fixed(&config) != fixed(&old.config) {
-        return Err("a change of listen, admin, threads or max_connections needs a restart".into());
-    }
+
+    let fixed_settings =
+        |config: &Config| (config.listen, config.admin, config.threads, config.max_connections);
+    ensure!(
+        fixed_settings(&config) == fixed_settings(&old.config),
+        "a change of listen, admin, threads or max_connections needs a restart"
+    );
 
     let table = Table::build(config, Some(&old), &proxy.log, watches).await?;
     *proxy.table.write().expect(UNPOISONED) = table;

@@ -3,27 +3,23 @@
 use crate::{
     UNPOISONED,
     access::AccessLog,
+    backend::Backend,
     config::{self, Config},
     tls,
     upstream::Upstream,
 };
-use quorate_tower::{Hosts, HttpBalance, consul::Watch, core::SkipReason};
+use anyhow::Result;
+use quorate_tower::consul::Watch;
+use rustls::ClientConfig;
 use std::{
     cmp::Reverse,
-    collections::BTreeSet,
     sync::{
-        Arc, Mutex, RwLock,
-        atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
+        Arc, RwLock,
+        atomic::{AtomicBool, AtomicU64},
     },
-    time::Duration,
 };
 use tokio::task::JoinSet;
-use tokio_rustls::{TlsAcceptor, TlsConnector};
-use tower::BoxError;
-use tracing::{info, warn};
-
-/// The upper bounds of the latency histogram, in milliseconds.
-pub(crate) const BUCKETS_MS: [u64; 8] = [1, 5, 25, 100, 250, 1_000, 5_000, 10_000];
+use tokio_rustls::TlsAcceptor;
 
 /// What all connections share.
 pub(crate) struct Proxy {
@@ -44,85 +40,38 @@ pub(crate) struct Table {
     pub(crate) config: Config,
     pub(crate) tls: Option<TlsAcceptor>,
     /// The most specific route comes first.
-    pub(crate) routes: Vec<(config::Route, Arc<Backend>)>,
+    pub(crate) routes: Vec<Route>,
 }
 
-/// The state of a route, which survives reloads.
-pub(crate) struct Backend {
-    pub(crate) name: String,
-    pub(crate) balance: HttpBalance<Upstream>,
-    pub(crate) hosts: Hosts<Upstream>,
-    /// Why the list of instances may be stale.
-    pub(crate) registry_error: Mutex<Option<String>>,
-    /// The responses by the first digit of their status, and by their latency.
-    pub(crate) classes: [AtomicU64; 5],
-    pub(crate) buckets: [AtomicU64; BUCKETS_MS.len() + 1],
-    pub(crate) total_us: AtomicU64,
+pub(crate) struct Route {
+    pub(crate) config: config::Route,
+    pub(crate) backend: Arc<Backend>,
 }
 
-impl Backend {
-    fn new(route: &config::Route) -> Result<Arc<Backend>, BoxError> {
-        let (balance, hosts) = HttpBalance::new(route.balancing())?;
-        let (registry_error, classes, buckets, total_us) = Default::default();
-        Ok(Arc::new(Backend {
-            name: route.name(),
-            balance,
-            hosts,
-            registry_error,
-            classes,
-            buckets,
-            total_us,
-        }))
-    }
-
-    pub(crate) fn count(&self, status: http::StatusCode, took: Duration) {
-        let us = took.as_micros() as u64;
-        self.classes[usize::from(status.as_u16() / 100).min(5) - 1].fetch_add(1, Relaxed);
-        self.buckets[BUCKETS_MS.partition_point(|ms| ms * 1_000 < us)].fetch_add(1, Relaxed);
-        self.total_us.fetch_add(us, Relaxed);
-    }
-
-    /// Logs the instances that are ejected, and those that are no longer.
-    async fn log_ejections(self: Arc<Self>) {
-        let mut known = BTreeSet::new();
-        loop {
-            tokio::time::sleep(Duration::from_secs(1)).await;
-            let hosts = self.hosts.status().into_iter();
-            let ejected: BTreeSet<String> = hosts
-                .filter(|it| matches!(it.skipped, Some(SkipReason::Ejected { .. })))
-                .map(|it| it.name)
-                .collect();
-            for instance in ejected.difference(&known) {
-                warn!(route = self.name, instance, "ejected");
+impl Route {
+    fn matches_host(&self, host: &str) -> bool {
+        let pattern = &self.config.host;
+        match pattern.strip_prefix('*') {
+            Some(suffix) => {
+                let suffix_start = host.len().saturating_sub(suffix.len());
+                host.get(suffix_start..).is_some_and(|end| end.eq_ignore_ascii_case(suffix))
             }
-            for instance in known.difference(&ejected) {
-                info!(route = self.name, instance, "no longer ejected");
-            }
-            known = ejected;
+            None => pattern.is_empty() || pattern.eq_ignore_ascii_case(host),
         }
     }
 
-    async fn follow(self: Arc<Self>, mut watch: Watch) {
-        loop {
-            let listed = watch.next().await.map(|instances| {
-                if instances.is_empty() {
-                    warn!(route = self.name, "the registry lists no instance of the service");
-                }
-                self.hosts.replace(instances, Upstream::new)
-            });
-
-            let error = listed.err().map(|it| it.to_string());
-            let mut last = self.registry_error.lock().expect(UNPOISONED);
-            match (&*last, &error) {
-                (None, Some(error)) => warn!(
-                    route = self.name,
-                    error, "the registry gives no list; keeping the last list of instances, if any"
-                ),
-                (Some(_), None) => info!(route = self.name, "the registry answers again"),
-                _ => {}
-            }
-            *last = error;
+    /// A prefix matches whole segments: `/api` matches `/api/x`, but not `/apix`.
+    fn matches_path(&self, path: &str) -> bool {
+        let prefix = &self.config.prefix;
+        if prefix.is_empty() {
+            return true;
         }
+        path.strip_prefix(prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    }
+
+    /// A longer host is more specific, and then a longer prefix.
+    fn specificity(&self) -> (usize, usize) {
+        (self.config.host.trim_start_matches('*').len(), self.config.prefix.len())
     }
 }
 
@@ -134,49 +83,52 @@ impl Table {
         old: Option<&Table>,
         log: &AccessLog,
         watches: &mut JoinSet<()>,
-    ) -> Result<Arc<Table>, BoxError> {
+    ) -> Result<Arc<Table>> {
         let tls = config.tls.as_ref().map(tls::acceptor).transpose()?;
-        let connector = config.registry.ca_file.as_deref().map(tls::connector).transpose()?;
+        let registry_tls = config.registry.ca_file.as_deref().map(tls::registry_config).transpose()?;
         log.open(config.access_log.as_deref())?;
         watches.shutdown().await;
 
         let mut routes = Vec::new();
         for route in &config.routes {
-            let name = route.name();
-            let known = old.iter().flat_map(|old| &old.routes).find(|(_, backend)| backend.name == name);
-            let backend =
-                known.map_or_else(|| Backend::new(route), |(_, backend)| Ok(Arc::clone(backend)))?;
+            let backend = match old.and_then(|old| old.backend(&route.name())) {
+                Some(backend) => Arc::clone(backend),
+                None => Backend::new(route)?,
+            };
             backend.hosts.reload(route.balancing())?;
             watches.spawn(Arc::clone(&backend).log_ejections());
-            if let Some(watch) = watch(route, &config.registry, connector.clone()) {
-                watches.spawn(Arc::clone(&backend).follow(watch));
+
+            if let Some(watch) = registry_watch(route, &config.registry, registry_tls.clone()) {
+                watches.spawn(Arc::clone(&backend).follow_registry(watch));
             } else {
                 backend.hosts.replace(route.instances.iter().map(config::Instance::host), Upstream::new);
-                *backend.registry_error.lock().expect(UNPOISONED) = None;
+                *backend.registry_error() = None;
             }
-            routes.push((route.clone(), backend));
+
+            routes.push(Route { config: route.clone(), backend });
         }
 
-        routes.sort_by_key(|(it, _)| Reverse((it.host.trim_start_matches('*').len(), it.prefix.len())));
+        routes.sort_by_key(|route| Reverse(route.specificity()));
         Ok(Arc::new(Table { config, tls, routes }))
     }
 
-    pub(crate) fn find(&self, host: &str, path: &str) -> Option<&(config::Route, Arc<Backend>)> {
+    fn backend(&self, name: &str) -> Option<&Arc<Backend>> {
+        self.routes.iter().map(|route| &route.backend).find(|backend| backend.name == name)
+    }
+
+    /// The most specific route for a request.
+    pub(crate) fn find(&self, host: &str, path: &str) -> Option<&Route> {
         let host = host.trim_end_matches('.');
-        self.routes.iter().find(|(route, _)| {
-            let has_host = match route.host.strip_prefix('*') {
-                Some(suffix) => host
-                    .get(host.len().saturating_sub(suffix.len())..)
-                    .is_some_and(|end| end.eq_ignore_ascii_case(suffix)),
-                None => route.host.is_empty() || route.host.eq_ignore_ascii_case(host),
-            };
-            let is_below = |rest: &str| rest.is_empty() || rest.starts_with('/');
-            has_host && (route.prefix.is_empty() || path.strip_prefix(&route.prefix).is_some_and(is_below))
-        })
+        self.routes.iter().find(|route| route.matches_host(host) && route.matches_path(path))
     }
 }
 
-fn watch(route: &config::Route, registry: &config::Registry, tls: Option<TlsConnector>) -> Option<Watch> {
+/// `None` for a route with a static list of instances.
+fn registry_watch(
+    route: &config::Route,
+    registry: &config::Registry,
+    tls: Option<Arc<ClientConfig>>,
+) -> Option<Watch> {
     let mut watch = Watch::new(&registry.addresses, route.service.as_ref()?);
     if let Some(token) = &registry.token {
         watch = watch.with_token(token);

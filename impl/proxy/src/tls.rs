@@ -1,50 +1,38 @@
 //! TLS for clients, and towards the registry.
 
 use crate::config::Tls;
-use rustls::crypto::CryptoProvider;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, pem::PemObject};
-use std::{io, path::Path, sync::Arc};
+use anyhow::{Context, Result};
+use quorate_net::tls::{self, Pem};
+use rustls::{ClientConfig, client::Resumption};
+use std::{fs, io, path::Path, sync::Arc};
 use tokio::net::TcpStream;
-use tokio_rustls::{TlsAcceptor, TlsConnector, client::TlsStream};
-use tower::BoxError;
+use tokio_rustls::{TlsAcceptor, client::TlsStream};
 
-#[allow(deprecated, reason = "ring has no post-quantum key exchange, but builds with only a C compiler")]
-fn provider() -> Arc<CryptoProvider> {
-    rustls::crypto::ring::default_provider().into()
+fn read_pem(path: &Path) -> Result<Pem> {
+    let contents = fs::read(path).with_context(|| path.display().to_string())?;
+    Ok(Pem::new(path, contents))
 }
 
-fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
-    match CertificateDer::pem_file_iter(path).and_then(Iterator::collect::<Result<Vec<_>, _>>) {
-        Ok(all) if all.is_empty() => Err(format!("{}: expected a certificate in PEM format", path.display())),
-        read => read.map_err(|error| format!("{}: {error}", path.display())),
-    }
-}
+/// Accepts any client, for HTTP/2 or HTTP/1.1.
+pub(crate) fn acceptor(files: &Tls) -> Result<TlsAcceptor> {
+    let cert = read_pem(&files.cert_file)?;
+    let key = read_pem(&files.key_file)?;
 
-pub(crate) fn acceptor(Tls { cert_file, key_file }: &Tls) -> Result<TlsAcceptor, BoxError> {
-    let chain = certificates(cert_file)?;
-    let key = PrivateKeyDer::from_pem_file(key_file)
-        .map_err(|error| format!("{}: cannot read a private key: {error}", key_file.display()))?;
-    let config = rustls::ServerConfig::builder_with_provider(provider())
-        .with_safe_default_protocol_versions()?
-        .with_no_client_auth()
-        .with_single_cert(chain, key);
-    let mut config = config.map_err(|error| format!("{}: {error}", key_file.display()))?;
+    let mut config = tls::server_config(tls::identity(&cert, &key)?, tls::client_verifier(None)?);
     config.alpn_protocols = vec![b"h2".into(), b"http/1.1".into()];
     Ok(Arc::new(config).into())
 }
 
-pub(crate) fn connector(ca_file: &Path) -> Result<TlsConnector, BoxError> {
-    let mut roots = rustls::RootCertStore::empty();
-    for certificate in certificates(ca_file)? {
-        roots.add(certificate)?;
-    }
-    let builder =
-        rustls::ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions()?;
-    Ok(Arc::new(builder.with_root_certificates(roots).with_no_client_auth()).into())
+pub(crate) fn registry_config(ca_file: &Path) -> Result<Arc<ClientConfig>> {
+    let mut config = tls::client_config(read_pem(ca_file)?.authorities()?, None);
+    // Each query opens a connection, so resuming saves most handshakes.
+    config.resumption = Resumption::default();
+    Ok(Arc::new(config))
 }
 
-pub(crate) async fn connect(connector: TlsConnector, address: String) -> io::Result<TlsStream<TcpStream>> {
-    let host = address.rsplit_once(':').unwrap_or_default().0.trim_matches(['[', ']']);
-    let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
-    connector.connect(name, TcpStream::connect(address).await?).await
+/// Connects to `host:port`.
+pub(crate) async fn connect(config: Arc<ClientConfig>, address: String) -> io::Result<TlsStream<TcpStream>> {
+    let stream = TcpStream::connect(&address).await?;
+    let (host, _port) = address.rsplit_once(':').unwrap_or_default();
+    tls::connect(config, host.trim_matches(['[', ']']), stream).await
 }

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use hyper::body::{Body, Frame, Incoming, SizeHint};
 use std::{
     pin::Pin,
-    task::{Context, Poll},
+    task::{Context, Poll, ready},
     time::Duration,
 };
 use tokio::time::{Sleep, sleep};
@@ -13,7 +13,8 @@ use tokio::time::{Sleep, sleep};
 pub(crate) struct Upload {
     body: Incoming,
     timeout_ms: u32,
-    pause: Option<Pin<Box<Sleep>>>,
+    /// Runs while the client sends nothing.
+    stall_timer: Option<Pin<Box<Sleep>>>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -26,7 +27,7 @@ pub(crate) enum UploadError {
 
 impl Upload {
     pub(crate) fn new(body: Incoming, timeout_ms: u32) -> Upload {
-        Upload { body, timeout_ms, pause: None }
+        Upload { body, timeout_ms, stall_timer: None }
     }
 }
 
@@ -35,17 +36,19 @@ impl Body for Upload {
     type Error = UploadError;
 
     fn poll_frame(
-        self: Pin<&mut Self>,
+        mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, UploadError>>> {
-        let Upload { body, timeout_ms, pause } = self.get_mut();
-        let polled = Pin::new(body).poll_frame(context);
+        let polled = Pin::new(&mut self.body).poll_frame(context);
         if polled.is_ready() {
-            *pause = None;
+            self.stall_timer = None;
             return polled.map_err(UploadError::Broken);
         }
-        let pause = pause.get_or_insert_with(|| Box::pin(sleep(Duration::from_millis((*timeout_ms).into()))));
-        pause.as_mut().poll(context).map(|()| Some(Err(UploadError::Stalled)))
+
+        let timeout = Duration::from_millis(self.timeout_ms.into());
+        let timer = self.stall_timer.get_or_insert_with(|| Box::pin(sleep(timeout)));
+        ready!(timer.as_mut().poll(context));
+        Poll::Ready(Some(Err(UploadError::Stalled)))
     }
 
     fn is_end_stream(&self) -> bool {

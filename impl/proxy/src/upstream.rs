@@ -12,7 +12,7 @@ use quorate_tower::Replay;
 use std::{
     io,
     pin::Pin,
-    sync::{Arc, Mutex},
+    sync::{Arc, Mutex, Weak},
     task::{Context, Poll},
     time::Duration,
 };
@@ -32,26 +32,40 @@ type Request = http::Request<Replay<Upload>>;
 type Sender = http1::SendRequest<Replay<Upload>>;
 
 /// The service that sends requests to one instance, in the HTTP version that each request names.
-pub(crate) struct Upstream(Arc<Pool>);
+pub(crate) struct Upstream {
+    pool: Arc<Pool>,
+}
 
 struct Pool {
     address: String,
-    /// The HTTP/1.1 connections, each with the seconds for which it has been idle. The most recent is last.
-    idle: Mutex<Vec<(Sender, u8)>>,
+    /// The HTTP/1.1 connections. The most recently used is last.
+    idle: Mutex<Vec<IdleConnection>>,
+    /// The HTTP/2 connection, which all requests share.
     multiplexed: tokio::sync::Mutex<Option<http2::SendRequest<Replay<Upload>>>>,
+}
+
+struct IdleConnection {
+    sender: Sender,
+    idle_seconds: u8,
 }
 
 impl Upstream {
     pub(crate) fn new(address: &str) -> Upstream {
         let pool =
             Arc::new(Pool { address: address.to_owned(), idle: Mutex::default(), multiplexed: None.into() });
-        let weak = Arc::downgrade(&pool);
-        tokio::spawn(async move {
-            while weak.upgrade().inspect(|pool| pool.sweep()).is_some() {
-                sleep(Duration::from_secs(1)).await;
-            }
-        });
-        Upstream(pool)
+        tokio::spawn(sweep_each_second(Arc::downgrade(&pool)));
+        Upstream { pool }
+    }
+}
+
+/// Runs until the pool is dropped.
+async fn sweep_each_second(pool: Weak<Pool>) {
+    loop {
+        match pool.upgrade() {
+            Some(pool) => pool.sweep(),
+            None => return,
+        }
+        sleep(Duration::from_secs(1)).await;
     }
 }
 
@@ -65,7 +79,7 @@ impl Service<Request> for Upstream {
     }
 
     fn call(&mut self, request: Request) -> Self::Future {
-        let pool = Arc::clone(&self.0);
+        let pool = Arc::clone(&self.pool);
         if request.version() == Version::HTTP_2 {
             Box::pin(pool.send_http2(request))
         } else {
@@ -80,18 +94,23 @@ fn unsent(error: impl Into<BoxError>) -> BoxError {
 }
 
 impl Pool {
+    /// Ages the idle connections by a second, and drops those that are too old or closed.
     fn sweep(&self) {
-        self.idle.lock().expect(UNPOISONED).retain_mut(|(sender, seconds)| {
-            *seconds += 1;
-            *seconds < IDLE_SECONDS && !sender.is_closed()
+        self.idle.lock().expect(UNPOISONED).retain_mut(|connection| {
+            connection.idle_seconds += 1;
+            connection.idle_seconds < IDLE_SECONDS && !connection.sender.is_closed()
         });
     }
 
+    /// Takes the most recently used connection that is ready for a request.
     fn take_idle(&self) -> Option<Sender> {
         let mut idle = self.idle.lock().expect(UNPOISONED);
-        while idle.pop_if(|(sender, _)| sender.is_closed()).is_some() {}
-        let at = idle.iter().rposition(|(sender, _)| sender.is_ready())?;
-        Some(idle.remove(at).0)
+        while idle.last().is_some_and(|connection| connection.sender.is_closed()) {
+            idle.pop();
+        }
+
+        let index = idle.iter().rposition(|connection| connection.sender.is_ready())?;
+        Some(idle.remove(index).sender)
     }
 
     async fn connect(&self) -> io::Result<TokioIo<TcpStream>> {
@@ -101,16 +120,18 @@ impl Pool {
     }
 
     async fn connect_http1(&self) -> Result<Sender, BoxError> {
-        let (sender, connection) =
-            http1::Builder::new().writev(false).handshake(self.connect().await?).await?;
+        let stream = self.connect().await?;
+        let (sender, connection) = http1::Builder::new().writev(false).handshake(stream).await?;
         tokio::spawn(connection.with_upgrades());
         Ok(sender)
     }
 
+    /// Sends a request on an idle connection, or else on a new one.
     async fn send_http1(self: Arc<Self>, mut request: Request) -> Result<Response<Download>, BoxError> {
         loop {
             let (mut sender, is_reused) = match self.take_idle() {
                 Some(sender) => (sender, true),
+                // This future is large, and most requests do not need it.
                 None => (Box::pin(self.connect_http1()).await.map_err(unsent)?, false),
             };
 
@@ -118,6 +139,7 @@ impl Pool {
                 Ok(response) => {
                     return Ok(response.map(|body| Download { body, pool: self, sender: Some(sender) }));
                 }
+                // hyper returns a request that it has not sent. If an idle connection has closed, the next is tried.
                 Err(mut error) => match error.take_message() {
                     Some(returned) if is_reused => request = returned,
                     Some(_) => return Err(unsent(error.into_error())),
@@ -127,6 +149,7 @@ impl Pool {
         }
     }
 
+    /// The shared connection, which is opened first if there is none or it has closed.
     async fn connect_http2(&self) -> Result<http2::SendRequest<Replay<Upload>>, BoxError> {
         let mut shared = timeout(CONNECT_TIMEOUT, self.multiplexed.lock()).await?;
         if let Some(sender) = shared.as_ref().filter(|sender| !sender.is_closed()) {
@@ -168,7 +191,7 @@ impl Download {
 impl Drop for Download {
     fn drop(&mut self) {
         if let Some(sender) = self.sender.take() {
-            self.pool.idle.lock().expect(UNPOISONED).push((sender, 0));
+            self.pool.idle.lock().expect(UNPOISONED).push(IdleConnection { sender, idle_seconds: 0 });
         }
     }
 }

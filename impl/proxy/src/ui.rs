@@ -1,0 +1,57 @@
+//! The page `/ui`, which shows each route's instances.
+
+use crate::routes::{Route, Table};
+use quorate_tower::{HostStatus, core::SkipReason};
+
+const HEADINGS: &str = "<tr><th>Instance<th>State<th>Share<th>Weight<th>In flight<th>Answered<th>Failed";
+
+pub(crate) fn render(table: &Table) -> String {
+    let mut page = include_str!("ui.html").to_owned();
+    page.extend(table.routes.iter().map(route_section));
+    page
+}
+
+fn route_section(route: &Route) -> String {
+    let backend = &route.backend;
+    let source = match &route.config.service {
+        Some(name) => format!("service {}", escape(name)),
+        None => "static list".to_owned(),
+    };
+
+    let mut section = format!("<section><h2>{} <small>{source}</small></h2>\n", escape(&backend.name));
+    if let Some(error) = &*backend.registry_error() {
+        section += &format!("<p class=down>This list may be stale: {}</p>\n", escape(error));
+    }
+
+    let rows: String = backend.hosts.status().iter().map(instance_row).collect();
+    if rows.is_empty() {
+        section += "<p>No instances.</p>";
+    } else {
+        section += &format!("<table>{HEADINGS}\n{rows}</table>");
+    }
+    section + "</section>\n"
+}
+
+fn instance_row(host: &HostStatus) -> String {
+    let HostStatus { name, settings, skipped, in_flight, answers, failures, share, .. } = host;
+    let (class, state) = match skipped {
+        None if settings.is_healthy => ("up", "serving".to_owned()),
+        None => ("down", "critical, used in panic mode".to_owned()),
+        Some(SkipReason::Unhealthy) => ("down", "critical".to_owned()),
+        Some(SkipReason::Draining) => ("down", "in maintenance or unchecked".to_owned()),
+        Some(SkipReason::Ejected { ticks }) => ("down", format!("ejected for {ticks} s")),
+        Some(reason) => ("up", format!("unused: {reason}")),
+    };
+
+    let name = escape(name);
+    let weight = settings.weight;
+    let percent = 100.0 * share;
+    format!(
+        "<tr><td>{name}<td class={class}>{state}<td><meter aria-hidden=true value={share:.3}></meter>{percent:.1} %\
+         <td>{weight}<td>{in_flight}<td>{answers}<td>{failures}\n"
+    )
+}
+
+fn escape(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
+}
