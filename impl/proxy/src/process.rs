@@ -50,6 +50,7 @@ pub fn main_with_version(
     let arguments = [program.into()].into_iter().chain(arguments);
     let matches = CommandLine::command().version(version).get_matches_from(arguments);
     let command_line = CommandLine::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+
     tracing_subscriber::fmt()
         .with_target(false)
         .with_ansi(false)

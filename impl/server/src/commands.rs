@@ -47,8 +47,8 @@ impl Command {
         let output = match self {
             Command::Snapshot(command) => command.run().await?,
             Command::Import(import) => import.run()?,
-            Command::Member(arguments) => admin::members::run(arguments).await.map_err(anyhow::Error::msg)?,
-            Command::Status(remote) => admin::status::run(&remote).await.map_err(anyhow::Error::msg)?,
+            Command::Member(arguments) => admin::members::run(arguments).await?,
+            Command::Status(remote) => admin::status::run(&remote).await?,
         };
 
         // The command has taken effect even if nobody reads this.
@@ -86,9 +86,7 @@ pub(crate) enum Snapshot {
 impl Snapshot {
     async fn run(self) -> Result<String> {
         match self {
-            Snapshot::Save { file, stale, remote } => {
-                Ok(admin::snapshot::save(&remote, &file, stale).await.map_err(anyhow::Error::msg)?)
-            }
+            Snapshot::Save { file, stale, remote } => admin::snapshot::save(&remote, &file, stale).await,
             Snapshot::Restore { file, target } => {
                 let target = Target::new(*target)?;
                 let backup = Backup::read(&file)?;

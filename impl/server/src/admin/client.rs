@@ -1,13 +1,14 @@
-//! The HTTP client of the admin commands. An error is a message for the user.
+//! How the admin commands reach a server. An error is a message for the user.
 
 use crate::address::Address;
 use crate::text;
-use crate::tls::{self, Pem, Stream};
+use crate::tls::{self, Stream, read_pem};
+use anyhow::{Result, anyhow, bail};
 use axum::http::{Method, Request, StatusCode, header};
 use bytes::Bytes;
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::Incoming;
-use hyper_util::rt::TokioIo;
+use quorate_net::client::{self, Body};
+use quorate_net::tls::{client_config, identity, system_authorities};
+use rustls::ClientConfig;
 use serde::de::DeserializeOwned;
 use std::error::Error;
 use std::path::PathBuf;
@@ -23,7 +24,7 @@ const MAX_REPLY_BYTES: usize = 1 << 20;
 pub(crate) struct Remote {
     /// A server's HTTP port, as HOST:PORT or https://HOST:PORT
     #[arg(long, global = true, value_name = "URL", default_value = "127.0.0.1:8500", value_parser = parse_url)]
-    addr: (bool, Address),
+    addr: Endpoint,
     /// A file with the server's admin token
     #[arg(long, global = true, value_name = "FILE")]
     token_file: Option<PathBuf>,
@@ -41,14 +42,18 @@ pub(crate) struct Remote {
     timeout_ms: u32,
 }
 
-/// Whether the scheme is HTTPS, and the address.
-fn parse_url(url: &str) -> Result<(bool, Address), String> {
-    match url.trim_end_matches('/').split_once("://").unwrap_or(("http", url)) {
-        (scheme @ ("http" | "https"), address) => {
-            Ok((scheme == "https", address.parse::<Address>().map_err(|error| format!("{error:#}"))?))
-        }
-        (scheme, _) => Err(format!("expected http or https, got {scheme:?}")),
+#[derive(Clone, Debug)]
+struct Endpoint {
+    is_https: bool,
+    address: Address,
+}
+
+fn parse_url(url: &str) -> Result<Endpoint> {
+    let (scheme, address) = url.trim_end_matches('/').split_once("://").unwrap_or(("http", url));
+    if !matches!(scheme, "http" | "https") {
+        bail!("expected http or https, got {scheme:?}");
     }
+    Ok(Endpoint { is_https: scheme == "https", address: address.parse()? })
 }
 
 impl Remote {
@@ -57,11 +62,12 @@ impl Remote {
         &self,
         method: Method,
         path: &str,
-        body: Option<serde_json::Value>,
-    ) -> Result<T, String> {
-        let bytes = self.collect(self.send(method, path, body).await?).await?;
+        json: Option<serde_json::Value>,
+    ) -> Result<T> {
+        let body = self.send(method, path, json).await?;
+        let bytes = self.collect(body).await?;
         serde_json::from_slice(&bytes)
-            .map_err(|error| format!("{}: unexpected response: {error}", self.addr.1))
+            .map_err(|error| anyhow!("{}: unexpected response: {error}", self.addr.address))
     }
 
     /// Sends a request on a new connection, and returns the body of a successful response.
@@ -69,73 +75,93 @@ impl Remote {
         &self,
         method: Method,
         path: &str,
-        body: Option<serde_json::Value>,
-    ) -> Result<Incoming, String> {
-        let address = &self.addr.1;
-        let mut request = Request::builder()
-            .method(method)
-            .uri(format!("{PREFIX}{path}"))
-            .header(header::HOST, address.to_string());
-        if let Some(path) = &self.token_file {
-            request = request.header(
-                header::AUTHORIZATION,
-                [b"Bearer ", &*text::read_token(path).map_err(|error| format!("{error:#}"))?].concat(),
-            );
-        }
+        json: Option<serde_json::Value>,
+    ) -> Result<Body> {
+        let request = self.request(method, path, json)?;
+        let stream = Box::new(self.connect().await?);
+        let response = self.with_timeout(client::send(stream, request)).await.map_err(|error| {
+            anyhow!("{error}. Is that the server's HTTP port, and is the server still running?")
+        })?;
 
-        let body = Full::<Bytes>::from(body.map(|body| body.to_string()).unwrap_or_default());
-        let request = request.body(body).map_err(|error| error.to_string())?;
-        let stream = TokioIo::new(self.connect().await?);
-        let (mut sender, connection) = self.wait(hyper::client::conn::http1::handshake(stream)).await?;
-        tokio::spawn(connection);
-
-        let hint =
-            |error| format!("{error}. Is that the server's HTTP port, and is the server still running?");
-        let (head, body) = self.wait(sender.send_request(request)).await.map_err(hint)?.into_parts();
+        let (head, body) = response.into_parts();
         if head.status.is_success() {
             return Ok(body);
         }
 
-        Err(match String::from_utf8_lossy(&self.collect(body).await?).trim() {
+        let address = &self.addr.address;
+        let explanation = self.collect(body).await?;
+        match String::from_utf8_lossy(&explanation).trim() {
             "" if head.status == StatusCode::NOT_FOUND => {
-                format!("{address} has no admin API; is it an older release?")
+                bail!("{address} has no admin API; is it an older release?")
             }
-            "" => format!("{address} answered {}", head.status),
-            message => message.to_owned(),
-        })
+            "" => bail!("{address} answered {}", head.status),
+            message => bail!("{message}"),
+        }
     }
 
-    async fn connect(&self) -> Result<Stream, String> {
-        let (is_https, Address { host, port }) = &self.addr;
-        let read = |path: &Option<PathBuf>| path.as_deref().map(Pem::read).transpose();
-        let ca = read(&self.ca_file)?;
-        let cert = read(&self.cert_file)?;
-        let key = read(&self.key_file)?;
-        let stream = self.wait(TcpStream::connect((host.as_str(), *port))).await?;
-        if !is_https && ca.is_none() && cert.is_none() {
-            return Ok(Stream::Plain(stream));
+    fn request(&self, method: Method, path: &str, json: Option<serde_json::Value>) -> Result<Request<Bytes>> {
+        let mut request = Request::builder()
+            .method(method)
+            .uri(format!("{PREFIX}{path}"))
+            .header(header::HOST, self.addr.address.to_string());
+
+        if let Some(token_file) = &self.token_file {
+            let token = text::read_token(token_file)?;
+            request = request.header(header::AUTHORIZATION, [b"Bearer ", token.as_slice()].concat());
         }
 
-        let identity = cert.as_ref().map(|cert| (cert, key.as_ref().unwrap_or(cert)));
-        self.wait(tls::connect(tls::client_config(ca.as_ref(), identity)?, host, stream)).await
+        let body = json.map(|json| json.to_string()).unwrap_or_default();
+        Ok(request.body(body.into())?)
     }
 
-    async fn collect(&self, body: Incoming) -> Result<Bytes, String> {
-        Ok(self.wait(Limited::new(body, MAX_REPLY_BYTES).collect()).await?.to_bytes())
+    async fn connect(&self) -> Result<Stream> {
+        let tls_config = self.tls_config()?;
+        let Address { host, port } = &self.addr.address;
+        let stream = self.with_timeout(TcpStream::connect((host.as_str(), *port))).await?;
+
+        match tls_config {
+            Some(config) => self.with_timeout(tls::connect(config.into(), host, stream)).await,
+            None => Ok(Stream::Plain(stream)),
+        }
+    }
+
+    /// `None` if neither the URL nor a flag asks for HTTPS.
+    fn tls_config(&self) -> Result<Option<ClientConfig>> {
+        let ca = self.ca_file.as_deref().map(read_pem).transpose()?;
+        let cert = self.cert_file.as_deref().map(read_pem).transpose()?;
+        let key = self.key_file.as_deref().map(read_pem).transpose()?;
+        if !self.addr.is_https && ca.is_none() && cert.is_none() {
+            return Ok(None);
+        }
+
+        let authorities = match &ca {
+            Some(ca) => ca.authorities()?,
+            None => system_authorities(),
+        };
+        let identity = match &cert {
+            Some(cert) => Some(identity(cert, key.as_ref().unwrap_or(cert))?),
+            None => None,
+        };
+        Ok(Some(client_config(authorities, identity)))
+    }
+
+    async fn collect(&self, body: Body) -> Result<Bytes> {
+        let collected = self.with_timeout(body.collect(MAX_REPLY_BYTES)).await?;
+        Ok(collected.to_bytes())
     }
 
     /// Applies the timeout to one step, and describes its error with the address and all causes.
-    pub(super) async fn wait<T, E>(&self, step: impl Future<Output = Result<T, E>>) -> Result<T, String>
+    pub(super) async fn with_timeout<T, E>(&self, step: impl Future<Output = Result<T, E>>) -> Result<T>
     where
         E: Into<Box<dyn Error + Send + Sync>>,
     {
-        let address = &self.addr.1;
-        let limit = Duration::from_millis(self.timeout_ms.into());
-        let result = tokio::time::timeout(limit, step).await;
-        result.map_err(|_| format!("{address}: no answer within {limit:?}"))?.map_err(|error| {
-            let error: Box<dyn Error> = error.into();
-            let causes = std::iter::successors(Some(&*error), |&error| error.source());
-            causes.fold(address.to_string(), |text, cause| format!("{text}: {cause}"))
-        })
+        let address = &self.addr.address;
+        let timeout = Duration::from_millis(self.timeout_ms.into());
+
+        match tokio::time::timeout(timeout, step).await {
+            Ok(Ok(value)) => Ok(value),
+            Ok(Err(error)) => bail!("{address}: {:#}", anyhow::Error::from_boxed(error.into())),
+            Err(_) => bail!("{address}: no answer within {timeout:?}"),
+        }
     }
 }

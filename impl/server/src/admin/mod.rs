@@ -24,6 +24,6 @@ pub(crate) fn routes(access: Access, address: SocketAddr, engine: Handle) -> Rou
         .merge(members::routes())
         .merge(status::routes())
         .fallback(async || (StatusCode::NOT_FOUND, "this release of the server has no such admin endpoint"))
-        .layer(middleware::from_fn_with_state(access.on(address), guard::guard));
+        .layer(middleware::from_fn_with_state(access.for_listener(address), guard::guard));
     Router::new().nest(client::PREFIX, api).with_state(engine)
 }

@@ -1,8 +1,9 @@
 //! `quorated status`: whether one server is ready, and its role.
 
 use super::client::Remote;
-use super::reply::{Answer, json};
+use super::reply::{Reply, json};
 use crate::engine::Handle;
+use anyhow::{Result, bail};
 use axum::{Router, extract::State, http::Method, routing::get};
 use serde::{Deserialize, Serialize};
 
@@ -24,7 +25,7 @@ pub(super) fn routes() -> Router<Handle> {
     Router::new().route("/status", get(report))
 }
 
-async fn report(State(engine): State<Handle>) -> Answer {
+async fn report(State(engine): State<Handle>) -> Reply {
     let status = engine.status();
     json(&Report {
         id: status.id,
@@ -37,12 +38,13 @@ async fn report(State(engine): State<Handle>) -> Answer {
     })
 }
 
-pub(crate) async fn run(remote: &Remote) -> Result<String, String> {
+pub(crate) async fn run(remote: &Remote) -> Result<String> {
     let Report { id, version, role, zxid, lacks_vote, problem, .. } =
         remote.call(Method::GET, "/status", None).await?;
-    let warning = if lacks_vote { "warning: it does not vote; see `quorated member list`\n" } else { "" };
-    match problem {
-        None => Ok(format!("server {id} is ready: {role}, zxid {zxid:#x}, version {version}\n{warning}")),
-        Some(problem) => Err(format!("server {id} is not ready: {problem}")),
+    if let Some(problem) = problem {
+        bail!("server {id} is not ready: {problem}");
     }
+
+    let warning = if lacks_vote { "warning: it does not vote; see `quorated member list`\n" } else { "" };
+    Ok(format!("server {id} is ready: {role}, zxid {zxid:#x}, version {version}\n{warning}"))
 }

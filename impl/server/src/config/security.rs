@@ -44,7 +44,6 @@ impl Security {
                 bail!("TLS for clients needs tls_cert_file and tls_key_file");
             };
             Credentials::load(purpose, Paths { cert: cert.clone(), key: key.clone(), ca: ca.clone() })
-                .map_err(anyhow::Error::msg)
         };
         let zk = if has_zk { Some(load(Purpose::ZooKeeper, &options.zk_client_ca_file)?) } else { None };
         let https = if has_https { Some(load(Purpose::Https, &options.https_client_ca_file)?) } else { None };
@@ -82,8 +81,7 @@ pub(super) fn peer_tls(options: &Options) -> Result<Peers> {
     match (peer_cert_file, peer_key_file, peer_ca_file) {
         (None, None, None) if peer_tls.is_none() && peer_tls_name.is_none() => Ok(Peers::default()),
         (Some(cert), Some(key), Some(ca)) => {
-            let credentials = Credentials::load(Purpose::Peers, Paths { cert, key, ca: Some(ca) })
-                .map_err(anyhow::Error::msg)?;
+            let credentials = Credentials::load(Purpose::Peers, Paths { cert, key, ca: Some(ca) })?;
             let name = peer_tls_name.as_deref().map(parse_peer_tls_name).transpose()?;
             Ok(Peers::new(credentials, peer_tls.unwrap_or(PeerMode::Require), name))
         }

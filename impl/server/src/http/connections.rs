@@ -17,13 +17,20 @@ use tokio::task::{AbortHandle, JoinSet};
 const HEAD_TIMEOUT: Duration = Duration::from_secs(30);
 const HEAD_BYTES: usize = 64 << 10;
 
-struct Open {
+struct Connection {
     task: AbortHandle,
     /// The connection holds one strong reference, and its request in progress another.
     users: Weak<()>,
     file: Option<File>,
 }
 
+impl Connection {
+    fn is_idle(&self) -> bool {
+        self.users.strong_count() < 2
+    }
+}
+
+/// Serves `routes` on at most `limit` connections.
 pub(crate) async fn serve(
     mut listener: TcpListener,
     acceptor: Acceptor,
@@ -32,11 +39,17 @@ pub(crate) async fn serve(
     files: Files,
 ) {
     let mut tasks = JoinSet::new();
-    let mut open = BTreeMap::<u64, Open>::new();
-    for number in 0.. {
+    // The ids ascend, so the oldest connection comes first.
+    let mut open = BTreeMap::<u64, Connection>::new();
+
+    for id in 0.. {
         tokio::select! {
             biased;
-            Some(ended) = tasks.join_next() => drop(ended.map(|number| open.remove(&number))),
+            Some(ended) = tasks.join_next() => {
+                if let Ok(ended_id) = ended {
+                    open.remove(&ended_id);
+                }
+            }
             // After a failure to accept, this pauses and tries again.
             (stream, _) = axum::serve::Listener::accept(&mut listener) => {
                 let mut file = files.take_for_http().filter(|_| open.len() < limit as usize);
@@ -45,27 +58,40 @@ pub(crate) async fn serve(
                     // The aborted task closes its socket when it next runs.
                     tokio::task::yield_now().await;
                 }
+
                 let user = Arc::new(());
                 let users = Arc::downgrade(&user);
-                let task = tasks.spawn(run(number, stream, acceptor.clone(), routes.clone(), user));
-                open.insert(number, Open { task, users, file });
+                let task = tasks.spawn(serve_connection(id, stream, acceptor.clone(), routes.clone(), user));
+                open.insert(id, Connection { task, users, file });
             }
         }
     }
 }
 
 /// Closes the oldest connection without a request in progress, or else the oldest.
-fn evict(open: &mut BTreeMap<u64, Open>) -> Option<File> {
-    let (&number, _) = open.iter().find(|(_, it)| it.users.strong_count() < 2).or(open.first_key_value())?;
-    let evicted = open.remove(&number)?;
+fn evict(open: &mut BTreeMap<u64, Connection>) -> Option<File> {
+    let oldest_idle = open.iter().find(|(_, connection)| connection.is_idle());
+    let (&id, _) = oldest_idle.or(open.first_key_value())?;
+
+    let evicted = open.remove(&id)?;
     evicted.task.abort();
     evicted.file
 }
 
-async fn run(number: u64, stream: TcpStream, acceptor: Acceptor, routes: Router, user: Arc<()>) -> u64 {
-    let stream = acceptor.accept(stream).await;
-    let Ok(stream) = stream.inspect_err(|error| tracing::debug!("refused an HTTPS client: {error}")) else {
-        return number;
+/// Returns `id` when the connection has ended.
+async fn serve_connection(
+    id: u64,
+    stream: TcpStream,
+    acceptor: Acceptor,
+    routes: Router,
+    user: Arc<()>,
+) -> u64 {
+    let stream = match acceptor.accept(stream).await {
+        Ok(stream) => stream,
+        Err(error) => {
+            tracing::debug!("refused an HTTPS client: {error}");
+            return id;
+        }
     };
 
     let routes = TowerToHyperService::new(routes);
@@ -73,6 +99,7 @@ async fn run(number: u64, stream: TcpStream, acceptor: Acceptor, routes: Router,
         let response = routes.call(request);
         let user = Arc::clone(&user);
         async move {
+            // This reference marks the connection as busy until the response is ready.
             let _user = user;
             response.await
         }
@@ -85,5 +112,5 @@ async fn run(number: u64, stream: TcpStream, acceptor: Acceptor, routes: Router,
         .max_buf_size(HEAD_BYTES)
         .title_case_headers(true);
     let _ = http.serve_connection(TokioIo::new(stream), service).await;
-    number
+    id
 }

@@ -23,15 +23,13 @@ pub(crate) fn monitoring(engine: Handle, clients: Table, tls: Vec<Credentials>) 
 }
 
 async fn metrics(State(engine): State<Handle>, clients: Table, tls: Vec<Credentials>) -> impl IntoResponse {
-    (
-        [(header::CONTENT_TYPE, metrics::CONTENT_TYPE)],
-        metrics::render(&engine.status(), &engine.peers(), &clients, &tls),
-    )
+    let page = metrics::render(&engine.status(), &engine.peers(), &clients, &tls);
+    ([(header::CONTENT_TYPE, quorate_net::metrics::CONTENT_TYPE)], page)
 }
 
 async fn readiness(State(engine): State<Handle>) -> (StatusCode, String) {
     match engine.not_ready_reason() {
         None => (StatusCode::OK, "ready\n".to_owned()),
-        Some(obstacle) => (StatusCode::SERVICE_UNAVAILABLE, obstacle + "\n"),
+        Some(reason) => (StatusCode::SERVICE_UNAVAILABLE, reason + "\n"),
     }
 }

@@ -1,57 +1,72 @@
 //! gRPC probes, by the standard method `grpc.health.v1.Health/Check`. Each of its two messages has one field, so they are encoded here.
 
 use super::OUTPUT_BYTES;
-use super::connect::{Error, connect, drive};
+use super::connect::{connect_plain, connect_tls};
 use crate::address::Address;
+use anyhow::{Result, bail};
 use bytes::Bytes;
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::Request;
-use hyper_util::rt::TokioExecutor;
+use hyper::{Request, Response};
 use quorate_core::balance::catalog::{Definition, Status};
+use quorate_net::client::{self, Body};
 
-/// The tags of field 1 as a string, and as a number.
-const SERVICE: u8 = 0x0a;
-const STATUS: u8 = 0x08;
+/// The protobuf tags of field 1 as a string, and as a number.
+const SERVICE_TAG: u8 = 0x0a;
+const STATUS_TAG: u8 = 0x08;
+
+const SERVING: u8 = 1;
+const NOT_SERVING: u8 = 2;
+
+/// A message is preceded by a compression flag, and by its length in four bytes.
+const PREFIX_BYTES: usize = 5;
+const UNCOMPRESSED: u8 = 0;
 
 pub(super) async fn probe(
     address: Address,
     service: &str,
     definition: &Definition,
-) -> Result<(Status, String), Error> {
-    // Like protobuf, postcard writes a string as a varint of its length and then its bytes.
-    let message = postcard::to_stdvec(&(SERVICE, service))?;
-    let frame = [&[0][..], &(message.len() as u32).to_be_bytes(), &message].concat();
+) -> Result<(Status, String)> {
     let scheme = if definition.grpc_tls { "https" } else { "http" };
     let request = Request::post(format!("{scheme}://{address}/grpc.health.v1.Health/Check"))
         .header("content-type", "application/grpc")
         .header("te", "trailers")
-        .body(Full::<Bytes>::from(frame))?;
-    let stream = connect(&address, definition.grpc_tls.then_some((definition, "h2"))).await?;
-    let (mut sender, connection) =
-        hyper::client::conn::http2::handshake(TokioExecutor::new(), stream).await?;
+        .body(encode_request(service)?)?;
 
-    drive(connection, async {
-        let (head, body) = sender.send_request(request).await?.into_parts();
-        let body = Limited::new(body, OUTPUT_BYTES).collect().await?;
-        let field = |name: &str| {
-            body.trailers().unwrap_or(&head.headers).get(name).and_then(|value| value.to_str().ok())
-        };
+    let stream = if definition.grpc_tls {
+        connect_tls(&address, definition, "h2").await?
+    } else {
+        connect_plain(&address).await?
+    };
+    let response = client::send_http2(stream, request).await?;
 
-        match field("grpc-status") {
-            Some("0") => {}
-            Some(code) => {
-                return Err(
-                    format!("gRPC status {code}: {}", field("grpc-message").unwrap_or_default()).into()
-                );
-            }
-            None => return Err(format!("expected a gRPC response, got HTTP status {}", head.status).into()),
-        }
+    match read_body(response).await?.get(PREFIX_BYTES..) {
+        Some([STATUS_TAG, SERVING, ..]) => Ok((Status::Passing, "success".to_owned())),
+        Some([STATUS_TAG, NOT_SERVING, ..]) => bail!("the serving status is NOT_SERVING"),
+        _ => bail!("the serving status is UNKNOWN"),
+    }
+}
 
-        match body.to_bytes().get(5..7) {
-            Some([STATUS, 1]) => Ok((Status::Passing, "success".to_owned())),
-            Some([STATUS, 2]) => Err("the serving status is NOT_SERVING".into()),
-            _ => Err("the serving status is UNKNOWN".into()),
-        }
-    })
-    .await
+fn encode_request(service: &str) -> Result<Bytes> {
+    // Like protobuf, postcard writes a string as a varint of its length and then its bytes.
+    let message = postcard::to_stdvec(&(SERVICE_TAG, service))?;
+
+    let mut body = vec![UNCOMPRESSED];
+    body.extend((message.len() as u32).to_be_bytes());
+    body.extend(message);
+    Ok(body.into())
+}
+
+/// Fails unless the gRPC status of the response is OK.
+async fn read_body(response: Response<Body>) -> Result<Bytes> {
+    let (head, body) = response.into_parts();
+    let body = body.collect(OUTPUT_BYTES).await.map_err(anyhow::Error::from_boxed)?;
+
+    // A call that fails at once has its status in the headers.
+    let fields = body.trailers().unwrap_or(&head.headers);
+    let field = |name: &str| fields.get(name).and_then(|value| value.to_str().ok());
+
+    match field("grpc-status") {
+        Some("0") => Ok(body.to_bytes()),
+        Some(code) => bail!("gRPC status {code}: {}", field("grpc-message").unwrap_or_default()),
+        None => bail!("expected a gRPC response, got HTTP status {}", head.status),
+    }
 }

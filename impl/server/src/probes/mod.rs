@@ -3,10 +3,12 @@
 mod connect;
 mod grpc;
 mod http;
+mod url;
 
 use crate::address::Address;
 use crate::{engine::Handle, files::Files};
-use connect::{Error, connect};
+use anyhow::Result;
+use connect::connect_plain;
 use quorate_core::balance::catalog::{Definition, Status};
 use quorate_core::node::{CatalogRequest, Probe};
 use std::time::Duration;
@@ -14,49 +16,71 @@ use tokio::sync::mpsc::UnboundedReceiver;
 
 /// The longest output of a check, as in Consul.
 pub(crate) const OUTPUT_BYTES: usize = 4096;
+const LOGGED_OUTPUT_BYTES: usize = 200;
 
 enum Target<'d> {
     Http(http::Target<'d>),
     Tcp(Address),
-    /// With the name of the service.
-    Grpc(Address, &'d str),
+    Grpc { address: Address, service: &'d str },
 }
 
 impl Target<'_> {
-    fn of(definition: &Definition) -> Result<Target<'_>, Error> {
-        let address = |text: &str| {
-            text.strip_prefix(':').map_or(text.to_owned(), |port| format!("localhost:{port}")).parse()
-        };
-        Ok(if !definition.http.is_empty() {
-            Target::Http(http::Target::of(definition)?)
+    fn parse(definition: &Definition) -> Result<Target<'_>> {
+        if !definition.http.is_empty() {
+            Ok(Target::Http(http::Target::parse(definition)?))
         } else if !definition.tcp.is_empty() {
-            Target::Tcp(address(&definition.tcp)?)
+            Ok(Target::Tcp(parse_address(&definition.tcp)?))
         } else {
             let (server, service) = definition.grpc.split_once('/').unwrap_or((&definition.grpc, ""));
-            Target::Grpc(address(server)?, service)
-        })
+            Ok(Target::Grpc { address: parse_address(server)?, service })
+        }
+    }
+
+    /// The words with which the check's output begins.
+    fn title(&self, definition: &Definition) -> String {
+        match self {
+            Target::Http(target) => target.to_string(),
+            Target::Tcp(_) => format!("TCP connect {}", definition.tcp),
+            Target::Grpc { .. } => format!("gRPC check {}", definition.grpc),
+        }
+    }
+
+    /// The boxes keep the task of a TCP probe small.
+    async fn probe(self, definition: &Definition) -> Result<(Status, String)> {
+        match self {
+            Target::Http(target) => Box::pin(target.probe()).await,
+            Target::Grpc { address, service } => Box::pin(grpc::probe(address, service, definition)).await,
+            Target::Tcp(address) => {
+                connect_plain(&address).await?;
+                Ok((Status::Passing, "Success".to_owned()))
+            }
+        }
     }
 }
 
-/// Fails if no probe could ever be sent for this definition.
-pub(crate) fn validate(definition: &Definition) -> Result<(), String> {
-    Target::of(definition).map(drop).map_err(|error| error.to_string())
+/// Parses `HOST:PORT`, where an empty host means `localhost`.
+fn parse_address(text: &str) -> Result<Address> {
+    let default_host = if text.starts_with(':') { "localhost" } else { "" };
+    Ok(format!("{default_host}{text}").parse()?)
 }
 
+/// Fails if no probe could ever be sent for this definition.
+pub(crate) fn validate(definition: &Definition) -> Result<()> {
+    Target::parse(definition)?;
+    Ok(())
+}
+
+/// Runs each probe that is due in a task of its own.
 pub(crate) async fn run(mut due: UnboundedReceiver<Probe>, engine: Handle, files: Files) {
     while let Some(probe) = due.recv().await {
         // This server's lack of file descriptors must not count against the service.
         let file = files.wait().await;
+
         let engine = engine.clone();
         tokio::spawn(async move {
-            let (status, output) = carry_out(&probe.check().definition).await;
+            let (status, output) = execute(&probe.check().definition).await;
             drop(file);
-            if status != probe.check().status {
-                let check = &probe.check().id;
-                let output = &output[..output.floor_char_boundary(200)];
-                tracing::info!(?check, ?status, ?output, "a probe's result differs from its check's status");
-            }
-            engine.notify(CatalogRequest::Probed(probe, status, output.into()));
+            report(&engine, probe, status, output);
         });
     }
 
@@ -64,24 +88,29 @@ pub(crate) async fn run(mut due: UnboundedReceiver<Probe>, engine: Handle, files
     std::future::pending().await
 }
 
-async fn carry_out(it: &Definition) -> (Status, String) {
-    let (title, probe): (String, std::pin::Pin<Box<dyn Future<Output = _> + Send>>) = match Target::of(it) {
-        Ok(Target::Http(target)) => (target.to_string(), Box::pin(target.probe())),
-        Ok(Target::Tcp(address)) => (format!("TCP connect {}", it.tcp), Box::pin(tcp(address))),
-        Ok(Target::Grpc(address, service)) => {
-            (format!("gRPC check {}", it.grpc), Box::pin(grpc::probe(address, service, it)))
-        }
+/// Probes a check once, within its timeout. Returns the status and the output.
+async fn execute(definition: &Definition) -> (Status, String) {
+    let target = match Target::parse(definition) {
+        Ok(target) => target,
         Err(error) => return (Status::Critical, error.to_string()),
     };
 
-    let limit = Duration::from_millis(it.timeout_ms);
-    match tokio::time::timeout(limit, probe).await {
+    let title = target.title(definition);
+    let timeout = Duration::from_millis(definition.timeout_ms);
+    match tokio::time::timeout(timeout, target.probe(definition)).await {
         Ok(Ok((status, text))) => (status, format!("{title}: {text}")),
         Ok(Err(error)) => (Status::Critical, format!("{title}: {error}")),
-        Err(_) => (Status::Critical, format!("{title}: no answer within {limit:?}")),
+        Err(_) => (Status::Critical, format!("{title}: no answer within {timeout:?}")),
     }
 }
 
-async fn tcp(address: Address) -> Result<(Status, String), Error> {
-    connect(&address, None).await.map(|_| (Status::Passing, "Success".to_owned()))
+/// Passes a probe's result to the node.
+fn report(engine: &Handle, probe: Probe, status: Status, output: String) {
+    if status != probe.check().status {
+        let check = &probe.check().id;
+        let output = &output[..output.floor_char_boundary(LOGGED_OUTPUT_BYTES)];
+        tracing::info!(?check, ?status, ?output, "a probe's result differs from its check's status");
+    }
+
+    engine.notify(CatalogRequest::Probed(probe, status, output.into()));
 }

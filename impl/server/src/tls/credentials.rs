@@ -1,8 +1,10 @@
 //! The certificates of one port. They are replaced when their files change, if the new ones are valid.
 
-use super::pem::{Pem, client_config, provider};
+use super::pem::read_pem;
+use anyhow::Result;
+use quorate_net::tls::{self, Pem, PemError};
 use rustls::pki_types::UnixTime;
-use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
+use rustls::server::{NoServerSessionStorage, danger::ClientCertVerifier};
 use rustls::{ClientConfig, ServerConfig};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -36,10 +38,11 @@ struct Files {
 }
 
 impl Paths {
-    fn read(&self) -> Result<Files, String> {
-        let cert = Pem::read(&self.cert)?;
-        let key = Pem::read(&self.key)?;
-        Ok(Files { cert, key, ca: self.ca.as_deref().map(Pem::read).transpose()? })
+    fn read(&self) -> Result<Files> {
+        let cert = read_pem(&self.cert)?;
+        let key = read_pem(&self.key)?;
+        let ca = self.ca.as_deref().map(read_pem).transpose()?;
+        Ok(Files { cert, key, ca })
     }
 }
 
@@ -50,48 +53,49 @@ struct Loaded {
     client: Option<Arc<ClientConfig>>,
     expiries: Vec<(&'static str, u64)>,
     /// The reason why the files on disk are not in use.
-    problem: Option<String>,
+    reload_error: Option<String>,
 }
 
 impl Loaded {
-    fn new(purpose: Purpose, files: Files) -> Result<Loaded, String> {
+    /// Validates the files, and builds the port's configurations from them.
+    fn new(purpose: Purpose, files: Files) -> Result<Loaded, PemError> {
         let Files { cert, key, ca } = &files;
-        let identity = cert.with_key(key)?;
+        let identity = tls::identity(cert, key)?;
         let expiry = cert.expiry()?;
-        let now = UnixTime::now();
-        if expiry < now.as_secs() {
+        if expiry < UnixTime::now().as_secs() {
             return Err(cert.error(format_args!("a certificate has expired, at Unix time {expiry}")));
         }
 
+        let verifier = tls::client_verifier(ca.as_ref())?;
         let mut expiries = vec![("cert", expiry)];
-        let mut verifier = WebPkiClientVerifier::no_client_auth();
-        let mut client = None;
         if let Some(ca) = ca {
-            let builder = WebPkiClientVerifier::builder_with_provider(ca.authorities()?.into(), provider());
-            verifier = builder.build().map_err(|error| ca.error(error))?;
             expiries.push(("ca", ca.expiry()?));
         }
 
+        let mut client = None;
         if purpose == Purpose::Peers {
-            let chain = cert.certificates()?;
-            verifier.verify_client_cert(&chain[0], &chain[1..], now).map_err(|error| {
-                cert.error(format_args!(
-                    "expected a certificate of an authority in peer_ca_file, for serverAuth and clientAuth: {error}"
-                ))
-            })?;
-            client = Some(client_config(ca.as_ref(), Some((cert, key)))?);
+            let ca = ca.as_ref().expect("the configuration requires peer_ca_file");
+            check_peers_accept(cert, &*verifier)?;
+            client = Some(tls::client_config(ca.authorities()?, Some(Arc::clone(&identity))).into());
         }
 
-        let mut server = ServerConfig::builder_with_provider(provider())
-            .with_safe_default_protocol_versions()
-            .expect("ring supports the default versions")
-            .with_client_cert_verifier(verifier)
-            .with_cert_resolver(identity);
-
+        let mut server = tls::server_config(identity, verifier);
         // A resumed session would outlive the certificate that opened it.
         server.session_storage = Arc::new(NoServerSessionStorage {});
         server.send_tls13_tickets = 0;
-        Ok(Loaded { files, server: server.into(), client, expiries, problem: None })
+
+        Ok(Loaded { files, server: server.into(), client, expiries, reload_error: None })
+    }
+}
+
+/// Verifies this server's own certificate as its peers will when it dials them.
+fn check_peers_accept(cert: &Pem, verifier: &dyn ClientCertVerifier) -> Result<(), PemError> {
+    let chain = cert.certificates()?;
+    match verifier.verify_client_cert(&chain[0], &chain[1..], UnixTime::now()) {
+        Ok(_) => Ok(()),
+        Err(error) => Err(cert.error(format_args!(
+            "expected a certificate of an authority in peer_ca_file, for serverAuth and clientAuth: {error}"
+        ))),
     }
 }
 
@@ -104,9 +108,9 @@ pub(crate) struct Credentials {
 }
 
 impl Credentials {
-    pub(crate) fn load(purpose: Purpose, paths: Paths) -> Result<Credentials, String> {
-        let loaded = Mutex::new(Loaded::new(purpose, paths.read()?)?).into();
-        Ok(Credentials { purpose, paths: paths.into(), loaded })
+    pub(crate) fn load(purpose: Purpose, paths: Paths) -> Result<Credentials> {
+        let loaded = Loaded::new(purpose, paths.read()?)?;
+        Ok(Credentials { purpose, paths: Arc::new(paths), loaded: Arc::new(Mutex::new(loaded)) })
     }
 
     fn loaded(&self) -> MutexGuard<'_, Loaded> {
@@ -136,27 +140,33 @@ impl Credentials {
     }
 
     pub(crate) fn has_reload_failed(&self) -> bool {
-        self.loaded().problem.is_some()
+        self.loaded().reload_error.is_some()
     }
 
+    /// Adopts the files on disk if they are valid. An error that persists is logged once.
     fn reload(&self) {
-        let result = self.paths.read().and_then(|files| {
-            let has_changed = files != self.loaded().files;
-            has_changed.then(|| Loaded::new(self.purpose, files)).transpose()
-        });
-
-        match result {
-            Ok(None) => self.loaded().problem = None,
+        match self.load_if_changed() {
+            Ok(None) => self.loaded().reload_error = None,
             Ok(Some(loaded)) => {
                 *self.loaded() = loaded;
                 info!(port = %self.port(), "reloaded the certificates");
             }
-            Err(problem) => {
-                if self.loaded().problem.replace(problem.clone()).as_ref() != Some(&problem) {
-                    warn!(port = %self.port(), "keeping the previous certificates: {problem}");
+            Err(error) => {
+                let message = format!("{error:#}");
+                let previous = self.loaded().reload_error.replace(message.clone());
+                if previous.as_ref() != Some(&message) {
+                    warn!(port = %self.port(), "keeping the previous certificates: {message}");
                 }
             }
         }
+    }
+
+    fn load_if_changed(&self) -> Result<Option<Loaded>> {
+        let files = self.paths.read()?;
+        if files == self.loaded().files {
+            return Ok(None);
+        }
+        Ok(Some(Loaded::new(self.purpose, files)?))
     }
 }
 
@@ -167,13 +177,20 @@ impl fmt::Debug for Credentials {
 }
 
 /// The task that reads the files periodically, and at SIGHUP. It compares contents, so it follows swapped symbolic links too.
-pub(crate) fn reloader(all: Vec<Credentials>) -> io::Result<impl Future<Output = ()>> {
+pub(crate) fn reloader(ports: Vec<Credentials>) -> io::Result<impl Future<Output = ()>> {
     let mut hangup = signal(SignalKind::hangup())?;
+
     Ok(async move {
         loop {
             let _ = tokio::time::timeout(RELOAD_INTERVAL, hangup.recv()).await;
-            let all = all.clone();
-            let _ = tokio::task::spawn_blocking(move || all.iter().for_each(Credentials::reload)).await;
+
+            let ports = ports.clone();
+            let reload_all = move || {
+                for credentials in &ports {
+                    credentials.reload();
+                }
+            };
+            let _ = tokio::task::spawn_blocking(reload_all).await;
         }
     })
 }

@@ -3,16 +3,15 @@
 use super::credentials::Credentials;
 use super::stream::Stream;
 use rustls::ClientConfig;
-use rustls::pki_types::ServerName;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpStream;
-use tokio_rustls::{TlsAcceptor, TlsConnector};
+use tokio_rustls::TlsAcceptor;
 
 /// The first byte of a TLS connection. No connection of a peer or a ZooKeeper client without TLS begins with it.
 const HANDSHAKE_RECORD: u8 = 0x16;
-const DEADLINE: Duration = Duration::from_secs(10);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The connections that a port takes.
 #[derive(Clone, Debug, Default)]
@@ -37,40 +36,47 @@ impl Acceptor {
         let Some(credentials) = self.credentials() else { return Ok(Stream::Plain(stream)) };
 
         // The box keeps the state of the handshake out of the task of every connection.
-        finish(Box::pin(async {
-            let mut first = [0];
-            if stream.peek(&mut first).await? == 0 {
-                Err(io::ErrorKind::UnexpectedEof.into())
-            } else if first == [HANDSHAKE_RECORD] {
-                TlsAcceptor::from(credentials.server()).accept(stream).await.map(Stream::tls)
-            } else if matches!(self, Acceptor::Either(_)) {
-                Ok(Stream::Plain(stream))
-            } else {
-                Err(refusal("this port requires TLS, but the other side does not use it"))
-            }
-        }))
-        .await
+        finish_handshake(Box::pin(self.negotiate(credentials, stream))).await
+    }
+
+    /// Tells from the first byte whether the other side uses TLS, and performs the handshake if it does.
+    async fn negotiate(&self, credentials: &Credentials, stream: TcpStream) -> io::Result<Stream> {
+        let mut first_byte = [0];
+        if stream.peek(&mut first_byte).await? == 0 {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+
+        if first_byte == [HANDSHAKE_RECORD] {
+            TlsAcceptor::from(credentials.server()).accept(stream).await.map(Stream::tls)
+        } else if matches!(self, Acceptor::Either(_)) {
+            Ok(Stream::Plain(stream))
+        } else {
+            Err(refusal("this port requires TLS, but the other side does not use it"))
+        }
     }
 }
 
 /// The server must have a certificate for `host`.
 pub(crate) async fn connect(config: Arc<ClientConfig>, host: &str, stream: TcpStream) -> io::Result<Stream> {
-    let without_zone = host.split_once('%').map_or(host, |(ip, _)| ip);
-    let name = ServerName::try_from(without_zone.to_owned()).map_err(refusal)?;
-    finish(Box::pin(TlsConnector::from(config).connect(name, stream))).await.map(Stream::tls)
+    let handshake = quorate_net::tls::connect(config, host, stream);
+    finish_handshake(handshake).await.map(Stream::tls)
 }
 
 pub(super) fn refusal(reason: impl ToString) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, reason.to_string())
 }
 
-async fn finish<T>(handshake: impl Future<Output = io::Result<T>>) -> io::Result<T> {
-    let result = tokio::time::timeout(DEADLINE, handshake).await;
-    result.unwrap_or(Err(io::ErrorKind::TimedOut.into())).map_err(|error| {
-        let hint = match error.get_ref().and_then(|inner| inner.downcast_ref()) {
-            Some(rustls::Error::InvalidMessage(_)) => " (does the other side use TLS?)",
-            _ => "",
-        };
-        io::Error::new(error.kind(), format!("the TLS handshake failed: {error}{hint}"))
-    })
+/// Awaits a handshake within its timeout, and explains a failure.
+async fn finish_handshake<T>(handshake: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+    let error = match tokio::time::timeout(HANDSHAKE_TIMEOUT, handshake).await {
+        Ok(Ok(stream)) => return Ok(stream),
+        Ok(Err(error)) => error,
+        Err(_elapsed) => io::ErrorKind::TimedOut.into(),
+    };
+
+    let hint = match error.get_ref().and_then(|inner| inner.downcast_ref()) {
+        Some(rustls::Error::InvalidMessage(_)) => " (does the other side use TLS?)",
+        _ => "",
+    };
+    Err(io::Error::new(error.kind(), format!("the TLS handshake failed: {error}{hint}")))
 }

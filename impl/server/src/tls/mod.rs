@@ -1,4 +1,4 @@
-//! TLS for peers, clients and admin commands.
+//! TLS for peers, clients and admin commands, on the set-up in [`quorate_net::tls`].
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -16,5 +16,5 @@ mod stream;
 pub(crate) use credentials::{Credentials, Paths, Purpose, reloader};
 pub(crate) use handshake::{Acceptor, connect};
 pub(crate) use peers::{PeerMode, Peers};
-pub(crate) use pem::{Pem, client_config};
+pub(crate) use pem::read_pem;
 pub(crate) use stream::Stream;

@@ -5,6 +5,7 @@ use super::handshake::{Acceptor, connect, refusal};
 use super::stream::Stream;
 use rustls::client::verify_server_name;
 use rustls::pki_types::ServerName;
+use rustls::server::ParsedCertificate;
 use serde::Deserialize;
 use std::io;
 use tokio::net::TcpStream;
@@ -32,8 +33,11 @@ pub(crate) struct Peers {
 
 impl Peers {
     pub(crate) fn new(credentials: Credentials, mode: PeerMode, name: Option<ServerName<'static>>) -> Peers {
-        let acceptor = if mode == PeerMode::Require { Acceptor::Tls } else { Acceptor::Either };
-        Peers { acceptor: acceptor(credentials), dials_tls: mode != PeerMode::Accept, name }
+        let acceptor = match mode {
+            PeerMode::Accept | PeerMode::Dial => Acceptor::Either(credentials),
+            PeerMode::Require => Acceptor::Tls(credentials),
+        };
+        Peers { acceptor, dials_tls: mode != PeerMode::Accept, name }
     }
 
     /// Whether every peer must show a certificate.
@@ -45,19 +49,28 @@ impl Peers {
         self.acceptor.credentials()
     }
 
+    /// Starts TLS on a connection to `host`, if the mode asks for it.
     pub(crate) async fn dial(&self, stream: TcpStream, host: &str) -> io::Result<Stream> {
         stream.set_nodelay(true)?;
-        let name = self.name.as_ref().map_or(host.into(), ServerName::to_str);
-        match self.credentials().filter(|_| self.dials_tls) {
-            Some(credentials) => connect(credentials.client(), &name, stream).await,
-            None => Ok(Stream::Plain(stream)),
+
+        let expected_name = self.name.as_ref().map_or(host.into(), ServerName::to_str);
+        match self.credentials() {
+            Some(credentials) if self.dials_tls => {
+                connect(credentials.client(), &expected_name, stream).await
+            }
+            _ => Ok(Stream::Plain(stream)),
         }
     }
 
+    /// Accepts a peer. If a name is configured, the peer's certificate must have it.
     pub(crate) async fn accept(&self, stream: TcpStream) -> io::Result<Stream> {
         let stream = self.acceptor.accept(stream).await?;
-        if let Some((name, certificate)) = self.name.as_ref().zip(stream.peer_certificate()) {
-            verify_server_name(&certificate.try_into().map_err(refusal)?, name).map_err(refusal)?;
+
+        if let Some(name) = &self.name
+            && let Some(certificate) = stream.peer_certificate()
+        {
+            let certificate = ParsedCertificate::try_from(certificate).map_err(refusal)?;
+            verify_server_name(&certificate, name).map_err(refusal)?;
         }
         Ok(stream)
     }

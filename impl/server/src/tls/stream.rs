@@ -16,13 +16,13 @@ pub(crate) enum Stream {
     Tls {
         stream: Box<TlsStream<TcpStream>>,
         /// The bytes of the pending write that are encrypted.
-        taken: usize,
+        unflushed: usize,
     },
 }
 
 impl Stream {
     pub(super) fn tls(stream: impl Into<TlsStream<TcpStream>>) -> Stream {
-        Stream::Tls { stream: Box::new(stream.into()), taken: 0 }
+        Stream::Tls { stream: Box::new(stream.into()), unflushed: 0 }
     }
 
     /// Both halves must stay in one task.
@@ -32,7 +32,8 @@ impl Stream {
 
     pub(super) fn peer_certificate(&self) -> Option<&CertificateDer<'static>> {
         let Stream::Tls { stream, .. } = self else { return None };
-        stream.get_ref().1.peer_certificates()?.first()
+        let (_socket, session) = stream.get_ref();
+        session.peer_certificates()?.first()
     }
 }
 
@@ -53,12 +54,15 @@ impl AsyncWrite for Stream {
     fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         match self.get_mut() {
             Stream::Plain(stream) => Pin::new(stream).poll_write(cx, buf),
-            Stream::Tls { stream, taken } => {
-                if *taken == 0 {
-                    *taken = ready!(Pin::new(&mut *stream).poll_write(cx, buf))?;
+            Stream::Tls { stream, unflushed } => {
+                // A write that was pending has encrypted its bytes already, and only continues to flush them.
+                if *unflushed == 0 {
+                    *unflushed = ready!(Pin::new(&mut *stream).poll_write(cx, buf))?;
                 }
+
                 let flushed = ready!(Pin::new(stream).poll_flush(cx));
-                Poll::Ready(flushed.and(Ok(std::mem::take(taken))))
+                let written = std::mem::take(unflushed);
+                Poll::Ready(flushed.map(|()| written))
             }
         }
     }
@@ -71,7 +75,11 @@ impl AsyncWrite for Stream {
         if let Stream::Plain(stream) = &mut *self {
             return Pin::new(stream).poll_write_vectored(cx, bufs);
         }
-        self.poll_write(cx, bufs.iter().find(|buf| !buf.is_empty()).map_or(&[], |buf| buf))
+
+        match bufs.iter().find(|buf| !buf.is_empty()) {
+            Some(first) => self.poll_write(cx, first),
+            None => self.poll_write(cx, &[]),
+        }
     }
 
     /// True with TLS too, since hyper would otherwise copy a shared reply for each connection.

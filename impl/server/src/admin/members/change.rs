@@ -3,9 +3,10 @@
 use super::{DEADLINE, PATH};
 use crate::address::Address;
 use crate::admin::client::Remote;
-use crate::admin::reply::{Answer, json};
+use crate::admin::reply::{ApiError, Reply, json};
 use crate::engine::Handle;
 use crate::peers;
+use anyhow::{Result, bail};
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use axum::response::IntoResponse;
@@ -73,118 +74,152 @@ enum Outcome {
 }
 
 impl Change {
-    fn edits(&self, peers: &peers::Settings) -> Result<Vec<Edit>, String> {
-        let peer = |text: &String| {
-            peers
-                .admit(&text.parse::<Address>().map_err(|error| format!("{error:#}"))?)
-                .map_err(|error| format!("{error:#}"))
-        };
-        let client = |text: &Option<String>| {
-            text.as_ref()
-                .map(|it| it.parse().map(|it: Address| it.to_string()))
-                .transpose()
-                .map_err(|error| format!("{error:#}"))
-        };
-
-        Ok(match self {
+    /// Validates the addresses, and translates the change for the node.
+    fn edits(&self, peers: &peers::Settings) -> Result<Vec<Edit>> {
+        match self {
             Change::Add { id, peer_addr, zk_addr, observer } => {
-                let mut server = Server::new(*id, !observer, peer(peer_addr)?);
-                server.client_addr = client(zk_addr)?;
-                vec![Edit::Add(server)]
+                let mut server = Server::new(*id, !observer, peer_address(peer_addr, peers)?);
+                server.client_addr = zk_addr.as_deref().map(client_address).transpose()?;
+                Ok(vec![Edit::Add(server)])
             }
-            Change::Promote { id } => vec![Edit::Promote(*id)],
-            Change::Remove { ids } => ids.iter().copied().map(Edit::Remove).collect(),
+            Change::Promote { id } => Ok(vec![Edit::Promote(*id)]),
+            Change::Remove { ids } => Ok(ids.iter().copied().map(Edit::Remove).collect()),
             Change::Replace { id, peer_addr, zk_addr } => {
-                let peer_addr = peer_addr.as_ref().map(peer).transpose()?;
-                let client_addr = client(zk_addr)?;
-                vec![Edit::Replace { id: *id, peer_addr, client_addr }]
+                let peer_addr = peer_addr.as_deref().map(|text| peer_address(text, peers)).transpose()?;
+                let client_addr = zk_addr.as_deref().map(client_address).transpose()?;
+                Ok(vec![Edit::Replace { id: *id, peer_addr, client_addr }])
             }
-        })
+        }
     }
 
-    /// Whether this moves a server, which has the new addresses. One that took its data along needs nothing more.
+    /// Whether this change gives a server new addresses, and the membership already has them.
     fn has_moved(&self, membership: &Membership) -> bool {
         let Change::Replace { id, peer_addr: Some(peer_addr), zk_addr } = self else { return false };
-        let server = membership.by_id(*id).map(|member| &member.server);
-        server
-            .is_some_and(|it| it.peer_addr == *peer_addr && (zk_addr.is_none() || it.client_addr == *zk_addr))
+        let Some(member) = membership.by_id(*id) else { return false };
+
+        let has_zk_addr = zk_addr.is_none() || member.server.client_addr == *zk_addr;
+        member.server.peer_addr == *peer_addr && has_zk_addr
     }
 
-    pub(super) async fn run(&self, remote: &Remote, patience: Duration) -> Result<String, String> {
-        let deadline = Instant::now() + patience;
-        if let Change::Add { id, observer: false, .. } | Change::Promote { id } | Change::Replace { id, .. } =
-            *self
-        {
+    /// The server that gains a vote, and must catch up first.
+    fn new_voter(&self) -> Option<u64> {
+        match *self {
+            Change::Add { id, observer: false, .. } | Change::Promote { id } | Change::Replace { id, .. } => {
+                Some(id)
+            }
+            Change::Add { observer: true, .. } | Change::Remove { .. } => None,
+        }
+    }
+
+    /// Repeats the request until the change is made or `timeout` has passed.
+    pub(super) async fn run(&self, remote: &Remote, timeout: Duration) -> Result<String> {
+        let deadline = Instant::now() + timeout;
+        if let Some(id) = self.new_voter() {
+            // A command that finishes within a second exits before this notice.
             tokio::spawn(async move {
                 tokio::time::sleep(Duration::from_secs(1)).await;
                 let _ = writeln!(io::stderr(), "waiting for server {id} to connect and to catch up");
             });
         }
 
+        let advice = match self {
+            Change::Remove { .. } => "the removed servers may be stopped now\n",
+            _ => "",
+        };
+
         loop {
-            match remote.call(Method::POST, PATH, serde_json::to_value(self).ok()).await? {
+            match remote.call(Method::POST, PATH, Some(serde_json::to_value(self)?)).await? {
                 Outcome::Changed { configuration, voters, observers } => {
-                    let advice = if let Change::Remove { .. } = self {
-                        "the removed servers may be stopped now\n"
-                    } else {
-                        ""
-                    };
                     return Ok(format!(
                         "configuration {configuration}: voters {voters:?}, observers {observers:?}\n{advice}"
                     ));
                 }
                 Outcome::Waiting(reason) if Instant::now() >= deadline => {
-                    return Err(format!(
+                    bail!(
                         "{reason}\nIt stays a member without a vote. Repeat this command, or remove the server"
-                    ));
+                    );
                 }
-                Outcome::Waiting(reason) => drop(writeln!(io::stderr(), "waiting: {reason}")),
+                Outcome::Waiting(reason) => {
+                    let _ = writeln!(io::stderr(), "waiting: {reason}");
+                }
             }
         }
     }
 }
 
-pub(super) async fn serve(State(engine): State<Handle>, body: Bytes) -> Answer {
-    let invalid = |error| (StatusCode::BAD_REQUEST, error);
-    let change: Change = serde_json::from_slice(&body).map_err(|error| invalid(error.to_string()))?;
-    let edits = change.edits(engine.links().settings()).map_err(invalid)?;
+/// The normal form of a peer's address, if this server's settings allow that address.
+fn peer_address(text: &str, peers: &peers::Settings) -> Result<String> {
+    let address: Address = text.parse()?;
+    Ok(peers.admit(&address)?)
+}
+
+/// The normal form of an address for clients.
+fn client_address(text: &str) -> Result<String> {
+    let address: Address = text.parse()?;
+    Ok(address.to_string())
+}
+
+pub(super) async fn serve(State(engine): State<Handle>, body: Bytes) -> Reply {
+    let change: Change =
+        serde_json::from_slice(&body).map_err(|error| ApiError::new(StatusCode::BAD_REQUEST, error))?;
+    let edits = change
+        .edits(engine.links().settings())
+        .map_err(|error| ApiError::new(StatusCode::BAD_REQUEST, error))?;
     info!(?change, "asked to change the membership");
-    match engine.call_cluster(MembershipRequest::Change(edits), Instant::now() + DEADLINE).await {
-Some(MembershipReply::Changed(membership)) => changed(&membership),
-Some(MembershipReply::Refused(Refusal::StillVotes(_))) if change.has_moved(&engine.links().membership()) => changed(&engine.links().membership()),
-        Some(MembershipReply::Refused(refusal)) => refuse(&refusal, &engine),
-        _ => Err((
-            StatusCode::SERVICE_UNAVAILABLE,
-            "the cluster did not answer in time. The change may still take effect: see `quorated member list`".to_owned(),
+
+    let reply = engine.call_cluster(MembershipRequest::Change(edits), Instant::now() + DEADLINE).await;
+    let current = engine.links().membership();
+    match reply {
+        Some(MembershipReply::Changed(membership)) => reply_changed(&membership),
+        // A server that has moved with its data keeps its vote, and needs nothing more.
+        Some(MembershipReply::Refused(Refusal::StillVotes(_))) if change.has_moved(&current) => {
+            reply_changed(&current)
+        }
+        Some(MembershipReply::Refused(refusal)) => reply_refused(&refusal, &engine),
+        _ => Err(ApiError::unavailable(
+            "the cluster did not answer in time. The change may still take effect: see `quorated member list`",
         )),
     }
 }
 
-fn refuse(refusal: &Refusal, engine: &Handle) -> Answer {
-    let explained = |cause: Option<String>| {
-        cause.map_or_else(|| refusal.to_string(), |cause| format!("{refusal} ({cause})"))
+/// Asks the command to wait if a new voter is not ready yet. Any other refusal is an error.
+fn reply_refused(refusal: &Refusal, engine: &Handle) -> Reply {
+    let with_cause = |cause: Option<String>| match cause {
+        Some(cause) => format!("{refusal} ({cause})"),
+        None => refusal.to_string(),
     };
-    let waiting =
-        |reason| json(&Outcome::Waiting(reason)).map(|it| (StatusCode::ACCEPTED, it).into_response());
 
     match refusal {
         Refusal::Silent(id) => {
-            let problem =
-                engine.peers().into_iter().find(|peer| peer.id == *id).and_then(|peer| peer.problem);
-            waiting(explained(problem) + ". Was it started with --join, at that address?")
+            let peer = engine.peers().into_iter().find(|peer| peer.id == *id);
+            let reason = with_cause(peer.and_then(|peer| peer.problem));
+            reply_waiting(format!("{reason}. Was it started with --join, at that address?"))
         }
-        Refusal::Behind(..) => waiting(explained(None)),
-        Refusal::Exists(id) => Err((
+        Refusal::Behind(..) => reply_waiting(refusal.to_string()),
+        Refusal::Exists(id) => Err(ApiError::new(
             StatusCode::CONFLICT,
             format!("{refusal}. `quorated member replace {id} --peer-addr HOST:PORT` changes its address"),
         )),
-        Refusal::NoQuorum => Err((StatusCode::SERVICE_UNAVAILABLE, explained(engine.not_ready_reason()))),
-        _ => Err((StatusCode::CONFLICT, explained(None))),
+        Refusal::NoQuorum => Err(ApiError::unavailable(with_cause(engine.not_ready_reason()))),
+        _ => Err(ApiError::new(StatusCode::CONFLICT, refusal)),
     }
 }
 
-fn changed(membership: &Membership) -> Answer {
-    let servers = membership.members().iter().map(|member| &member.server);
-    let ids = |votes| servers.clone().filter(|it| it.is_voter == votes).map(|it| it.id).collect();
-    json(&Outcome::Changed { configuration: membership.number(), voters: ids(true), observers: ids(false) })
+fn reply_waiting(reason: String) -> Reply {
+    let response = json(&Outcome::Waiting(reason))?;
+    Ok((StatusCode::ACCEPTED, response).into_response())
+}
+
+fn reply_changed(membership: &Membership) -> Reply {
+    let mut voters = Vec::new();
+    let mut observers = Vec::new();
+    for member in membership.members() {
+        if member.server.is_voter {
+            voters.push(member.server.id);
+        } else {
+            observers.push(member.server.id);
+        }
+    }
+
+    json(&Outcome::Changed { configuration: membership.number(), voters, observers })
 }

@@ -2,13 +2,19 @@
 
 use super::{DEADLINE, PATH};
 use crate::admin::client::Remote;
-use crate::admin::reply::{Answer, json};
+use crate::admin::reply::{ApiError, Reply, json};
 use crate::engine::Handle;
+use crate::peers::PeerStatus;
 use axum::extract::State;
-use axum::http::{Method, StatusCode};
-use quorate_core::node::{Member, MembershipReply, MembershipRequest};
+use axum::http::Method;
+use quorate_core::node::{MembershipReply, MembershipRequest, Progress, Server};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
+
+const HEADINGS: [&str; 6] = ["ID", "ROLE", "PEER ADDRESS", "ZK ADDRESS", "ZXID", "STATE"];
+
+/// One line of the printed table.
+type Cells = [String; HEADINGS.len()];
 
 #[derive(Serialize, Deserialize)]
 struct Listing {
@@ -31,49 +37,81 @@ struct Row {
     problem: Option<String>,
 }
 
-pub(super) async fn serve(State(engine): State<Handle>) -> Answer {
-    let reply = engine.call_cluster(MembershipRequest::List, Instant::now() + DEADLINE).await;
-    let Some(MembershipReply::Listed(membership, replies)) = reply else {
-        return Err((StatusCode::SERVICE_UNAVAILABLE, "the server is stopping".to_owned()));
-    };
-
-    let peers = engine.peers();
-    let configuration = membership.number();
-    let row = |Member { server, node, .. }: &Member| {
-        let progress = replies.iter().find(|(other, _)| other == node).map(|(_, progress)| progress);
-        let peer = peers.iter().find(|peer| peer.node == *node);
+impl Row {
+    /// `progress` is the member's reply, if it gave one. `peer` is this server's link to it.
+    fn new(
+        server: &Server,
+        progress: Option<&Progress>,
+        peer: Option<&PeerStatus>,
+        configuration: u64,
+    ) -> Row {
         let id = server.id;
+        // Version 1 of the peer protocol cannot report progress.
         let is_outdated = peer.is_some_and(|peer| peer.version == Some(1));
+        let votes =
+            progress.is_some_and(|progress| progress.votes && progress.configuration >= configuration);
+
         let problem = match progress {
             None if is_outdated => Some("connected, with an older release".to_owned()),
-            None => Some(format!(
-                "unreachable: {}",
-                peer.and_then(|it| it.problem.as_deref()).unwrap_or("no answer")
-            )),
-            Some(it) if it.configuration < configuration => Some("catching up".to_owned()),
-            Some(it) if !it.is_established => Some("waiting for a leader, or catching up".to_owned()),
-            Some(it) if server.is_voter && !it.votes => {
+            None => {
+                let cause = peer.and_then(|peer| peer.problem.as_deref()).unwrap_or("no answer");
+                Some(format!("unreachable: {cause}"))
+            }
+            Some(progress) if progress.configuration < configuration => Some("catching up".to_owned()),
+            Some(progress) if !progress.is_established => {
+                Some("waiting for a leader, or catching up".to_owned())
+            }
+            Some(progress) if server.is_voter && !progress.votes => {
                 Some(format!("does not vote with its new data directory; run `quorated member replace {id}`"))
             }
             Some(_) => None,
         };
 
-        let votes =
-            (!is_outdated).then(|| progress.is_some_and(|it| it.votes && it.configuration >= configuration));
-        let peer_addr = server.peer_addr.clone();
-        let zk_addr = server.client_addr.clone();
-
         Row {
             id,
             voter: server.is_voter,
-            peer_addr,
-            zk_addr,
-            zxid: progress.map(|it| it.zxid.0),
-            votes,
+            peer_addr: server.peer_addr.clone(),
+            zk_addr: server.client_addr.clone(),
+            zxid: progress.map(|progress| progress.zxid.0),
+            votes: if is_outdated { None } else { Some(votes) },
             problem,
         }
+    }
+
+    fn cells(&self, leader: Option<u64>) -> Cells {
+        let role = if leader == Some(self.id) {
+            "leader"
+        } else if self.voter {
+            "voter"
+        } else {
+            "observer"
+        };
+
+        // A single server may have no port for peers.
+        let peer_addr = if self.peer_addr.ends_with(":0") { "-" } else { &self.peer_addr };
+        let zk_addr = self.zk_addr.as_deref().unwrap_or("-");
+        let zxid = self.zxid.map_or("-".to_owned(), |zxid| format!("{zxid:#x}"));
+        let state = self.problem.as_deref().unwrap_or("ok");
+
+        [&self.id.to_string(), role, peer_addr, zk_addr, &zxid, state].map(str::to_owned)
+    }
+}
+
+pub(super) async fn serve(State(engine): State<Handle>) -> Reply {
+    let reply = engine.call_cluster(MembershipRequest::List, Instant::now() + DEADLINE).await;
+    let Some(MembershipReply::Listed(membership, replies)) = reply else {
+        return Err(ApiError::unavailable("the server is stopping"));
     };
-    let members = membership.members().iter().map(row).collect();
+
+    let peers = engine.peers();
+    let configuration = membership.number();
+    let mut members = Vec::new();
+    for member in membership.members() {
+        let progress = replies.iter().find(|(node, _)| *node == member.node).map(|(_, progress)| progress);
+        let peer = peers.iter().find(|peer| peer.node == member.node);
+        members.push(Row::new(&member.server, progress, peer, configuration));
+    }
+
     json(&Listing {
         configuration,
         leader: engine.status().leader,
@@ -82,54 +120,46 @@ pub(super) async fn serve(State(engine): State<Handle>) -> Answer {
     })
 }
 
-pub(super) async fn run(remote: &Remote) -> Result<String, String> {
+pub(super) async fn run(remote: &Remote) -> anyhow::Result<String> {
     let Listing { configuration, leader, problem, members } = remote.call(Method::GET, PATH, None).await?;
-    let mut table = vec![["ID", "ROLE", "PEER ADDRESS", "ZK ADDRESS", "ZXID", "STATE"].map(str::to_owned)];
-    for Row { id, voter, peer_addr, zk_addr, zxid, problem, .. } in &members {
-        let role = if leader == Some(*id) {
-            "leader"
-        } else if *voter {
-            "voter"
-        } else {
-            "observer"
-        };
 
-        // A single server may have no port for peers.
-        let address = if peer_addr.ends_with(":0") { "-" } else { peer_addr };
-        let zxid = zxid.map_or("-".to_owned(), |zxid| format!("{zxid:#x}"));
-        table.push(
-            [
-                &id.to_string(),
-                role,
-                address,
-                zk_addr.as_deref().unwrap_or("-"),
-                &zxid,
-                problem.as_deref().unwrap_or("ok"),
-            ]
-            .map(str::to_owned),
-        );
+    let mut table = vec![HEADINGS.map(str::to_owned)];
+    table.extend(members.iter().map(|member| member.cells(leader)));
+
+    let mut output = format_table(&table);
+    output += &format!("configuration {configuration}: {}\n", describe_fault_tolerance(&members));
+    if let Some(problem) = problem {
+        output += &format!("this list may be outdated: {problem}\n");
     }
-
-    let width = |column: usize| table.iter().map(|row| row[column].len()).max().unwrap_or(0);
-    let line = |row: &[String; 6]| {
-        (0..5).map(|at| format!("{:1$}  ", row[at], width(at))).collect::<String>() + &row[5] + "\n"
-    };
-    let lines: String = table.iter().map(line).collect();
-    let caveat = problem.map(|it| format!("this list may be outdated: {it}\n")).unwrap_or_default();
-    Ok(format!("{lines}configuration {configuration}: {}\n{caveat}", tolerance(&members)))
+    Ok(output)
 }
 
-fn tolerance(members: &[Row]) -> String {
-    let voters = members.iter().filter(|member| member.voter);
-    let Some(voting) = voters.clone().map(|member| member.votes.map(usize::from)).sum::<Option<usize>>()
-    else {
-        return "the membership cannot change until every server is upgraded".to_owned();
-    };
+/// Pads each column but the last to its widest cell.
+fn format_table(table: &[Cells]) -> String {
+    let mut text = String::new();
+    for [padded @ .., last] in table {
+        for (column, cell) in padded.iter().enumerate() {
+            let width = table.iter().map(|row| row[column].len()).max().unwrap_or(0);
+            text += &format!("{cell:width$}  ");
+        }
+        text += last;
+        text += "\n";
+    }
+    text
+}
 
-    let all = voters.count();
-    match voting.checked_sub(all / 2 + 1) {
-        None => format!("{voting} of {all} voters vote, which is no quorum"),
-        Some(0) => format!("{voting} of {all} voters vote, so none may fail"),
-        Some(spare) => format!("{voting} of {all} voters vote, so {spare} may fail"),
+fn describe_fault_tolerance(members: &[Row]) -> String {
+    let voters: Vec<&Row> = members.iter().filter(|member| member.voter).collect();
+    if voters.iter().any(|voter| voter.votes.is_none()) {
+        return "the membership cannot change until every server is upgraded".to_owned();
+    }
+
+    let total = voters.len();
+    let quorum = total / 2 + 1;
+    let voting = voters.iter().filter(|voter| voter.votes == Some(true)).count();
+    match voting.checked_sub(quorum) {
+        None => format!("{voting} of {total} voters vote, which is no quorum"),
+        Some(0) => format!("{voting} of {total} voters vote, so none may fail"),
+        Some(spare) => format!("{voting} of {total} voters vote, so {spare} may fail"),
     }
 }

@@ -36,7 +36,8 @@ pub(super) fn routes() -> Router<Handle> {
     Router::new().route(PATH, get(list::serve).post(change::serve))
 }
 
-pub(crate) async fn run(Arguments { command, wait_ms, remote }: Arguments) -> Result<String, String> {
+pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<String> {
+    let Arguments { command, wait_ms, remote } = arguments;
     match command {
         Command::List => list::run(&remote).await,
         Command::Change(change) => change.run(&remote, Duration::from_millis(wait_ms.into())).await,
