@@ -9,6 +9,7 @@ mod consul;
 mod environment;
 mod import;
 mod members;
+mod metrics;
 mod nginx;
 mod peers;
 mod proxy;

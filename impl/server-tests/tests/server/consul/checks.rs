@@ -10,6 +10,7 @@ use hyper::{HeaderMap, Request, Response, body::Incoming, service::service_fn};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use quorate_server_fixtures::cluster::{Cluster, Port, program, wait_for, wait_until};
 use quorate_server_fixtures::rest::Rest;
+use quorate_server_fixtures::wire::scripted;
 use quorate_skip::require;
 use serde_json::{Value, json};
 use std::net::SocketAddr;
@@ -55,6 +56,7 @@ impl Backend {
                 .body(format!("probe {}", self.probes.fetch_add(1, SeqCst) + 1).into()),
             "hang" => std::future::pending().await,
             "moved" => response.status(302).header("location", "429").body(Body::empty()),
+            "a/b" => response.status(302).header("location", "../200#part").body(Body::empty()),
             "loop" => response.status(307).header("location", "/loop").body(Body::empty()),
             "long" => response.body("x".repeat(1 << 20).into()),
             "echo" => response.body(
@@ -108,6 +110,7 @@ fn probes_give_the_statuses_that_consuls_do() {
         (get("429"), "warning", "429"),
         (get("503"), "critical", "503"),
         (get("moved"), "warning", "429"),
+        (get("a/b"), "passing", "200 OK"),
         (get("loop"), "critical", "10 redirects"),
         (get("long"), "passing", "xxx"),
         (echo, "passing", r#"POST "b" "Basic dTpw" b"c""#),
@@ -136,6 +139,25 @@ fn probes_give_the_statuses_that_consuls_do() {
             .iter()
             .zip(&cases)
             .for_each(|((status, output), case)| assert_eq!(status, case.1, "{case:?}: {output}"));
+    }
+}
+
+#[test]
+fn a_probe_that_times_out_closes_its_connection() {
+    let (_cluster, mut client) = start(1, "");
+
+    for partial_response in ["", "HTTP/1.1 200 OK\ncontent-length: 9\n\npart"] {
+        let (service, accept) = scripted();
+        let url = format!("http://{service}/");
+        client.put(
+            "agent/check/register",
+            json!({"Name": service, "HTTP": url, "Interval": "1s", "Timeout": "500ms"}),
+        );
+
+        let mut probe = accept();
+        probe.message();
+        probe.send(partial_response);
+        assert!(probe.is_closed(), "after {partial_response:?}");
     }
 }
 

@@ -7,12 +7,12 @@ use quorate_skip::require;
 use tempfile::TempDir;
 
 const REQUEST: &str = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
-pub(super) const LOOPBACK: &str = "-days 2 -addext subjectAltName=IP:127.0.0.1";
+pub(crate) const LOOPBACK: &str = "-days 2 -addext subjectAltName=IP:127.0.0.1";
 
-pub(super) struct Authority(TempDir);
+pub(crate) struct Authority(TempDir);
 
 impl Authority {
-    pub(super) fn new(name: &str) -> Option<Authority> {
+    pub(crate) fn new(name: &str) -> Option<Authority> {
         require(succeeds("openssl", &["version"]), "openssl").then_some(())?;
         let dir = TempDir::new().unwrap();
         run("openssl", dir.path(), &format!("{REQUEST} -subj /CN={name} -days 30 -keyout ca.key -out ca"))
@@ -24,12 +24,12 @@ impl Authority {
         std::fs::read_to_string(self.0.path().join(name)).unwrap()
     }
 
-    pub(super) fn certificate(&self) -> String {
+    pub(crate) fn certificate(&self) -> String {
         self.read("ca")
     }
 
     /// A key and its certificate.
-    pub(super) fn issue(&self, options: &str) -> [String; 2] {
+    pub(crate) fn issue(&self, options: &str) -> [String; 2] {
         let leaf =
             "-subj /CN=leaf -CA ca -CAkey ca.key -addext basicConstraints=CA:FALSE -keyout key -out cert";
         run("openssl", self.0.path(), &format!("{REQUEST} {leaf} {options}")).unwrap();
@@ -37,7 +37,7 @@ impl Authority {
     }
 
     /// Writes `ca.pem`, and `own.pem` with a key and its certificate.
-    pub(super) fn equip(&self, server: &Server, options: &str) {
+    pub(crate) fn equip(&self, server: &Server, options: &str) {
         server.write("own.pem", self.issue(options).concat());
         server.write("ca.pem", self.certificate());
     }

@@ -5,7 +5,10 @@ use crate::zookeeper::installed::{QUICK_JVM, ZOOKEEPER_JAR, succeeds};
 use quorate_server_fixtures::client::{Client, four_letters, get, new_session};
 use quorate_server_fixtures::cluster::{Cluster, Port, Server, wait_until};
 use quorate_server_fixtures::operator::{assert_fails, quorated, run};
+use quorate_server_fixtures::{proxy::Process, rest::Rest, wire::named};
 use quorate_skip::require;
+use serde_json::json;
+use std::net::SocketAddr;
 use std::time::SystemTime;
 
 /// A server whose `zoo.cfg` has a secure port.
@@ -91,6 +94,28 @@ fn https_serves_curl_and_admin_commands_that_have_a_certificate() {
         curl("key -X PUT -d @value");
         assert!(curl("key?raw") == value);
     }
+}
+
+#[test]
+fn the_proxy_follows_a_registry_over_https_only_if_it_trusts_the_certificate() {
+    let Some((ours, other)) = Authority::new("ours").zip(Authority::new("other")) else { return };
+    let (server, port) = start_https(&ours, "");
+    server.write("other.pem", other.certificate());
+
+    let instance: SocketAddr = named("a").parse().unwrap();
+    let service = json!({"Name": "web", "Address": instance.ip(), "Port": instance.port()});
+    Rest::new(server.http_addr()).put("agent/service/register", service);
+
+    let start_proxy = |ca_file: &str| {
+        let registry = format!("addresses = ['{}']\nca_file = {:?}", port.addr(), server.dir().join(ca_file));
+        Process::proxy(&format!("[registry]\n{registry}\n[[route]]\nservice = 'web'"))
+    };
+
+    let trusting = start_proxy("ca.pem");
+    wait_until("the instance to answer", || trusting.get() == "a");
+
+    let distrusting = start_proxy("other.pem");
+    wait_until("the certificate to be refused", || distrusting.read("log").contains("UnknownIssuer"));
 }
 
 #[test]

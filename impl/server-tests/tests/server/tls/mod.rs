@@ -1,5 +1,5 @@
 //! TLS, with certificates that OpenSSL issues.
 
-mod authority;
+pub(crate) mod authority;
 mod clients;
 mod peers;
