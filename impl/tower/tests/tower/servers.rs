@@ -49,10 +49,19 @@ fn over<const N: usize>(addresses: [SocketAddr; N], config: Config) -> Balance<H
     balance
 }
 
+/// Only the hanging server makes a timeout expire, by advancing tokio's clock. So a slow machine cannot.
 #[tokio::test]
 async fn retries_hide_servers_that_hang_fail_or_refuse_connections() {
     let says = |text: &'static str| Router::new().fallback(any(move || async move { text }));
-    let hangs = Router::new().fallback(any(std::future::pending::<&str>));
+    let hangs = Router::new().fallback(any(|| async {
+        // The client's timeout cancels this handler, which must not leave the clock paused.
+        tokio::spawn(async {
+            time::pause();
+            time::advance(Duration::from_secs(601)).await;
+            time::resume();
+        });
+        std::future::pending::<&str>().await
+    }));
     let fails = Router::new().fallback(any(|| async { StatusCode::SERVICE_UNAVAILABLE }));
     let gone = TcpListener::bind("127.0.0.1:0").await.and_then(|listener| listener.local_addr());
     let addresses = [
@@ -65,7 +74,9 @@ async fn retries_hide_servers_that_hang_fail_or_refuse_connections() {
     let mut config = Config::default();
     config.balancer.retries = Retries { burst: 1_000, percent: 0 };
     config.balancer = core::Config { panic_threshold: 0, ..config.balancer };
-    (config.requests.tries, config.requests.try_ms) = (4, 200);
+    config.requests.tries = 4;
+    config.requests.try_ms = 600_000;
+    config.requests.total_ms = 0;
     let balance = over(addresses, config);
 
     for number in 0..40 {
