@@ -117,6 +117,7 @@ where
     Ok(report)
 }
 
+/// Deletes the checkpoint file, if there is one.
 fn remove(path: &Path) -> Result<(), CheckpointError> {
     match std::fs::remove_file(path) {
         Err(source) if source.kind() != std::io::ErrorKind::NotFound => {

@@ -97,7 +97,8 @@ impl Meter {
         Meter { bar, label: options.label.clone(), has_line: AtomicBool::new(false) }
     }
 
-    /// Updates the progress line. Nothing is shown for a short search.
+    /// Updates the progress line; `open` is the number of states of this level that are still to be
+    /// examined. Nothing is shown in the first half second, or while another search owns the line.
     pub(super) fn show(&self, found: u64, level: u32, open: u64, seconds: f64) {
         let Some(bar) = &self.bar else { return };
         if seconds < 0.5 {

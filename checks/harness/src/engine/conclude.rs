@@ -74,7 +74,8 @@ where
     S: Subject<M> + Send,
 {
     let stopwatch = clock::Stopwatch::start();
-    // The steps of the local graph fill the same caches as those of the search.
+    // Preparation may run the code under test. While this guard lives, those steps fill the same
+    // caches as the steps of the search. An exact search uses no caches.
     let expansion = (!search.keep.is_exact()).then(|| Expansion::of(&()));
     search.subject.before(search.model);
     let begun = search.begin();
@@ -141,7 +142,8 @@ where
         cycles.find_lassos();
     }
 
-    // The counterexamples of a void search may not replay, so they are left out.
+    // A void search, whose reduction proved unsound, has counterexamples that may not replay. They
+    // are left out.
     let cycles = if is_void { None } else { progress.cycles.as_ref() };
     let facts = Facts { ended: &ended, unique_states, depth, odds };
     let replayer = Replayer { model: search.model, keep: search.keep, subject: search.subject, table };
@@ -172,6 +174,7 @@ where
         remarks.lines.push(cycles.line());
     }
 
+    // A reported run must be a real one, so it is replayed without the search's shortcuts.
     if !remarks.reductions.is_empty() && !remarks.again {
         remarks.failures.extend(without_reduction(search.model, &mut findings, &mut ended));
     } else if search.subject.runs_code(search.model) && !remarks.again && impure.is_empty() {
@@ -322,6 +325,7 @@ where
 {
     match claim.shape() {
         Shape::Always(_) => claim.at_state(model, run.last()) == Truth::Broken,
+        // For this shape the run is a witness, not a counterexample.
         Shape::Sometimes(_) => claim.at_state(model, run.last()) == Truth::Holds,
         Shape::AtEnd(_) => claim.at_end(model, run.last()) == Truth::Broken,
         Shape::AlwaysStep(_) => {
@@ -350,10 +354,12 @@ fn undecided<M: Model>(claim: &Claim<M>, triggers: u64, facts: &Facts<'_, M>) ->
     let is_sometimes = matches!(claim.shape(), Shape::Sometimes(_));
     let bounded = |limit: &str, frontier| Verdict::Bounded { limit: limit.to_owned(), frontier };
     match facts.ended {
+        // The 0 is the number of unexpanded states, which is reported only for a limit.
         Ended::Panicked { .. } => bounded(PANIC, 0),
         Ended::Stopped => bounded("stopped on purpose", 0),
         Ended::Bounded { limit, frontier } if triggers > 0 || is_sometimes => bounded(limit, *frontier),
         Ended::Empty | Ended::Complete if is_sometimes => Verdict::Unreached,
+        // The claim's premise never held, so nothing was checked.
         _ if triggers == 0 => Verdict::Vacuous,
         _ => Verdict::Complete {
             unique_states: facts.unique_states,

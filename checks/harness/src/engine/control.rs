@@ -49,6 +49,7 @@ pub(super) struct Control<'a> {
 }
 
 impl<'a> Control<'a> {
+    /// Starts the clock of a search that has already found `found` states.
     pub(super) fn new(options: &'a Options, found: u64) -> Self {
         Control {
             options,

@@ -26,7 +26,8 @@ impl Coverage {
         Coverage { counts, cache: [CacheEntry::default(); CACHE] }
     }
 
-    /// The index of a kind, for [`Coverage::count`].
+    /// The index of a kind, for [`Coverage::count`]. An undeclared kind is added. This runs for
+    /// every step, so the index is cached by the address of the kind's name.
     #[inline]
     pub(super) fn index(&mut self, kind: Kind) -> usize {
         let address = kind.0.as_ptr() as usize;
@@ -75,6 +76,7 @@ impl Coverage {
         &self.counts
     }
 
+    /// The index of `kind` in the counts. A new kind is appended with a count of 0.
     fn find_or_add(&mut self, kind: Kind) -> usize {
         if let Some(index) = self.counts.iter().position(|(known, _)| *known == kind) {
             return index;

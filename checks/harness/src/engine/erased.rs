@@ -42,6 +42,7 @@ pub(super) trait Object: Sync {
         buffers: &mut Lists<State, Action>,
         comparison: &Comparison<'_>,
     ) -> Option<State>;
+    /// Drains the batch of successors, and moves those that `seen` marks as new into `chunk`.
     fn store(&self, buffers: &mut Lists<State, Action>, seen: &[Seen], chunk: &mut Chunk<States>);
 
     fn init_states(&self) -> Vec<State>;
@@ -60,6 +61,7 @@ pub(super) trait Object: Sync {
     fn state_name(&self) -> &'static str;
     fn runs_code(&self) -> bool;
     fn has_rich_states(&self) -> bool;
+    /// Rebuilds a state from its path, appends it to `queue`, and returns its fingerprint.
     fn follow(
         &self,
         depth: usize,
@@ -141,6 +143,8 @@ where
     M::Action: Clone + Send + Sync + 'static,
     S: Subject<M>,
 {
+    /// Pops a state, evaluates its claims and expands it. Returns the state only if the determinism
+    /// test must examine it again.
     fn visit(
         &self,
         queue: &mut States,
@@ -170,6 +174,7 @@ where
         is_reexamined.then(|| State::new(state))
     }
 
+    /// Moves the new states of the batch into `chunk`, without boxing them.
     fn store(&self, buffers: &mut Lists<State, Action>, seen: &[Seen], chunk: &mut Chunk<States>) {
         let queue = chunk.kept.typed();
         buffers.typed::<M::State, M::Action>().keep_new(seen, |state, id| {
@@ -178,6 +183,7 @@ where
         });
     }
 
+    /// The initial states, boxed. An audit's `watch` function sees those within the boundary.
     fn init_states(&self) -> Vec<State> {
         let states = self.model.init_states();
         if let Some(watch) = self.watch {
@@ -205,6 +211,7 @@ where
         self.model.within_boundary(state.typed())
     }
 
+    /// Proxies of the typed model's claims, which call back into it by index.
     fn claims<'m>(&self) -> Vec<Claim<Erased<'m>>> {
         let mut claims = Claims::default();
         for (index, claim) in self.claims.iter().enumerate() {
@@ -216,6 +223,7 @@ where
         claims.as_slice().to_vec()
     }
 
+    /// Whether the state claim with this index holds in `state`. A step claim holds in every state.
     fn holds(&self, claim: usize, state: &State) -> bool {
         match self.claims[claim].shape() {
             Shape::Always(predicate) | Shape::AtEnd(predicate) | Shape::Sometimes(predicate) => {
@@ -258,6 +266,8 @@ where
         std::mem::needs_drop::<M::State>()
     }
 
+    /// Rebuilds the state at the end of `path` (see `rebuild.rs`), appends it to `queue`, and
+    /// returns its fingerprint; `None` if the model cannot take the path.
     fn follow(
         &self,
         depth: usize,

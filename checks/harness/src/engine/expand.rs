@@ -202,6 +202,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
         }
 
         let mut liveness_index = 0;
+        // Only liveness claims are recorded. Their goal is stored in the shape of an invariant.
         for (number, claim) in self.claims.iter().enumerate() {
             let (Some(_), Shape::Always(goal)) = (claim.liveness(), claim.shape()) else { continue };
             let is_premise = claim.premise_at(self.model, state);
@@ -236,6 +237,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             // `next_state` consumes the action, so whatever depends on the action is computed first.
             let kind = tally.coverage.index(subject.kind(model, &action));
             let action_copy = visit.has_step_claims.then(|| action.clone());
+            // The model is asked only while the answer can still change `is_terminal`.
             let is_fault = is_terminal && subject.is_fault(model, &action);
             let label = visit.records_graph.then(|| self.label(state, &action, kind, &mut notes.graph));
 

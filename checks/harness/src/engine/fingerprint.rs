@@ -179,6 +179,8 @@ impl Hasher for Fingerprinter {
         self.whole((value >> 64) as u64, HALF);
     }
 
+    /// Packs a small length or discriminant into one byte. A larger value takes a marker and a
+    /// whole word.
     #[inline(always)]
     fn write_usize(&mut self, value: usize) {
         if value < WIDE as usize {

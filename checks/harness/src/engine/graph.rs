@@ -41,6 +41,7 @@ where
 {
     let mut graph: Graph<M> =
         Graph { states: Vec::new(), initial: 0, depths: Vec::new(), edges: Vec::new(), open: 0 };
+    // The indices of the states in `graph.states`, by hash. Initial states have depth 0.
     let mut known = HashTable::new();
     for (_, state) in steps::initial(model) {
         intern(&mut graph, &mut known, state, 0, max);

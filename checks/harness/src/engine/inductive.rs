@@ -295,6 +295,8 @@ impl<M: Model<State: Hash, Action: Clone>> InductionCheck<'_, M> {
         None
     }
 
+    /// The verdict after all threads have finished. The earliest failure takes precedence; without
+    /// one, some step must have been taken, and every successor must have been enumerated.
     fn into_result(self) -> Induction<M> {
         if let Some(failure) = lock(&self.first_failure).take() {
             return failure.result;

@@ -12,6 +12,7 @@ pub fn on_ctrl_c() -> Arc<AtomicBool> {
         let raised = Arc::clone(&flag);
         let installed = ctrlc::set_handler(move || {
             if raised.swap(true, Relaxed) {
+                // By the shell's convention: 128 plus the number of SIGINT.
                 std::process::exit(130);
             }
         });

@@ -243,6 +243,8 @@ where
         true
     }
 
+    /// Panics unless packing is lossless for this state. Packed states have no hash that could
+    /// collide.
     fn compare_sampled(&self, _: &M, _: u128, state: &M::State) {
         let back = M::State::unpack(state.pack());
         assert!(
@@ -310,6 +312,8 @@ where
         fingerprint(state)
     }
 
+    /// Encodes a state. The first [`TRIED`] states are decoded again, to detect a lossy encoding
+    /// early.
     fn keep(&self, state: M::State) -> Box<[u8]> {
         let bytes = encode(&state);
         if self.tried.load(Relaxed) < TRIED {

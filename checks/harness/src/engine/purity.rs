@@ -74,12 +74,14 @@ where
         self.examine(state);
     }
 
+    /// Records the result of every action and the value of every claim in `state`.
     fn examine(&self, state: &M::State) -> Examination {
         let mut actions = Vec::new();
         self.model.actions(state, &mut actions);
         let actions: Vec<StepResult> = actions.into_iter().map(|action| self.step(state, action)).collect();
         let is_end = actions.iter().all(|seen| seen.is_fault || (seen.to.is_none() && !seen.outside));
 
+        // An `at_end` claim is silent as a state claim, and has a value only in a terminal state.
         let truth = |claim: &Claim<M>| match claim.at_state(self.model, state) {
             Truth::Silent if is_end => claim.at_end(self.model, state),
             truth => truth,
@@ -87,6 +89,8 @@ where
         Examination { actions, truths: self.claims.iter().map(truth).collect() }
     }
 
+    /// Takes `action`, and records the successor's fingerprint and the value of each claim over the
+    /// step.
     fn step(&self, state: &M::State, action: M::Action) -> StepResult {
         let kind = self.subject.kind(self.model, &action);
         let is_fault = self.subject.is_fault(self.model, &action);

@@ -61,6 +61,7 @@ impl Reach {
         }
 
         self.ends.append(&mut steps.ends);
+        // A partial graph would give a wrong count, so it is freed.
         if self.from.len() > MAX_STEPS || steps.overflow {
             *self = Reach { overflow: true, ..Reach::default() };
         }

@@ -20,7 +20,9 @@ pub(super) struct Rebuilder {
 }
 
 impl Rebuilder {
-    /// Finds the path to the state `id`, which has `depth` ancestors, from the deepest one that is at hand.
+    /// Follows the parent links up from the state `id`, which has `depth` ancestors, to the deepest
+    /// ancestor that this thread still holds. Leaves the states on the way in `missing`, and their
+    /// actions in `path`.
     fn plan(&mut self, table: &Table, mut id: u32, mut depth: usize) {
         self.missing.clear();
         self.path.clear();
@@ -52,6 +54,8 @@ impl Rebuilder {
         self.plan(table, id, depth);
         let fingerprint = keep.follow(model, self.ids.len(), &self.path, buffers, queue);
         if fingerprint.and_then(|fingerprint| table.find(fingerprint)) == Some(id) {
+            // `missing[0]` is the state itself. The others are the ancestors that this thread has
+            // gained.
             self.ids.extend(self.missing[1..].iter().rev());
             return true;
         }

@@ -74,6 +74,7 @@ impl<M: Model, N: Model> Recast<M, N> {
         Run { init: (self.state)(run.init), steps }
     }
 
+    /// The same verdict, with its run converted to the types of `N`.
     fn verdict(&self, verdict: Verdict<M>) -> Verdict<N> {
         match verdict {
             Verdict::Complete { unique_states, depth, collision_odds } => {
@@ -88,6 +89,7 @@ impl<M: Model, N: Model> Recast<M, N> {
         }
     }
 
+    /// The same ending, with the run to a panic converted to the types of `N`.
     fn ended(&self, ended: Ended<M>) -> Ended<N> {
         match ended {
             Ended::Complete => Ended::Complete,

@@ -265,6 +265,7 @@ fn unhit(coverage: &[(Kind, u64)]) -> Vec<Kind> {
 /// One sentence for each kind of action that was declared but never taken, or taken but never declared.
 fn uncovered(coverage: &[(Kind, u64)], declared: usize) -> Vec<String> {
     let (declared_kinds, undeclared_kinds) = coverage.split_at(declared);
+    // A model that declares no kinds has opted out of this check.
     if declared_kinds.is_empty() {
         return Vec::new();
     }

@@ -166,6 +166,7 @@ impl<R: Read> Decoder<R> {
         u32::try_from(self.word()?).map_err(|_| invalid("a number is out of range"))
     }
 
+    /// Reads a length-prefixed byte string.
     fn bytes(&mut self) -> io::Result<Vec<u8>> {
         let length = self.word()?;
         let mut bytes = Vec::new();
@@ -227,6 +228,7 @@ fn put<W: Write>(
     out.words(frontier.order.iter().map(|id| u64::from(*id)))?;
     put_chunks(out, &frontier.chunks)?;
 
+    // A flag, 0 or 1, says whether a partly generated next level follows.
     let Some((produced, link_rule)) = &progress.begun else { return out.word(0) };
     out.word(1)?;
     out.word(match link_rule {
@@ -236,6 +238,7 @@ fn put<W: Write>(
     put_chunks(out, produced)
 }
 
+/// Writes where a claim was decided, as four words. All are [`NONE`] for an undecided claim.
 fn put_decision<W: Write>(out: &mut Encoder<W>, decision: Option<Decision>) -> io::Result<()> {
     let words = match decision {
         Some(Decision { level, at: Position { rank, action, id } }) => {
@@ -246,6 +249,8 @@ fn put_decision<W: Write>(out: &mut Encoder<W>, decision: Option<Decision>) -> i
     out.words(words.into_iter())
 }
 
+/// Writes the parent links by state id, then each fingerprint in two halves with its mark, which
+/// encodes the id.
 fn put_table<W: Write>(out: &mut Encoder<W>, table: &Table) -> io::Result<()> {
     out.words((0..table.next_id()).map(|id| table.link(id)))?;
     out.word(table.entries().count() as u64)?;
@@ -257,6 +262,8 @@ fn put_table<W: Write>(out: &mut Encoder<W>, table: &Table) -> io::Result<()> {
     Ok(())
 }
 
+/// Writes each chunk's ids, ranks and encoded states. There is one state per id, so the states need
+/// no count.
 fn put_chunks<W: Write>(out: &mut Encoder<W>, chunks: &[Chunk<Bytes>]) -> io::Result<()> {
     out.word(chunks.len() as u64)?;
     for chunk in chunks {
@@ -269,6 +276,7 @@ fn put_chunks<W: Write>(out: &mut Encoder<W>, chunks: &[Chunk<Bytes>]) -> io::Re
     Ok(())
 }
 
+/// Reads what [`put`] wrote after the flaws. `kinds` are the model's declared kinds of action.
 fn get_progress<R: Read>(input: &mut Decoder<R>, kinds: &[Kind]) -> io::Result<Progress<Bytes>> {
     let levels = input.list(Decoder::word)?;
     let triggers = input.list(Decoder::word)?;
@@ -318,6 +326,7 @@ fn get_progress<R: Read>(input: &mut Decoder<R>, kinds: &[Kind]) -> io::Result<P
     })
 }
 
+/// Reads what [`put_decision`] wrote.
 fn get_decision<R: Read>(input: &mut Decoder<R>) -> io::Result<Option<Decision>> {
     let [level, rank, action, id] = input.list(Decoder::word)?[..] else {
         return Err(invalid("a decision is incomplete"));
@@ -327,6 +336,7 @@ fn get_decision<R: Read>(input: &mut Decoder<R>) -> io::Result<Option<Decision>>
     Ok((level != NONE).then_some(Decision { level: level as u32, at }))
 }
 
+/// Rebuilds the table of visited states from what [`put_table`] wrote.
 fn get_table<R: Read>(input: &mut Decoder<R>) -> io::Result<Table> {
     let links = input.list(Decoder::word)?;
     let ids = u32::try_from(links.len()).map_err(|_| invalid("too many states"))?;

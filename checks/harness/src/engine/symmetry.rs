@@ -125,7 +125,8 @@ where
         fingerprint(&(self.symmetry.canonical)(self.model, state))
     }
 
-    /// The value by which a successor is compared.
+    /// The value by which a successor is compared: the hash of its canonical form or, if symmetric
+    /// states may have different forms (`has_ties`), the hash of its claims' values.
     fn class(&self, state: &M::State) -> u128 {
         if !self.has_ties {
             return self.canonical_hash(state);
@@ -162,6 +163,7 @@ where
         let mut next = 0;
         while next < members.len() && members.len() < MAX_MEMBERS {
             for image in (self.symmetry.images)(self.model, &members[next]) {
+                // Member 0 is `state`, whose direct images are exempt from the limit.
                 if (next == 0 || members.len() < MAX_MEMBERS) && !members.contains(&image) {
                     members.push(image);
                 }
@@ -171,7 +173,8 @@ where
         members
     }
 
-    /// Compares a state with other members of its orbit.
+    /// Compares a state with its permuted copies, and records an asymmetry for each difference in
+    /// claims or successors.
     fn compare(&self, state: &M::State) {
         let members = self.orbit_members(state);
         if members.len() == 1 {
@@ -205,6 +208,8 @@ where
         }
     }
 
+    /// Summarises what all states with the same canonical form must share: the values of the
+    /// claims, and the classes of the successors.
     fn facts(&self, state: &M::State) -> Facts {
         let moves = self.moves(state);
         let is_end = moves.iter().all(|step| step.is_fault);
@@ -338,6 +343,8 @@ where
         false
     }
 
+    /// Rebuilds the state at the end of `path`, tests its symmetry and queues it. Returns the hash
+    /// of its canonical form.
     fn follow(
         &self,
         model: &M,
@@ -360,6 +367,8 @@ where
         self.compare_with_first(hash, state);
     }
 
+    /// Returns the evidence that the symmetry is unsound, and clears the sample for the next
+    /// search.
     fn take_flaws(&self) -> Flaws<M> {
         lock(&self.classes).clear();
         self.images.store(0, Relaxed);

@@ -123,6 +123,7 @@ pub(super) struct Table {
 }
 
 impl Table {
+    /// An empty table with one piece of buckets.
     pub(super) fn new() -> Self {
         let mut table = Table {
             pieces: Vec::new(),
@@ -249,6 +250,8 @@ impl Table {
             for slot in 0..SLOTS {
                 match bucket.mark[slot].load(Acquire) {
                     EMPTY => return None,
+                    // Another thread is still filling this slot, so its state does not count as
+                    // inserted yet.
                     BUSY => {}
                     mark if bucket.holds(slot, low, high) => return Some(mark - BASE),
                     _ => {}
@@ -276,7 +279,8 @@ impl Table {
         Seen::New(id)
     }
 
-    /// Offers another parent link to the known state `id`.
+    /// Replaces the parent link of the known state `id` by `link` if the rule keeps the least link,
+    /// `link` is smaller, and the state belongs to the level being generated.
     #[inline]
     fn seen_again(&self, id: u32, link: u64, link_rule: LinkRule) -> Seen {
         let LinkRule::Least { fresh } = link_rule else { return Seen::Known };

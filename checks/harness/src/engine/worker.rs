@@ -135,6 +135,7 @@ pub(super) struct Worker<M: Model, T> {
 }
 
 impl<M: Model, T: Queue> Worker<M, T> {
+    /// The worker with the index `number` among `threads` workers.
     pub(super) fn new(number: usize, threads: usize, tally: Tally) -> Self {
         let mut notes = Notes::new(tally);
         notes.graph = Recording::new(number, threads);
@@ -189,11 +190,14 @@ impl<M: Model, T: Queue> Worker<M, T> {
     {
         let control = context.control;
         let mut until_poll = POLL;
+        // The state to blame if the final insertion panics.
         let mut last = Position { rank: 0, action: None, id: chunk.ids.first().copied().unwrap_or(0) };
         let mut positions = chunk.ids.into_iter().zip(chunk.ranks);
 
         while !control.is_halted() {
             let Some((id, rank)) = positions.next() else { break };
+            // A single thread would have stopped at the panic, so the states after it in the level
+            // are skipped.
             if rank > control.panicked_at.load(Relaxed) {
                 chunk.kept.pop();
                 continue;
@@ -257,6 +261,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
         if self.notes.policy.rebuilds {
             let table: &Table = table.get_or_insert_with(|| read(context.table));
             let search = (context.model, context.keep, table);
+            // Levels count from 1, and initial states have no ancestors.
             let depth = context.control.level.load(Relaxed) as usize - 1;
             if !self.rebuilder.rebuild(search, at.id, depth, &mut self.buffers, queue) {
                 context.purity.note("the steps that led to a state did not lead there again".to_owned());
@@ -317,6 +322,8 @@ impl<M: Model, T: Queue> Worker<M, T> {
         {
             self.notes.graph.resolve(table);
         }
+        // With symmetry reduction, a smaller parent link may lead to another member of the class,
+        // which must replace the stored one.
         if context.keep.is_quotient() {
             for ((state, (_, link)), seen) in self.buffers.batch.iter().zip(&self.notes.batch).zip(&self.seen)
             {
@@ -334,6 +341,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
         }
 
         let chunk = self.produced.last_mut().expect("expected the chunk that was just pushed");
+        // The next level will be rebuilt from its parent links, so only the ids are kept.
         if self.notes.policy.discards {
             for seen in &self.seen {
                 if let Seen::New(id) = seen {

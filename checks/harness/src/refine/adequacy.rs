@@ -88,8 +88,10 @@ impl Tally {
         Tally { shards: (0..SHARDS).map(shard).collect() }
     }
 
+    /// Adds 1 to a counter in this thread's shard.
     pub(super) fn raise(&self, counter: usize) {
         let shard = SHARD.with(|shard| {
+            // A thread gets its shard on first use, in round-robin order.
             if shard.get() == usize::MAX {
                 shard.set(NEXT_SHARD.fetch_add(1, Ordering::Relaxed) % SHARDS);
             }

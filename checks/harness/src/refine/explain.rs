@@ -131,6 +131,7 @@ fn describe_expected(change: &Change) -> String {
     }
 }
 
+/// Describes one change of a state: a value is replaced, or a collection loses or gains an element.
 fn describe_change(change: &Change) -> String {
     let path = &change.path;
     match (change.before.as_deref().map(truncated), change.after.as_deref().map(truncated)) {

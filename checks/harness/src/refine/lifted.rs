@@ -55,6 +55,7 @@ fn is_end_triggered<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, in
     without_reason(claim.triggered_at(refinement.mapping().specification(), &image.state))
 }
 
+/// Evaluates the concrete model's state claim with this index. A step claim holds in every state.
 fn concrete_holds<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, index: usize) -> Evaluation {
     let claim = refinement.concrete_claims()[index];
     let (Shape::Always(predicate) | Shape::AtEnd(predicate) | Shape::Sometimes(predicate)) = claim.shape()
@@ -72,6 +73,7 @@ fn concrete_triggered<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, 
     without_reason(refinement.concrete_claims()[index].premise_at(refinement.concrete(), state))
 }
 
+/// Evaluates the concrete model's step claim with this index. A state claim holds over every step.
 fn concrete_step_holds<R: Mapping>(
     refinement: &Refinement<R>,
     before: &State<R>,
@@ -86,6 +88,7 @@ fn concrete_step_holds<R: Mapping>(
     Err(predicate.why(refinement.concrete(), before, action, after))
 }
 
+/// Whether the step triggers the concrete model's claim with this index.
 fn concrete_step_triggered<R: Mapping>(
     refinement: &Refinement<R>,
     before: &State<R>,
@@ -112,6 +115,7 @@ fn lifted_reason<R: Mapping>(run: &Violation<Refinement<R>>, index: usize) -> Op
     Some(refinement.mapping().translate(reason.text))
 }
 
+/// The explanation that the concrete model's claim with this index gives for the violation `run`.
 fn concrete_reason<R: Mapping>(run: &Violation<Refinement<R>>, index: usize) -> Option<String> {
     let refinement = run.model;
     let states = run.states();

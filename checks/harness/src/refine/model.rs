@@ -102,6 +102,7 @@ impl<R: Mapping> Refinement<R> {
         let claims = stated::claims(mapping.specification());
         let concrete_claims = stated::claims(&concrete);
         let kinds = mapping.specification().kinds();
+        // Two more counters: stutters, and all steps.
         let tally = Tally::new(kinds.len() + 2);
 
         let initial = mapping.specification().init_states();
@@ -179,6 +180,7 @@ impl<R: Mapping> Refinement<R> {
 
     /// One sentence for each action of the specification that was neither performed nor waived.
     pub(super) fn missed(&self) -> Vec<String> {
+        // A violation ends its run, so the counts are incomplete.
         if self.refuted.load(Relaxed) {
             return Vec::new();
         }
@@ -238,6 +240,7 @@ impl<R: Mapping> Refinement<R> {
         else {
             return None;
         };
+        // An earlier action of the same step may be the cause, so no earlier step is blamed.
         if !taken.is_empty() {
             return None;
         }
@@ -367,6 +370,7 @@ impl<R: Mapping> Refinement<R> {
         let is_stutter = walk.taken().is_empty() && walk.refused().is_none();
         let counters = self.count_actions(&walk, is_stutter);
 
+        // Equal views imply equal abstractions, so only that premise needs a test.
         let refines = if is_stutter && *view_before == view_after {
             self.view_is_complete(after, view_after, image)
         } else {

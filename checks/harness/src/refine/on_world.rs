@@ -91,6 +91,8 @@ impl<R: Refines> Mapping for OnWorld<R> {
         disks.fold(world.ghost().digest(), mix)
     }
 
+    /// Passes each observation of the event to [`Refines::witness`], in order. An event that no
+    /// replica handles is a stutter.
     fn witness(
         &self,
         concrete: &Self::Concrete,

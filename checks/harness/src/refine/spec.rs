@@ -127,6 +127,8 @@ impl<R: Mapping> Spec for Refinement<R> {
         self.concrete.before_search();
     }
 
+    /// Adds the coverage of the specification to the remarks. `remarks.again` means that the search
+    /// will restart, so it is not judged yet.
     fn after_search(&self, complete: bool) -> Remarks {
         let mut remarks = self.concrete.after_search(complete);
         remarks.lines.push(format!("adequacy: {}", self.adequacy()));
@@ -150,6 +152,8 @@ impl<R: Mapping> Spec for Refinement<R> {
         self.concrete.before_runs();
     }
 
+    /// Adds how often the random runs performed each action of the specification, and a failure for
+    /// each one that was neither performed nor waived.
     fn after_runs(&self) -> Remarks {
         let mut remarks = self.concrete.after_runs();
         let adequacy = self.adequacy();
@@ -203,6 +207,8 @@ impl<R: Mapping> Spec for Refinement<R> {
         self.concrete.forget();
     }
 
+    /// For a violation of `refines` by a refused action, names the earlier step that disabled the
+    /// action.
     fn hindsight(&self, claim: &str, states: &[&Self::State], action: &Self::Action) -> Option<String> {
         let [.., before, after] = states else { return None };
         let mismatch = self.explain(before, action, after)?;
@@ -232,6 +238,7 @@ impl<R: Mapping> Spec for Refinement<R> {
         self.concrete.initial_messages(init)
     }
 
+    /// The code's diagram of a step, annotated with the specification's actions that it performs.
     fn picture(&self, before: &Self::State, action: &Self::Action, after: &Self::State) -> Diagram
     where
         Self::Action: fmt::Debug,

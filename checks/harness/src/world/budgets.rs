@@ -43,6 +43,7 @@ fn in_order<K>(timers: &Map<K, u8>, role_timers: &Map<(K, &'static str), u8>) ->
     budgets
 }
 
+/// For each kind of timer, the sum of its shared budget and its budgets for single roles.
 fn totals<K: Copy + Ord>(timers: &Map<K, u8>, role_timers: &Map<(K, &'static str), u8>) -> Map<K, u32> {
     let mut totals = Map::new();
     let role_budgets = role_timers.iter().map(|((kind, _), budget)| (kind, budget));

@@ -45,6 +45,8 @@ impl<O, R> AsRef<Calls<O, R>> for Calls<O, R> {
 }
 
 impl<M: Machine> Ghost<M> for Calls<M::Request, M::Response> {
+    /// Records a request or a reply. A reply is dated by the number of requests sent so far. One
+    /// that repeats an earlier reply, or answers no known request, is ignored.
     fn observe(&mut self, _: NodeId, seen: &Observation<M>) {
         let sent_count = self.0.len();
         match seen {

@@ -19,6 +19,8 @@ fn some_suffix_is_lost<M: Checkable, G: Ghost<M>>(step: &Step<M, G>) -> bool {
     matches!(step.event, Event::Crash { node, keep } if *keep < step.before.node(*node).unsynced().len())
 }
 
+/// Whether the disk after a crash holds exactly its earlier contents, the first `keep` unsynced
+/// writes, and what the restart wrote. True for any other event.
 fn loses_the_suffix<M: Checkable, G: Ghost<M>>(step: &Step<M, G>) -> bool {
     let Event::Crash { node, keep } = step.event else { return true };
     let persist = step.model.scope().persist;
@@ -143,6 +145,8 @@ where
     }
 }
 
+/// Checks that the history is linearizable for `S`, with the first replies and with each differing
+/// later reply.
 fn explains_replies<M, G, S>(_: &WorldModel<M, G>, world: &World<M, G>) -> Result<(), String>
 where
     M: Checkable,
@@ -150,6 +154,7 @@ where
     S: Sequential<Operation = M::Request, Response = M::Response> + Default,
 {
     let explain = |calls: &Calls<_, _>| {
+        // No reply counts as indeterminate.
         let history = calls.history(|_| false);
         check(&S::default(), &history, BUDGET).explained(&history)
     };
@@ -172,6 +177,7 @@ where
     G::as_ref(world.ghost()).iter().any(|(_, reply)| reply.is_some())
 }
 
+/// Describes a violation of `suffix-lost`.
 fn why_not_the_suffix<M: Checkable, G: Ghost<M>>(run: &Violation<WorldModel<M, G>>) -> Option<String> {
     let step = &run.step()?;
     let Event::Crash { node, keep } = step.event else { return None };

@@ -290,6 +290,7 @@ impl<M: Checkable> Connections<M> {
             "node {from} crashed, and uses {connection} again: a restarted client must use a higher connection number"
         );
 
+        // Both ends have stopped reading an unknown connection, so the message is lost.
         let Some(stream) = self.stream_mut(connection) else { return };
         assert!(stream.ends().contains(&from), "node {from} is not an end of {connection}");
         assert!(
@@ -308,6 +309,7 @@ impl<M: Checkable> Connections<M> {
             queue.push_back(sent.clone());
         }
 
+        // The sender of a close message stops reading.
         if sent.message == (streams.closed)(connection) {
             *stream.queue(from) = None;
             self.remove_finished();
@@ -335,6 +337,7 @@ impl<M: Checkable> Connections<M> {
         let to_server = is_up.then(VecDeque::new);
         let stream =
             Stream { connection, server, is_cut: !is_up, to_server, to_client: Some(VecDeque::new()) };
+        // The list stays sorted, so that equal states have one representation.
         let index = self.streams.partition_point(|stream| stream.connection < connection);
         self.streams.insert(index, stream);
     }

@@ -35,6 +35,7 @@ fn message_label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, message: &
     }
 }
 
+/// The arrow for a message. Its key lets the explorer match the send with a later delivery or loss.
 fn diagram_message<M: Checkable, G: Ghost<M>>(
     model: &WorldModel<M, G>,
     envelope: &Envelope<M::Message>,

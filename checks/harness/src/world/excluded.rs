@@ -27,12 +27,16 @@ const KINDS: [&str; 15] = [
 pub(super) struct ExcludedKinds(AtomicU32);
 
 impl ExcludedKinds {
-    /// Records that the bound excluded a step of this kind.
+    /// Records that the scope's custom bound excluded a step of this kind. [`KINDS`] lists every
+    /// kind that a world has, so the lookup succeeds.
     pub(super) fn note(&self, kind: Kind) {
         let Some(index) = KINDS.iter().position(|known| *known == kind.0) else { return };
         let bit = 1 << index;
+        // Only the first step of a kind writes, which spares the threads a contended cache line.
         if self.0.load(Relaxed) & bit == 0 {
             self.0.fetch_or(bit, Relaxed);
+            // In a distributed search, this makes the coordinator repeat the step, so that its
+            // report lists the kind too.
             crate::distributed::note_evidence();
         }
     }

@@ -54,6 +54,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         let assumed: Vec<_> =
             all.into_iter().filter(|fairness| kinds.contains(&fairness.kinds()[0])).collect();
+        // An empty list would select the default assumption of progress.
         if assumed.is_empty() { vec![Fairness::none()] } else { assumed }
     }
 
@@ -158,6 +159,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
+    /// Why an armed timer does not end the wait, worded to follow "its timer, which".
     fn why_not_fired(&self, world: &World<M, G>, id: NodeId, kind: M::TimerKind) -> &'static str {
         let scope = self.scope();
         if self.is_used_up(world, id, kind) {

@@ -31,6 +31,7 @@ impl IdleMessages {
         (block.known & bit != 0).then_some(block.idle & bit != 0)
     }
 
+    /// Records whether the delivery of the message with this serial number had no effect.
     pub(super) fn set(&self, context: u64, serial: u64, is_idle: bool) {
         let mut blocks = self.0.write().unwrap_or_else(PoisonError::into_inner);
         let number = serial / 64;

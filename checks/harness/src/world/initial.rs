@@ -7,6 +7,8 @@ use super::{
 use quorate_machine::{Driver, NodeId};
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+    /// Boots every node. Returns one world for each initial budget: several only if crashes are
+    /// assigned to replicas in advance.
     pub(super) fn initial_worlds(&self) -> Vec<World<M, G>> {
         let scope = self.scope();
         let mut ghost = (scope.past)();
@@ -17,6 +19,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         for id in self.ids() {
             let booted = node::boot(scope, &self.interner, id);
+            // No request has been sent yet.
             self.out_of_scope.note(scope, id, &booted, 0);
             for seen in &booted.seen {
                 ghost.observe(id, seen);
@@ -25,6 +28,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             for sent in &booted.sends {
                 match scope.streams {
                     Some(streams) if scope.is_on_stream(&sent.message) => {
+                        // The receiver counts as up, since all nodes start together.
                         connections.send(sent, true, streams);
                     }
                     _ => network.add(sent.clone(), scope.network),

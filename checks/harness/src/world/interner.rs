@@ -106,6 +106,7 @@ impl Interner {
             return if known == new { known } else { new };
         }
 
+        // Nodes index bit sets by the serial numbers of messages (`idle.rs`).
         if part == Part::Message {
             new.number_densely();
         }

@@ -208,6 +208,7 @@ struct Wrap<A: Machine, M: Machine> {
 }
 
 impl<A: Machine<Message = M::Message>, M: Machine> Wrap<A, M> {
+    /// Moves the inner machine's effects to `effects`, wrapped and in order.
     fn forward(&self, mut inner_effects: Effects<A>, effects: &mut Effects<M>) {
         for effect in inner_effects.drain() {
             match effect {

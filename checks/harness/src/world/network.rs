@@ -86,6 +86,7 @@ impl Partition {
         // The bit of replica 0 must stay clear, so sides are relative to the node that gets the id 0.
         let first = ids.pairs().find(|(_, new)| new.0 == 0).map_or(NodeId(0), |(old, _)| old);
 
+        // A partition is the bit set of the nodes that are cut off from node 0.
         let mut other_side = 0;
         for (old, new) in ids.pairs() {
             if self.parts(first, old) {

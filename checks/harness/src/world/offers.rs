@@ -155,6 +155,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             if !world.network.is_next(envelope) {
                 continue;
             }
+            // A blocked message can only wait or be lost, and that loss needs no budget.
             if world.is_cut(envelope.from, envelope.to) {
                 events.push(Event::Drop(envelope.clone()));
                 continue;
@@ -231,6 +232,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 continue;
             }
 
+            // A crash before the first output equals a crash before the event, which is listed
+            // above.
             for (outputs, unsynced) in self.outputs(world, &event).into_iter().enumerate().skip(1) {
                 for keep in 0..=unsynced {
                     let event = Box::new(event.clone());

@@ -144,6 +144,7 @@ impl<T> Order<T> {
             for index in (1..queue.len()).rev() {
                 let is_copy = queue.range(..index).any(|older| older.message == queue[index].message);
                 if is_copy {
+                    // The mark of the sender's crash must outlive the removed message.
                     if queue[index].precedes_crash {
                         queue[index - 1].precedes_crash = true;
                     }

@@ -64,7 +64,9 @@ impl<M: Machine> Default for OutOfScope<M> {
 }
 
 impl<M: Checkable> OutOfScope<M> {
-    /// Examines a step of node `id`. `sent_requests` is the number of requests sent, including this step.
+    /// Records the out-of-scope effects of a step of node `id`. `sent_requests` is the number of
+    /// requests sent, including this step. The least example of each effect is kept, so that the
+    /// report does not depend on thread timing.
     pub(super) fn note<G>(&self, scope: &Scope<M, G>, id: NodeId, step: &Transition<M>, sent_requests: u16) {
         for seen in &step.seen {
             if let Observation::Replied { id: request, .. } = seen
@@ -237,6 +239,8 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// Keeps the least value for `id`. In a distributed search, a change makes the coordinator repeat
+/// the step.
 fn keep_least<V: Ord>(map: &mut Map<NodeId, V>, id: NodeId, value: V) {
     if map.get(&id).is_none_or(|least| value < *least) {
         map.insert(id, value);

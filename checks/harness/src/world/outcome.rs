@@ -283,6 +283,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return ghost.clone();
         }
 
+        // Two caches are tried: the step's own slot for one ghost, and then the interner.
         let is_cached = self.interner.is_active();
         if let Some((before, after)) = step.first_ghost.get()
             && is_cached

@@ -26,6 +26,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }
                 left.duplicates = left.duplicates.checked_sub(1)?;
                 if self.scope().is_fifo() {
+                    // The delivery is a duplicate, so the message stays at the head of its link.
                     let network = world.network.after_arrival(envelope, world.is_up(envelope.to), true)?;
                     spent.network = Some(share_network(network));
                 }

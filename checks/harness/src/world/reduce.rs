@@ -31,10 +31,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.reducing.set(None);
         self.reducing.failures.lock().unwrap_or_else(PoisonError::into_inner).clear();
         self.reducing.cache_hits.store(0, Relaxed);
+        // Random runs, which have no step cache, are never reduced.
         if !self.scope().is_reduced() || self.steps.is_none() {
             return;
         }
 
+        // Message variants that an earlier search wrongly dropped are kept in this one.
         let refuted = self.reducing.refuted.lock().unwrap_or_else(PoisonError::into_inner);
         let mut kept = Vec::new();
         for (variant, _) in &*refuted {
@@ -224,6 +226,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         let node = world.node(id);
         let crashes = world.left.crashes.of(id);
+        // Nothing is dropped in a local state whose successors are unknown, so a missing step is
+        // harmless there.
         if taken.known.load(Relaxed) || !reduction.is_closed(id, node, crashes) {
             return;
         }

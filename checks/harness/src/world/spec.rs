@@ -13,6 +13,8 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         true
     }
 
+    /// The kinds of event that the scope's budgets allow. A check fails if one of them never
+    /// occurs.
     fn kinds(&self) -> Vec<Kind> {
         let scope = self.scope();
         let (drops, duplicates) = match scope.network {
@@ -88,6 +90,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         self.begin_reduction();
     }
 
+    /// Ends the dead-message reduction, and reports it together with what the scope left unchecked.
     fn after_search(&self, complete: bool) -> Remarks {
         let mut remarks = self.end_reduction();
         self.report_scope_limits(&mut remarks);
@@ -108,6 +111,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         remarks
     }
 
+    /// A likely reason why the state space is infinite, if one is known.
     fn growth(&self) -> Option<String> {
         let endless = || {
             "the state space may be infinite: a timer fires without limit, so no counter in a machine, a message or \
@@ -132,6 +136,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         self.reducing.current().is_some_and(|reduction| reduction.is_void())
     }
 
+    /// Whether a run is never forced to take this event. That includes optional timers.
     fn is_fault(&self, event: &Self::Action) -> bool {
         match event {
             Event::Crash { .. }
@@ -176,6 +181,8 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         waits
     }
 
+    /// Compares the shared parts by address, since a step keeps the allocation of each part that it
+    /// does not touch.
     fn is_stutter(&self, before: &Self::State, after: &Self::State) -> bool {
         let same_connections = || match (&before.connections, &after.connections) {
             (Some(old), Some(new)) => old.same(new),
@@ -221,6 +228,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         remarks.failures.extend(self.out_of_scope.failures(self.scope()));
     }
 
+    /// Adds a note for request variants that were never sent, and a failure for an unsent request
+    /// of the script.
     fn report_unsent_requests(&self, remarks: &mut Remarks) {
         if let Some(line) = self.sent_variants.line::<M::Request>() {
             remarks.lines.push(line);

@@ -58,6 +58,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         };
         let Some(transition) = steps.get(key) else { return steps.keep(key, compute()) };
 
+        // A sample of the hits is recomputed, to detect a nondeterministic machine.
         if self.reducing.is_sampled(key) {
             self.reducing.compare(&transition, &compute(), step);
         }
@@ -74,6 +75,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     ) -> bool {
         let id = envelope.to;
         let Some(node) = world.nodes.get(usize::from(id.0)) else { return true };
+        // A node's record of ignored messages covers only interned ones, whose serial numbers are
+        // dense.
         let steps = match &self.steps {
             Some(steps) if envelope.is_numbered_densely() => steps,
             _ => return self.idle_delivery(world, envelope),
@@ -121,6 +124,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return None;
         }
 
+        // `u64::MAX` stands for an event that no replica handles.
         let outputs = self.transition(world, event).map_or(u64::MAX, |step| step.outputs.serial());
         Some((u128::from(world.ghost.serial()) << 64) | u128::from(outputs))
     }

@@ -83,6 +83,7 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
         sums.into_iter().min().unwrap_or_default()
     }
 
+    /// A copy of `world` in which every node id is permuted by `ids`.
     fn renamed(&self, world: &World<M, G>, ids: &Renaming) -> World<M, G> {
         let mut nodes = world.nodes.clone();
         for (old, new) in ids.pairs() {
@@ -114,6 +115,8 @@ fn renamed_ghost<M: Checkable, G: Ghost<M>>(ghost: &G, ids: &Renaming) -> G {
     ghost
 }
 
+/// The budgets with node ids permuted by `ids`. Only crashes that are chosen in advance belong to
+/// particular nodes.
 fn renamed_left(left: RemainingBudgets, ids: &Renaming) -> RemainingBudgets {
     let Crashes::Foretold(before) = left.crashes else { return left };
     let mut after = before;

@@ -37,6 +37,7 @@ impl<M: Machine, G> Scope<M, G> {
 
     /// Sets or clears the pace of one kind of timer.
     pub(super) fn paced(mut self, kind: M::TimerKind, pace: Option<Pace>) -> Self {
+        // There is nothing to clear, so `streams` is not created for it.
         if pace.is_none() && self.pace(kind).is_none() {
             return self;
         }

@@ -112,6 +112,7 @@ impl SentVariants {
         if !found.is_opaque {
             Request { json: &json, reread }.visit(&json, "", &mut found.root);
         }
+        // In a distributed search, the coordinator must repeat each step that changes the report.
         if found.is_opaque || found.root.size() > before {
             crate::distributed::note_evidence();
         }
@@ -130,6 +131,8 @@ impl SentVariants {
         self.line_erased(reread::<R>)
     }
 
+    /// The part of [`SentVariants::line`] that is compiled once. It reports nothing if some request
+    /// could not be examined.
     fn line_erased(&self, reread: Reread) -> Option<String> {
         let mut found = self.found();
         // This finds the outermost enum even if no request was sent.
@@ -187,6 +190,7 @@ impl Request<'_> {
             }
             Value::Object(fields) => {
                 for (name, field) in fields {
+                    // The escapes of a JSON pointer (RFC 6901).
                     let escaped_name = name.replace('~', "~0").replace('/', "~1");
                     let inner = format!("{pointer}/{escaped_name}");
                     match self.note_variant(pointer, name, level) {

@@ -82,6 +82,8 @@ pub(super) struct Components(Vec<u32>);
 impl Components {
     /// Finds the components among the pending states. Returns `None` if there is none.
     pub(super) fn find(query: Query<'_>, is_pending: &[bool]) -> Option<Components> {
+        // To violate "eventually always", a loop need only miss the goal once. For the other forms
+        // it must avoid the goal altogether.
         let may_see_goal = query.form == Liveness::EventuallyAlways;
         let is_candidate = |id: usize| is_pending[id] && (may_see_goal || !query.is_goal(id as u32));
         let marks = (0..is_pending.len()).map(|id| if is_candidate(id) { UNVISITED } else { EXCLUDED });
@@ -167,6 +169,7 @@ impl<'g> Finder<'g> {
                 path.pop();
                 let is_component_root = lowlink == self.marks[id as usize];
                 if is_component_root {
+                    // A visit number is a position on the stack, counted from 1.
                     let start = lowlink as usize - 1;
                     self.judge(&stack[start..]);
                     stack.truncate(start);
@@ -200,6 +203,8 @@ impl<'g> Finder<'g> {
             self.mark(component, EXCLUDED);
         } else if self.touched.iter().any(|constraint| self.neglects_strong(*constraint)) {
             self.mark(component, EXCLUDED);
+            // A fair run may still exist among the states that do not enable the neglected
+            // constraints.
             for id in component {
                 if !self.must_be_avoided(*id) {
                     self.revisit.push(*id);
@@ -244,7 +249,8 @@ impl<'g> Finder<'g> {
             .any(|constraint| self.neglects_strong(*constraint))
     }
 
-    /// Enters the steps from the state `id` of the current component into the tallies.
+    /// Records which fairness constraints the state `id` enables, and which ones its steps fulfil
+    /// without leaving the current component.
     fn count(&mut self, id: u32) {
         let Query { graph, effects, .. } = self.query;
         for edge in graph.edges(id) {

@@ -87,7 +87,8 @@ impl Constraints {
         Effect { serves: self.covering(label.class), excuses }
     }
 
-    /// The constraints that include the actions of `class`.
+    /// The numbers of the constraints that include the actions of `class`. A constraint is numbered
+    /// when it is first met. Faults belong to none, since no run is forced to take one.
     fn covering(&mut self, class: Class) -> Vec<u32> {
         let mut constraints = Vec::new();
         for (index, fairness) in self.assumptions.iter().enumerate() {
@@ -112,7 +113,8 @@ impl Constraints {
         constraints
     }
 
-    /// Records a mistake if an assumption for each owner has found no owner in any of these steps.
+    /// Records a mistake if the model assumes fairness per owner without naming kinds, but none of
+    /// these steps has an owner. Such an assumption would constrain nothing.
     pub(super) fn require_owners<'l>(&mut self, mut labels: impl Iterator<Item = &'l Label> + Clone) {
         let is_for_all = |fairness: &&Fairness| fairness.is_per_owner() && fairness.kinds().is_empty();
         let Some(fairness) = self.assumptions.iter().find(is_for_all) else { return };

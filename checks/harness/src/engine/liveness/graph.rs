@@ -80,6 +80,7 @@ impl Recording {
 
     /// The index of `label`.
     pub(in crate::engine) fn index(&mut self, label: Label) -> u32 {
+        // Threads interleave their indices, so that they need no shared counter.
         let next = self.indices.len() as u32 * self.threads + self.thread;
         *self.indices.entry(label).or_insert_with_key(|label| {
             self.new_labels.push((next, label.clone()));
@@ -284,7 +285,8 @@ impl Graph {
         recording.bytes.clear();
     }
 
-    /// Stores a record, and returns its position.
+    /// Stores a record, and returns its position: the number of its piece in the high bits, and its
+    /// offset in the low [`PIECE_BITS`] bits.
     fn append(&mut self, record: &[u8]) -> u32 {
         let used = self.pieces.last().map_or(0, Vec::len);
         if used > 0 && used + record.len() >= 1 << PIECE_BITS {
@@ -365,6 +367,7 @@ pub(super) struct Edges<'g> {
 impl Iterator for Edges<'_> {
     type Item = Edge;
 
+    /// Decodes the next edge that [`write_edges`] wrote.
     #[inline]
     fn next(&mut self) -> Option<Edge> {
         self.remaining = self.remaining.checked_sub(1)?;

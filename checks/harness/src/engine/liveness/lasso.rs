@@ -50,7 +50,8 @@ impl Vertex {
     }
 }
 
-/// A lasso through one of `components`.
+/// A counterexample: a shortest run from an initial state into one of the fair `components`,
+/// followed by a fair loop inside it.
 pub(super) fn build(query: Query<'_>, components: &Components) -> Option<Lasso> {
     let starts: Vec<Vertex> =
         (0..query.graph.initial).filter_map(|id| Vertex::enter(query, id, false)).collect();
@@ -129,7 +130,8 @@ struct Loop<'g> {
 }
 
 impl Loop<'_> {
-    /// A fair loop that violates the claim.
+    /// A fair loop that violates the claim. The walk is extended until, together with the shortest
+    /// way back to the entry, it neglects no constraint and visits a state that misses the goal.
     fn steps(&self) -> Option<Vec<Step>> {
         let query = self.query;
         let mut walk: Vec<Step> = Vec::new();

@@ -59,6 +59,7 @@ pub(super) fn loop_by<M: Model<Action: Clone>, S: Subject<M>>(
             visit.enabled = subject.withheld(model, state);
             for action in steps::offers(model, state) {
                 let label = subject.label(model, state, &action);
+                // A stutter does not count as enabled. A step that only the boundary prevents does.
                 match steps::attempt(model, state, action) {
                     Attempt::To(next) if fingerprint(&next) == visit.fingerprint => {}
                     Attempt::To(_) | Attempt::Outside(_) => visit.enabled.push(label),
@@ -95,6 +96,7 @@ fn violates(form: Liveness, visits: &[Visit], start: usize) -> bool {
     let last_premise = visits.iter().rposition(|visit| visit.is_premise);
     match form {
         Liveness::Eventually => visits[0].is_premise && never_from(0),
+        // The loop repeats, so all of it comes after a premise that lies inside it.
         Liveness::LeadsTo => last_premise.is_some_and(|index| never_from(index.min(start))),
         Liveness::AlwaysEventually => last_premise.is_some() && never_from(start),
         Liveness::EventuallyAlways => {
@@ -104,7 +106,8 @@ fn violates(form: Liveness, visits: &[Visit], start: usize) -> bool {
     }
 }
 
-/// Whether a run that repeats `visits` forever is fair.
+/// Whether a run that repeats `visits` forever is fair: it fulfils each weak constraint that all of
+/// its states enable, and each strong one that any of them enables.
 fn is_fair(visits: &[Visit], constraints: &mut Constraints) -> bool {
     let mut fulfilled = HashSet::new();
     for pair in visits.windows(2) {

@@ -190,6 +190,7 @@ where
         if !plain.is_green() {
             return plain;
         }
+        // No run ever had to wait for the goal, so none could have violated the claim.
         if !entry.is_some_and(|entry| entry.is_awaited) {
             return Verdict::Vacuous;
         }

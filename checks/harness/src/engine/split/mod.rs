@@ -37,6 +37,7 @@ where
     } else if subject.claims(model).iter().any(|claim| claim.liveness().is_some()) {
         peers.decline("liveness needs the whole graph");
     } else {
+        // Process 0 is the coordinator. If it declines, it repeats the search alone.
         let mut share = Share::new(model, keep, subject, options, peers.index());
         let ending = peers.search(&mut share);
         share.control.finish();
@@ -76,9 +77,11 @@ where
         progress.levels = merged.levels;
     }
 
+    // No process has seen all steps, so the states that cannot terminate are not counted.
     progress.reach = None;
     let table = progress.table.get_mut().ok()?;
     let mut follow = |path: &[u32]| quietly(|| enter(model, search.keep, table, path)).ok().flatten();
+    // A merged decision names its state by a path. The report needs an id in the local table.
     for decision in progress.decisions.iter_mut().flatten() {
         let (id, _) = follow(&merged.paths[decision.at.id as usize])?;
         decision.at.id = id;

@@ -76,10 +76,12 @@ where
     K: Keep<M, Kept = M::State>,
     S: Subject<M> + Send,
 {
+    /// The share of the process with this index; 0 is the coordinator.
     pub(super) fn new(model: &'a M, keep: &'a K, subject: S, options: &'a Options, process: usize) -> Self {
         let claims = subject.claims(model);
         let tally = Tally::new(claims.len(), &subject.kinds(model));
         let mut notes = Notes::new(tally.clone());
+        // Successors are reported by fingerprint and rebuilt later, so they are not stored.
         notes.policy.discards = true;
         Share {
             search: Search { model, keep, subject, claims, options, purity: Purity::new() },
@@ -104,7 +106,8 @@ where
         self.search.options.limits.depth.is_none_or(|max| self.merged.levels.len() as u32 <= max)
     }
 
-    /// Queues `count` states by `push`, which returns the sum of their fingerprints.
+    /// Queues `count` states by `push`, which returns the sum of their fingerprints. If it fails or
+    /// panics, the level is marked as diverged, and further calls do nothing.
     fn rebuild(&mut self, count: usize, push: impl FnOnce(&mut Self) -> Option<u128>) {
         if self.level.has_diverged || self.level.panic.is_some() {
             return;
@@ -136,6 +139,7 @@ where
         while level.visited < level.queued {
             let index = level.visited;
             let number = self.merged.total.examined + u64::from(index);
+            // The determinism test samples the first states, and then one in 256.
             let is_sampled = number < u64::from(purity::EARLY) || number % 256 == 255;
             let visit = Visit {
                 at: Position { rank: index, action: None, id: index },
@@ -211,6 +215,8 @@ where
     K: Keep<M, Kept = M::State>,
     S: Subject<M> + Send,
 {
+    /// Prepares the model. Returns the fingerprint of each distinct initial state, with its index
+    /// in the model's list. A panic marks the level as diverged.
     fn begin(&mut self) -> Vec<(u128, u32)> {
         let Search { model, keep, subject, .. } = self.search;
         let roots = quietly(|| {
@@ -239,6 +245,7 @@ where
         self.level.retains = true;
     }
 
+    /// Takes the next retained parent, and queues its successors by the actions with these indices.
     fn push_children(&mut self, actions: &[u32]) {
         let parent = self.parents.pop_front();
         if actions.is_empty() {
@@ -261,6 +268,8 @@ where
         });
     }
 
+    /// Rebuilds and queues the state at the end of `path`, whose first `shared` indices are those
+    /// of the previous path.
     fn push_path(&mut self, shared: usize, path: &[u32]) {
         self.rebuild(1, |Share { search, suffix, buffers, queue, notes, .. }| {
             suffix.clear();
@@ -275,6 +284,8 @@ where
         });
     }
 
+    /// Expands the queued states, and returns the fingerprint and parent link of their successors.
+    /// `stored` new states are added to the merged count before the limits are checked.
     fn visit(&mut self, stored: u64) -> &[(u128, u64)] {
         self.notes.batch.clear();
         if self.level.panic.is_none()
@@ -294,6 +305,8 @@ where
         self.control.is_halted()
     }
 
+    /// The sorted indices of this level's states whose paths the summary needs: where a claim was
+    /// first decided, where the model panicked, and those that the coordinator must expand too.
     fn marked(&self) -> Vec<u32> {
         let mut marked = Vec::new();
         for (position, earlier_decision) in self.notes.tally.positions.iter().zip(&self.merged.decisions) {
@@ -313,6 +326,9 @@ where
         marked
     }
 
+    /// Encodes this process's results for the level, and resets them. `found` is its number of new
+    /// states. `checksum` sums stored fingerprints; over all processes, it must cancel the sum of
+    /// the rebuilt ones.
     fn summary(&mut self, paths: Vec<Vec<u32>>, found: u64, checksum: u128) -> Vec<u8> {
         let marked = self.marked();
         let level = take(&mut self.level);
@@ -346,6 +362,7 @@ where
         })
     }
 
+    /// Adds up the summaries of all processes for one level, and decides how the search continues.
     fn merge(&mut self, summaries: &[Vec<u8>]) -> Next {
         let summaries: Vec<Summary> = summaries.iter().map(|bytes| decode(bytes)).collect();
         let any = |test: fn(&Summary) -> bool| summaries.iter().any(test);
@@ -354,6 +371,7 @@ where
         }
 
         let limit = summaries.iter().find_map(|summary| summary.limit.clone());
+        // The checksums cancel only if every process has rebuilt all of its states.
         let is_whole = limit.is_none() && !any(|summary| summary.panic.is_some());
         let checksum = summaries.iter().fold(0, |sum, summary| summary.checksum.wrapping_add(sum));
         if any(|summary| summary.has_diverged) || (is_whole && checksum != 0) {
@@ -365,6 +383,8 @@ where
             matches!(self.search.claims[claim].shape(), Shape::Always(_) | Shape::Sometimes(_))
         };
         for (process, summary) in (0..).zip(summaries) {
+            // The coordinator's model writes the remarks, so it must see the steps that changed a
+            // worker's records.
             if self.process == 0 && process > 0 && !self.merged.is_partial {
                 repeat(&self.search, &summary.evidence);
             }
@@ -381,6 +401,8 @@ where
         self.control.level.store(levels.len() as u32, Relaxed);
         self.control.open.store(found, Relaxed);
 
+        // The first states are all tested for faulty hashes and nondeterminism, so the work is not
+        // spread before that phase ends.
         let successors: u64 = total.coverage.counts().iter().map(|(_, count)| count).sum();
         let is_sampling_all = successors < sample::EARLY.into() || total.examined < purity::EARLY.into();
         match end {
@@ -390,6 +412,8 @@ where
         }
     }
 
+    /// Encodes what this process found wrong with the search's assumptions, such as nondeterminism
+    /// or a faulty `Hash`, and its CPU time.
     fn flaws(&mut self) -> Vec<u8> {
         let Search { model, keep, subject, .. } = self.search;
         self.parents = VecDeque::new();
@@ -426,6 +450,8 @@ where
         if self.flaws.is_void { Next::Restart } else { Next::End }
     }
 
+    /// Resets this share after a reduction proved unsound. Returns whether the model has corrected
+    /// its reduction and another attempt is allowed.
     fn learn(&mut self) -> bool {
         let Search { model, keep, subject, options, .. } = self.search;
         self.control.finish();

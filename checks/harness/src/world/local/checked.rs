@@ -85,8 +85,9 @@ impl<M: Checkable> Checked<M> {
         }
     }
 
-    /// Whether the predicate declares the message dead in the local state `node`, given that the replica may
-    /// crash `crashes` more times.
+    /// Whether the predicate declares the message dead in the local state `node`, given that the
+    /// replica may crash `crashes` more times. Each new pair is also test-delivered. A refutation
+    /// does not change the answer; it makes the search restart.
     pub(crate) fn is_dead(
         &self,
         node: &Shared<Node<M>>,
@@ -140,8 +141,10 @@ impl<M: Checkable> Checked<M> {
         self.account(&record, tried);
     }
 
-    /// Counts `tried` test deliveries, and notes if the predicate is refuted.
+    /// Counts `tried` test deliveries, and starts the countdown to a restart if the predicate is
+    /// refuted.
     fn account(&self, record: &Record<M>, tried: u64) {
+        // In a distributed search, the coordinator must repeat each step that extends the record.
         crate::distributed::note_evidence();
         self.pairs.fetch_add(tried, Relaxed);
         if !record.refuted.is_empty() {

@@ -65,6 +65,7 @@ pub(crate) struct Builder<'a, M: Machine> {
 }
 
 impl<'a, M: Checkable> Builder<'a, M> {
+    /// An empty graph without timers or requests. The caller sets those fields from its scope.
     pub(in super::super) fn new(
         budgets: Budgets,
         replicas: u16,
@@ -157,6 +158,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
         state
     }
 
+    /// The index of a message in its receiver's inbox. The message is added if it is new.
     fn intern_message(&mut self, envelope: &Shared<Envelope<M::Message>>) -> u32 {
         let number = self.graph.intern_message(envelope.to, envelope.digest());
         let inbox = &mut self.inboxes[usize::from(envelope.to.0)];
@@ -172,7 +174,9 @@ impl<'a, M: Checkable> Builder<'a, M> {
         (id, self.nodes[state as usize].clone(), crashes)
     }
 
-    /// Explores a local state that has a new label.
+    /// Explores a local state that has a new label (causal past). Its timers, requests and crashes
+    /// are explored once. Deliveries are reconsidered on each visit, because the label may make
+    /// more of them possible.
     fn visit(&mut self, state: u32) {
         let local = &mut self.graph.states[state as usize];
         if !local.is_begun {
@@ -286,6 +290,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
             return;
         };
 
+        // A search checks this flag to confirm that its step is in the graph.
         transition.known.store(true, Relaxed);
         if transition.idle && !is_forced {
             return;
@@ -312,6 +317,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
 
         if self.crash_within && crashes > 0 && !has_crashed {
             let used = Used { crash: true, ..used };
+            // A crash before the first output equals a crash before the step, so it is skipped.
             for (outputs, unsynced) in transition.unsynced_at.iter().enumerate().skip(1) {
                 for keep in 0..=*unsynced {
                     let crash_point = Some(CrashPoint { outputs, keep });

@@ -43,6 +43,7 @@ impl Budgets {
             Budgets { replicas, timers, crashes: scope.crashes, foretold: scope.foretold, fields: 0 };
         budgets.fields = budgets.request_field(requests);
 
+        // A field is one byte, and must hold a replica's id plus 1.
         let fits = budgets.fields <= FIELDS && replicas < 255;
         fits.then_some(budgets)
     }
@@ -97,6 +98,7 @@ impl Budgets {
     pub(super) fn join(&self, one: &Label, other: &Label, crashes_left: u8) -> Option<Label> {
         let mut joined = *one;
         let first_choice = self.first_choice();
+        // Choices must agree, unless one of them is unset (0). Counters take the maximum.
         for field in first_choice..self.fields {
             let mine = one.0[field];
             let theirs = other.0[field];

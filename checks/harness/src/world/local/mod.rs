@@ -151,14 +151,18 @@ impl Closed {
     /// The status of the message with this digest in a local state. `is_down` says whether the replica is
     /// down there.
     fn status(&self, state: StateKey, message: u128, is_down: bool) -> MessageStatus {
+        // Where the successors are unknown, keeping the message is the safe answer.
         let Some(index) = self.closed(state) else { return MessageStatus::Alive };
         match self.messages.get(&message) {
             Some(&message) if bits::contains(&self.alive[index], message) => MessageStatus::Alive,
+            // "Not alive" means dead only if the delivery was tried here, or is impossible.
             Some(&message) if is_down || bits::contains(&self.tried[index], message) => MessageStatus::Dead,
             _ => MessageStatus::Unforeseen,
         }
     }
 
+    /// The size of the graph, worded to follow "dead messages dropped". A state is open if
+    /// truncation has left its successors unknown.
     fn describe(&self, steps: usize) -> String {
         let open = self.open.iter().filter(|open| **open).count();
         let cut = if open > 0 {

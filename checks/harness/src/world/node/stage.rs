@@ -13,6 +13,7 @@ use std::{collections::VecDeque, sync::atomic::AtomicBool};
 /// up.
 pub(crate) fn boot<M: Checkable, G>(scope: &Scope<M, G>, interner: &Interner, id: NodeId) -> Transition<M> {
     let down = Node {
+        // The disk of a replica that has not lost one yet.
         ignored: IdleMessages::default(),
         driver: None,
         durable: Shared::new((scope.disk)(id, 0)),
@@ -77,6 +78,7 @@ pub(crate) struct Stage<'s, M: Machine, G> {
 }
 
 impl<'s, M: Checkable, G> Stage<'s, M, G> {
+    /// Begins a step of `node`, which has produced no output yet.
     fn new(
         scope: &'s Scope<M, G>,
         interner: &'s Interner,
@@ -135,6 +137,8 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         self.perform_outputs(out);
     }
 
+    /// Applies the oldest `writes` unsynced writes to the disk and, with a codec, to the log. The
+    /// driver is not told.
     fn make_durable(&mut self, writes: usize) {
         let mut durable = M::Durable::clone(&self.node.durable);
         for write in self.node.unsynced.drain(..writes) {
@@ -152,12 +156,15 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         self.outputs_left == Some(0)
     }
 
+    /// Performs the driver's outputs in order. Those after the crash point are lost.
     fn perform_outputs(&mut self, outputs: Vec<Output<M>>) {
         for output in outputs {
             if self.is_interrupted() {
                 return;
             }
 
+            // This scope could not expose a missing write barrier, so the result warns of a
+            // possible one.
             let is_visible = matches!(output, Output::Send { .. } | Output::Reply { .. });
             if is_visible && !self.node.unsynced.is_empty() && self.scope.loses_no_write() {
                 self.is_early = true;
@@ -224,6 +231,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         self.restart_if_immediate();
     }
 
+    /// Discards what a crash destroys: the memory, the timers and the unsynced writes.
     fn go_down(&mut self) {
         self.node.unsynced.clear();
         self.node.driver = None;
@@ -234,6 +242,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
 
     fn restart_if_immediate(&mut self) {
         if self.scope.comeback == RestartPolicy::AtOnce && self.scope.role_of(self.id).comes_back {
+            // The crash point has passed, and must not interrupt the restart.
             self.outputs_left = None;
             self.restart();
         }
@@ -268,6 +277,8 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         self.node.log.truncate(recovered);
     }
 
+    /// Recovers the machine from its disk, and performs its first outputs. Atomic writes are synced
+    /// at once.
     fn restart(&mut self) {
         let mut out = Vec::new();
         let driver = Driver::start_checked(&self.scope.config, self.id, &*self.node.durable, &mut out);

@@ -30,6 +30,7 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
 }
 
 impl<M: Machine, G> Scope<M, G> {
+    /// Appends the timer budgets, those of single roles first, and the order between timers.
     fn write_timers(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for ((kind, role), budget) in &self.role_timers {
             write!(f, ", {role} {kind:?} {}", fires(*budget))?;
@@ -49,6 +50,7 @@ impl<M: Machine, G> Scope<M, G> {
         Ok(())
     }
 
+    /// Appends the crash budget, what a crash destroys, and when writes become durable.
     fn write_crashes(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let comeback = if self.comeback == RestartPolicy::AtOnce { "" } else { " (restart later)" };
         let within = if self.crash_within { " (also between outputs)" } else { "" };
@@ -67,6 +69,7 @@ impl<M: Machine, G> Scope<M, G> {
         }
     }
 
+    /// Appends the network's delivery guarantees and fault budgets.
     fn write_network(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.network {
             NetworkKind::Monotone => write!(f, ", reorder+duplicate+delay")?,
@@ -95,6 +98,7 @@ impl<M: Machine, G> Scope<M, G> {
         Ok(())
     }
 
+    /// Appends whether a codec is used, and which messages are merged or dropped to save states.
     fn write_modes(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let merges = self.has_pace(Pace::Retry) && self.network != NetworkKind::Monotone;
         let modes = [
@@ -123,6 +127,7 @@ fn count(number: usize, noun: &str) -> String {
     if number == 0 { plural("no", noun) } else { plural(number, noun) }
 }
 
+/// How often a timer fires, worded to follow its name.
 fn paced(budget: u8, pace: Option<Pace>) -> String {
     match pace {
         Some(Pace::Retry) => "fires without limit".to_owned(),

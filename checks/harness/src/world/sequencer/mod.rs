@@ -170,6 +170,7 @@ impl<A: Replicated> Machine for Sequencer<A> {
     type Notice = NoticeOf<A>;
     type TimerKind = Timer;
 
+    /// Replays the durable log. Only server 0 writes one, so the others start empty.
     fn recover(config: &Config, id: NodeId, durable: &Self::Durable) -> Self {
         let mut server = Sequencer {
             config: *config,
@@ -212,6 +213,7 @@ impl<A: Replicated> Machine for Sequencer<A> {
         durable.push(write.clone());
     }
 
+    /// No request may still wait when it could be answered.
     fn check_invariants(&self) {
         for (id, waiting) in &self.waiting {
             let is_over = match waiting {
@@ -225,6 +227,8 @@ impl<A: Replicated> Machine for Sequencer<A> {
 
 // Inputs.
 impl<A: Replicated> Sequencer<A> {
+    /// Answers at once if the command was already applied or its client evicted. Otherwise the
+    /// request waits while server 0 appends the command.
     fn propose(&mut self, id: RequestId, stamp: CommandId, command: A::Command, effects: &mut Effects<Self>) {
         if self.is_settled(&stamp) {
             effects.reply(id, self.outcome(&stamp));
@@ -255,6 +259,8 @@ impl<A: Replicated> Sequencer<A> {
         effects.set_timer(Timer::Lose);
     }
 
+    /// Handles a message from another server. Duplicates, and entries that do not continue the
+    /// local log, are ignored.
     fn receive(&mut self, from: NodeId, message: MessageOf<A>, effects: &mut Effects<Self>) {
         match message {
             Message::Propose { stamp, command } => {
@@ -402,6 +408,7 @@ impl<A: Replicated> Sequencer<A> {
         }
     }
 
+    /// On server 0: sends the state and the client table to every other server.
     fn send_snapshot(&mut self, effects: &mut Effects<Self>) {
         let view = self.state.view();
         let state: Vec<A::Chunk> = (0..A::chunks(&view)).map(|at| A::chunk(&view, at)).collect();
