@@ -52,6 +52,8 @@ impl Model for Counting {
         }
     }
 
+    /// Advances one thread. A non-atomic increment takes two steps, and writes back a value that
+    /// may be stale.
     fn next_state(&self, state: &State, Step(thread): Step) -> Option<State> {
         let mut next = state.clone();
         next.threads[thread] = match state.threads[thread] {

@@ -56,6 +56,8 @@ impl Live {
         self.done.iter().filter(|done| **done == event).count()
     }
 
+    /// Compresses the next message. A lazy sender, the planted defect, flushes only if no bytes are
+    /// in flight.
     fn send(&mut self, is_lazy: bool) -> io::Result<()> {
         let is_idle = self.sender.get_ref().is_empty();
         let message = MESSAGES[self.count(Event::Send)];
@@ -100,6 +102,7 @@ impl Foreign for Connection {
         events
     }
 
+    /// Performs `event` on the real compressor and decompressor, and records it for the projection.
     fn apply(&self, live: &mut Live, event: &Event) {
         let bytes = live.sender.get_ref().len();
         let result = match event {

@@ -106,9 +106,11 @@ impl Machine for Party {
     }
 }
 
-/// Handles an input of the server.
+/// The server grants the lock if it is free, answers `Taken` if it is not, and frees it on the
+/// holder's `Back`. A hasty server, the planted defect, does not wait for its disk.
 fn handle_server(disk: &mut Disk, is_hasty: bool, input: Input<Party>, effects: &mut Effects<Party>) {
     let Input::Message { from, message } = input else { return };
+    // The number of this client's last granted request. Numbers start at 1.
     let last = disk.granted.get(&from).copied().unwrap_or(0);
     // A holder that asks again has released the lock, even if that message is still in flight.
     let is_available = disk.holder.is_none_or(|holder| holder == from);
@@ -131,11 +133,13 @@ fn handle_server(disk: &mut Disk, is_hasty: bool, input: Input<Party>, effects: 
             disk.holder = None;
             effects.persist(disk.clone());
         }
+        // Duplicates and late messages are ignored.
         _ => {}
     }
 }
 
-/// Handles an input of a client. `asked` is the number of its latest request.
+/// A client asks for the lock, holds it until its timer fires, and gives it back. `asked` is the
+/// number of its latest request; a reply with another number is stale, and is ignored.
 fn handle_client(asked: &mut u8, phase: &mut Phase, input: Input<Party>, effects: &mut Effects<Party>) {
     match (input, &*phase) {
         (Input::Request { id, request: UseIt }, Phase::Idle) => {
@@ -201,6 +205,8 @@ fn scope<G: Default>(is_hasty: bool, uses: u8) -> Scope<Party, G> {
         })
 }
 
+/// Adds the claim of mutual exclusion. With `when`, the check fails as vacuous if no client ever
+/// holds the lock.
 fn world(scope: Scope<Party, Holders>) -> WorldModel<Party, Holders> {
     scope.claim(|claims| {
         claims
@@ -233,6 +239,7 @@ impl Model for Lock {
 
     fn actions(&self, holder: &Option<u16>, actions: &mut Vec<Move>) {
         match holder {
+            // The clients are nodes 1 and 2.
             None => actions.extend([1, 2].map(Move::Take)),
             Some(client) => actions.push(Move::Return(*client)),
         }
@@ -360,6 +367,8 @@ fn hasty() -> Check {
         .into()
 }
 
+/// Registers each kind of check for the correct server (`is_hasty` is false), and one search for
+/// the planted defect.
 fn main() -> ExitCode {
     let mut registry = Registry::new("lock", "A lock server and its clients");
     let search = Search::refinement("lock", "server", world(scope(false, 2)), RefinesLock);

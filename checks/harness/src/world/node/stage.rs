@@ -13,9 +13,9 @@ use std::{collections::VecDeque, sync::atomic::AtomicBool};
 /// up.
 pub(crate) fn boot<M: Checkable, G>(scope: &Scope<M, G>, interner: &Interner, id: NodeId) -> Transition<M> {
     let down = Node {
-        // The disk of a replica that has not lost one yet.
         ignored: IdleMessages::default(),
         driver: None,
+        // The disk of a replica that has not lost one yet.
         durable: Shared::new((scope.disk)(id, 0)),
         unsynced: VecDeque::new(),
         log: Vec::new(),
