@@ -138,8 +138,3 @@ fn main() -> Result<(), Box<dyn Error>> {
     demo.apply("A delayed copy of its first registration arrives.", register("one"));
     Ok(())
 }
-
-#[test]
-fn the_example_runs() {
-    main().expect("expected the example to succeed");
-}

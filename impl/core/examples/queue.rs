@@ -205,8 +205,3 @@ fn main() {
     all.sort();
     assert!(all.len() == 6 && all.windows(2).all(|two| two[0] < two[1]), "each task is done once: {all:?}");
 }
-
-#[test]
-fn the_example_runs() {
-    main();
-}

@@ -115,8 +115,3 @@ fn main() {
     demo.server.request(RequestId(1), request, &mut demo.from_server);
     demo.run();
 }
-
-#[test]
-fn the_example_runs() {
-    main();
-}

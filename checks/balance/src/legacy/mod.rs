@@ -9,6 +9,8 @@
 //! | `store` | replicated | the registry and the keys together: several checks, late removals, several keys, and full pages |
 //! | `registry` | replicated | the instances of all services (`instances` in results), with their health; refines the model `registry` |
 //! | `registered` | machine | the health check together with the registry: an instance is readmitted or removed |
+//!
+//! Every function here is generic or `#[inline]`, so that only a program that runs these checks compiles them.
 
 pub mod keys;
 mod liveness;

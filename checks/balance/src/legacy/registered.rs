@@ -47,6 +47,7 @@ pub struct Registered(pub Source);
 impl Registered {
     /// The number of events in the first phase of a run, not counting deliveries of commands and updates. A
     /// TTL check needs fewer events, because it has no thresholds.
+    #[inline]
     fn events(&self) -> u8 {
         if self.0 == Source::Probes { 5 } else { 4 }
     }
@@ -115,10 +116,12 @@ pub enum Event {
     Round,
 }
 
+#[inline]
 fn name() -> Name {
     Name::new("web", "1")
 }
 
+#[inline]
 fn start(source: Source) -> Driver<Health> {
     Driver::start_checked(&config(source), NodeId(0), &(), &mut Vec::new())
 }
@@ -128,15 +131,18 @@ fn with_timers<S: Serializer>(check: &Driver<Health>, serializer: S) -> Result<S
 }
 
 impl State {
+    #[inline]
     fn record(&self) -> Option<&Record> {
         self.registry.instance(&name())
     }
 
     /// The incarnation and status in the registry's record. A change to either wakes a watcher.
+    #[inline]
     fn shown(&self) -> Option<(Incarnation, Status)> {
         self.record().map(|record| (record.incarnation, record.status()))
     }
 
+    #[inline]
     fn apply(&mut self, command: &Command) {
         let before = self.shown();
         self.registry.apply(self.index, command);
@@ -144,11 +150,13 @@ impl State {
         self.is_owed |= self.shown() != before;
     }
 
+    #[inline]
     fn register(&mut self) {
         let instance = Instance::new(name(), "host", 80).check("http").into();
         self.apply(&Command::Register { instance, seen: u64::MAX });
     }
 
+    #[inline]
     fn tell(&mut self) {
         let request = self.reporter.order(self.registry.instance(&name()), 0);
         self.told = self.record().map_or(self.told, |record| record.incarnation);
@@ -158,6 +166,7 @@ impl State {
 
     /// Gives the check an input and applies its outputs. Returns the message that it sends to the instance,
     /// if any.
+    #[inline]
     fn drive(
         &mut self,
         input: impl FnOnce(&mut Driver<Health>, &mut Vec<Output<Health>>),
@@ -181,10 +190,12 @@ impl State {
         sent_message
     }
 
+    #[inline]
     fn fire(&mut self, timer: Timer) -> Option<ProbeMessage> {
         self.drive(|check, out| check.timer(timer, out))
     }
 
+    #[inline]
     fn pass(&mut self, source: Source) {
         if source == Source::Reports {
             self.is_renewed = self.check.machine().status().is_some();
@@ -197,12 +208,14 @@ impl State {
         }
     }
 
+    #[inline]
     fn restart(&mut self, source: Source) {
         (self.reporter, self.check) = (Reporter::new(name(), "http"), start(source));
         self.sent.iter_mut().for_each(|sent| sent.is_awaited = false);
         self.tell();
     }
 
+    #[inline]
     fn settle(&mut self, status: Status) {
         let mut removals = self.sent.iter().filter(|sent| matches!(sent.command, Command::Deregister { .. }));
         self.is_given_up =
@@ -210,6 +223,7 @@ impl State {
         (self.stays, self.left) = (Some(status), ROUNDS);
     }
 
+    #[inline]
     fn begin_round(&mut self) {
         let is_up = self.stays == Some(Status::Passing);
         self.due = self.timers().chain([if is_up { Event::Pass } else { Event::Fail }]).collect();
@@ -222,6 +236,7 @@ impl State {
     }
 
     /// One `Fire` event for each of the flap-damping and removal timers that is armed.
+    #[inline]
     fn timers(&self) -> impl Iterator<Item = Event> {
         [Timer::Calm, Timer::Reap]
             .into_iter()
@@ -234,6 +249,7 @@ impl Model for Registered {
     type State = State;
     type Action = Event;
 
+    #[inline]
     fn init_states(&self) -> Vec<State> {
         let mut state = State {
             check: start(self.0),
@@ -254,6 +270,7 @@ impl Model for Registered {
         vec![state]
     }
 
+    #[inline]
     fn actions(&self, state: &State, events: &mut Vec<Event>) {
         events.extend((0..state.sent.len()).map(Event::Apply));
         events.extend(state.is_owed.then_some(Event::Tell));
@@ -270,6 +287,7 @@ impl Model for Registered {
         }
     }
 
+    #[inline]
     fn next_state(&self, state: &State, event: Event) -> Option<State> {
         let mut next = state.clone();
         next.due.remove(&event);
@@ -303,18 +321,22 @@ impl Model for Registered {
 }
 
 impl Spec for Registered {
+    #[inline]
     fn runs_code(&self) -> bool {
         true
     }
 
+    #[inline]
     fn bounds(&self) -> String {
         format!("1 instance, {} events of any kind, then {ROUNDS} fair rounds", self.events())
     }
 
+    #[inline]
     fn kinds(&self) -> Vec<Kind> {
         ["Result", "Fire", "Restart", "Replace", "Lose", "Apply", "Tell", "Settle", "Round"].map(Kind).into()
     }
 
+    #[inline]
     fn kind(&self, event: &Event) -> Kind {
         Kind(match event {
             Event::Pass | Event::Fail => "Result",
@@ -329,6 +351,7 @@ impl Spec for Registered {
         })
     }
 
+    #[inline]
     fn claims(&self, claims: &mut Claims<Self>) {
         claims
             .at_end(
@@ -369,26 +392,31 @@ impl Spec for Registered {
 
 /// RB-L1: the instance is passing in the registry. The claim does not apply if removal was requested before
 /// the instance recovered. Compare haproxy#1234 and consul-esm#101.
+#[inline]
 fn is_admitted(_: &Registered, state: &State) -> bool {
     state.record().is_some_and(|record| record.status() == Status::Passing)
 }
 
 /// RB-L4: the registry has removed the instance, as with Consul's `deregister_critical_service_after`.
+#[inline]
 fn is_reaped(_: &Registered, state: &State) -> bool {
     state.record().is_none()
 }
 
 /// RB-S14 for commands: a late command leaves the record unchanged.
+#[inline]
 fn keeps_the_record(_: &Registered, before: &State, _: &Event, after: &State) -> bool {
     before.record() == after.record()
 }
 
 /// RB-S14 for timers: a TTL deadline that was set before the last report leaves the status unchanged. Compare
 /// consul#4742.
+#[inline]
 fn keeps_the_status(_: &Registered, before: &State, _: &Event, after: &State) -> bool {
     !before.is_renewed || before.check.machine().status() == after.check.machine().status()
 }
 
+#[inline]
 fn is_late(_: &Registered, before: &State, event: &Event, _: &State) -> bool {
     let Event::Apply(at) = event else { return false };
     before.record().is_some_and(|record| record.incarnation > before.sent[*at].about)

@@ -35,11 +35,13 @@ type Here = World<Party, History>;
 impl Serving for Server {
     type Log = Forwarder<Store>;
 
+    #[inline]
     fn queries(&self) -> &Server {
         self
     }
 
     /// Adds each chosen slot to the history when the first server announces it.
+    #[inline]
     fn learn(seen: &Observation<Party>, past: &mut History) {
         let Observation::Published(Member::Server(notice)) = seen else { return };
         for (slot, command) in faults::chosen(notice) {
@@ -59,6 +61,7 @@ const CLIENTS: u16 = 4;
 const LEADER: &str = "leader";
 
 /// Two clients watch a service, one a key, and one a folder of keys.
+#[inline]
 fn asks(client: NodeId) -> Query {
     match client.0.saturating_sub(SERVERS) {
         0 | 1 => list(),
@@ -68,6 +71,7 @@ fn asks(client: NodeId) -> Query {
 }
 
 /// One client of the service makes consistent queries, and one accepts answers up to 5 ms old.
+#[inline]
 fn max_age_ms(client: NodeId) -> Option<u32> {
     match client.0.saturating_sub(SERVERS) {
         0 => Some(0),
@@ -77,6 +81,7 @@ fn max_age_ms(client: NodeId) -> Option<u32> {
 }
 
 /// Three servers and four clients, and every fault at once.
+#[inline]
 pub fn wild() -> Scope<Party, History> {
     let burst = |client: NodeId| (client.0 == SERVERS + CLIENTS - 1).then_some(1);
     let client = Task { servers: (0..SERVERS).map(NodeId).collect(), asks, max_age_ms, burst };
@@ -89,12 +94,14 @@ pub fn wild() -> Scope<Party, History> {
 }
 
 /// Only servers crash. A crashed client would just send nothing more.
+#[inline]
 fn role(setup: &<Party as Machine>::Config, id: NodeId) -> Role {
     Role { crashes: id.0 < SERVERS, ..setup.role(id) }
 }
 
 /// Lists the requests that may be sent next: register or remove an instance, open or end a session, acquire
 /// the leader key, write other keys, or advance the time.
+#[inline]
 fn offer(world: &Here, asks: &mut Vec<Member<ServerRequest, ()>>) {
     let History { store, index, .. } = &**world.ghost();
     let mut offer = |command: Command| asks.push(Member::Server(ServerRequest::Execute(command)));

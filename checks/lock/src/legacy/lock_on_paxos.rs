@@ -35,6 +35,7 @@ impl Serving for Server {
     type Word = <Forwarder<Service> as Machine>::Message;
 
     /// Adds each chosen slot to the history when the first server announces it.
+    #[inline]
     fn learn(seen: &Observation<Party>, past: &mut History) {
         let Observation::Published(Member::Server(Notice::Log(notice))) = seen else { return };
         for (slot, command) in faults::chosen(notice) {
@@ -46,6 +47,7 @@ impl Serving for Server {
         }
     }
 
+    #[inline]
     fn state(&self) -> (u64, &Service) {
         (self.log().applied(), self.log().state())
     }
@@ -55,11 +57,13 @@ const SERVERS: u16 = 3;
 const CLIENTS: u16 = 4;
 
 /// Two clients use the lock recipe, and the others the native lock.
+#[inline]
 fn does(client: NodeId) -> Behaviour {
     if client.0 < SERVERS + 2 { Behaviour::Recipe } else { Behaviour::Lock }
 }
 
 /// Three servers and four clients, and every fault at once.
+#[inline]
 pub fn wild() -> Scope<Party, History> {
     let server =
         frontend::Config { log: faults::log(SERVERS), queue: 8, greetings: 1_000, timeouts_ms: (1, 1) };
@@ -75,11 +79,13 @@ pub fn wild() -> Scope<Party, History> {
 
 /// The role of node `id`. Only servers crash: a crashed client would merely fall silent, and session expiry
 /// already covers that case.
+#[inline]
 fn role(setup: &<Party as Machine>::Config, id: NodeId) -> Role {
     Role { crashes: id.0 < SERVERS, ..setup.role(id) }
 }
 
 /// Lists requests to expire sessions, as a leader would send them after a timeout.
+#[inline]
 fn expire(world: &Here, asks: &mut Vec<Member<FrontendRequest, ()>>) {
     for (session, open) in world.ghost().service.tree.sessions() {
         let expire = Command::Expire { session, reign: 0, touches: open.touches, at_ms: 0 };
@@ -110,6 +116,7 @@ pub fn random(plan: Plan) -> Check {
 }
 
 /// Adds the claims of the whole service on Paxos.
+#[inline]
 fn claims(claims: &mut Claims<Model>) {
     property::exclusion(claims);
     property::of_users(claims);

@@ -5,6 +5,8 @@
 //! | `expiry` | machine | session expiry on the leader's clock; refines the model `clock` |
 //! | `frontend` | machine | a server's session front end, with the production client; refines the model `recipe` |
 //! | `liveness` | machine | endless runs of the front end, and of session expiry (`expiring` in results), under fairness |
+//!
+//! Every function here is generic or `#[inline]`, so that only a program that runs these checks compiles them.
 
 pub mod expiry;
 pub mod frontend;

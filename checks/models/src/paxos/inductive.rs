@@ -4,7 +4,7 @@
 use super::PROTOCOL;
 use quorate::registry::{Inductive, Registry};
 use quorate_model::paxos::voting::{Voting, planted, property, state::State};
-use quorate_spec::StateFn;
+use quorate_spec::{StateFn, Tier};
 
 /// Adds the inductive checks.
 #[inline]
@@ -13,7 +13,7 @@ pub(super) fn register(registry: &mut Registry) {
         "every step from every type-correct state preserves the invariant, so agreement holds at any depth";
     registry.add(inductive(property::inductive_invariant).scope("invariant", says));
     for planted::Weaker { name, says, holds } in planted::all() {
-        registry.add(inductive(holds).scope(name, says).planted(name));
+        registry.add(inductive(holds).scope(name, says).planted(name).in_tier(Tier::Full));
     }
 }
 

@@ -17,6 +17,7 @@ pub struct Planted {
 }
 
 /// Every planted defect.
+#[inline]
 pub fn all() -> Vec<Planted> {
     vec![
         Planted { id: "stolen", says: "a session acquires a key that another holds", steps: 2, apply: steal },
@@ -30,6 +31,7 @@ pub fn all() -> Vec<Planted> {
 }
 
 /// Lets a session acquire a held key, by releasing the key for its holder first.
+#[inline]
 fn steal(keys: &mut Keys, index: u64, command: &Command) -> Output {
     let output = keys.apply(index, command);
     let (Command::Acquire { key, value, .. }, Output::Refused(Refused::Taken(session))) = (command, output)
@@ -41,6 +43,7 @@ fn steal(keys: &mut Keys, index: u64, command: &Command) -> Output {
 }
 
 /// Backdates the end of a session, so that its lock-delay has already passed.
+#[inline]
 fn end_early(keys: &mut Keys, index: u64, command: &Command) -> Output {
     match command {
         Command::End { session, .. } => keys.apply(index, &Command::End { session: *session, at_ms: 0 }),

@@ -6,6 +6,7 @@ use quorate_core::balance::keys::Keys;
 use quorate_spec::Claims;
 
 /// Adds the claim that the key-value store is internally consistent.
+#[inline]
 pub(super) fn claims(claims: &mut Claims<Sequences>) {
     claims.always(
         "holders-agree",
@@ -15,6 +16,7 @@ pub(super) fn claims(claims: &mut Claims<Sequences>) {
 }
 
 /// Checks the internal invariants of the keys. Panics with the location of any inconsistency.
+#[inline]
 pub fn consistent(_: &Sequences, applied: &Applied<Keys>) -> bool {
     applied.machine.check_invariants();
     true

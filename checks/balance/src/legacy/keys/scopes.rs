@@ -21,11 +21,13 @@ pub const LATE_MS: u64 = 3_000;
 
 /// The id of session `number`. A session id is the index of the log entry that opened the session, and log
 /// indices start at 2.
+#[inline]
 pub fn session(number: u8) -> SessionId {
     SessionId(u64::from(number) + 2)
 }
 
 /// Every sequence of up to `longest` requests to one key.
+#[inline]
 pub fn requests(longest: u64) -> Sequences {
     let open = |number| Command::Open { delay_ms: DELAY_MS, deletes: number + 1 == SESSIONS };
     Sequences {
@@ -39,6 +41,7 @@ pub fn requests(longest: u64) -> Sequences {
     }
 }
 
+#[inline]
 pub(crate) fn kind(command: &Command) -> Kind {
     Kind(match command {
         Command::Open { .. } => "Open",
@@ -50,6 +53,7 @@ pub(crate) fn kind(command: &Command) -> Kind {
     })
 }
 
+#[inline]
 fn offer(applied: &Applied<Keys>) -> Vec<Command> {
     let (key, value): (String, Arc<[u8]>) = (KEY.to_owned(), Arc::default());
     let known = applied.machine.index(&Query::Key(key.clone()));

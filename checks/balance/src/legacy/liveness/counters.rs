@@ -14,6 +14,7 @@ use serde_json::Value;
 pub(super) const STREAK: u8 = 2;
 
 /// Passes `input` to the check, and returns its effects.
+#[inline]
 pub(super) fn step(health: &mut Health, input: &Input<Health>) -> Vec<Effect<Health>> {
     let (next, effects) = drive(health, input, 0, STREAK);
     for (probes, streak) in [(1, STREAK + 1), (1_000, u8::MAX)] {
@@ -29,6 +30,7 @@ pub(super) fn step(health: &mut Health, input: &Input<Health>) -> Vec<Effect<Hea
 
 /// Takes a step as if `probes` more probes had been sent, and as if a capped count were `streak`. Neither shows in the
 /// results.
+#[inline]
 fn drive(health: &Health, input: &Input<Health>, probes: u64, streak: u8) -> (Health, Vec<Effect<Health>>) {
     let mut health = with_counters(health, probes, streak);
     let mut input = input.clone();
@@ -48,6 +50,7 @@ fn drive(health: &Health, input: &Input<Health>, probes: u64, streak: u8) -> (He
 
 /// The check after `probes` finished probes, with `streak` for each count that has reached [`STREAK`]. The fields are
 /// private, so this edits the serde form, which stored traces keep stable.
+#[inline]
 fn with_counters(health: &Health, probes: u64, streak: u8) -> Health {
     let mut fields = serde_json::to_value(health).expect("expected a health check to serialize");
     let is_awaited = fields["is_awaited"].as_bool().expect("expected the field is_awaited");

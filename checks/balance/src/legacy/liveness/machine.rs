@@ -69,6 +69,7 @@ pub(super) struct Check {
 }
 
 /// The name of the instance.
+#[inline]
 pub(super) fn name() -> Name {
     Name::new("web", "1")
 }
@@ -83,6 +84,7 @@ impl Machine for Party {
     type Notice = ();
     type TimerKind = Timer;
 
+    #[inline]
     fn recover(setup: &Setup, id: NodeId, (): &()) -> Self {
         match id {
             CHECK => Party::Check(Check {
@@ -100,6 +102,7 @@ impl Machine for Party {
         }
     }
 
+    #[inline]
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match (self, input) {
             (Party::Check(check), input) => check.handle(input, effects),
@@ -126,8 +129,10 @@ impl Machine for Party {
         }
     }
 
+    #[inline]
     fn persist((): &mut (), (): &()) {}
 
+    #[inline]
     fn check_invariants(&self) {
         if let Party::Check(check) = self {
             check.health.check_invariants();
@@ -136,6 +141,7 @@ impl Machine for Party {
 }
 
 impl Check {
+    #[inline]
     fn handle(&mut self, input: Input<Party>, effects: &mut Effects<Party>) {
         let input = match input {
             Input::Start | Input::Timer(Timer::Read) => {
@@ -161,6 +167,7 @@ impl Check {
         }
     }
 
+    #[inline]
     fn report(&mut self, notice: Notice, effects: &mut Effects<Party>) {
         if let Some(command) = self.reporter.command(&notice) {
             effects.send(REGISTRY, Message::Command(command));
@@ -179,6 +186,7 @@ impl Check {
 }
 
 /// The label of a message in diagrams.
+#[inline]
 pub(super) fn label(message: &Message) -> String {
     match message {
         Message::Probe(ProbeMessage::Probe(_)) => "Probe".to_owned(),

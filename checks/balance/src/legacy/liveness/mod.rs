@@ -80,6 +80,7 @@ fn search(scope: Scope<Party>, says: &str) -> Search<Model> {
 }
 
 /// The scope for one claim. Removal is off for readmission, because a removed instance cannot return.
+#[inline]
 fn scope(name: &'static str, claim: &str, defect: Option<Defect>) -> Scope<Party> {
     let (failures, successes, reap_ms) = (counters::STREAK, counters::STREAK, u32::from(claim == REAPING));
     let health = Config { failures, warnings: 1, successes, falls: 1, reap_ms, ..Config::default() };
@@ -89,6 +90,7 @@ fn scope(name: &'static str, claim: &str, defect: Option<Defect>) -> Scope<Party
     timers.fold(scope, |scope, timer| scope.idle_timer(Timer::Check(timer)))
 }
 
+#[inline]
 fn role(_: &Setup, id: NodeId) -> Role {
     let name = match id {
         CHECK => "check",
@@ -98,6 +100,7 @@ fn role(_: &Setup, id: NodeId) -> Role {
     Role { name, is_asked: false, crashes: id == CHECK, ..Role::REPLICA }
 }
 
+#[inline]
 fn readmission(claims: &mut Claims<Model>) {
     claims
         .eventually_always(
@@ -109,6 +112,7 @@ fn readmission(claims: &mut Claims<Model>) {
         .when(|_, world| is_up(world) && status(world) == Some(Status::Critical));
 }
 
+#[inline]
 fn reaping(claims: &mut Claims<Model>) {
     claims
         .leads_to(
@@ -120,16 +124,19 @@ fn reaping(claims: &mut Claims<Model>) {
         .because(why_misjudged);
 }
 
+#[inline]
 fn is_up(world: &World<Party>) -> bool {
     matches!(world.machine(INSTANCE), Some(Party::Instance { is_up: true }))
 }
 
 /// The status of the instance in the registry; `None` once it is removed.
+#[inline]
 fn status(world: &World<Party>) -> Option<Status> {
     let Some(Party::Registry { registry, .. }) = world.machine(REGISTRY) else { return None };
     registry.instance(&machine::name()).map(Record::status)
 }
 
+#[inline]
 fn why_misjudged(run: &Violation<Model>) -> Option<String> {
     let world = run.last;
     let (up, when) =

@@ -27,12 +27,14 @@ struct Clock {
 
 impl Ages {
     /// Records a query whose next answer must have index `least` or higher.
+    #[inline]
     pub(super) fn ask(&mut self, on: Connection, question: &Query, least: u64) {
         self.asked.retain(|other, _| other.client != on.client);
         self.asked.insert(on, (question.clone(), least));
     }
 
     /// The length that the log had `age_ms` ago, by the clock of server `at`.
+    #[inline]
     pub(super) fn length(&self, at: NodeId, age_ms: u64) -> u64 {
         let Some(clock) = self.clocks.get(&at) else { return 0 };
         let since = clock.now_ms.saturating_sub(age_ms);
@@ -40,6 +42,7 @@ impl Ages {
     }
 
     /// Records that server `at` receives the time input `ms` while the log has `length` entries.
+    #[inline]
     pub(super) fn time(&mut self, at: NodeId, ms: u64, length: u64) {
         if self.asked.is_empty() {
             return;
@@ -53,16 +56,19 @@ impl Ages {
     }
 
     /// Records that server `at` has crashed, which resets its clock.
+    #[inline]
     pub(super) fn restart(&mut self, at: NodeId) {
         self.clocks.remove(&at);
     }
 
     /// The query on this connection, if its client sets a maximum age.
+    #[inline]
     pub(super) fn question(&self, on: Connection) -> Option<&Query> {
         self.asked.get(&on).map(|(question, _)| question)
     }
 
     /// The lowest index that the next answer on this connection may have, if its client sets a maximum age.
+    #[inline]
     pub(super) fn least(&self, on: Connection) -> Option<u64> {
         self.asked.get(&on).map(|(_, least)| *least)
     }

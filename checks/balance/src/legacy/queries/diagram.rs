@@ -18,6 +18,7 @@ use quorate_spec::words;
 use std::fmt::Debug;
 
 /// The intervals on the explorer's timeline that begin or end with `event`.
+#[inline]
 pub fn marks(
     model: &WorldModel<Party, History>,
     _: &World<Party, History>,
@@ -67,6 +68,7 @@ pub(super) fn call_with_commands<O: Debug, K: Debug>(
 }
 
 /// The label of a request that a server gets from its host process.
+#[inline]
 pub fn ask(request: &Member<ServerRequest, ()>) -> String {
     match request {
         Member::Server(ServerRequest::Execute(command)) => describe(command),
@@ -75,6 +77,7 @@ pub fn ask(request: &Member<ServerRequest, ()>) -> String {
     }
 }
 
+#[inline]
 fn describe(command: &Command) -> String {
     match command {
         Command::Registry(command) => match command {
@@ -92,6 +95,7 @@ fn describe(command: &Command) -> String {
 }
 
 /// The name of an enum variant: the first word of its `Debug` output.
+#[inline]
 fn first_word(value: &impl Debug) -> String {
     let text = format!("{value:?}");
     text.split(|c: char| !c.is_alphanumeric()).next().unwrap_or_default().to_owned()

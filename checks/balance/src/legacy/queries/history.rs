@@ -34,6 +34,7 @@ pub struct History {
 }
 
 impl Default for History {
+    #[inline]
     fn default() -> Self {
         History::of([list()])
     }
@@ -41,6 +42,7 @@ impl Default for History {
 
 impl History {
     /// The initial history for clients with these queries.
+    #[inline]
     pub fn of(questions: impl IntoIterator<Item = Query>) -> History {
         let store = Store::default();
         // Data that has never existed has index 1.
@@ -53,11 +55,13 @@ impl History {
     }
 
     /// The initial history for clients with balancers.
+    #[inline]
     pub fn balanced() -> History {
         History { heard: Some(BTreeMap::new()), ..History::of([all()]) }
     }
 
     /// Applies the next log entry.
+    #[inline]
     pub fn apply(&mut self, entry: &Entry<Command>) {
         if let Entry::Command { command, .. } = entry {
             self.store.apply(self.index, command);
@@ -67,6 +71,7 @@ impl History {
     }
 
     /// Applies the next log entry, skipping duplicates. `name` is the command's request id.
+    #[inline]
     pub fn execute(&mut self, name: (u64, u64), command: &Command) {
         if self.done.insert(name) {
             self.store.apply(self.index, command);
@@ -77,6 +82,7 @@ impl History {
 
     /// Records each query result that has changed. Its index is computed here by comparing results,
     /// independently of the production code.
+    #[inline]
     fn note(&mut self) {
         for (question, answers) in &mut self.answers {
             let answer = content(self.store.query(question));
@@ -87,28 +93,33 @@ impl History {
     }
 
     /// Every answer to this query, by its index.
+    #[inline]
     fn answers(&self, question: &Query) -> Option<&BTreeMap<u64, Answer>> {
         self.answers.iter().find(|(own, _)| own == question).map(|(_, answers)| answers)
     }
 
     /// Whether `answer` is genuine: the log entry at its index changed the query's result to exactly
     /// `answer`.
+    #[inline]
     pub fn has(&self, question: &Query, answer: &Answer) -> bool {
         let then = self.answers(question).and_then(|answers| answers.get(&answer.index()));
         then == Some(&content(answer.clone()))
     }
 
     /// Whether the log entry at `position` changed the answer to the query.
+    #[inline]
     pub fn changes(&self, position: u64, question: &Query) -> bool {
         self.answers(question).is_some_and(|answers| answers.contains_key(&(position + 2)))
     }
 
     /// The index of the latest answer to the query.
+    #[inline]
     pub fn last(&self, question: &Query) -> u64 {
         self.index_after(question, self.index)
     }
 
     /// The index of the query's result after the first `length` log entries.
+    #[inline]
     pub(super) fn index_after(&self, question: &Query, length: u64) -> u64 {
         let last = self.answers(question).and_then(|answers| answers.range(..length + 2).next_back());
         last.map_or(0, |(index, _)| *index)
@@ -118,6 +129,7 @@ impl History {
 // Methods that track the freshness of answers.
 impl History {
     /// Records that a client sends a query to server `to`.
+    #[inline]
     pub(super) fn ask(&mut self, to: NodeId, on: Connection, ask: &BlockingQuery) {
         let Some(max_age_ms) = ask.max_age_ms else { return };
         let length = if max_age_ms == 0 { self.index } else { self.ages.length(to, max_age_ms.into()) };
@@ -126,6 +138,7 @@ impl History {
     }
 
     /// Records a reply of server `at`.
+    #[inline]
     pub(super) fn reply(&mut self, at: NodeId, on: Connection, reply: &Reply) {
         let Reply::Changed { answer, age_ms: Some(age) } = reply else { return };
         let Some(question) = self.ages.question(on) else { return };
@@ -135,6 +148,7 @@ impl History {
 }
 
 /// The answer without its index.
+#[inline]
 fn content(answer: Answer) -> Answer {
     match answer {
         Answer::Registry(answer) => Answer::Registry(registry::Answer { index: 0, ..answer }),
@@ -143,11 +157,13 @@ fn content(answer: Answer) -> Answer {
 }
 
 /// The query for all instances of the service, healthy or not, which a balancer needs.
+#[inline]
 pub fn all() -> Query {
     registry::Query::Instances(Set { service: "web".into(), tag: None, is_passing: false }).into()
 }
 
 /// The query for the passing instances of the service. Clients watch it unless their scope says otherwise.
+#[inline]
 pub fn list() -> Query {
     registry::Query::Instances(Set { service: "web".into(), tag: None, is_passing: true }).into()
 }

@@ -45,11 +45,13 @@ pub trait Serving:
 impl Serving for Server {
     type Log = Sequencer<Store>;
 
+    #[inline]
     fn queries(&self) -> &Core {
         self.inner()
     }
 
     /// Records the entries that become durable at server 0, which orders the log and stores its only copy.
+    #[inline]
     fn learn(seen: &Observation<Party>, past: &mut History) {
         if let Observation::Durable(Member::Server(Write::Log(entry))) = seen {
             past.apply(entry);

@@ -57,6 +57,7 @@ pub fn register(registry: &mut Registry) {
 pub type Known = (Defect, InScope, &'static str, &'static str, (&'static str, u32));
 
 /// Every planted defect.
+#[inline]
 pub fn known() -> Vec<Known> {
     let blind = "a server that catches up by snapshot does not wake the queries whose answers changed";
     let lost = "a waiting client is not woken by a change";

@@ -55,10 +55,12 @@ pub struct Planted(Option<Defect>);
 impl Layer<Core> for Planted {
     type Config = Setup;
 
+    #[inline]
     fn recover(setup: &Setup, id: NodeId, durable: &<Core as Machine>::Durable) -> (Core, Planted) {
         (Core::recover(&setup.log, id, durable), Planted(setup.defect))
     }
 
+    #[inline]
     fn handle(&mut self, core: &mut Core, mut input: Input<Core>, effects: &mut Effects<Core>) {
         let Some(defect) = self.0 else { return core.handle(input, effects) };
         let mut is_lost = false;
@@ -106,12 +108,14 @@ impl Layer<Core> for Planted {
         }
     }
 
+    #[inline]
     fn is_bare(&self) -> bool {
         self.0.is_none()
     }
 }
 
 /// Turns a deregistration into a no-op, by making it refer to a registration that never existed.
+#[inline]
 fn disable_removal(entry: &mut sequencer::Entry<Command>) {
     if let sequencer::Entry::Command { command: Command::Registry(command), .. } = entry
         && let registry::Command::Deregister { incarnation, .. } = command
@@ -121,6 +125,7 @@ fn disable_removal(entry: &mut sequencer::Entry<Command>) {
 }
 
 /// Overwrites the index of an answer.
+#[inline]
 fn set_index(answer: &mut Answer, now: u64) {
     match answer {
         Answer::Registry(registry::Answer { index, .. }) | Answer::Keys(keys::Answer { index, .. }) => {

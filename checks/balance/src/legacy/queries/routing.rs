@@ -101,11 +101,13 @@ struct Balanced {
 
 impl Balanced {
     /// RB-S2: no picker uses a failed or removed host. Compare grpc-go#5274.
+    #[inline]
     fn avoids_failed_hosts(&self) -> bool {
         !self.failed.iter().any(|host| self.old.contains(host) || self.new.contains(host))
     }
 
     /// RB-S13: a new picker uses only healthy hosts.
+    #[inline]
     fn uses_only_healthy_hosts(&self) -> bool {
         self.new.iter().all(|host| self.healthy.contains(host))
     }
@@ -151,19 +153,23 @@ fn used<S: Serving>(world: &Here<S>, client: NodeId) -> Option<Balanced> {
     Some(Balanced { healthy: now, old, new, failed, listed, shown })
 }
 
+#[inline]
 fn choices(picker: &mut Picker) -> Set<u64> {
     RANDOM.iter().filter_map(|random| picker.peek(*random).ok()).map(|host| host.0).collect()
 }
 
+#[inline]
 fn healthy(records: &[Record]) -> Set<u64> {
     let healthy = records.iter().filter(|record| record.status() != Status::Critical);
     healthy.map(|record| record.incarnation.0).collect()
 }
 
+#[inline]
 fn records(store: &Store) -> Vec<Record> {
     instances(&Arc::new(store.query(&all()))).to_vec()
 }
 
+#[inline]
 fn instances(answer: &store::Answer) -> &[Record] {
     match answer {
         store::Answer::Registry(registry::Answer { found: Found::Instances(instances), .. }) => instances,

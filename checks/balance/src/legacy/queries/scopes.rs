@@ -25,6 +25,7 @@ pub type InScope = Scope<Party, History>;
 
 /// A scope whose clients try the servers in `targets` one after another. Server 0 orders the log, so it never
 /// lags.
+#[inline]
 fn scope(name: &'static str, clients: u16, targets: &[u16], commands: Vec<Command>) -> InScope {
     let servers = targets.iter().max().map_or(1, |last| last + 1);
     let log = sequencer::Config { batch: 2, ..sequencer::Config::new(servers) };
@@ -46,43 +47,52 @@ fn scope(name: &'static str, clients: u16, targets: &[u16], commands: Vec<Comman
 }
 
 /// The role of node `id`. Only server 0 gets requests from its host process.
+#[inline]
 fn role(setup: &Members<Setup, Task>, id: NodeId) -> Role {
     Role { is_asked: id == NodeId(0), ..setup.role(id) }
 }
 
+#[inline]
 fn register(service: &str) -> Command {
     describe(Instance::new(Name::new(service, "1"), "host", 80))
 }
 
+#[inline]
 fn describe(instance: Instance) -> Command {
     registry::Command::Register { instance: Arc::new(instance), seen: u64::MAX }.into()
 }
 
+#[inline]
 fn remove(service: &str) -> Command {
     registry::Command::Deregister { name: Name::new(service, "1"), incarnation: None }.into()
 }
 
+#[inline]
 fn set(key: &str) -> Command {
     keys::Command::Set { key: key.to_owned(), value: Arc::default(), seen: None }.into()
 }
 
+#[inline]
 fn delete(key: &str) -> Command {
     keys::Command::Delete { key: key.to_owned(), seen: None }.into()
 }
 
 /// Two clients watch a service at a lagging server. Instances of this service and of another one are
 /// registered and removed.
+#[inline]
 pub fn churn() -> InScope {
     scope("churn", 2, &[1], vec![register("web"), register("other"), remove("web"), register("web")])
 }
 
 /// Like [`churn`], with one more client.
+#[inline]
 fn churn_of_three() -> InScope {
     let scope = churn();
     InScope { name: "churn-of-3", replicas: scope.replicas + 1, ..scope }
 }
 
 /// One client, whose connection is cut twice, and which reconnects to another server each time.
+#[inline]
 pub fn moved() -> InScope {
     let mut scope = InScope {
         cuts: 2,
@@ -93,6 +103,7 @@ pub fn moved() -> InScope {
 }
 
 /// One client that rate-limits its queries, and whose connection is cut once.
+#[inline]
 pub fn paced() -> InScope {
     let mut scope = InScope { name: "paced", cuts: 1, ..moved() };
     scope.config.client.burst = |_| Some(1);
@@ -102,6 +113,7 @@ pub fn paced() -> InScope {
 
 /// Two clients wait at a lagging server. One is disconnected and moves to another server, while the other
 /// keeps waiting.
+#[inline]
 pub fn cancelled() -> InScope {
     let mut scope = InScope { cuts: 1, ..scope("cancelled", 2, &[1, 0], vec![register("web")]) };
     scope.timers.insert(Member::Client(watch::Timer::Connect), u8::MAX);
@@ -109,6 +121,7 @@ pub fn cancelled() -> InScope {
 }
 
 /// Two clients, whose server may catch up by snapshot.
+#[inline]
 pub fn jump() -> InScope {
     let mut scope = scope("jump", 2, &[1], vec![register("web"), remove("web"), register("web")]);
     scope.timers.insert(Member::Server(sequencer::Timer::Snapshot), 1);
@@ -117,6 +130,7 @@ pub fn jump() -> InScope {
 
 /// Three clients, with cut connections, snapshots and twelve commands. This scope is too large for an
 /// exhaustive search, and is meant for lockstep tests.
+#[inline]
 pub fn long() -> InScope {
     let round = || [register("web"), register("other"), remove("web"), remove("other")];
     let mut scope = InScope { cuts: 4, ..scope("long", 3, &[1, 2], (0..3).flat_map(|_| round()).collect()) };
@@ -127,6 +141,7 @@ pub fn long() -> InScope {
 
 /// Two clients at a lagging server: one watches a key, and the other a folder of keys. A key that neither
 /// watches changes too.
+#[inline]
 pub fn folder() -> InScope {
     let commands = vec![set("leader"), set("jobs/1"), delete("jobs/1"), set("jobs")];
     let mut scope = scope("folder", 2, &[1], commands);
@@ -135,15 +150,18 @@ pub fn folder() -> InScope {
     scope
 }
 
+#[inline]
 fn leader() -> Query {
     keys::Query::Key("leader".to_owned()).into()
 }
 
+#[inline]
 fn jobs() -> Query {
     keys::Query::Below("jobs/".to_owned()).into()
 }
 
 /// One client, whose blocking query may time out before its result changes.
+#[inline]
 pub fn patience() -> InScope {
     let mut scope = scope("patience", 1, &[0], vec![register("web")]);
     scope.requests.extend([1, 2].map(|ms| Member::Server(ServerRequest::Time(ms))));
@@ -153,6 +171,7 @@ pub fn patience() -> InScope {
 }
 
 /// Two clients that make consistent queries, at a server that lags.
+#[inline]
 pub fn consistent() -> InScope {
     let mut scope = scope("consistent", 2, &[1], vec![register("web"), remove("web")]);
     scope.config.client.max_age_ms = |_| Some(0);
@@ -160,6 +179,7 @@ pub fn consistent() -> InScope {
 }
 
 /// One client that accepts answers up to 1 ms old, at a server that lags and whose clock advances.
+#[inline]
 pub fn aged() -> InScope {
     let mut scope = scope("aged", 1, &[1], vec![register("web")]);
     scope.config.client.max_age_ms = |_| Some(1);
@@ -172,6 +192,7 @@ pub fn aged() -> InScope {
 
 /// One client with a balancer, at a lagging server. The health check of one instance never passes, and
 /// another instance is put into maintenance mode.
+#[inline]
 pub fn routing() -> InScope {
     let name = |id| Name::new("web", id);
     let instance = |id| Instance::new(name(id), "host", 80);
@@ -188,6 +209,7 @@ pub fn routing() -> InScope {
 
 /// One client with a balancer. The client is disconnected once, and reconnects to a lagging server. One
 /// instance passes and fails its health check. Another gets a new weight, or is removed.
+#[inline]
 pub fn rerouting() -> InScope {
     let mut scope = scope("rerouting", 1, &[0, 1], vec![register("web"), describe(checked())]);
     (scope.config.client.asks, scope.past) = (|_| all(), History::balanced);
@@ -197,12 +219,14 @@ pub fn rerouting() -> InScope {
     scope
 }
 
+#[inline]
 fn checked() -> Instance {
     Instance::new(Name::new("web", "2"), "host", 80).check("http")
 }
 
 /// Lists the commands that may be sent next in the scope [`rerouting`]. Commands without an effect are left
 /// out.
+#[inline]
 fn change(world: &World<Party, History>, asks: &mut Vec<Member<ServerRequest, ()>>) {
     let registry = &world.ghost().store.registry;
     let mut offer = |command| asks.push(Member::Server(ServerRequest::Execute(command)));
@@ -221,11 +245,13 @@ fn change(world: &World<Party, History>, asks: &mut Vec<Member<ServerRequest, ()
 }
 
 /// Every scope that is searched completely.
+#[inline]
 pub fn complete() -> Vec<(InScope, &'static str)> {
     Deep.select(tiered())
 }
 
 /// The scopes of [`complete`], each with its tier.
+#[inline]
 pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
     vec![
         (
@@ -253,6 +279,7 @@ pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
 }
 
 /// The model of servers and clients within `scope`, with the claims that apply to that scope.
+#[inline]
 pub fn model(scope: InScope) -> WorldModel<Party, History> {
     let (servers, is_balanced) = (scope.config.servers, (scope.past)().heard.is_some());
     let bound = (scope.config.client.max_age_ms)(NodeId(servers));

@@ -21,6 +21,7 @@ pub type Refining = Refinement<RefinesKeys>;
 pub struct RefinesKeys(Keys);
 
 /// The claim that the production store, with one key, refines the model `keys` in these request sequences.
+#[inline]
 pub fn refining(sequences: Sequences<keys::Keys>) -> Refining {
     let specification = Keys::new(SESSIONS, sequences.longest);
     Refinement::new(sequences, RefinesKeys(specification))
@@ -30,10 +31,12 @@ impl Mapping for RefinesKeys {
     type Concrete = Sequences<keys::Keys>;
     type Abstract = Keys;
 
+    #[inline]
     fn specification(&self) -> &Keys {
         &self.0
     }
 
+    #[inline]
     fn abstraction(&self, _: &Sequences<keys::Keys>, applied: &Applied<keys::Keys>) -> State {
         let keys = &applied.machine;
         let index = keys.index(&Query::Key(KEY.to_owned()));
@@ -49,10 +52,12 @@ impl Mapping for RefinesKeys {
         }
     }
 
+    #[inline]
     fn view(&self, _: &Sequences<keys::Keys>, applied: &Applied<keys::Keys>) -> u128 {
         fingerprint(applied)
     }
 
+    #[inline]
     fn witness(
         &self,
         _: &Sequences<keys::Keys>,
@@ -64,15 +69,18 @@ impl Mapping for RefinesKeys {
         walk.take(action(command));
     }
 
+    #[inline]
     fn same(&self, wanted: &Action, named: &Action) -> bool {
         wanted == named
     }
 }
 
+#[inline]
 fn number(session: SessionId) -> u8 {
     u8::try_from(session.0 - 2).expect("a session number must fit in a u8")
 }
 
+#[inline]
 fn entry(entry: &keys::Entry) -> Entry {
     let holder =
         |holder: keys::Holder| Holder { session: number(holder.session), token: Index(holder.token) };
@@ -83,6 +91,7 @@ fn entry(entry: &keys::Entry) -> Entry {
     }
 }
 
+#[inline]
 fn action(command: &Command) -> Action {
     match command {
         Command::Open { .. } => panic!("unexpected Open command: sessions are opened only during setup"),
@@ -98,6 +107,7 @@ fn action(command: &Command) -> Action {
     }
 }
 
+#[inline]
 fn reply(output: &Output) -> Reply {
     match output {
         Output::Done(index) => Reply::Done(Index(*index)),

@@ -55,6 +55,7 @@ enum Cause {
 }
 
 impl Cause {
+    #[inline]
     fn of(event: &Event<Party>) -> Cause {
         match event {
             Event::Deliver(sent) => match sent.message {
@@ -76,6 +77,7 @@ impl Cause {
 ///
 /// Unless all clients have the same query, or their queries follow a repeating cycle in which neighbouring
 /// clients differ.
+#[inline]
 pub fn refining(scope: InScope) -> Refining {
     let (servers, mut waived) = (scope.config.servers, Vec::new());
     let asked: Vec<Query> = (servers..scope.replicas).map(NodeId).map(scope.config.client.asks).collect();
@@ -100,10 +102,12 @@ impl Mapping for RefinesQueries {
     type Concrete = Model;
     type Abstract = Queries;
 
+    #[inline]
     fn specification(&self) -> &Queries {
         &self.model
     }
 
+    #[inline]
     fn abstraction(&self, _: &Model, world: &Here) -> State {
         State {
             log: self.log(world),
@@ -112,6 +116,7 @@ impl Mapping for RefinesQueries {
         }
     }
 
+    #[inline]
     fn view(&self, _: &Model, world: &Here) -> u128 {
         thread_local!(static PARTS: Recent<u128> = Recent::new());
         let stored = PARTS.with(|recent| {
@@ -128,10 +133,12 @@ impl Mapping for RefinesQueries {
             .fold(stored, |view, watcher| fingerprint(&(view, self.watcher(world, watcher))))
     }
 
+    #[inline]
     fn witness_key(&self, _: &Model, _: &Here, event: &Event<Party>) -> Option<u128> {
         Some(fingerprint(&(event.node(), Cause::of(event))))
     }
 
+    #[inline]
     fn witness(
         &self,
         _: &Model,
@@ -155,34 +162,41 @@ impl Mapping for RefinesQueries {
         (0..self.model.watchers).for_each(|watcher| self.follow(watcher, (node, cause), after, walk));
     }
 
+    #[inline]
     fn same(&self, wanted: &Action, named: &Action) -> bool {
         wanted == named
     }
 
+    #[inline]
     fn waived(&self) -> Vec<Waiver> {
         self.waived.clone()
     }
 
+    #[inline]
     fn unevaluated(&self) -> Vec<(&'static str, &'static str)> {
         vec![("RB-L3", "the world claims it of the code"), ("RB-L5", "the world claims it of the code")]
     }
 }
 
 impl RefinesQueries {
+    #[inline]
     fn client(&self, watcher: u8) -> NodeId {
         NodeId((self.model.replicas + watcher).into())
     }
 
+    #[inline]
     fn log(&self, world: &Here) -> Vec<[bool; LISTS]> {
         (0..world.ghost().index).map(|position| self.changes(world, position)).collect()
     }
 
+    #[inline]
     fn changes(&self, world: &Here, position: u64) -> [bool; LISTS] {
         std::array::from_fn(|list| {
             self.lists.get(list).is_some_and(|list| world.ghost().changes(position, list))
         })
     }
 
+    #[inline]
     fn replica(&self, world: &Here, replica: u8) -> Replica {
         let log = server(world, replica).log();
         let index = |list| Index(log.state().index(list) as u8);
@@ -190,6 +204,7 @@ impl RefinesQueries {
         Replica { applied: log.applied() as u8, indices }
     }
 
+    #[inline]
     fn watcher(&self, world: &Here, watcher: u8) -> Watcher {
         let Some(Member::Client(client)) = world.machine(self.client(watcher)) else {
             panic!("expected watcher {watcher} to be a running client")
@@ -201,6 +216,7 @@ impl RefinesQueries {
 
     /// Takes the model actions that an event at `node` implies for one watcher. A query may end without an answer only
     /// if its connection is cut or it times out at its server.
+    #[inline]
     fn follow(
         &self,
         watcher: u8,
@@ -232,6 +248,7 @@ impl RefinesQueries {
     }
 }
 
+#[inline]
 fn server(world: &Here, replica: u8) -> &Core {
     match world.machine(NodeId(replica.into())) {
         Some(Member::Server(server)) => server.queries(),
@@ -240,6 +257,7 @@ fn server(world: &Here, replica: u8) -> &Core {
 }
 
 /// The model's state of the query on connection `on`. It is `Idle` as soon as no answer can arrive any more.
+#[inline]
 fn call(world: &Here, on: Connection) -> Call {
     let Some(stream) = world.connections().and_then(|all| all.stream(on)) else { return Call::Idle };
     let replica = stream.server().0 as u8;

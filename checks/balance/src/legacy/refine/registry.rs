@@ -24,6 +24,7 @@ pub type Refining = Refinement<RefinesRegistry>;
 pub struct RefinesRegistry(Registry);
 
 /// The claim that the production registry, with one service, refines the model in these request sequences.
+#[inline]
 pub fn refining(instances: u8, sequences: Sequences<registry::Registry>) -> Refining {
     let specification = Registry::new(instances, sequences.longest);
     Refinement::new(sequences, RefinesRegistry(specification))
@@ -33,10 +34,12 @@ impl Mapping for RefinesRegistry {
     type Concrete = Sequences<registry::Registry>;
     type Abstract = Registry;
 
+    #[inline]
     fn specification(&self) -> &Registry {
         &self.0
     }
 
+    #[inline]
     fn abstraction(&self, _: &Sequences<registry::Registry>, applied: &Applied<registry::Registry>) -> State {
         let registry = &applied.machine;
         let names = || (0..self.0.instances.into()).map(name);
@@ -54,10 +57,12 @@ impl Mapping for RefinesRegistry {
         }
     }
 
+    #[inline]
     fn view(&self, _: &Sequences<registry::Registry>, applied: &Applied<registry::Registry>) -> u128 {
         fingerprint(applied)
     }
 
+    #[inline]
     fn witness(
         &self,
         _: &Sequences<registry::Registry>,
@@ -69,17 +74,20 @@ impl Mapping for RefinesRegistry {
         walk.take(action(command));
     }
 
+    #[inline]
     fn same(&self, wanted: &Action, named: &Action) -> bool {
         wanted == named
     }
 }
 
 /// Converts a list of the model to the production query that returns it.
+#[inline]
 fn set(list: List) -> Set {
     let tag = list.is_tagged.then(|| TAG.into());
     Set { service: SERVICE.into(), tag, is_passing: list.is_passing }
 }
 
+#[inline]
 fn record(record: &registry::Record) -> Record {
     let checked = record.checks[0];
     Record {
@@ -93,10 +101,12 @@ fn record(record: &registry::Record) -> Record {
 }
 
 /// The model's number for an instance, parsed from its name.
+#[inline]
 fn instance(name: &registry::Name) -> u8 {
     name.id.parse().expect("an instance id must be a number")
 }
 
+#[inline]
 fn action(command: &Command) -> Action {
     match command {
         Command::Register { instance: described, seen } => Action::Register {
@@ -118,6 +128,7 @@ fn action(command: &Command) -> Action {
     }
 }
 
+#[inline]
 fn reply(output: &Output) -> Reply {
     match output {
         Output::Registered { .. } => Reply::Registered,

@@ -4,12 +4,14 @@ use super::*;
 use crate::health::diagram::label;
 use quorate_spec::Violation;
 
+#[inline]
 fn shown(state: &State) -> String {
     state.shown().map_or("no record".to_owned(), |(incarnation, status)| {
         format!("registration {} as {}", incarnation.0, label(status))
     })
 }
 
+#[inline]
 pub(super) fn is_settled(run: &Violation<Registered>) -> Option<String> {
     let state = run.last;
     Some(format!(
@@ -19,6 +21,7 @@ pub(super) fn is_settled(run: &Violation<Registered>) -> Option<String> {
     ))
 }
 
+#[inline]
 pub(super) fn keeps_the_record(run: &Violation<Registered>) -> Option<String> {
     let (before, event, after) = (run.step()?.before, run.step()?.event, run.last);
     let Event::Apply(at) = event else { return None };
@@ -30,6 +33,7 @@ pub(super) fn keeps_the_record(run: &Violation<Registered>) -> Option<String> {
     ))
 }
 
+#[inline]
 pub(super) fn keeps_the_status(run: &Violation<Registered>) -> Option<String> {
     let after = run.last;
     Some(format!(

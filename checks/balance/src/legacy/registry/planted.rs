@@ -20,6 +20,7 @@ pub struct Planted {
 }
 
 /// Every planted defect.
+#[inline]
 pub fn all() -> Vec<Planted> {
     let plant = |id, says, steps, apply| Planted { id, says, steps, apply };
     vec![
@@ -30,6 +31,7 @@ pub fn all() -> Vec<Planted> {
 }
 
 /// Treats every registration as if its sender had seen all removals.
+#[inline]
 fn forget_removals(registry: &mut Registry, index: u64, command: &Command) -> Output {
     match command {
         Command::Register { instance, .. } => {
@@ -40,6 +42,7 @@ fn forget_removals(registry: &mut Registry, index: u64, command: &Command) -> Ou
 }
 
 /// Attributes every check result to the instance's current registration.
+#[inline]
 fn count_any_result(registry: &mut Registry, index: u64, command: &Command) -> Output {
     let mut command = command.clone();
     if let Command::Report { name, incarnation, .. } = &mut command {
@@ -49,6 +52,7 @@ fn count_any_result(registry: &mut Registry, index: u64, command: &Command) -> O
 }
 
 /// Removes an existing instance before registering it again.
+#[inline]
 fn register_anew(registry: &mut Registry, index: u64, command: &Command) -> Output {
     if let Command::Register { instance, .. } = command
         && registry.instance(&instance.name).is_some()

@@ -6,6 +6,7 @@ use quorate_core::balance::registry::Registry;
 use quorate_spec::Claims;
 
 /// Adds the claim that the registry is internally consistent.
+#[inline]
 pub(super) fn claims(claims: &mut Claims<Sequences>) {
     claims.always(
         "lists-agree",
@@ -15,6 +16,7 @@ pub(super) fn claims(claims: &mut Claims<Sequences>) {
 }
 
 /// Checks the internal invariants of the registry. Panics with the location of any inconsistency.
+#[inline]
 pub fn consistent(_: &Sequences, applied: &Applied<Registry>) -> bool {
     applied.machine.check_invariants();
     true

@@ -20,12 +20,14 @@ pub const TAG: &str = "new";
 const CHECK: &str = "http";
 
 /// The name of the instance with this number.
+#[inline]
 pub fn name(instance: usize) -> Name {
     Name::new(SERVICE, &instance.to_string())
 }
 
 /// Every sequence of up to `longest` requests about `instances` instances. Each request may be arbitrarily
 /// delayed.
+#[inline]
 pub fn requests(instances: usize, longest: u64) -> Sequences {
     Sequences {
         begin: Vec::new(),
@@ -38,6 +40,7 @@ pub fn requests(instances: usize, longest: u64) -> Sequences {
     }
 }
 
+#[inline]
 pub(crate) fn kind(command: &Command) -> Kind {
     Kind(match command {
         Command::Register { .. } => "Register",
@@ -47,6 +50,7 @@ pub(crate) fn kind(command: &Command) -> Kind {
     })
 }
 
+#[inline]
 fn offer(applied: &Applied<Registry>, instances: usize) -> Vec<Command> {
     let past = || 1..=applied.index + 1;
     let mut commands = Vec::new();

@@ -17,28 +17,33 @@ const CHECKS: [&str; 2] = ["disk", "http"];
 /// The incarnation that the first entry registers.
 const FIRST: Incarnation = Incarnation(2);
 
+#[inline]
 fn register(checks: &[&str], seen: u64) -> Entry {
     let instance =
         checks.iter().fold(Instance::new(name(0), "host", 80), |instance, check| instance.check(check));
     Entry::Registry(Command::Register { instance: instance.into(), seen })
 }
 
+#[inline]
 fn record(applied: &Applied) -> Option<&Record> {
     applied.machine.store.registry.instance(&name(0))
 }
 
 /// The stored result of a check, if the instance has that check.
+#[inline]
 fn result(applied: &Applied, check: &str) -> Option<Checked> {
     let record = record(applied)?;
     record.checks.get(record.instance.checks.iter().position(|other| other == check)?).copied()
 }
 
 /// The instance is registered again with any subset of its checks, and each check reports any status.
+#[inline]
 pub(super) fn two_checks() -> Sequences {
     let (begin, kinds) = (vec![register(&CHECKS, 0)], vec![Kind("Register"), Kind("Report")]);
     Sequences { begin, offer: updates, longest: 4, kinds, kind, claims: of_updates, apply: None }
 }
 
+#[inline]
 fn updates(applied: &Applied) -> Vec<Entry> {
     let mut entries =
         Vec::from([0..0, 0..1, 1..2, 0..2].map(|some| register(&CHECKS[some], applied.index + 1)));
@@ -52,6 +57,7 @@ fn updates(applied: &Applied) -> Vec<Entry> {
     entries
 }
 
+#[inline]
 fn of_updates(claims: &mut Claims<Sequences>) {
     claims
         .always(
@@ -83,6 +89,7 @@ fn of_updates(claims: &mut Claims<Sequences>) {
         .on(|step| kind(step.event) == Kind("Register"));
 }
 
+#[inline]
 fn has_expected_results(step: &Step) -> bool {
     let expected = |own: &str| match step.event {
         Entry::Registry(Command::Report { check, status, number, .. }) if check == own => {
@@ -99,6 +106,7 @@ fn has_expected_results(step: &Step) -> bool {
 
 /// Each check fails for long enough to be reaped, recovers, and does both again. The entries of the production [`Reporter`]
 /// arrive in any order, any number of times. The owner may register the instance again, and an operator may maintain it.
+#[inline]
 pub(super) fn late_removal() -> Sequences {
     let (begin, kinds) =
         (vec![register(&CHECKS, 0)], ["Register", "Maintain", "Report", "Reap"].map(Kind).into());
@@ -110,6 +118,7 @@ pub(super) fn late_removal() -> Sequences {
 }
 
 /// The entries that the reporter of a check sends, in order.
+#[inline]
 fn sent(check: &str) -> Vec<Entry> {
     let (mut reporter, became) =
         (Reporter::new(name(0), check), |status| Notice::Became { incarnation: FIRST, status });
@@ -124,6 +133,7 @@ fn sent(check: &str) -> Vec<Entry> {
 }
 
 /// For a removal, whether its check is critical in the first incarnation, by a result that was sent before the removal.
+#[inline]
 fn is_due(step: &Step) -> Option<bool> {
     let is_due = |check| {
         let sent = sent(check);
@@ -136,6 +146,7 @@ fn is_due(step: &Step) -> Option<bool> {
     (kind(step.event) != Kind("Report")).then(|| CHECKS.into_iter().find_map(is_due))?
 }
 
+#[inline]
 fn of_removals(claims: &mut Claims<Sequences>) {
     const DONE: Option<store::Output> = Some(store::Output::Registry(Output::Done));
     claims
@@ -157,6 +168,7 @@ fn of_removals(claims: &mut Claims<Sequences>) {
 }
 
 /// The results of the instance's checks, in words.
+#[inline]
 fn results(applied: &Applied) -> String {
     let describe = |check| {
         result(applied, check).map(|it| format!("{check} ({} by result {})", label(it.status), it.number))
@@ -164,6 +176,7 @@ fn results(applied: &Applied) -> String {
     named("check", CHECKS.into_iter().filter_map(describe))
 }
 
+#[inline]
 fn why_mislisted(run: &Violation<Sequences>) -> Option<String> {
     let state = run.last;
     let passing = Set { service: SERVICE.into(), tag: None, is_passing: true };
@@ -171,11 +184,13 @@ fn why_mislisted(run: &Violation<Sequences>) -> Option<String> {
     Some(format!("the only instance has {}, but the passing list has {listed}", results(state)))
 }
 
+#[inline]
 fn why_other_results(run: &Violation<Sequences>) -> Option<String> {
     let (before, after) = (run.step()?.before, run.last);
     Some(format!("the instance had {}, and this entry leaves it with {}", results(before), results(after)))
 }
 
+#[inline]
 fn why_misreaped(run: &Violation<Sequences>) -> Option<String> {
     let step = &run.step()?;
     let outcome =

@@ -51,6 +51,7 @@ pub(crate) fn register(registry: &mut Registry) {
     }
 }
 
+#[inline]
 fn kind(entry: &Entry) -> Kind {
     match entry {
         Entry::Registry(command) => crate::legacy::registry::scopes::kind(command),

@@ -14,10 +14,12 @@ use quorate_spec::{Claims, Kind, Violation};
 /// The number of entries in a full page. As many lock-delays are enough for a sweep.
 const PAGE: usize = 256;
 
+#[inline]
 fn names() -> impl Iterator<Item = String> {
     (0..PAGE).map(|number| format!("m{number:03}"))
 }
 
+#[inline]
 fn register(id: &str) -> Entry {
     Entry::Registry(Command::Register {
         instance: Instance::new(Name::new(SERVICE, id), "host", 80).into(),
@@ -25,11 +27,13 @@ fn register(id: &str) -> Entry {
     })
 }
 
+#[inline]
 fn end(number: u8, at_ms: u64) -> Entry {
     Entry::Keys(keys::Command::End { session: session(number), at_ms })
 }
 
 /// The instances, the keys and their lock-delays each fill one page. Entries add to its front or its end, and remove from it.
+#[inline]
 pub(super) fn pages() -> Sequences {
     let mut begin = vec![open(false), open(true)];
     begin.extend(names().flat_map(|name| [register(&name), acquire(session(0), &name, 0)]));
@@ -38,6 +42,7 @@ pub(super) fn pages() -> Sequences {
     Sequences { begin, offer, longest: 2, kinds, kind, claims, apply: None }
 }
 
+#[inline]
 fn offer(_: &Applied) -> Vec<Entry> {
     let deregister =
         Entry::Registry(Command::Deregister { name: Name::new(SERVICE, "z"), incarnation: None });
@@ -46,6 +51,7 @@ fn offer(_: &Applied) -> Vec<Entry> {
     additions.chain([deregister, end(1, UNTIL_MS - 1), end(1, UNTIL_MS)]).collect()
 }
 
+#[inline]
 fn claims(claims: &mut Claims<Sequences>) {
     claims
         .always("whole-list", "the list of a service has its instances from every page", |_, applied| {
@@ -64,11 +70,13 @@ fn claims(claims: &mut Claims<Sequences>) {
 }
 
 /// The clock of a step that ends an open session, which starts a sweep.
+#[inline]
 fn swept_at(step: &Step) -> Option<u64> {
     let Entry::Keys(keys::Command::End { session, at_ms }) = step.event else { return None };
     step.before.machine.store.keys.session(*session).map(|_| *at_ms)
 }
 
+#[inline]
 fn why_incomplete(run: &Violation<Sequences>) -> Option<String> {
     let state = run.last;
     let (registry, all) =
@@ -80,6 +88,7 @@ fn why_incomplete(run: &Violation<Sequences>) -> Option<String> {
     ))
 }
 
+#[inline]
 fn why_misswept(run: &Violation<Sequences>) -> Option<String> {
     let step = &run.step()?;
     let left = names().filter(|key| step.after.machine.store.keys.is_resting(key)).count();

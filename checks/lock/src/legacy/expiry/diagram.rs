@@ -8,6 +8,7 @@ use quorate::{
 
 /// The intervals on the explorer's timeline that begin or end with `event`. A server is drawn as a leader as
 /// long as it believes that it leads.
+#[inline]
 pub fn marks(
     _: &WorldModel<Server, History>,
     _: &World<Server, History>,

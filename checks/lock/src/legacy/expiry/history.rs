@@ -51,6 +51,7 @@ pub struct History {
 impl History {
     /// Returns the history's [`Entry`] for the next log entry, if it has one, and the data tree after
     /// applying it.
+    #[inline]
     pub fn meaning(&self, entry: &sequencer::Entry<Command>) -> (Option<Entry>, Tree) {
         let sequencer::Entry::Command { command, .. } = entry else { return (None, self.tree.clone()) };
         let mut tree = self.tree.clone();
@@ -66,11 +67,13 @@ impl History {
     }
 
     /// The entry that the server applies next.
+    #[inline]
     pub fn next(&self, server: NodeId) -> Option<Entry> {
         let applied = self.servers.get(&server).map_or(0, |watch| watch.applied);
         self.log.get(applied).copied().flatten()
     }
 
+    #[inline]
     fn leader(&self) -> Option<NodeId> {
         self.log.iter().rev().find_map(|entry| match entry {
             Some(Entry::Lead(server)) => Some(*server),
@@ -80,6 +83,7 @@ impl History {
 }
 
 impl Ghost<Server> for History {
+    #[inline]
     fn observe(&mut self, at: NodeId, seen: &Observation<Server>) {
         match seen {
             Observation::Durable(entry) => {

@@ -92,12 +92,14 @@ impl Machine for Server {
     type Notice = Shown;
     type TimerKind = Timer;
 
+    #[inline]
     fn recover(setup: &Setup, id: NodeId, durable: &Self::Durable) -> Self {
         let log = Sequencer::recover(&setup.log, id, durable);
         let clock = Expiry::recover(&ExpiryConfig { tick_ms: 1 }, id, &());
         Server { id, log, clock, proposed: 0, setup: *setup }
     }
 
+    #[inline]
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         let mut inputs = self.inputs(input, effects);
         while let Some(input) = inputs.pop_front() {
@@ -116,10 +118,12 @@ impl Machine for Server {
         }
     }
 
+    #[inline]
     fn persist(durable: &mut Self::Durable, write: &Self::Write) {
         Sequencer::<Tree>::persist(durable, write);
     }
 
+    #[inline]
     fn check_invariants(&self) {
         self.log.check_invariants();
         self.clock.check_invariants();
@@ -128,21 +132,25 @@ impl Machine for Server {
 
 impl Server {
     /// The current term, if this server believes that it leads.
+    #[inline]
     pub fn reign(&self) -> Option<u64> {
         self.clock.leads().then(|| self.log.state().reign())
     }
 
     /// Whether this server rejects requests of the session; `None` if it knows of no session.
+    #[inline]
     pub fn refuses(&self) -> Option<bool> {
         self.session().map(|session| self.clock.is_closing(session))
     }
 
     /// The session, once this server knows of it.
+    #[inline]
     fn session(&self) -> Option<SessionId> {
         self.log.state().sessions().map(|(id, _)| id).next()
     }
 
     /// Translates an input of the server into inputs of the log and of the clock.
+    #[inline]
     fn inputs(&mut self, input: Input<Self>, effects: &mut Effects<Self>) -> VecDeque<Inner> {
         let inputs = match input {
             Input::Start => {
@@ -173,6 +181,7 @@ impl Server {
         inputs.into()
     }
 
+    #[inline]
     fn ask(&mut self, id: RequestId, request: ServerRequest, effects: &mut Effects<Self>) -> Option<Inner> {
         match (request, self.session()) {
             (ServerRequest::Open, _) => {
@@ -198,6 +207,7 @@ impl Server {
         }
     }
 
+    #[inline]
     fn propose(&mut self, command: Command) -> Inner {
         let stamp = CommandId { client: self.id.0.into(), sequence: self.proposed };
         self.proposed += 1;
@@ -206,6 +216,7 @@ impl Server {
     }
 
     /// Carries out the effects of the log.
+    #[inline]
     fn apply_log_effects(
         &self,
         mut wanted: Effects<Sequencer<Tree>>,
@@ -231,6 +242,7 @@ impl Server {
     }
 
     /// Carries out the effects of the clock.
+    #[inline]
     fn apply_clock_effects(
         &mut self,
         mut wanted: Effects<Expiry>,

@@ -71,6 +71,7 @@ pub fn random(plan: Plan) -> Check {
 }
 
 /// The intervals that the explorer draws on the timeline of a run.
+#[inline]
 fn marks(
     model: &Refining,
     before: &World<Server, History>,

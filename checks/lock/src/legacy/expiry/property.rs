@@ -7,6 +7,7 @@ use quorate_spec::{Claims, Violation};
 type Model = WorldModel<Server, History>;
 
 /// Adds the claim that a server rejects a session while its expiry is pending.
+#[inline]
 pub(super) fn claims(claims: &mut Claims<Model>) {
     claims
         .always(
@@ -23,6 +24,7 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
 
 /// LK-S11: a server rejects the session's requests if and only if its own proposal to expire the session is
 /// pending. Compare `SessionTrackerImpl.setSessionClosing` in ZooKeeper 3.8.
+#[inline]
 pub fn refuses_in_time(_: &Model, world: &World<Server, History>) -> bool {
     (0..).zip(world.nodes()).all(|(id, node)| {
         let has_proposed =
@@ -32,6 +34,7 @@ pub fn refuses_in_time(_: &Model, world: &World<Server, History>) -> bool {
     })
 }
 
+#[inline]
 fn a_server_refuses(_: &Model, world: &World<Server, History>) -> bool {
     world
         .nodes()
@@ -39,6 +42,7 @@ fn a_server_refuses(_: &Model, world: &World<Server, History>) -> bool {
         .any(|node| node.driver().is_some_and(|driver| driver.machine().refuses() == Some(true)))
 }
 
+#[inline]
 fn why_mistimed(run: &Violation<Model>) -> Option<String> {
     let (model, world) = (run.model, run.last);
     model.ids().find_map(|id| {

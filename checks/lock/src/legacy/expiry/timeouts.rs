@@ -35,6 +35,7 @@ pub(super) enum Action {
 }
 
 impl State {
+    #[inline]
     fn new(timeouts_ms: [u32; 2]) -> State {
         let mut out = Vec::new();
         let mut clock = Driver::start(&ExpiryConfig { tick_ms: TICK_MS }, LEADER, &(), &mut out);
@@ -45,11 +46,13 @@ impl State {
         State { clock, timeouts_ms, ticks: [0; 2] }
     }
 
+    #[inline]
     fn is_closing(&self, at: usize) -> bool {
         self.clock.machine().is_closing(SESSIONS[at])
     }
 
     /// Whether the session's timeout has certainly passed. Its last heartbeat may have come just before a tick.
+    #[inline]
     fn is_due(&self, at: usize) -> bool {
         self.ticks[at].saturating_sub(1) * TICK_MS >= self.timeouts_ms[at]
     }
@@ -59,14 +62,17 @@ impl Model for Timeouts {
     type State = State;
     type Action = Action;
 
+    #[inline]
     fn init_states(&self) -> Vec<State> {
         TIMEOUTS_MS.into_iter().flat_map(|one| TIMEOUTS_MS.map(|other| State::new([one, other]))).collect()
     }
 
+    #[inline]
     fn actions(&self, _: &State, actions: &mut Vec<Action>) {
         actions.extend([Action::Tick, Action::Heartbeat(0), Action::Heartbeat(1)]);
     }
 
+    #[inline]
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         // The run ends with the first expiry, or where that is overdue.
         if (0..2).any(|at| state.is_closing(at) || state.is_due(at)) {
@@ -88,22 +94,27 @@ impl Model for Timeouts {
 }
 
 impl Spec for Timeouts {
+    #[inline]
     fn runs_code(&self) -> bool {
         true
     }
 
+    #[inline]
     fn bounds(&self) -> String {
         format!("2 sessions, ticks of {TICK_MS} ms, timeouts of {TIMEOUTS_MS:?} ms, until the first expiry")
     }
 
+    #[inline]
     fn kinds(&self) -> Vec<Kind> {
         vec![Kind("Tick"), Kind("Heartbeat")]
     }
 
+    #[inline]
     fn kind(&self, action: &Action) -> Kind {
         Kind(if *action == Action::Tick { "Tick" } else { "Heartbeat" })
     }
 
+    #[inline]
     fn claims(&self, claims: &mut Claims<Self>) {
         let early = "no premature expiry: the whole ticks since a session's last heartbeat cover its timeout";
         let late = "timely expiry: an expiry is proposed as soon as whole ticks of silence cover the timeout";
@@ -117,6 +128,7 @@ impl Spec for Timeouts {
     }
 }
 
+#[inline]
 fn why_mistimed(run: &Violation<Timeouts>) -> Option<String> {
     let state = run.last;
     let at = (0..2).find(|at| state.is_closing(*at) != state.is_due(*at))?;

@@ -15,6 +15,7 @@ use quorate_spec::Violation;
 const CLOCK_MS: [u64; 3] = [0, 1_700_000_000_123, 1_699_999_999_871];
 
 /// One client takes the recipe's lock and another a native lock, while their server's clock changes.
+#[inline]
 pub(super) fn scope() -> InScope {
     let mut scope = InScope { name: "clock", ..scopes::queue(2, 0) };
     scope.config.client.does = |id| if id.0 == 1 { Behaviour::Recipe } else { Behaviour::Lock };
@@ -22,6 +23,7 @@ pub(super) fn scope() -> InScope {
     scope
 }
 
+#[inline]
 pub(super) fn model(scope: InScope) -> Model {
     WorldModel::new(scope).claim(|claims| {
         claims
@@ -36,6 +38,7 @@ pub(super) fn model(scope: InScope) -> Model {
 }
 
 /// The timestamp of the node or the holder that the step adds.
+#[inline]
 fn new_time(step: &Step<Party, History>) -> Option<u64> {
     times(step.before)
         .into_iter()
@@ -43,12 +46,14 @@ fn new_time(step: &Step<Party, History>) -> Option<u64> {
         .find_map(|(before, after)| after.filter(|_| before.is_none()))
 }
 
+#[inline]
 fn times(world: &World<Party, History>) -> [Option<u64>; 2] {
     let (service, folder) = (&world.ghost().service, world.ghost().folder);
     let holder = service.locks.get(LOCK).and_then(|lock| lock.holders.first());
     [service.tree.children(folder).next().map(|(_, node)| node.changed_ms), holder.map(|hold| hold.asked_ms)]
 }
 
+#[inline]
 fn why_misdated(run: &Violation<Model>) -> Option<String> {
     let step = &run.step()?;
     Some(format!(

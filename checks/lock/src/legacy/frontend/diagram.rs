@@ -8,6 +8,7 @@ use quorate::{
 use quorate_core::lock::{client::SessionState, frontend::FrontendMessage};
 
 /// The intervals on the explorer's timeline that begin or end with `event`.
+#[inline]
 pub fn marks(
     model: &WorldModel<Party, History>,
     before: &World<Party, History>,

@@ -23,6 +23,7 @@ use quorate_spec::words::or_none;
 pub(super) const REQUESTS: u16 = 3;
 
 /// Two clients take the lock with ZooKeeper's recipe, and write under its guard. An operator may delete the holder's node.
+#[inline]
 pub fn recipe() -> InScope {
     let mut scope = InScope { name: "fenced-recipe", clients: Some((REQUESTS, ask)), ..scopes::queue(2, 0) };
     scope.role = |setup, id| Role { is_asked: true, ..role(setup, id) };
@@ -30,6 +31,7 @@ pub fn recipe() -> InScope {
 }
 
 /// Like [`recipe`], with the native lock. An operator may release the lock in the holder's name.
+#[inline]
 pub fn native() -> InScope {
     let mut scope = InScope { name: "fenced-native", ..recipe() };
     scope.config.client.does = |_| Behaviour::Lock;
@@ -37,6 +39,7 @@ pub fn native() -> InScope {
 }
 
 /// The model of [`recipe`] or [`native`]. It does not claim mutual exclusion, which the operator violates on purpose.
+#[inline]
 pub fn model(scope: InScope) -> Model {
     WorldModel::new(scope).claim(|claims| {
         claims
@@ -56,16 +59,19 @@ pub fn model(scope: InScope) -> Model {
     })
 }
 
+#[inline]
 fn token_in(data: &Data) -> Option<Zxid> {
     Some(Zxid(u64::from_be_bytes(data.to_vec().try_into().ok()?)))
 }
 
 /// The token of the last write that took effect.
+#[inline]
 fn stored(world: &World<Party, History>) -> Option<Zxid> {
     token_in(&world.ghost().service.tree.node(world.ghost().folder)?.data)
 }
 
 /// If `event` delivers a client's write to the server, returns the token in its data.
+#[inline]
 fn arriving(event: &Event<Party>) -> Option<Zxid> {
     let Event::Deliver(envelope) = event else { return None };
     let FrontendMessage::Call(_, Call { wish, .. }) = &envelope.message else { return None };
@@ -81,6 +87,7 @@ fn arriving(event: &Event<Party>) -> Option<Zxid> {
 }
 
 /// The server orders the log itself, so it applies a write in the step that delivers it.
+#[inline]
 fn is_fenced(step: &Step<Party, History>) -> bool {
     let folder = step.before.ghost().folder;
     let version =
@@ -90,6 +97,7 @@ fn is_fenced(step: &Step<Party, History>) -> bool {
 }
 
 /// The token of the lock's holder according to the log, and the entry that takes the lock from it.
+#[inline]
 fn holder(world: &World<Party, History>) -> Option<(Zxid, Entry)> {
     let (service, folder) = (&world.ghost().service, world.ghost().folder);
     if let Some((path, node)) = service.tree.children(folder).min_by_key(|(_, node)| node.created) {
@@ -102,6 +110,7 @@ fn holder(world: &World<Party, History>) -> Option<(Zxid, Entry)> {
 }
 
 /// Lists the requests once a client believes that it holds the lock: a client may write, and the operator may break the lock.
+#[inline]
 fn ask(world: &World<Party, History>, asks: &mut Vec<Member<FrontendRequest, ()>>) {
     if super::property::tokens(world).next().is_some() {
         asks.push(Member::Client(()));
@@ -109,6 +118,7 @@ fn ask(world: &World<Party, History>, asks: &mut Vec<Member<FrontendRequest, ()>
     }
 }
 
+#[inline]
 fn why_not_fenced(run: &Violation<Model>) -> Option<String> {
     let (before, event) = (run.step()?.before, run.step()?.event);
     let (token, current) = (arriving(event)?.0, holder(before).map(|(token, _)| token.0));

@@ -32,11 +32,13 @@ pub struct History {
 }
 
 /// The initial disk contents of every server.
+#[inline]
 pub fn disk() -> Disk<Vec<sequencer::Entry<Entry>>> {
     Disk { log: beginning(), lives: 0 }
 }
 
 /// The initial log entries of every run: they open a session and create the lock's parent node.
+#[inline]
 fn beginning() -> Vec<sequencer::Entry<Entry>> {
     let open = Command::Open { timeout_ms: 1, password: [0; 16] };
     let entry = |(sequence, command)| sequencer::Entry::Command {
@@ -47,6 +49,7 @@ fn beginning() -> Vec<sequencer::Entry<Entry>> {
 }
 
 /// The operation that creates the lock's folder.
+#[inline]
 pub fn create() -> Operation {
     Operation::Create(Create {
         path: FOLDER.to_owned(),
@@ -58,12 +61,14 @@ pub fn create() -> Operation {
 }
 
 /// A write in the session [`OWNER`].
+#[inline]
 pub fn write(operation: Operation) -> Command {
     let caller = Caller { session: OWNER, connection: 0, identities: Vec::new() };
     Command::Write { caller, at_ms: 0, operations: Operations::One(operation) }
 }
 
 impl Default for History {
+    #[inline]
     fn default() -> Self {
         let mut past = History::new(FOLDER);
         beginning().iter().for_each(|entry| past.apply(entry));
@@ -73,16 +78,19 @@ impl Default for History {
 
 impl History {
     /// The initial history, for a lock whose parent node is `folder`.
+    #[inline]
     pub fn new(folder: &'static str) -> Self {
         History { folder, service: Service::default(), index: 0, done: Set::new(), asked: None, story: None }
     }
 
     /// An initial history that also records the lock as its clients see it.
+    #[inline]
     pub fn with_story() -> Self {
         History { story: Some(Story::default()), ..History::default() }
     }
 
     /// Applies the next log entry.
+    #[inline]
     pub fn apply(&mut self, entry: &sequencer::Entry<Entry>) {
         if let sequencer::Entry::Command { command, .. } = entry {
             if let Some(story) = &mut self.story
@@ -109,6 +117,7 @@ impl History {
     }
 
     /// Applies the next log entry, skipping duplicates. `name` is the command's request id.
+    #[inline]
     pub fn execute(&mut self, name: (u64, u64), command: &Entry) {
         if self.done.insert(name) {
             self.service.apply(self.index, command);

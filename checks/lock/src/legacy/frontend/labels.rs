@@ -31,6 +31,7 @@ pub fn call<M: Debug>(line: &FrontendMessage<M>) -> String {
 }
 
 /// The label of a client request.
+#[inline]
 fn client_request(request: &ClientRequest) -> String {
     match request {
         ClientRequest::Read { query, watch } => {
@@ -54,6 +55,7 @@ fn client_request(request: &ClientRequest) -> String {
 }
 
 /// The label of a request that a server gets from its host process.
+#[inline]
 pub fn ask(request: &Member<FrontendRequest, ()>) -> String {
     match request {
         Member::Server(FrontendRequest::Propose(Entry::Tree(Command::Expire { session, .. }))) => {
@@ -66,6 +68,7 @@ pub fn ask(request: &Member<FrontendRequest, ()>) -> String {
 }
 
 /// The name of an enum variant: the first word of its `Debug` output.
+#[inline]
 fn first_word(value: &impl Debug) -> String {
     let text = format!("{value:?}");
     text.split(|c: char| !c.is_alphanumeric()).next().unwrap_or_default().to_owned()

@@ -43,12 +43,14 @@ impl Serving for Server {
     type Word = MessageOf<Service>;
 
     /// Records the entries that become durable at server 0, which orders the log and stores its only copy.
+    #[inline]
     fn learn(seen: &Observation<Party>, past: &mut History) {
         if let Observation::Durable(Member::Server(Write::Log(entry))) = seen {
             past.apply(entry);
         }
     }
 
+    #[inline]
     fn state(&self) -> (u64, &Service) {
         let log = self.inner().log();
         (log.applied(), log.state())
@@ -56,6 +58,7 @@ impl Serving for Server {
 }
 
 /// The settings of a front end in a cluster of `servers` servers.
+#[inline]
 pub fn setup(servers: u16) -> Setup {
     // Deliver entries in batches, as a real log does.
     let log = sequencer::Config { batch: 2, ..sequencer::Config::new(servers) };
@@ -64,6 +67,7 @@ pub fn setup(servers: u16) -> Setup {
 
 /// The role of node `id`. Only server 0 gets requests from its host process: session expiries and scripted
 /// writes.
+#[inline]
 pub fn role(setup: &Everybody, id: NodeId) -> Role {
     Role { is_asked: id == NodeId(0), ..setup.role(id) }
 }

@@ -95,11 +95,13 @@ pub(crate) fn register_recipe(registry: &mut Registry) {
 }
 
 /// Every scope that is searched completely.
+#[inline]
 pub fn all() -> Vec<(InScope, &'static str)> {
     Deep.select(tiered())
 }
 
 /// The scopes of [`all`], each with its tier.
+#[inline]
 pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
     let row = |tier, scope, about| (tier, (scope, about));
     vec![
@@ -179,6 +181,7 @@ pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
 pub type Known = (Defect, InScope, &'static str, &'static str, &'static str, Option<u32>);
 
 /// Every planted defect.
+#[inline]
 pub fn known() -> Vec<Known> {
     let late = "a reply shows a change before the watch event for it arrives";
     let blind = "a server that catches up by snapshot fires no watches for the changes that it skipped";
@@ -192,6 +195,7 @@ pub fn known() -> Vec<Known> {
 
 /// The number of sessions that may expire. It equals the request budget in `scope.clients`, because every
 /// such request is an expiry.
+#[inline]
 fn expiries(scope: &InScope) -> u16 {
     scope.clients.map_or(0, |(expiries, _)| expiries)
 }

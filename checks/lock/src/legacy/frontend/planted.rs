@@ -45,10 +45,12 @@ pub struct Planted {
 impl Layer<Core> for Planted {
     type Config = Setup;
 
+    #[inline]
     fn recover(setup: &Setup, id: NodeId, durable: &<Core as Machine>::Durable) -> (Core, Planted) {
         (Core::recover(&setup.door, id, durable), Planted { defect: setup.defect, held: Vec::new() })
     }
 
+    #[inline]
     fn handle(&mut self, frontend: &mut Core, input: Input<Core>, effects: &mut Effects<Core>) {
         let Some(defect) = self.defect else { return frontend.handle(input, effects) };
         let jumps = matches!(
@@ -73,6 +75,7 @@ impl Layer<Core> for Planted {
         }
     }
 
+    #[inline]
     fn is_bare(&self) -> bool {
         self.defect.is_none()
     }

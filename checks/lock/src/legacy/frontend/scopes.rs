@@ -20,6 +20,7 @@ type Claimed = fn(&mut Claims<WorldModel<Party, History>>);
 
 /// A scope in which `does` gives each client's behaviour. Clients try the servers in `frontends` one after
 /// another. Server 0 orders the log, so it never lags.
+#[inline]
 fn scope(name: &'static str, clients: u16, frontends: &[u16], does: fn(NodeId) -> Behaviour) -> InScope {
     let servers = frontends.iter().max().map_or(1, |last| last + 1);
     let client = Task { servers: frontends.iter().copied().map(NodeId).collect(), does, folder: FOLDER };
@@ -40,6 +41,7 @@ fn scope(name: &'static str, clients: u16, frontends: &[u16], does: fn(NodeId) -
 ///
 /// A client connects only when the previous one holds the lock or waits for it. [`refined`] and [`lagging`]
 /// cover clients that connect concurrently.
+#[inline]
 pub fn queue(clients: u16, expiries: u16) -> InScope {
     let mut scope = scope("queue", clients, &[0], |_| Behaviour::Recipe);
     scope.clients = (expiries > 0).then_some((expiries, expire));
@@ -48,28 +50,33 @@ pub fn queue(clients: u16, expiries: u16) -> InScope {
 }
 
 /// Like [`queue`], with two clients in any order, for the refinement check.
+#[inline]
 pub fn refined() -> InScope {
     InScope { name: "recipe", bound: None, ..queue(2, 1) }
 }
 
 /// Like [`queue`], with two clients at a server that lags behind the log.
+#[inline]
 pub fn lagging() -> InScope {
     InScope { clients: Some((1, expire)), ..scope("lagging", 2, &[1], |_| Behaviour::Recipe) }
 }
 
 /// One client, whose connection is cut once: any answer may be lost.
+#[inline]
 pub fn lost() -> InScope {
     InScope { cuts: 1, ..scope("lost", 1, &[1], |_| Behaviour::Recipe) }
 }
 
 /// One client, whose connection is cut once, and which reconnects to another server. Its earlier requests may
 /// arrive late.
+#[inline]
 pub fn moved() -> InScope {
     InScope { cuts: 1, ..scope("moved", 1, &[1, 0], |_| Behaviour::Recipe) }
 }
 
 /// One client reads and watches a node while another session writes it. The connection may be cut `cuts`
 /// times.
+#[inline]
 pub fn watch(cuts: u8) -> InScope {
     let mut scope = InScope { cuts, ..scope("watch", 1, &[1], |_| Behaviour::Read) };
     scope.requests = vec![Member::Server(propose(set()))];
@@ -78,6 +85,7 @@ pub fn watch(cuts: u8) -> InScope {
 }
 
 /// Like [`watch`], but the node is deleted and created again, so its version number ends up unchanged.
+#[inline]
 pub fn recreate() -> InScope {
     let mut scope = InScope { name: "recreate", ..watch(1) };
     let delete = Operation::Delete { path: FOLDER.to_owned(), expected: None };
@@ -86,6 +94,7 @@ pub fn recreate() -> InScope {
 }
 
 /// Like [`watch`], but the server may catch up by snapshot, and so skip the log entry of the write.
+#[inline]
 pub fn jump() -> InScope {
     let mut scope = InScope { name: "jump", ..watch(0) };
     scope.timers.insert(Member::Server(sequencer::Timer::Snapshot), 1);
@@ -93,6 +102,7 @@ pub fn jump() -> InScope {
 }
 
 /// Like [`jump`], but the reader reads again only when its watch fires.
+#[inline]
 pub fn jump_alone() -> InScope {
     let mut scope = jump();
     scope.timers.remove(&Member::Client(Timer::Look));
@@ -100,6 +110,7 @@ pub fn jump_alone() -> InScope {
 }
 
 /// One client. Its server may miss the log's reply to a command, and then proposes the command again.
+#[inline]
 pub fn retried() -> InScope {
     let mut scope = scope("retried", 1, &[1], |_| Behaviour::Recipe);
     scope.timers.insert(Member::Server(sequencer::Timer::Lose), 1);
@@ -111,6 +122,7 @@ pub fn retried() -> InScope {
 ///
 /// Server 0 stores the log, so its replies wait for the disk. The replies of server 1 do not, because server
 /// 0 has the entry.
+#[inline]
 pub fn crash(name: &'static str, server: u16) -> InScope {
     let mut scope = InScope { crashes: 2, ..scope(name, 1, &[server], |_| Behaviour::Recipe) };
     scope.persistence = Persistence::Asynchronous;
@@ -123,6 +135,7 @@ pub fn crash(name: &'static str, server: u16) -> InScope {
 
 /// Two clients take the native lock at a server that lags behind the log. That server may catch up by
 /// snapshot `snapshots` times.
+#[inline]
 pub fn share(expiries: u16, snapshots: u8) -> InScope {
     let mut scope = scope("share", 2, &[1], |_| Behaviour::Lock);
     scope.clients = (expiries > 0).then_some((expiries, expire));
@@ -134,20 +147,24 @@ pub fn share(expiries: u16, snapshots: u8) -> InScope {
 }
 
 /// One client takes the native lock. Its connection is cut once, and it reconnects to another server.
+#[inline]
 pub fn share_moved() -> InScope {
     InScope { cuts: 1, ..scope("share-moved", 1, &[1, 0], |_| Behaviour::Lock) }
 }
 
+#[inline]
 fn set() -> Operation {
     Operation::Set { path: FOLDER.to_owned(), data: Vec::new().into(), expected: None }
 }
 
+#[inline]
 fn propose(operation: Operation) -> FrontendRequest {
     FrontendRequest::Propose(Entry::Tree(write(operation)))
 }
 
 /// Lists an expiry request for each client's session, so a session may expire at any time. The timing of
 /// expiries is checked in the module `expiry`.
+#[inline]
 fn expire(world: &World<Party, History>, asks: &mut Vec<Member<FrontendRequest, ()>>) {
     let tree = &world.ghost().service.tree;
     for (session, open) in tree.sessions().filter(|(session, _)| *session != OWNER) {
@@ -158,6 +175,7 @@ fn expire(world: &World<Party, History>, asks: &mut Vec<Member<FrontendRequest, 
 
 /// Two flags for each user of the lock, in id order. The first says that the user has connected. The second
 /// says that it has held the lock, waited for it, or lost its session.
+#[inline]
 fn progress(world: &World<Party, History>) -> Vec<(bool, bool)> {
     let machines = world.nodes().iter().filter_map(|node| Some(node.driver()?.machine()));
     let (tree, mut connected) = (&world.ghost().service.tree, Vec::new());
@@ -178,11 +196,13 @@ fn progress(world: &World<Party, History>) -> Vec<(bool, bool)> {
 
 /// The state constraint of [`queue`]: each client holds the lock or waits for it before the next one
 /// connects.
+#[inline]
 fn in_turn(world: &World<Party, History>) -> bool {
     progress(world).windows(2).all(|pair| pair[0].1 || !pair[1].0)
 }
 
 /// The model of servers and clients within `scope`, with the claims that apply to that scope.
+#[inline]
 pub fn model(scope: InScope) -> WorldModel<Party, History> {
     let clients = scope.replicas - scope.config.servers;
     let does = (scope.config.client.does)(NodeId(scope.config.servers));

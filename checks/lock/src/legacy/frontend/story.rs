@@ -72,12 +72,14 @@ pub struct Story {
 
 impl Story {
     /// What `client` last learned about the lock.
+    #[inline]
     pub fn status(&self, client: NodeId) -> Status {
         self.clients.get(&client).copied().unwrap_or_default().0
     }
 
     /// The [`Step`] for the next log entry, if the entry changes the queue. `service` is the state before the
     /// entry.
+    #[inline]
     pub fn written(&self, service: &Service, index: u64, entry: &Entry) -> Option<Step> {
         let Entry::Tree(command) = entry else { return None };
         let output = service.clone().apply(index, entry);
@@ -148,6 +150,7 @@ impl Story {
     }
 
     /// Records `step`. `zxid` is used only if the step is a log entry.
+    #[inline]
     pub(super) fn take(&mut self, zxid: Zxid, step: Step) {
         let updates = self.updates.len();
         match step {

@@ -17,11 +17,13 @@ use quorate_spec::{Claims, Violation};
 const MIN_TIMEOUT_MS: u32 = 730;
 
 /// Three clients queue for the lock, so that two of them wait at once.
+#[inline]
 pub fn herd() -> InScope {
     InScope { name: "herd", ..scopes::queue(3, 0) }
 }
 
 /// Two clients queue for the lock, and one connection is cut. A waiter that reconnects must set its watch again.
+#[inline]
 pub fn cut() -> InScope {
     let mut scope = InScope { name: "waiter-cut", cuts: 1, ..scopes::queue(2, 0) };
     scope.config.server.door.timeouts_ms = (MIN_TIMEOUT_MS, 4_500);
@@ -29,6 +31,7 @@ pub fn cut() -> InScope {
 }
 
 /// Like [`cut`], with the native lock. A waiter that reconnects must ask whether it has been granted the lock.
+#[inline]
 pub fn share_cut() -> InScope {
     let mut scope = InScope { name: "share-cut", ..cut() };
     scope.config.client.does = |_| Behaviour::Lock;
@@ -36,12 +39,14 @@ pub fn share_cut() -> InScope {
 }
 
 /// The model of [`herd`], [`cut`] or [`share_cut`]. It adds one claim to those of [`scopes::model`].
+#[inline]
 pub fn model(scope: InScope) -> Model {
     let claims = if scope.cuts == 0 { of_herds } else { of_timeouts };
     scopes::model(scope).claim(claims)
 }
 
 /// Adds LK-S14. A herd needs two waiters, so the claim is vacuous with fewer than three clients.
+#[inline]
 fn of_herds(claims: &mut Claims<Model>) {
     claims
         .every_step("LK-S14", "no herd effect: a release wakes at most one of several waiters", |step| {
@@ -61,6 +66,7 @@ fn of_herds(claims: &mut Claims<Model>) {
 }
 
 /// Adds the claim of a scope whose servers raise every session timeout to [`MIN_TIMEOUT_MS`].
+#[inline]
 fn of_timeouts(claims: &mut Claims<Model>) {
     claims
         .always(
@@ -78,6 +84,7 @@ fn of_timeouts(claims: &mut Claims<Model>) {
         .when(|_, world| users(world).any(|user| is_open(world, user)));
 }
 
+#[inline]
 fn why_a_herd(run: &Violation<Model>) -> Option<String> {
     let step = &run.step()?;
     let woken = step.seen().into_iter().filter_map(|seen| match seen {
@@ -87,6 +94,7 @@ fn why_a_herd(run: &Violation<Model>) -> Option<String> {
     Some(format!("one release wakes {}", list(woken)))
 }
 
+#[inline]
 fn why_another_timeout(run: &Violation<Model>) -> Option<String> {
     let world = run.last;
     users(world).filter_map(User::client).find_map(|client| {

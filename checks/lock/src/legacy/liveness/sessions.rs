@@ -69,6 +69,7 @@ pub(super) struct Server {
 }
 
 /// The entries that every server has on its disk: both sessions open, [`NODE`] is created, and server 0 leads.
+#[inline]
 fn beginning() -> [Command; BEGINNING] {
     let open = Command::Open { timeout_ms: 1, password: [0; 16] };
     let (path, data, acl) = (NODE.to_owned(), Vec::new().into(), Grant::open());
@@ -89,6 +90,7 @@ impl Machine for Server {
     type Notice = ();
     type TimerKind = Timer;
 
+    #[inline]
     fn recover(defect: &Option<Defect>, id: NodeId, (): &()) -> Self {
         let mut tree = Tree::default();
         for (index, command) in (0..).zip(beginning()) {
@@ -99,6 +101,7 @@ impl Machine for Server {
         Server { id, log: Vec::new(), proposed: Vec::new(), tree, clock, defect: *defect }
     }
 
+    #[inline]
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match input {
             Input::Start => self.start(effects),
@@ -119,14 +122,17 @@ impl Machine for Server {
         }
     }
 
+    #[inline]
     fn persist((): &mut (), (): &()) {}
 
+    #[inline]
     fn check_invariants(&self) {
         self.clock.check_invariants();
     }
 }
 
 impl Server {
+    #[inline]
     fn start(&mut self, effects: &mut Effects<Self>) {
         self.drive(Input::Start, effects);
         for event in self.clock.behind(&self.tree) {
@@ -140,6 +146,7 @@ impl Server {
         }
     }
 
+    #[inline]
     fn on_timer(&mut self, timer: Timer, effects: &mut Effects<Self>) {
         let length = self.log.len();
         match timer {
@@ -166,6 +173,7 @@ impl Server {
         }
     }
 
+    #[inline]
     fn propose(&mut self, command: Command, effects: &mut Effects<Self>) {
         if self.id == ORDERER {
             self.append(command, effects);
@@ -175,6 +183,7 @@ impl Server {
     }
 
     /// Applies a command, unless it is already in the log.
+    #[inline]
     fn append(&mut self, command: Command, effects: &mut Effects<Self>) {
         if self.log.contains(&command) {
             return;
@@ -188,11 +197,13 @@ impl Server {
         }
     }
 
+    #[inline]
     fn request(&mut self, request: ExpiryRequest, effects: &mut Effects<Self>) {
         self.drive(Input::Request { id: RequestId(0), request }, effects);
     }
 
     /// Passes an input to the production code, and carries out its effects.
+    #[inline]
     fn drive(&mut self, input: Input<Expiry>, effects: &mut Effects<Self>) {
         let mut wanted = Effects::default();
         self.clock.handle(input, &mut wanted);
@@ -210,6 +221,7 @@ impl Server {
     }
 }
 
+#[inline]
 fn scope(name: &'static str, defect: Option<Defect>) -> Scope<Server> {
     let scope = Scope { call: Some(label), ..Scope::new(name, 2, defect) };
     // Server 0 has the only copy of the log, so it never crashes.
@@ -218,22 +230,26 @@ fn scope(name: &'static str, defect: Option<Defect>) -> Scope<Server> {
 }
 
 /// Two changes of leader, one lost message, and one crash of server 1.
+#[inline]
 pub(super) fn failovers() -> Scope<Server> {
     scope("failovers", None).optional_timer(Timer::Campaign, 2).lossy(1, 0).crashes(1)
 }
 
 /// A last heartbeat and a last write, which may cancel an expiry; one change of leader, and one lost message.
+#[inline]
 pub(super) fn last_requests() -> Scope<Server> {
     let scope = scope("last-requests", None).optional_timer(Timer::Campaign, 1).lossy(1, 0);
     scope.optional_timer(Timer::LastHeartbeat, 1).optional_timer(Timer::LastWrite, 1)
 }
 
 /// No faults, and the defect [`Defect::RenewsAll`].
+#[inline]
 pub(super) fn renewing_all() -> Scope<Server> {
     scope("L15-renewed", Some(Defect::RenewsAll)).lossy(0, 0)
 }
 
 /// The world with its claim.
+#[inline]
 pub(super) fn model(scope: Scope<Server>) -> WorldModel<Server, ()> {
     scope.world().claim(|claims| {
         claims
@@ -252,6 +268,7 @@ pub(super) fn model(scope: Scope<Server>) -> WorldModel<Server, ()> {
     })
 }
 
+#[inline]
 fn label(message: &Message) -> String {
     match message {
         Message::Sync(length, proposed) => format!("Sync: has {length}, proposes {}", proposed.len()),
@@ -261,6 +278,7 @@ fn label(message: &Message) -> String {
     }
 }
 
+#[inline]
 fn why_open(run: &Violation<WorldModel<Server, ()>>) -> Option<String> {
     let world = run.last;
     let keeps = |server: &Server| server.tree.session(DEAD).is_some() || server.tree.node(NODE).is_some();

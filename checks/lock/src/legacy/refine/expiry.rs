@@ -25,6 +25,7 @@ pub type Refining = Refinement<OnWorld<RefinesClock>>;
 pub struct RefinesClock(Sessions);
 
 /// The claim that the servers of `scope` refine the model.
+#[inline]
 pub fn refining(scope: Scope<Server, History>) -> Refining {
     let (servers, timeout) = (scope.replicas as u8, scope.config.timeout as u8);
     let specification = Sessions { servers, timeout, ..Sessions::new() };
@@ -36,11 +37,13 @@ impl Refines for RefinesClock {
     type Ghost = History;
     type Abstract = Sessions;
 
+    #[inline]
     fn specification(&self) -> &Sessions {
         &self.0
     }
 
     /// Maps the history to the model's state. Commands without an effect are left out of the model's log.
+    #[inline]
     fn abstraction(&self, _: &[&<Server as Machine>::Durable], past: &History) -> State {
         let watch = |id: u8| {
             let watch = past.servers.get(&NodeId(id.into())).copied().unwrap_or_default();
@@ -55,6 +58,7 @@ impl Refines for RefinesClock {
         }
     }
 
+    #[inline]
     fn witness(&self, at: NodeId, seen: &Observation<Server>, past: &History, walk: &mut Walk<'_, Sessions>) {
         let server = model::Server(at.0 as u8);
         let action = match seen {
@@ -79,11 +83,13 @@ impl Refines for RefinesClock {
         action.into_iter().for_each(|action| walk.take(action));
     }
 
+    #[inline]
     fn same(&self, wanted: &Action, named: &Action) -> bool {
         wanted == named
     }
 }
 
+#[inline]
 fn entry(entry: Entry) -> model::Entry {
     match entry {
         Entry::Open => model::Entry::Open,

@@ -29,6 +29,7 @@ pub struct RefinesRecipe {
 }
 
 /// The claim that the clients of `scope` refine the model.
+#[inline]
 pub fn refining(mut scope: InScope) -> Refining {
     let servers = scope.config.servers;
     let expiries = scope.clients.map_or(0, |(count, _)| count as u8);
@@ -38,10 +39,12 @@ pub fn refining(mut scope: InScope) -> Refining {
 }
 
 impl RefinesRecipe {
+    #[inline]
     fn client(&self, node: NodeId) -> Client {
         Client((node.0 - self.servers) as u8)
     }
 
+    #[inline]
     fn step(&self, step: Step) -> Option<Action> {
         Some(match step {
             Step::Update(Update::Joined(client)) => Action::Create(self.client(client)),
@@ -58,6 +61,7 @@ impl RefinesRecipe {
 }
 
 /// The model's token for the log entry `zxid`: its position among the entries that change the lock's queue.
+#[inline]
 fn token(story: &Story, zxid: Zxid) -> Token {
     let index = story.updates.iter().position(|(at, _)| *at == zxid);
     Token(index.map_or(u8::MAX, |index| index as u8))
@@ -68,10 +72,12 @@ impl Refines for RefinesRecipe {
     type Ghost = History;
     type Abstract = Recipe;
 
+    #[inline]
     fn specification(&self) -> &Recipe {
         &self.recipe
     }
 
+    #[inline]
     fn abstraction(&self, _: &[&<Party as Machine>::Durable], past: &History) -> State {
         let story = past.story.as_ref().expect("a refinement scope must record the lock's history");
         let entry = |(_, update): &(Zxid, Update)| match *update {
@@ -111,6 +117,7 @@ impl Refines for RefinesRecipe {
         }
     }
 
+    #[inline]
     fn witness(&self, _: NodeId, seen: &Observation<Party>, past: &History, walk: &mut Walk<'_, Recipe>) {
         let Some(story) = &past.story else { return };
         let step = match seen {
@@ -129,10 +136,12 @@ impl Refines for RefinesRecipe {
         step.and_then(|step| self.step(step)).into_iter().for_each(|action| walk.take(action));
     }
 
+    #[inline]
     fn same(&self, wanted: &Action, named: &Action) -> bool {
         wanted == named
     }
 
+    #[inline]
     fn waived(&self) -> Vec<Waiver> {
         vec![Waiver {
             kind: quorate_spec::Kind("Write"),
@@ -140,6 +149,7 @@ impl Refines for RefinesRecipe {
         }]
     }
 
+    #[inline]
     fn unevaluated(&self) -> Vec<(&'static str, &'static str)> {
         vec![("LK-L1", "the other scopes of the front end claim it of the code")]
     }

@@ -34,6 +34,7 @@ const WATCHING: i32 = 1;
 pub const LOOKING: i32 = 2;
 
 impl Reader {
+    #[inline]
     pub(super) fn new(task: &Task, client: NodeId) -> Self {
         Reader {
             servers: task.servers.clone(),
@@ -47,21 +48,25 @@ impl Reader {
     }
 
     /// The zxid of the cached data, or [`ABSENT`]. `None` while the node has to be read.
+    #[inline]
     pub fn known(&self) -> Option<Zxid> {
         self.known
     }
 
     /// Whether the reader saw a change in a reply before it received the watch event for that change.
+    #[inline]
     pub fn is_fooled(&self) -> bool {
         self.is_fooled
     }
 
     /// Whether the session has ended.
+    #[inline]
     pub fn is_over(&self) -> bool {
         self.is_over
     }
 
     /// The highest zxid in any reply so far.
+    #[inline]
     pub(crate) fn seen(&self) -> Zxid {
         self.seen
     }
@@ -100,6 +105,7 @@ impl Reader {
         }
     }
 
+    #[inline]
     fn server(&self) -> NodeId {
         self.servers[self.on.number as usize % self.servers.len()]
     }

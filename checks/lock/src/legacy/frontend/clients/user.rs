@@ -124,6 +124,7 @@ impl<M: Plain + Ord> User<M> {
 }
 
 /// The write of a client that believes that it holds the lock with `token`.
+#[inline]
 fn token_write(token: Zxid) -> Operations {
     let data = token.0.to_be_bytes().to_vec().into();
     Operations::One(Operation::Set { path: FOLDER.to_owned(), data, expected: None })

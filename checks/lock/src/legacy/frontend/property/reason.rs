@@ -101,6 +101,7 @@ pub(super) fn expiry_is_reported<S: Serving>(run: &Violation<Model<S>>) -> Optio
 }
 
 /// The zxid of the last change of the watched node.
+#[inline]
 fn changed(past: &History) -> Zxid {
     past.service.tree.node(past.folder).map_or(ABSENT, |node| node.stat().changed)
 }
