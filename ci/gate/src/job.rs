@@ -109,6 +109,7 @@ impl<'a> Job<'a> {
         let text = self.output(&process)?;
         let (passed, failed) = output::count_tests(&text);
         self.tests = (self.tests.0 + passed, self.tests.1 + failed);
+        self.notes.extend(output::skips(&text));
         if status.code() != Some(code) {
             return Err(self.failure(&format!("expected exit status {code}, got {status}"), line, &text));
         }
@@ -156,6 +157,14 @@ mod tests {
     use crate::fixture::{Fixture, assert_fails};
     use std::process::{Command, Stdio};
     use std::time::Duration;
+
+    #[test]
+    fn skipped_tests_are_noted() {
+        let fixture = Fixture::new();
+        let mut job = Job::new(&fixture.root, "step");
+        job.run("echo 'test page ... SKIPPED page: chromium is missing' >&2; echo ok").unwrap();
+        assert_eq!(job.notes, ["SKIPPED page: chromium is missing"]);
+    }
 
     #[test]
     fn a_failure_names_the_status_the_output_and_the_command() {

@@ -12,6 +12,11 @@ pub(super) fn count_tests(text: &str) -> (u64, u64) {
     (count(" passed", " pass "), count(" failed", " fail "))
 }
 
+/// The reports of `quorate-skip`. One may begin in the middle of a line of the test runner.
+pub(super) fn skips(text: &str) -> impl Iterator<Item = String> {
+    text.lines().filter_map(|line| line.find("SKIPPED ").map(|start| line[start..].to_owned()))
+}
+
 /// At most `limit` lines that explain a failure: the output of failed tests and the error lines, or else the last lines.
 pub(super) fn excerpt(text: &str, limit: usize) -> Vec<&str> {
     let lines: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
