@@ -1,6 +1,7 @@
 //! Mutual TLS between servers.
 
 use super::authority::{Authority, LOOPBACK};
+use crate::environment::is_full_tier;
 use quorate_server_fixtures::client::{Client, EPHEMERAL, PERSISTENT, create, get, set};
 use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
 use quorate_server_fixtures::operator::run;
@@ -47,7 +48,8 @@ fn no_server_joins_without_a_certificate_of_the_clusters_authority() {
     let Some((ours, other)) = Authority::new("ours").zip(Authority::new("other")) else { return };
     let mut cluster = start(&ours, LOOPBACK, "snapshot_bytes = 1000\nretained_entries = 1");
     cluster[2].kill();
-    let (mut client, data) = (Client::connect(cluster[0].zk_addr()), vec![7; 500_000]);
+    let mut client = Client::connect(cluster[0].zk_addr());
+    let data = vec![7; if is_full_tier() { 500_000 } else { 100_000 }];
     (0..8).for_each(|at| drop(client.ok(create(&format!("/{at}"), &data, PERSISTENT))));
 
     cluster[2].args.truncate(2);
