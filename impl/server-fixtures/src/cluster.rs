@@ -127,11 +127,18 @@ impl Server {
 
     /// Makes `quorated.toml` its only argument. The file has its id, its client ports, and these lines.
     fn configure(&mut self, lines: &str) {
-        let (id, zk, http) = (self.id, self.zk_addr(), self.http_addr());
-        self.write(
-            "quorated.toml",
-            format!("id = {id}\nzk_addr = \"{zk}\"\nhttp_addr = \"{http}\"\n{lines}"),
+        let mut config = format!(
+            "id = {}\nzk_addr = \"{}\"\nhttp_addr = \"{}\"\n",
+            self.id,
+            self.zk_addr(),
+            self.http_addr()
         );
+        // The tests' client sends no pings, so its session must outlast the slowest test.
+        if !lines.contains("max_session_timeout_ms") {
+            config += "max_session_timeout_ms = 600000\n";
+        }
+
+        self.write("quorated.toml", config + lines);
         self.args = vec!["--config".to_owned(), "quorated.toml".to_owned()];
     }
 

@@ -22,7 +22,7 @@ fn restore_of(server: &Server, name: &str) -> String {
 
 #[test]
 fn a_backup_under_load_restores_with_greater_tokens_and_without_sessions() {
-    let mut old = Cluster::start_with(3, "max_session_timeout_ms = 600000");
+    let mut old = Cluster::start(3);
     let (mut client, nodes) =
         (Client::connect(old[0].zk_addr()), if is_full_tier() { 100_000 } else { 1_000 });
     (0..nodes).for_each(|at| client.send(create(&format!("/{at}"), &[7; 100], PERSISTENT)));

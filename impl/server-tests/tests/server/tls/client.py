@@ -9,7 +9,7 @@ from kazoo.client import KazooClient
 port = int(sys.argv[1])
 zk = KazooClient(f"127.0.0.1:{port}", timeout=40, use_ssl=True, ca="ca.pem", certfile="own.pem", keyfile="own.pem")
 zk.start(60)
-data = bytes(range(251)) * 4000
+data = bytes(range(251)) * 1000
 with zk.Lock("/lock"):
     zk.create("/large", data)
 zk.stop()
@@ -35,7 +35,7 @@ def receive():
 
 send(struct.pack(">iqiqi16x", 0, 0, 40000, 0, 16))
 receive()
-for xid in range(12):
+for xid in range(48):
     send(struct.pack(">iii6s?", xid, 4, 6, b"/large", False))
-for xid in range(12):
+for xid in range(48):
     assert receive()[20:-68] == data, xid

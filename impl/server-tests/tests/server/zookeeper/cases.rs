@@ -7,7 +7,7 @@ use std::io::Write;
 
 /// One server, and a client of it.
 pub(super) fn start(settings: &str) -> (Cluster, Client) {
-    let cluster = Cluster::start_with(1, &format!("max_session_timeout_ms = 600000\n{settings}"));
+    let cluster = Cluster::start_with(1, settings);
     let client = Client::connect(cluster[0].zk_addr());
     (cluster, client)
 }

@@ -144,7 +144,7 @@ fn a_client_that_does_not_read_is_paused_and_loses_nothing() {
 /// Without a quorum no write is answered, so the server holds exactly what it has read.
 #[test]
 fn outstanding_requests_are_limited_for_each_connection_and_for_all() {
-    let settings = "max_session_timeout_ms = 600000\nmax_outstanding = 10\nmax_total_outstanding = 15\nmax_buffered_bytes = 4000";
+    let settings = "max_outstanding = 10\nmax_total_outstanding = 15\nmax_buffered_bytes = 4000";
     let mut cluster = Cluster::start_with(2, settings);
     let clients = [(); 4].map(|()| Client::connect(cluster[0].zk_addr()));
     cluster[1].kill();
@@ -257,7 +257,7 @@ fn connections_beyond_a_limit_are_refused_until_one_ends() {
 
 #[test]
 fn clients_cannot_take_the_file_descriptors_that_storage_needs() {
-    let mut cluster = Cluster::configure(1, 0, "snapshot_bytes = 1\nmax_session_timeout_ms = 600000");
+    let mut cluster = Cluster::configure(1, 0, "snapshot_bytes = 1");
     let mut command = Command::new("sh");
     command.args(["-c", "ulimit -n 64 && exec \"$0\" \"$@\"", &program()]);
     cluster[0].spawn_with(command);
