@@ -38,6 +38,7 @@ struct Demo {
 }
 
 impl Demo {
+    /// Starts a cluster of one server, a client that watches all instances of `web`, and a balancer without hosts.
     fn new() -> Result<Demo, Box<dyn Error>> {
         let mut from_server = Vec::new();
         let mut from_client = Vec::new();
@@ -63,6 +64,7 @@ impl Demo {
 
         let mut picks: BTreeMap<u64, u32> = BTreeMap::new();
         for random in 0..1_000_u64 {
+            // The multiplication spreads the counter over all 64 bits, in place of a random generator.
             if let Ok(pick) = self.picker.pick(random.wrapping_mul(0x9E37_79B9_7F4A_7C15)) {
                 *picks.entry(pick.host().0).or_default() += 1;
                 pick.end(Outcome::Answered);
@@ -110,6 +112,7 @@ impl Demo {
 
 fn main() -> Result<(), Box<dyn Error>> {
     let mut demo = Demo::new()?;
+    // Fire the election timer, so that the only server becomes leader.
     demo.server.timer(Timer::Log(TimerKind::Election), &mut demo.from_server);
     demo.run();
 

@@ -20,6 +20,7 @@ struct Row {
 }
 
 impl Row {
+    /// Stores `value`, unless a write with a higher token came first.
     fn write(&mut self, token: Zxid, value: &'static str) -> Result<(), String> {
         if self.token.is_some_and(|greatest| token < greatest) {
             return Err(format!(
@@ -90,6 +91,7 @@ fn main() {
     assert_eq!(log.holder(), Some(early));
     println!("the first client has the lock, with token {}, and is paused", early.0);
 
+    // An expiry names the leader's term, and the number of entries that the session has sent: here, its one create.
     log.append(Command::Lead { reign: 1, leader: NodeId(0) });
     log.append(Command::Expire { session: first, reign: 1, touches: 1, at_ms: 0 });
     assert_eq!(log.holder(), Some(late));

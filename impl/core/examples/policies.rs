@@ -70,7 +70,7 @@ impl InFlight {
     }
 }
 
-/// The latencies of all requests in microseconds, sorted.
+/// Simulates the service under this policy. Returns the latencies of all requests in microseconds, sorted.
 fn latencies(policy: Policy) -> Result<Vec<u64>, Box<dyn Error>> {
     let config = Config { policy, ejection: None, ..Config::default() };
     let (mut publisher, first) = open(config)?;

@@ -48,6 +48,7 @@ impl Worker {
         self.client.request(RequestId(0), request, &mut self.out);
     }
 
+    /// Takes the worker's next step: list the tasks under the lock, delete one, release the lock, and acquire it again.
     fn handle(&mut self, output: Output<User>) {
         match output {
             // `Holds` is also published after a reconnection. Listing the tasks then shows whether a deletion
@@ -60,6 +61,7 @@ impl Worker {
             } => {
                 self.take_first(tasks);
             }
+            // A write has gone through the log.
             Output::Reply { response: Response::Answer(Body::Said(_)), .. } => {
                 if let Some(task) = self.taking.take() {
                     self.finish(task);
@@ -107,6 +109,7 @@ struct Cluster {
 }
 
 impl Cluster {
+    /// Starts a single server, makes it leader by firing its election timer, and creates the workers.
     fn new(workers: u16) -> Cluster {
         let log = server::Config::new(1);
         let config = frontend::Config { log, queue: 100, greetings: 1_000, timeouts_ms: (4_000, 40_000) };

@@ -34,6 +34,7 @@ struct Demo {
 }
 
 impl Demo {
+    /// Starts a cluster of one server, and a client for the lock `printer`.
     fn new() -> Demo {
         let mut from_server = Vec::new();
         let mut from_client = Vec::new();
@@ -78,6 +79,7 @@ impl Demo {
     }
 }
 
+/// What the application should do after this notice.
 fn advice(notice: Notice) -> String {
     match notice {
         Notice::Connected => "connected: the session is alive".to_owned(),
@@ -93,6 +95,7 @@ fn advice(notice: Notice) -> String {
 
 fn main() {
     let mut demo = Demo::new();
+    // Fire the election timer, so that the only server becomes leader.
     demo.server.timer(Timer::Log(TimerKind::Election), &mut demo.from_server);
     demo.client.request(RequestId(0), Request::Acquire, &mut demo.from_client);
     demo.run();

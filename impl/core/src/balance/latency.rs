@@ -29,6 +29,7 @@ impl Decay {
         if half_life_ms == 0 {
             return None;
         }
+        // The scale 2^59 leaves five bits of a `u64` for whole half-lives: see `Latency::at`.
         let rate = (1_u64 << 59).div_ceil(half_life_ms.into());
         NonZeroU64::new(rate).map(Decay)
     }

@@ -255,7 +255,7 @@ fn chance(random: u64) -> u64 {
     random >> 32 & 0xFFFF
 }
 
-/// Chooses between the first host and its rival, each scored by its [rank](Candidate::rank). The winner's score
+/// Chooses between the first host and its rival, each scored by its [requests per weight](Candidate::rank). The winner's score
 /// is its cost times its factor.
 ///
 /// The rival wins with the probability `difference × lighter² / weight of the first`, where `difference` is that
@@ -265,7 +265,7 @@ fn contest<L>(hosts: &[Candidate<L>], mut first: Scored, mut rival: Scored, rand
     let first_factor = u64::from(hosts[first.index].factor);
     let rival_factor = u64::from(hosts[rival.index].factor);
 
-    // A rank includes the new request, but the contest compares the current loads.
+    // The scores include the new request, which adds one factor. The contest compares the current loads.
     first.score -= first_factor;
     rival.score -= rival_factor;
     let difference = first.score.saturating_sub(rival.score);
@@ -287,6 +287,7 @@ fn timed_contest<L>(hosts: &[Candidate<L>], first: Timed, rival: Timed, random: 
     let first_weight = hosts[first.index].weight;
     let rival_weight = hosts[rival.index].weight;
     let margin_chance = select_unpredictable(first_weight == rival_weight, 0, chance(random));
+    // Dividing by 2^16 turns the chance into a fraction below 1.
     let margin = to_f64(margin_chance * rival.load.latency) / 65_536.0;
 
     let lighter_weight = to_f64(first_weight.min(rival_weight));
@@ -405,6 +406,7 @@ fn least_of_all<L>(
         least = least.min(packed);
     }
 
+    // Unpack both: the minimum is the rival, and the maximum is the first host, which carries the mark `FIRST`.
     let distance = least % Policy::EXACT as u64;
     let rival = (first + distance as usize) % Policy::EXACT;
     let rival_rank = least - distance;

@@ -39,12 +39,14 @@ pub struct Ring {
 }
 
 impl Ring {
-    /// A ring with `each` points per host. Points of one host that collide are merged.
+    /// A ring of these hosts and weights, with `each` points per host. Points of one host that collide are merged.
+    /// `bound` is the maximum load of a host, in percent of its fair share.
     pub fn new(hosts: impl Iterator<Item = (HostId, u64)>, each: u32, bound: u32) -> Ring {
         let mut points = Vec::new();
         let mut weights = Vec::new();
         let mut total = 0;
         for (index, (host, weight)) in (0..).zip(hosts) {
+            // The total is scaled by 100, because `bound` is a percentage.
             total = weight.saturating_mul(100).saturating_add(total);
             weights.push(weight);
             points.extend((0..u64::from(each)).map(|nth| (position(scatter(host.0) ^ nth), index)));
@@ -52,6 +54,7 @@ impl Ring {
 
         points.sort_unstable();
         points.dedup();
+        // With unequal weights, extra points let heavier hosts take keys from lighter ones.
         if weights.iter().any(|weight| *weight != weights[0]) {
             points.extend(takeovers(&points, &weights));
             points.sort_unstable();
@@ -82,6 +85,7 @@ impl Ring {
         let share = all.saturating_add(1).saturating_mul(self.bound.into());
         let mut has_room = move |host: usize| {
             let (requests, weight) = load(host);
+            // This is `requests < (all + 1) × bound % × weight / sum of weights`, without a division.
             u128::from(requests) * u128::from(self.total) < u128::from(share) * u128::from(weight)
         };
         if has_room(host) {

@@ -62,6 +62,7 @@ impl Shares {
     /// The host whose interval contains `position`, which must be below [`Shares::total`].
     #[inline]
     pub fn host(&self, position: u64) -> usize {
+        // Start at the first host of the position's bucket. With a shift of 0, a bucket is a single position.
         let first = self.parts[(position >> self.shift) as usize] as usize;
         if self.shift == 0 {
             return first;

@@ -108,7 +108,8 @@ impl<L> Snapshot<L> {
         Snapshot::sampling_above(Policy::EXACT, members, load)
     }
 
-    /// Like [`Snapshot::of`], with `exact` in place of [`Policy::EXACT`].
+    /// Sorts the members into eligible hosts, those of other zones, and skipped ones, and precomputes the policy's data.
+    /// Least requests compares only a sample if there are more than `exact` hosts.
     pub(super) fn sampling_above(exact: usize, members: &Members, mut load: impl FnMut(HostId) -> L) -> Self {
         let config = members.config();
         let is_panic = members.is_panic();
@@ -121,6 +122,7 @@ impl<L> Snapshot<L> {
             // Panic mode uses the configured weights. Hosts that are down have no slow-start progress, but
             // must take their full share of the load.
             let weight = if is_panic { member.weight.into() } else { member.share() };
+            // `prepare` fills in the factor, if the policy needs it.
             let candidate = |load| Candidate { id, weight, factor: 0, load };
 
             match skip_reason(member, is_panic.then_some(config.panic)) {
@@ -199,6 +201,7 @@ fn skip_reason(member: &Member, panic: Option<Panic>) -> Option<SkipReason> {
     match (member, panic) {
         (Member { weight: 0, .. }, _) => Some(SkipReason::Weightless),
         (Member { is_draining: true, .. }, _) => Some(SkipReason::Draining),
+        // Spreading ignores health and ejection.
         (_, Some(Panic::Spread)) => None,
         (Member { is_healthy: false, .. }, _) => Some(SkipReason::Unhealthy),
         (Member { ejected: ticks @ 1.., .. }, _) => Some(SkipReason::Ejected { ticks: *ticks }),

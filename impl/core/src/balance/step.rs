@@ -53,6 +53,7 @@ impl Members {
         for member in self.hosts.values_mut() {
             if member.is_up() {
                 member.warmth = match u64::from(before.slow_start) {
+                    // Without a slow start, the host was at full weight.
                     0 => config.slow_start,
                     old_steps => (u64::from(member.warmth) * u64::from(config.slow_start) / old_steps) as u32,
                 };
@@ -86,7 +87,7 @@ impl Members {
         self.hosts != before
     }
 
-    /// Advances every host's slow start or ejection by one tick.
+    /// Advances every host's slow start or ejection by one tick. Returns whether any host changed.
     fn age(&mut self) -> bool {
         let slow_start = self.config.slow_start;
         let mut changed = false;
@@ -105,17 +106,17 @@ impl Members {
     /// Ejects failing hosts, up to the maximum number of ejected hosts. Never ejects the last host that is up.
     pub(super) fn eject(&mut self, failing: &[HostId]) -> bool {
         let Some(ejection) = self.config.ejection else { return false };
-        let mut room = self.most_ejected().saturating_sub(self.ejected());
+        let mut ejections_left = self.most_ejected().saturating_sub(self.ejected());
         let (_, mut up) = self.available();
         let mut changed = false;
 
         for host in failing {
             let Some(member) = self.hosts.get_mut(host).filter(|member| member.is_up()) else { continue };
             let others_up = up - usize::from(member.takes_requests());
-            if room > 0 && others_up > 0 && ejection.ticks > 0 {
+            if ejections_left > 0 && others_up > 0 && ejection.ticks > 0 {
                 member.ejected = ejection.ticks;
                 member.warmth = 0;
-                room -= 1;
+                ejections_left -= 1;
                 up = others_up;
                 changed = true;
             }

@@ -68,7 +68,7 @@ impl Writer<'_> {
             Operation::Release(entry, session) => return Ok(vec![self.release(entry, session)?]),
             Operation::Renew(session) => return Ok(vec![self.renew(session)?]),
             Operation::Delete(target, index) => self.delete(target, *index)?,
-            Operation::DeleteTree(prefix) => self.remove_all(Table::Entry.verbatim(&[], prefix)),
+            Operation::DeleteTree(prefix) => self.remove_with_dependents(Table::Entry.verbatim(&[], prefix)),
             Operation::Define(check) => self.define(check)?,
             Operation::RetainChecks { node, service, checks } => self.retain_checks(node, service, checks),
             Operation::Report { node, check, defined, status, output } => {
@@ -85,8 +85,10 @@ impl Writer<'_> {
         self.catalog.record(&target.key()).cloned().ok_or(Refusal::Missing(target))
     }
 
+    /// Creates or replaces a record if the condition holds, and returns the record that is stored afterwards.
     fn put(&mut self, record: &Record, condition: Condition) -> Result<Record, Refusal> {
         let old = self.get(record.target()).ok();
+        // As in Consul's check-and-set, the index 0 stands for a missing record.
         let index = old.as_ref().map_or(0, |old| old.indexes().modified);
         match (condition, old) {
             (Condition::Index(expected), _) if expected != index => Err(Refusal::Index(index)),
@@ -117,21 +119,22 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Removes a record, after all that depends on it.
+    /// Removes a record, after all that depends on it: a node's instances, checks and sessions, an instance's checks,
+    /// and a check's sessions. A session first releases or deletes its keys.
     pub(super) fn remove(&mut self, record: &Record) {
         match record {
             Record::Node(node) => {
-                self.remove_all(Table::Service.key(&[&node.name]));
-                self.remove_all(Table::Check.key(&[&node.name]));
+                self.remove_with_dependents(Table::Service.key(&[&node.name]));
+                self.remove_with_dependents(Table::Check.key(&[&node.name]));
                 // Every session of the node is listed under the empty check id.
-                self.remove_all(Table::SessionByCheck.key(&[&node.name, ""]));
+                self.remove_with_dependents(Table::SessionByCheck.key(&[&node.name, ""]));
             }
             Record::Service(service) => {
-                self.remove_all(Table::CheckByService.key(&[&service.node, &service.id]))
+                self.remove_with_dependents(Table::CheckByService.key(&[&service.node, &service.id]))
             }
             Record::Check(check) => {
                 self.stop_timers(check);
-                self.remove_all(Table::SessionByCheck.key(&[&check.node, &check.id]));
+                self.remove_with_dependents(Table::SessionByCheck.key(&[&check.node, &check.id]));
             }
             Record::Session(session) => self.invalidate(session),
             Record::Entry(_) => {}
@@ -139,7 +142,8 @@ impl Writer<'_> {
         self.erase(record);
     }
 
-    pub(super) fn remove_all(&mut self, prefix: Key) {
+    /// Removes every record under `prefix` with [`Writer::remove`], so its dependents go too, and sessions end.
+    pub(super) fn remove_with_dependents(&mut self, prefix: Key) {
         for record in &self.list(prefix) {
             self.remove(record);
         }
@@ -152,7 +156,8 @@ impl Writer<'_> {
         self.stop_timer(timer.clone());
 
         match timer {
-            Timer::Session(id) => self.remove_all(Table::Session.key(&[&id])),
+            Timer::Session(id) => self.remove_with_dependents(Table::Session.key(&[&id])),
+            // The running timer was all that kept the key from being acquired.
             Timer::LockDelay(_) => {}
             Timer::Ttl(node, id) => self.miss_report(&node, &id),
             Timer::Critical(node, id) => self.deregister(&node, &id),

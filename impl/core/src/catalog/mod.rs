@@ -194,6 +194,7 @@ impl Replicated for Catalog {
         }
     }
 
+    /// Rebuilds a catalog; `None` unless the chunks are valid pages followed by exactly one head.
     fn restore(chunks: &[Chunk]) -> Option<Catalog> {
         let (Chunk(Part::Head(head)), pages) = chunks.split_last()? else { return None };
         let mut rows = Vec::new();

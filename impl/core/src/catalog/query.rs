@@ -121,6 +121,7 @@ impl Catalog {
         match query {
             Query::Entry(key) => self.entry(key).map_or_else(of_topic, |entry| entry.indexes.modified),
             Query::Prefix(prefix) => {
+                // The newest write or deletion under the prefix. A deleted key leaves its index as a tombstone in `topics`.
                 let deleted = Topic::Entry.verbatim(prefix).scan(&self.topics).copied();
                 self.entries(prefix)
                     .map(|entry| entry.indexes.modified)
@@ -145,6 +146,7 @@ impl Catalog {
             Query::Instance(node, id) => Table::Service.key(&[node, id]),
             Query::Checks => Table::Check.key(&[]),
             Query::NodeChecks(node) => Table::Check.key(&[node]),
+            // A scan would also find the keys that only begin with this one.
             Query::Entry(key) => {
                 found.entries.extend(self.entry(key).cloned());
                 return found;
@@ -154,11 +156,11 @@ impl Catalog {
             Query::Session(id) => Table::Session.key(&[id]),
         };
 
-        let has_checks = matches!(query, Query::Health(_) | Query::Instance(..));
+        let includes_checks = matches!(query, Query::Health(_) | Query::Instance(..));
         for record in self.scan(prefix).cloned() {
             match record {
                 Record::Node(node) => found.nodes.push(node),
-                Record::Service(service) => found.instances.extend(self.instance(service, has_checks)),
+                Record::Service(service) => found.instances.extend(self.instance(service, includes_checks)),
                 Record::Check(check) => {
                     if let Some(node) = self.node(&check.node) {
                         found.checks.push((Arc::clone(node), check));
@@ -171,9 +173,10 @@ impl Catalog {
         found
     }
 
-    fn instance(&self, service: Arc<Service>, has_checks: bool) -> Option<Instance> {
+    /// Joins an instance with its node, and with `includes_checks` also with the checks of both. `None` if the node is missing.
+    fn instance(&self, service: Arc<Service>, includes_checks: bool) -> Option<Instance> {
         let mut checks = Vec::new();
-        if has_checks {
+        if includes_checks {
             // The node's own checks are listed under the empty instance id.
             for id in ["", &service.id] {
                 let records = self.scan(Table::CheckByService.key(&[&service.node, id]));

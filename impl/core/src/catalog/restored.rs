@@ -19,7 +19,7 @@ impl Catalog {
         }
 
         let mut writer = Writer { catalog: &mut catalog, now, changes: &mut Vec::new() };
-        writer.remove_all(Table::Session.key(&[]));
+        writer.remove_with_dependents(Table::Session.key(&[]));
         for countdown in self.countdowns() {
             if matches!(countdown.timer, Timer::Server(_)) {
                 writer.stop_timer(countdown.timer.clone());
@@ -35,18 +35,20 @@ impl Catalog {
 }
 
 impl Writer<'_> {
+    /// Removes the old cluster's servers from the catalog.
+    ///
     /// The node of a server stays if clients have registered anything on it. It is critical until a server with its name joins.
     fn forget_servers(&mut self) {
         let servers = Table::NodeByServer.key(&[]);
         for node in self.list(servers.clone()).iter().filter_map(Record::as_node) {
-            self.remove_all(Table::Service.key(&[&node.name, SERVER_INSTANCE]));
+            self.remove_with_dependents(Table::Service.key(&[&node.name, SERVER_INSTANCE]));
             self.fail_node(&node.name);
 
             let services = self.list(Table::Service.key(&[&node.name]));
             let checks = self.list(Table::Check.key(&[&node.name]));
             let has_only_server_check = services.is_empty() && checks.len() == 1;
             if has_only_server_check {
-                self.remove_all(Table::Node.key(&[&node.name]));
+                self.remove_with_dependents(Table::Node.key(&[&node.name]));
             }
         }
 

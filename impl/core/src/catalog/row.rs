@@ -110,6 +110,7 @@ impl Topic {
 }
 
 impl Key {
+    /// Encodes a key: the `letter` of its table or topic, each name in lower case with a zero byte, and then `last` unchanged.
     fn new(letter: u8, names: &[&str], last: &str) -> Key {
         let mut text = smol_str::SmolStrBuilder::new();
         text.push(letter.into());
@@ -179,6 +180,7 @@ impl Target {
 }
 
 impl Timer {
+    /// The key of the timer's countdown. Its first name is a letter for the kind of timer, and is part of the stored format.
     pub(super) fn key(&self) -> Key {
         match self {
             Timer::Session(id) => Table::Timer.key(&["z", id]),

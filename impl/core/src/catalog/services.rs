@@ -23,6 +23,7 @@ fn server_key(server: NodeId) -> Key {
     Table::NodeByServer.key(&[&server.to_string()])
 }
 
+/// The node-level check that says whether a server is alive, with Consul's title.
 fn server_check(node: &str, status: Status, output: &str) -> Check {
     Check {
         name: "Serf Health Status".into(),
@@ -32,6 +33,7 @@ fn server_check(node: &str, status: Status, output: &str) -> Check {
 }
 
 impl Writer<'_> {
+    /// Creates or replaces a node. Refused if it has no name, or would displace a live server.
     pub(super) fn put_node(&mut self, node: &Arc<Node>) -> Result<Record, Refusal> {
         if node.name.is_empty() {
             return Err(Refusal::Unnamed);
@@ -57,11 +59,12 @@ impl Writer<'_> {
         let by_id = Table::NodeById.key(&[&node.id]);
         let old = self.catalog.record(&by_id).and_then(Record::as_node);
         if old.is_some_and(|old| !old.name.eq_ignore_ascii_case(&node.name)) {
-            self.remove_all(by_id);
+            self.remove_with_dependents(by_id);
         }
         self.store(Record::Node(Arc::clone(node)))
     }
 
+    /// Creates or replaces an instance. It needs an id, and its node must exist.
     pub(super) fn put_service(&mut self, service: &Arc<Service>) -> Result<Record, Refusal> {
         self.get(Target::Node(service.node.clone()))?;
         if service.id.is_empty() {
@@ -70,6 +73,7 @@ impl Writer<'_> {
         Ok(self.store_service(service))
     }
 
+    /// Stores an instance, and stores its checks again to bring them up to date.
     fn store_service(&mut self, service: &Arc<Service>) -> Record {
         let stored = self.store(Record::Service(Arc::clone(service)));
         // The checks repeat the name and the tags of their instance.
@@ -91,6 +95,7 @@ impl Writer<'_> {
     pub(super) fn define(&mut self, check: &Check) -> Result<(), Refusal> {
         self.validate_check(check)?;
 
+        // `defined` is the version of the `definition`: the index at which that last changed.
         let mut new = Check { defined: Some(self.now), ..check.clone() };
         if let Some(old) = self.catalog.check(&check.node, &check.id) {
             new.status = old.status;
@@ -116,21 +121,26 @@ impl Writer<'_> {
         if check.id.is_empty() { Err(Refusal::Unnamed) } else { Ok(()) }
     }
 
-    /// Stores a check whose node and instance exist, and draws the consequences of its status.
+    /// Stores a check whose node and instance exist, with a copy of that instance's name and tags.
+    ///
+    /// A critical check ends the sessions that depend on it, and starts the timer that deregisters its instance.
+    /// Any other status stops that timer.
     fn store_check(&mut self, mut check: Check) -> Record {
         let service = self.catalog.service(&check.node, &check.service);
-        let may_deregister = service.is_some() && check.defined.is_some();
+        let is_run_by_server = check.defined.is_some();
+        let may_deregister = service.is_some() && is_run_by_server;
         check.service_name = service.map(|service| service.name.clone()).unwrap_or_default();
         check.service_tags = service.map(|service| service.tags.clone()).unwrap_or_default();
 
-        let critical = timer(Timer::Critical, &check);
+        let deregistration = timer(Timer::Critical, &check);
         if check.status == Status::Critical {
-            self.remove_all(Table::SessionByCheck.key(&[&check.node, &check.id]));
-            if may_deregister && self.catalog.countdown(&critical).is_none() {
-                self.set_timer(critical, check.definition.deregister_ms);
+            self.remove_with_dependents(Table::SessionByCheck.key(&[&check.node, &check.id]));
+            // The time counts from the first critical result, so a running timer is left alone.
+            if may_deregister && self.catalog.countdown(&deregistration).is_none() {
+                self.set_timer(deregistration, check.definition.deregister_ms);
             }
         } else {
-            self.stop_timer(critical);
+            self.stop_timer(deregistration);
         }
         self.store(check.into())
     }
@@ -150,7 +160,10 @@ impl Writer<'_> {
         }
     }
 
-    /// Records a result: of a probe under the definition with the index `defined`, or else of a TTL check.
+    /// Sets the status and output of a check that a server runs, and restarts its TTL if it has one.
+    ///
+    /// For a probe's result, `defined` is the version of the definition that was probed, and an outdated one is refused.
+    /// For a client's report to a TTL check, it is `None`.
     pub(super) fn report(
         &mut self,
         node: &str,
@@ -188,7 +201,7 @@ impl Writer<'_> {
     /// Removes the instance of a check.
     pub(super) fn deregister(&mut self, node: &str, id: &str) {
         let Some(check) = self.catalog.check(node, id) else { return };
-        self.remove_all(Table::Service.key(&[node, &check.service]));
+        self.remove_with_dependents(Table::Service.key(&[node, &check.service]));
     }
 
     /// Registers a server's node, instance and passing check, and restarts its failure timer.
@@ -200,7 +213,7 @@ impl Writer<'_> {
 
         let link = Row::Link(Table::Node.key(&[name]));
         self.store_node(&member.node);
-        // Nobody runs the checks of the node that the server was before it got another name.
+        // If the server has joined under another name before, fail that old node: nobody runs its checks any more.
         if self.catalog.rows.get(&server_key(server)) != Some(&link) {
             self.fail_server(server);
         }

@@ -58,6 +58,7 @@ impl Writer<'_> {
         if lock.holder.is_empty() {
             self.store_entry(entry, id, lock.index.saturating_add(1))
         } else if lock.holder == id {
+            // Acquiring a key again is no new acquisition, so the lock index stays.
             self.store_entry(entry, id, lock.index)
         } else {
             Err(Refusal::Holder(lock.holder))
@@ -107,12 +108,14 @@ impl Writer<'_> {
         }
 
         self.store(Record::Session(Arc::clone(session)));
+        // The first renewal starts the TTL.
         self.renew(&session.id)
     }
 
     /// Restarts a session's TTL.
     pub(super) fn renew(&mut self, id: &Name) -> Result<Record, Refusal> {
         let session = self.existing_session(id)?;
+        // The session lasts for almost twice its TTL: see `EXPIRY_MARGIN_MS`.
         let grace_ms = session.ttl_ms.saturating_sub(EXPIRY_MARGIN_MS);
         self.set_timer(expiry(&session), session.ttl_ms.saturating_add(grace_ms));
         Ok(Record::Session(session))

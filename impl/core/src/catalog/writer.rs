@@ -97,6 +97,7 @@ impl Writer<'_> {
             Record::Node(node) => {
                 self.touch(Topic::Nodes.key(&[]));
                 self.touch(Topic::Node.key(&[&node.name]));
+                // Results with the node's instances or checks contain the node too.
                 for service in &self.list(Table::Service.key(&[&node.name])) {
                     self.announce(service);
                 }

@@ -42,6 +42,7 @@ pub(crate) fn permit(acl: &Acl, identities: &[String], needed: Permissions) -> R
     let is_caller = |holder: &Holder| match holder {
         Holder::Anyone => true,
         Holder::Digest(id) => identities.contains(id),
+        // `expand_acl` replaces this holder, so no stored list has it.
         Holder::Caller => false,
     };
     let allows = |grant: &Grant| grant.permissions.contain(needed) && is_caller(&grant.to);
@@ -52,6 +53,7 @@ pub(crate) fn permit(acl: &Acl, identities: &[String], needed: Permissions) -> R
 /// The access list as a node stores it: without duplicates, and with `Holder::Caller` replaced by the caller's
 /// identities.
 pub(crate) fn expand_acl(acl: &Acl, identities: &[String]) -> Result<Acl, Error> {
+    // The most common list needs no expansion, and keeps its allocation.
     if acl.len() == 1 && acl[0].to == Holder::Anyone {
         return Ok(acl.clone());
     }

@@ -233,6 +233,7 @@ impl Locks {
         }
     }
 
+    /// Whether the session holds the lock, waits for it, or neither.
     pub(super) fn status(&self, session: SessionId, name: &str) -> LockReply {
         let Some(lock) = self.find(name) else { return LockReply::Free };
 
@@ -275,6 +276,7 @@ impl Locks {
             }
         };
 
+        // `Free` means that the lock was taken and the session would not wait, so there is nothing to index.
         if reply != LockReply::Free {
             self.uses.insert(Use { session, name: name.to_owned() }, ());
         }
@@ -371,6 +373,7 @@ impl Locks {
         for (name, lock) in self.locks.iter() {
             let taken = lock.taken();
             let capacity = u64::from(lock.capacity());
+            // An empty queue counts as a share that never fits.
             let next = lock.waits().next().map_or(u64::MAX, |wait| u64::from(wait.demand.share));
             let is_grantable = taken.saturating_add(next) <= capacity;
 

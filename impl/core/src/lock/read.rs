@@ -8,6 +8,7 @@ use super::{
 };
 
 impl Tree {
+    /// Answers a query. Data, children and access lists need a permission; existence and ephemeral paths need none.
     pub(super) fn answer(&self, request: &ReadRequest) -> Result<Answer, Error> {
         let readable = |path: &str| -> Result<&Node, Error> {
             let node = self.node(path).ok_or(Error::NoNode)?;

@@ -96,7 +96,7 @@ impl Service {
         joins && (is_full || !self.tree.name_fits(name))
     }
 
-    /// Applies an entry and records what changed.
+    /// Applies the entry at log `index`. Appends changes of nodes to `changes`, and grants and timeouts of locks to `settled`.
     fn perform(
         &mut self,
         index: u64,
@@ -213,6 +213,7 @@ impl Replicated for Service {
         self.perform(index, entry, &mut Vec::new(), &mut Vec::new())
     }
 
+    /// Applies an entry, and appends its events: changes of nodes, ended waits, and then a session's move or end.
     fn apply_noting(&mut self, index: u64, entry: &Entry, events: &mut Vec<ServiceEvent>) -> ServiceOutput {
         let mut changes = Vec::new();
         let mut settled = Vec::new();
@@ -246,6 +247,7 @@ impl Replicated for Service {
         ServiceChunk::Tree(Tree::chunk(&view.tree, at))
     }
 
+    /// Rebuilds the service; `None` unless the tree's chunks come first, and every holder and waiter has an open session.
     fn restore(chunks: &[ServiceChunk]) -> Option<Service> {
         let mut tree = Vec::new();
         let mut locks = Vec::new();

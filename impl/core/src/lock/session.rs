@@ -32,6 +32,7 @@ impl Tree {
             session.connection = session.connection.wrapping_add(1);
             Output::Attached { connection: session.connection, timeout_ms: session.timeout_ms }
         };
+        // The session was found above, so the update cannot miss.
         self.sessions.update(&id, take_over).unwrap_or(Output::Void)
     }
 

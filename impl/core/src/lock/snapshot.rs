@@ -54,6 +54,7 @@ impl Tree {
         let mut nodes = Vec::new();
         for chunk in rest {
             match chunk {
+                // All pages of sessions must precede those of nodes.
                 Chunk::Sessions(page) if nodes.is_empty() => sessions.push(page.clone()),
                 Chunk::Nodes(page) => nodes.push(page.clone()),
                 Chunk::Head { .. } | Chunk::Sessions(_) => return None,

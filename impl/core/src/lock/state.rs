@@ -95,6 +95,7 @@ impl Default for Tree {
 impl Tree {
     /// The node at a path.
     pub fn node(&self, path: &str) -> Option<&Node> {
+        // Counts the lookup, for the tests that bound the work of a request.
         work::step();
         if !path.starts_with('/') {
             return None;
@@ -262,6 +263,7 @@ const COUNTER_LIMIT: u64 = 1 << 62;
 pub(super) fn is_due(node: &Node, now_ms: u64) -> bool {
     node.children == 0
         && match node.kind {
+            // A container that has never had a child stays.
             Kind::Container => node.births > 0,
             Kind::Ttl(ttl_ms) => now_ms >= node.changed_ms.saturating_add(ttl_ms),
             Kind::Persistent | Kind::Ephemeral(_) => false,

@@ -212,6 +212,7 @@ fn with_interest(
     on_path: &BTreeSet<(Interest, Connection)>,
     interest: Interest,
 ) -> impl Iterator<Item = (Interest, Connection)> {
+    // The lowest connection, so that the range begins at the first watch of this kind.
     let first = Connection { client: NodeId(0), number: 0 };
     let from_first = on_path.range((interest, first)..).inspect(|_| work::step());
     from_first.copied().take_while(move |(other, _)| *other == interest)
@@ -224,6 +225,7 @@ fn with_interest(
 pub fn missed(tree: &Tree, path: &str, interest: Interest, since: Zxid) -> Vec<Change> {
     let Some(node) = tree.node(path) else {
         let was_deleted = match interest {
+            // These watches are set only on a node that exists.
             Interest::Data | Interest::Children => true,
             Interest::Lasting => !was_absent(tree, path, since),
             Interest::Birth | Interest::Below => false,

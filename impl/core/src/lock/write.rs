@@ -165,6 +165,7 @@ impl Tree {
         }
     }
 
+    /// Creates a node, after checking the arguments, the right to create under its parent, and the limits.
     fn create(
         &mut self,
         now: Moment,
@@ -183,6 +184,7 @@ impl Tree {
         caller.permit(&parent_node.acl, Permissions::CREATE)?;
 
         let path = if create.sequential {
+            // `births` counts the children ever created, so a number is never reused.
             if parent_node.births > MAX_SEQUENCE_NUMBER {
                 return Err(Error::QuotaExceeded);
             }
@@ -212,6 +214,7 @@ impl Tree {
         Ok(outcome)
     }
 
+    /// Deletes a childless node, if it has the `expected` version. The permission is that of the parent.
     fn delete(
         &mut self,
         now: Zxid,
@@ -237,6 +240,7 @@ impl Tree {
         Ok(Outcome::Deleted)
     }
 
+    /// Replaces a node's access list, if that has the `expected` version. As in ZooKeeper, no watch fires.
     fn set_acl(
         &mut self,
         caller: &impl Authority,
@@ -259,6 +263,7 @@ impl Tree {
         Ok(Outcome::Set(stat))
     }
 
+    /// Replaces a node's data and raises its version. The caller has checked the permission and the expected version.
     fn set(
         &mut self,
         now: Moment,

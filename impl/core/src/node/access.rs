@@ -72,9 +72,11 @@ fn is_digest(id: &str) -> bool {
 
 /// The address and the mask of `a.b.c.d` or `a.b.c.d/bits`.
 fn parse_ip_range(id: &str) -> Option<(u32, u32)> {
+    // An address without a prefix length matches only itself.
     let (address, bits) = id.split_once('/').unwrap_or((id, "32"));
 
     let bits = bits.parse::<u32>().ok().filter(|bits| *bits <= 32)?;
+    // A shift by 32 overflows: the range `/0` has the empty mask.
     let mask = u32::MAX.checked_shl(32 - bits).unwrap_or(0);
 
     let octets: Vec<u8> = address.split('.').map(|octet| octet.parse().ok()).collect::<Option<_>>()?;
@@ -150,10 +152,12 @@ impl Authority for Caller {
         self.session
     }
 
+    /// Succeeds if one entry grants all of `needed` to the caller, or if the caller is the super user.
     fn permit(&self, acl: &Acl, needed: Permissions) -> Result<(), lock::Error> {
         let is_caller = |holder: &Holder| match holder {
             Holder::Anyone => true,
             Holder::Digest(id) => self.identities.iter().any(|identity| identity.matches(id)),
+            // `resolve` replaces this holder, so no stored list has it.
             Holder::Caller => false,
         };
 

@@ -118,9 +118,11 @@ impl Edit {
         matches!(self, Edit::Replace { id, .. } if *id == server)
     }
 
+    /// Applies this edit to `servers`, which are keyed by id.
     fn apply(&self, servers: &mut BTreeMap<u64, Server>) -> Result<(), Refusal> {
         match self {
             Edit::Add(new) => {
+                // A repeated `Add` succeeds, but may neither move nor demote the server.
                 let server = servers.entry(new.id).or_insert_with(|| new.clone());
                 if server.peer_addr != new.peer_addr || (server.is_voter && !new.is_voter) {
                     return Err(Refusal::Exists(new.id));
@@ -151,6 +153,7 @@ impl Edit {
                     server.client_addr.clone_from(client_addr);
                 }
             }
+            // `Membership::edited` has checked the version.
             Edit::Expect(_) => {}
         }
         Ok(())
@@ -177,6 +180,7 @@ impl Membership {
                 return Err(Refusal::SameAddress(other.server.id, server.id));
             }
 
+            // A server that stays keeps its node id and disk. A new one takes the next unused node id.
             let old = self.by_id(server.id);
             let member = match old {
                 Some(old) => Member { server, node: old.node, disk: old.disk },

@@ -69,7 +69,7 @@ pub struct Checkpoint {
 }
 
 impl Checkpoint {
-    /// Restates `log`, whose newest snapshot was just completed.
+    /// The checkpoint of the replica's disk `log`, whose newest snapshot was just completed. `starts` is the node's start counter.
     pub(super) fn of(log: &LogDurable, starts: u32) -> Checkpoint {
         // Every field is named, so that a new one does not compile until it is restated.
         let LogDurable {
@@ -158,6 +158,8 @@ impl Durable {
         LogDurable { partial: None, ..self.log.clone() }
     }
 
+    /// Folds one record into the state.
+    ///
     /// A checkpoint keeps nothing of the earlier state but the chunks, so a disk without the earlier records folds to the same state.
     /// Without its chunks it leaves an empty snapshot, which the node refuses.
     pub(super) fn apply(&mut self, write: &Write) {

@@ -74,6 +74,7 @@ impl Client {
 }
 
 impl Frontend {
+    /// Panics unless the leases, watches and session owners agree with the open connections.
     pub(super) fn check_invariants(&self) {
         self.watches.check_invariants();
         assert_eq!(self.leases.len(), self.clients.len(), "every connection has a deadline");
@@ -227,7 +228,8 @@ impl Node {
         self.close(connection, effects);
     }
 
-    /// Closes the connection of an ended session. One that asked for the end stays until it has its reply.
+    /// Closes the connection of an ended session. A client that asked for the end gets its reply first, once the session
+    /// `is_gone`: its last ephemeral node is removed.
     fn end_session(&mut self, session: SessionId, is_gone: bool, effects: &mut Effects<Node>) {
         let Some(connection) = self.frontend.owners.get(&session).copied() else { return };
         if !self.is_closing(connection) {

@@ -109,6 +109,7 @@ impl Heartbeats {
 }
 
 impl Node {
+    /// Schedules this tick's heartbeat, and ends the node's readiness if no confirmation has extended it in time.
     pub(super) fn tick_heartbeats(&mut self, effects: &mut Effects<Node>) {
         self.heartbeats.send_soon();
 
@@ -118,6 +119,7 @@ impl Node {
         }
     }
 
+    /// Sends the leader a heartbeat with the active sessions, if one is scheduled. Without a leader, the next tick tries again.
     pub(super) fn send_heartbeat_if_wanted(&mut self, effects: &mut Effects<Node>) {
         let heartbeats = &mut self.heartbeats;
         let is_wanted = std::mem::take(&mut heartbeats.is_wanted);
@@ -137,7 +139,8 @@ impl Node {
         effects.send(leader, Peer::Heartbeat { round, sessions }.into());
     }
 
-    /// The leader has confirmed a heartbeat.
+    /// Records the leader's confirmation of a heartbeat. It takes effect once this node has executed the slots before `index`.
+    /// `ended` lists the heartbeat's sessions that the leader did not extend.
     pub(super) fn confirm(
         &mut self,
         id: RoundId,
@@ -145,6 +148,7 @@ impl Node {
         ended: Vec<SessionId>,
         effects: &mut Effects<Node>,
     ) {
+        // Heartbeat numbers begin anew at each start, so an earlier run's confirmation could match the wrong one.
         let is_this_incarnation = id.disk == self.proposer.id.disk && id.start == self.proposer.id.start;
         if !is_this_incarnation {
             return;
@@ -161,6 +165,7 @@ impl Node {
         let finished = self.heartbeats.take_finished_round(self.state.applied());
         let Some(Round { number, sent, sessions, confirmed: Some((_, ended)) }) = finished else { return };
 
+        // Only sessions that were active after this heartbeat need another report.
         self.heartbeats.active.retain(|_, first_round| *first_round > number);
         for session in sessions.iter() {
             // The leader keeps the order of the heartbeat, which is sorted.
@@ -183,6 +188,7 @@ impl Node {
             self.with_agent(effects, |agent, host| agent.confirm(connection, host));
         }
 
+        // The remaining syncs need a heartbeat, and none is in flight.
         if self.heartbeats.rounds.is_empty() && !self.heartbeats.syncs.is_empty() {
             self.heartbeats.send_soon();
         }

@@ -113,6 +113,7 @@ impl Node {
         }
         term.newest_rounds.insert(sender, round.number);
 
+        // A session without a deadline has ended, or its expiry is already proposed.
         let (alive, ended): (Vec<_>, Vec<_>) =
             sessions.iter().partition(|id| term.sessions.get(id).is_some());
         let id = RequestId(term.next_request);
@@ -149,7 +150,8 @@ impl Node {
         }
     }
 
-    /// Keeps the deadlines in step with an executed entry.
+    /// On a leader, updates the deadlines of sessions, containers and TTL nodes after an executed entry.
+    /// The leader's own first entry creates them all.
     pub(super) fn update_deadlines(&mut self, applied: &Applied, changes: &[Noted]) {
         if let Applied::Led(ballot) = applied
             && self.term.as_ref().is_some_and(|term| term.ballot == *ballot)
@@ -163,6 +165,7 @@ impl Node {
             Applied::Attached { session, .. } => self.extend_session(session),
             Applied::Ended { session, is_gone, .. } => {
                 term.sessions.remove(&session);
+                // The session still has ephemeral nodes, which further entries must remove.
                 if !is_gone {
                     term.unswept.insert(session);
                 }
@@ -185,6 +188,7 @@ impl Node {
         term.phase = Phase::Executed;
         term.unswept = self.state.ending().collect();
 
+        // The loops borrow `self` mutably, and a clone shares its pages.
         let tree = self.state.tree().clone();
         for (session, _) in tree.sessions() {
             self.extend_session(session);
@@ -204,6 +208,7 @@ impl Node {
         }
 
         match node.kind {
+            // A container that has never had a child stays.
             Kind::Container if node.births > 0 => {
                 Some(self.clock_ms.saturating_add(self.config.container_ms.into()))
             }
@@ -212,6 +217,7 @@ impl Node {
         }
     }
 
+    /// On a leader, sets the node's removal deadline, or clears it if the node is no longer to be removed.
     fn schedule_removal(&mut self, path: &str) {
         let due_ms = self.removal_time_ms(path);
         let Some(term) = self.active_term() else { return };

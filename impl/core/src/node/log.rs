@@ -63,6 +63,7 @@ impl Node {
         }
     }
 
+    /// Translates one effect of the replica into the node's. Messages, writes and barriers are deferred to the end of the input.
     fn handle_log_effect(&mut self, effect: Effect<Log>, effects: &mut Effects<Node>) {
         match effect {
             Effect::Send { to, message } => self.send_paxos(to, message),
@@ -168,6 +169,7 @@ impl Node {
             }
         }
 
+        // The snapshot may contain this node's pending commands, but not their outcomes.
         while let Some(connection) = self.settle_proposal() {
             self.with_agent(effects, |agent, host| agent.report_outcome(connection, None, host));
         }
@@ -193,7 +195,7 @@ impl Node {
         self.deferred.send(self.id(), Peer::Capture(self.state.applied()).into());
     }
 
-    /// Writes the next chunks, and continues once the disk has taken them.
+    /// Writes the next chunks of the snapshot that ends at `upto`, unless that snapshot was abandoned.
     pub(super) fn continue_capture(&mut self, upto: Slot, effects: &mut Effects<Node>) {
         let Some(mut capture) = self.capture.take_if(|capture| capture.state.applied() == upto) else {
             return;
@@ -204,6 +206,7 @@ impl Node {
         for index in capture.next..end {
             let chunk = capture.state.chunk(index);
             let is_stored = self.replica.capture(upto, index, count, chunk, &mut self.from_log);
+            // The replica refuses the chunk if a newer snapshot has overtaken this one, which is then abandoned.
             if !is_stored {
                 return;
             }
@@ -212,6 +215,7 @@ impl Node {
 
         if capture.next < count {
             self.capture = Some(capture);
+            // The barrier holds the message for the next chunks back until these are on disk.
             self.drain_log(effects);
             self.deferred.barrier();
             self.deferred.send(self.id(), Peer::Capture(upto).into());

@@ -109,6 +109,7 @@ impl Membership {
 
         let mut lines = Vec::new();
         for Server { id, is_voter, peer_addr, client_addr } in servers {
+            // ZooKeeper's format has a second port for elections. Here the peer port serves both.
             let election_port = peer_addr.rsplit(':').next().unwrap_or_default();
             let role = if *is_voter { "participant" } else { "observer" };
             let client = match client_addr {

@@ -140,6 +140,7 @@ impl Machine for Node {
     type Notice = Notice;
     type TimerKind = Timer;
 
+    /// Rebuilds a node from its disk. The state begins at the snapshot; `Input::Start` replays the chosen entries after it.
     fn recover(config: &Config, id: NodeId, durable: &Durable) -> Node {
         let log = durable.recovered_log();
         let state = match &log.snapshot {
@@ -171,6 +172,7 @@ impl Machine for Node {
         }
     }
 
+    /// Dispatches the input, executes what the replica has chosen, and then sends whatever has become due.
     fn handle(&mut self, input: Input<Node>, effects: &mut Effects<Node>) {
         match input {
             Input::Start if self.has_failed => effects.publish(Notice::UnreadableSnapshot),
@@ -274,6 +276,7 @@ impl Node {
         self.deferred.send(self.id(), Peer::Started.into());
     }
 
+    /// Handles a request of the program around the node.
     fn handle_request(&mut self, request: Request, effects: &mut Effects<Node>) {
         match request {
             Request::Clock(ms) => self.clock_ms = ms,
@@ -301,6 +304,7 @@ impl Node {
         }
     }
 
+    /// Advances the node's clock by one tick, and runs the periodic work of each of its parts.
     fn tick(&mut self, effects: &mut Effects<Node>) {
         self.now += 1;
         effects.set_timer(Timer::Tick);
@@ -319,8 +323,10 @@ impl Node {
         }
     }
 
+    /// Dispatches a message from a peer, a client or an operator.
     fn receive(&mut self, from: NodeId, message: Message, effects: &mut Effects<Node>) {
         match message {
+            // A Paxos message without a configuration number belongs to configuration 0.
             Message::Paxos(message) => self.receive_paxos(from, 0, message, effects),
             Message::Peer(PeerMessage(message)) => self.receive_from_peer(from, message, effects),
             Message::Connect(connection, request) => self.connect(connection, request, effects),
@@ -340,6 +346,7 @@ impl Node {
         }
     }
 
+    /// Dispatches a message from another node, or one that this node has sent to itself behind a disk barrier.
     fn receive_from_peer(&mut self, from: NodeId, message: Peer, effects: &mut Effects<Node>) {
         let is_from_self = from == self.id();
 
@@ -361,6 +368,7 @@ impl Node {
                 self.with_agent(effects, |agent, host| agent.note_heartbeat(from, host));
             }
             Peer::Confirmed { round, index, ended } => self.confirm(round, index, ended, effects),
+            // These failed the guards above: they come from the wrong sender.
             Peer::Forward(_) | Peer::Started | Peer::Capture(_) => {}
         }
     }

@@ -77,6 +77,7 @@ impl Proposer {
 
         let (connection, command) = self.pending.pop_front()?;
         self.first += 1;
+        // After a `rewind`, the command may not count as forwarded.
         if self.forwarded > 0 {
             self.forwarded -= 1;
             self.forwarded_bytes -= command.weight();

@@ -7,6 +7,7 @@ use crate::lock::{self, Authority, Error, Permissions};
 use quorate_machine::Weigh;
 
 impl State {
+    /// Answers one read of `path` from this state, with ZooKeeper's permission checks and errors.
     pub(super) fn read(&self, caller: &Caller, read: Read, path: &str) -> Result<Body, Error> {
         match read {
             Read::Exists if path.contains('\0') => Err(Error::BadArguments),
@@ -77,6 +78,7 @@ impl State {
         Body::Paths(paths.filter(|path| path.starts_with(prefix)).map(str::to_owned).collect())
     }
 
+    /// The number of nodes at any depth below `path`.
     fn count_descendants(&self, path: &str) -> u32 {
         let mut count = 0_u32;
         let mut unvisited = vec![path];

@@ -13,6 +13,7 @@ use quorate_machine::{Connection, Effects};
 /// The id of a session that no log knows. It lies above every zxid, and any node can verify it.
 fn local_session(password: &Password) -> SessionId {
     let mut id = [0; 8];
+    // The highest first byte that leaves the id positive for clients, which read it as signed.
     id[0] = 0x7f;
     id[1..].copy_from_slice(&password[..7]);
     SessionId(u64::from_be_bytes(id))
@@ -72,9 +73,11 @@ impl Node {
             return;
         };
 
+        // A client without a session gets one that is derived from its password, and may resume that later.
         let local = local_session(&password);
         let session = session.unwrap_or(local);
         let is_known = self.state.session(session).is_some_and(|known| known.password == password);
+        // The handshake stays held, until the node is ready or the wait times out.
         if seen > self.state.zxid() || !(is_known || session == local) {
             return;
         }

@@ -72,6 +72,7 @@ impl Seed {
         };
 
         let mut state = State::after_first_slot(zxid);
+        // The initial tree has the root and ZooKeeper's reserved nodes, none with null data.
         let reserved = state.tree.nodes().map(|(path, node)| (path.clone(), node.clone(), false));
         let mut all: Vec<_> = all.into_iter().chain(reserved).collect();
 
@@ -85,6 +86,7 @@ impl Seed {
                 return Err(SeedError::Ahead(path));
             }
 
+            // Dropping an ephemeral node counts as a change of its parent's children at the new zxid.
             let is_kept = !matches!(node.kind, Kind::Ephemeral(_));
             let update_parent = |parent: &mut lock::Node| {
                 if is_kept {
@@ -107,6 +109,7 @@ impl Seed {
             }
 
             if is_kept {
+                // The count is rebuilt as the node's children follow.
                 nodes.insert(path, lock::Node { children: 0, ..node });
             }
         }
@@ -142,7 +145,8 @@ impl Seed {
         }
         disk.apply(&paxos::Write::Snapshot { upto, cut: upto });
 
-        let checkpoint = Write::Checkpoint(Box::new(Checkpoint::of(&disk, 0)));
+        let starts = 0;
+        let checkpoint = Write::Checkpoint(Box::new(Checkpoint::of(&disk, starts)));
         (chunks, checkpoint)
     }
 }

@@ -37,6 +37,7 @@ impl Client {
 
     /// Takes the oldest unanswered request with its xid, if it can be answered from the local state.
     fn take_local_request(&mut self) -> Option<(i32, ClientRequest)> {
+        // A read-only connection proposes nothing, so all its requests are local.
         if let Phase::ReadOnly(..) = self.phase {
             let (xid, request) = self.held.pop_front()?;
             return Some((xid, request.without_quorum()));

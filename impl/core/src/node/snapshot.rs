@@ -91,6 +91,7 @@ impl State {
                 ChunkKind::Tree(chunk) => tree.push(chunk.clone()),
                 ChunkKind::NullData(page) => null_data.push(page.clone()),
                 ChunkKind::Catalog(chunk) => catalog.push(chunk.clone()),
+                // Read below, from the last chunk.
                 ChunkKind::Membership(_) => {}
             }
         }

@@ -177,6 +177,7 @@ impl State {
             // The node has restarted since, and has proposed again.
             Ordering::Less => None,
             Ordering::Equal => Some(next),
+            // Each start numbers its commands from 0.
             Ordering::Greater => Some(0),
         }
     }
@@ -197,10 +198,13 @@ impl State {
             EntryKind::Expire { ballot, session, connection }
                 if *ballot == self.head.ballot && self.check_connection(*session, *connection).is_ok() =>
             {
-                self.end_session(*session, true, changes)
+                let has_expired = true;
+                self.end_session(*session, has_expired, changes)
             }
             EntryKind::Sweep { session } if self.head.ending.contains(session) => {
-                self.end_session(*session, false, changes)
+                // An expiry is announced only once, by the entry that ended the session.
+                let has_expired = false;
+                self.end_session(*session, has_expired, changes)
             }
             EntryKind::Reap { path, at_ms } => {
                 self.tree.reap(Moment { zxid: self.zxid(), ms: *at_ms }, path, changes);
@@ -226,6 +230,7 @@ impl State {
         self.execute_command(command, now, changes).unwrap_or_else(|error| Applied::Answered(error.into()))
     }
 
+    /// Executes a client's command. A close or a write is refused unless it comes from its session's newest connection.
     fn execute_command(
         &mut self,
         command: &Command,
@@ -239,7 +244,8 @@ impl State {
             }
             Command::Close { session, connection } => {
                 self.check_connection(*session, *connection)?;
-                Ok(self.end_session(*session, false, changes))
+                let has_expired = false;
+                Ok(self.end_session(*session, has_expired, changes))
             }
             Command::Write { caller, operation } => {
                 self.check_connection(caller.session, caller.connection)?;
@@ -260,6 +266,7 @@ impl State {
         }
     }
 
+    /// Opens a session whose id is `zxid`, owned by its connection number 0. The only failure is the limit on sessions.
     fn open_session(
         &mut self,
         zxid: Zxid,
@@ -279,6 +286,7 @@ impl State {
         password: &Password,
         timeout_ms: u32,
     ) -> Result<Applied, lock::Error> {
+        // The tree still has a session whose ephemeral nodes are being swept, so `attach` alone would accept it.
         if self.session(session).is_none() {
             return Err(lock::Error::SessionExpired);
         }
@@ -292,6 +300,7 @@ impl State {
 
     /// Executes a stop entry: shows the new members in the tree, and takes the removed ones out of the catalog.
     fn reconfigure(&mut self, proposed: &Membership, now: Moment, changes: &mut Vec<Noted>) -> Applied {
+        // Of competing stop entries, only the first takes effect.
         let is_successor = proposed.number.checked_sub(1) == Some(self.head.configuration);
         if !is_successor || !proposed.is_valid() {
             return Applied::Nothing;
@@ -299,6 +308,7 @@ impl State {
 
         let next = Membership { version: now.zxid, ..proposed.clone() };
         self.head.configuration = next.number;
+        // The new configuration has no leader yet, and its ballots begin anew.
         self.head.ballot = Ballot::ZERO;
 
         let operation = Operation::set(CONFIG.to_owned(), Some(next.text().into_bytes().into()), None);
@@ -321,6 +331,7 @@ impl State {
         if session.connection == connection { Ok(()) } else { Err(lock::Error::SessionMoved) }
     }
 
+    /// Executes all operations or none, and returns the reply to the client.
     fn execute_multi(
         &mut self,
         now: Moment,
@@ -361,6 +372,7 @@ impl State {
 
     /// Records whether a successful operation left its node with null data.
     fn update_null_data(&mut self, operation: &Operation, outcome: &Outcome) {
+        // A sequential node's full path is only in the outcome.
         let path = match (&operation.inner, outcome) {
             (_, Outcome::Created { path, .. })
             | (lock::Operation::Set { path, .. } | lock::Operation::Delete { path, .. }, _) => path,

@@ -9,6 +9,7 @@ use crate::lock::{self, Acl, Authority, Change, Permissions, Zxid};
 use quorate_machine::{Connection, Effects};
 
 impl WatchKind {
+    /// The kinds of stored watch that this selector covers.
     fn interests(self) -> &'static [Interest] {
         use Interest::{Below, Birth, Children, Data, Lasting};
 
@@ -32,6 +33,7 @@ impl Node {
         result: Result<Body, lock::Error>,
     ) -> Body {
         let interest = match (read, &result) {
+            // `exists` on a missing node watches for its creation. Any other failed read sets no watch.
             (Read::Exists, Err(lock::Error::NoNode)) => Some(Interest::Birth),
             (Read::Exists | Read::Data, Ok(_)) => Some(Interest::Data),
             (Read::Children, Ok(_)) => Some(Interest::Children),
@@ -98,6 +100,7 @@ impl Node {
         if is_found { Body::Done } else { Body::Refused(Error::NoWatcher) }
     }
 
+    /// Removes the connection's watches of this kind on `path`. Refused if it has none.
     pub(super) fn remove_watches(&mut self, connection: Connection, path: &str, kind: WatchKind) -> Body {
         let mut is_found = false;
         for interest in kind.interests() {

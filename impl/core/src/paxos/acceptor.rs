@@ -56,6 +56,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
         for (_, held) in self.durable.log.iter_from(from.0) {
             let slot_weight = held.map_or(0, |(_, value)| value.weight());
+            // A limit of 0 means no limit.
             let is_heavy = max_bytes > 0 && weight > 0 && weight + slot_weight > max_bytes;
             if has_entry && (is_heavy || accepted.len() >= max_entries) {
                 break;
@@ -105,22 +106,26 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
         self.note_leader();
 
-        // Only the slots `open..end` still need a vote, and a retransmission needs no write.
-        let open = first.max(self.chosen().min(end));
+        // Only the slots `first_unchosen..end` still need a vote, and a retransmission needs no write.
+        let first_unchosen = first.max(self.chosen().min(end));
         let is_new = ballot > self.promised()
             || end > self.durable.end()
-            || self.durable.voted_upto(ballot, open) < end;
+            || self.durable.voted_upto(ballot, first_unchosen) < end;
 
-        if open < end && is_new {
-            let values =
-                if open == first { values } else { values.part(open.since(first) as usize..values.len()) };
-            self.write(Write::Accept { ballot, first: open, values }, effects);
+        if first_unchosen < end && is_new {
+            let values = if first_unchosen == first {
+                values
+            } else {
+                values.part(first_unchosen.since(first) as usize..values.len())
+            };
+            self.write(Write::Accept { ballot, first: first_unchosen, values }, effects);
         } else if ballot > self.promised() {
             self.write(Write::Promise(ballot), effects);
         }
 
         let upto = self.extend_acknowledged(ballot, floor, end);
         self.learn_from_votes(ballot, chosen, effects);
+        // `floor` is the ballot's first slot, so an acknowledgement up to it would cover nothing.
         if upto > floor {
             effects.barrier();
             effects.send(ballot.node, Message::Accepted { ballot, upto });
@@ -155,6 +160,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(super) fn forget_ballot(&mut self, ballot: Ballot) {
         self.acknowledged = None;
         self.note_leader();
+        // `heard` holds only a ballot above the promised one.
         if self.heard <= ballot {
             self.heard = Ballot::ZERO;
         }

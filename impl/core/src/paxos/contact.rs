@@ -24,6 +24,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         {
             leader.answered = vec![false; usize::from(self.config.replicas)];
             leader.answered[usize::from(self.id.0)] = true;
+            // Without tracked progress, the disk is not checked: nothing beyond the ballot's first slot is due.
             leader.due_on_disk = if leader.peers.is_empty() { leader.floor } else { leader.next };
             effects.set_timer(TimerKind::Election);
         }
@@ -50,6 +51,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         for peer in self.peers() {
             let is_silent = leader.answered.get(usize::from(peer.0)) == Some(&false);
             if is_silent && !leader.reads.awaits(peer) {
+                // Round 0 marks a probe of the quorum check. The rounds of reads begin at 1.
                 effects.send(peer, Message::Probe { ballot, round: 0 });
             }
         }

@@ -43,6 +43,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(super) fn send_to_peers(&mut self, proposal: &Proposal<C>, effects: &mut Effects<Self>) {
         let peers = self.peers();
         let window = self.config.peer_window;
+        // A window of 0 turns flow control off.
         if window == 0 {
             for peer in peers {
                 effects.send(peer, proposal.message());
@@ -56,6 +57,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
         for peer in peers {
             let progress = &mut leader.peers[usize::from(peer.0)];
+            // A peer that was not sent all earlier slots gets this proposal later, from `send_backlog`.
             if progress.sent == first && progress.admits(end, window) {
                 progress.sent = end;
                 effects.send(peer, proposal.message());
@@ -80,6 +82,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let Role::Leader(leader) = &mut self.role else { return };
         let next = leader.next;
         let Some(progress) = leader.peers.get_mut(usize::from(member.0)) else { return };
+        // Progress is tracked only within the slots that this leader has proposed.
         if upto > next {
             return;
         }
@@ -93,6 +96,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if progress.sent < next && member != self.id && self.config.members().votes(member) {
             self.send_backlog(member, usize::MAX, effects);
         }
+        // A leadership transfer may have waited for this member to catch up.
         self.hand_over(effects);
     }
 
@@ -134,6 +138,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             let Role::Leader(leader) = &mut self.role else { return };
             let next = leader.next;
             let progress = &mut leader.peers[usize::from(peer.0)];
+            // The peer counts as quiet until `note_progress` clears the flag.
             let was_quiet = std::mem::replace(&mut progress.quiet, true);
 
             if was_quiet && progress.matched < next {
@@ -170,6 +175,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let Role::Leader(leader) = &mut self.role else { return };
 
         for observer in self.config.members().observers() {
+            // Without flow control there is no progress record, and every observer gets the entries.
             if let Some(progress) = leader.peers.get_mut(usize::from(observer.0)) {
                 if progress.sent != first || !progress.admits(upto, window) {
                     continue;

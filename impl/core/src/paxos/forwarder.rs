@@ -151,6 +151,7 @@ impl<A: Replicated> Machine for Forwarder<A> {
         Forwarder { server, name: None, session: None, pending: BTreeMap::new(), sent: Asked::default() }
     }
 
+    /// Dispatches the input, and then sends the leader every request that has become ready.
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match input {
             Input::Start => self.drive(Input::Start, effects),
@@ -374,6 +375,7 @@ impl<A: Replicated> Forwarder<A> {
 
     /// Completes the pending commands that an installed snapshot covers.
     fn settle_installed(&mut self, upto: Slot) -> Vec<(RequestId, Execution<A::Output>)> {
+        // The commands' own slots are unknown, so report the last slot of the snapshot.
         let index = upto.0.saturating_sub(1);
         let numbers: Vec<u64> = self.pending.keys().copied().collect();
         let responses = numbers.into_iter().filter_map(|number| self.settle(number, index)).collect();
@@ -390,6 +392,7 @@ impl<A: Replicated> Forwarder<A> {
 
     /// Removes a pending command if the client table has its output, and returns its response.
     fn settle(&mut self, number: u64, index: u64) -> Option<(RequestId, Execution<A::Output>)> {
+        // The lookup ignores `acknowledged`.
         let stamp =
             CommandId { client: self.session?, sequence: Sequence(number), acknowledged: Sequence(0) };
         let id = self.pending.get(&number)?.id;

@@ -59,8 +59,10 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return;
         }
 
+        // Borrowed again, because `free_slots` needed the whole replica.
         let Replica { config, role: Role::Leader(leader), .. } = self else { return };
         leader.weight += command.weight();
+        // The no-op is only a placeholder, which the command overwrites.
         push_in_place(&mut leader.queue, || Value::Noop, Value::Command(command));
 
         let is_heavy = config.message_bytes > 0 && leader.weight >= u64::from(config.message_bytes);
@@ -166,6 +168,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let promised = self.promised();
         let chosen = self.chosen();
         let Some(leader) = self.leading() else { return };
+        // Ignore a vote for another ballot, or for slots that this leader has not proposed.
         if ballot != promised || upto > leader.next {
             return;
         }
@@ -218,7 +221,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.hand_over(effects);
     }
 
-    /// Handles the heartbeat timer.
+    /// Handles the heartbeat timer: a leader sends the end of the chosen prefix to all members, and repeats unanswered probes.
     pub(super) fn heartbeat(&mut self, effects: &mut Effects<Self>) {
         if self.leading().is_some() {
             self.forget_catch_ups();

@@ -55,6 +55,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let first = std::mem::replace(&mut self.chosen, upto);
         self.announce(first, effects);
 
+        // Recording the chosen prefix only speeds up a restart, so it is written at intervals.
         let interval = u64::from(self.config.chosen_every);
         if interval > 0 && upto.since(self.durable.chosen) >= interval {
             self.write(Write::Chosen(upto), effects);
@@ -67,6 +68,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             self.offer_snapshot(to, effects);
             return;
         }
+        // The chunk group 0 stands for log entries, as opposed to a snapshot.
         if from >= self.chosen() || self.is_repeated_catch_up(to, (from, 0)) {
             return;
         }
@@ -150,6 +152,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         while first < chosen
             && let Some(run) = self.durable.log.run_at(first.0)
         {
+            // A run is a batch of consecutive slots. Publish its part within `first..chosen`.
             let upto = run.end().min(chosen.0);
             let start = (first.0 - run.first) as usize;
             let end = (upto - run.first) as usize;

@@ -44,6 +44,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if upto >= chosen {
             self.pins.remove(&member);
         } else if upto >= pin.from {
+            // The member has installed the snapshot, and needs only the log after it.
             *pin = Pin { snapshot: None, from: upto };
         }
     }

@@ -37,6 +37,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
+    /// Begins a pre-vote for this replica's next ballot: asks every peer, and counts its own grant.
     fn request_pre_votes(&mut self, effects: &mut Effects<Self>) {
         let Some(ballot) = self.next_ballot() else { return };
         self.suspects_leader = true;

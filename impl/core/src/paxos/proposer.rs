@@ -62,14 +62,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
 
         self.learn_from_promise(from, &report, effects);
-        let open = self.chosen();
+        let first_unchosen = self.chosen();
         let upto = report.first.after(report.accepted.len());
         let Role::Candidate(candidate) = &mut self.role else { return };
 
-        // Keep the vote with the highest ballot for each slot that is still open.
-        candidate.best = candidate.best.split_off(&open);
+        // Keep the vote with the highest ballot for each unchosen slot.
+        candidate.best = candidate.best.split_off(&first_unchosen);
         for (slot, entry) in (report.first.0..).map(Slot).zip(report.accepted) {
-            if slot >= open
+            if slot >= first_unchosen
                 && let Some(entry) = entry
             {
                 candidate.consider(slot, entry);
@@ -79,7 +79,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if report.more && !candidate.promises.contains(from) {
             // Request the rest of the promise. The sender's entries cannot change meanwhile, because it no
             // longer accepts lower ballots.
-            let resume_from = upto.max(reported).max(open);
+            let resume_from = upto.max(reported).max(first_unchosen);
             candidate.reported.insert(from, resume_from);
             self.restart_election_timer(effects);
             effects.send(from, Message::Prepare { ballot, from: resume_from });
@@ -137,6 +137,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             self.heartbeat(effects);
         }
 
+        // `best` holds the reported vote with the highest ballot for each slot.
         let end = candidate.best.last_key_value().map_or(floor, |(last, _)| last.after(1));
         let mut values: Vec<_> =
             (floor.0..end.0).map(|slot| adopted(candidate.best.get(&Slot(slot)))).collect();

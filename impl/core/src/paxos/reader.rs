@@ -99,6 +99,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
 
         reads.end_round();
+        // `end_round` has marked the confirmed reads with round 0.
         let has_unconfirmed_reads = reads.waiting.last().is_some_and(|read| read.round > 0);
         self.answer_reads(effects);
         if has_unconfirmed_reads {
@@ -110,11 +111,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(super) fn answer_reads(&mut self, effects: &mut Effects<Self>) {
         let chosen = self.chosen();
         let Role::Leader(Leader { reads, .. }) = &mut self.role else { return };
+        // The slots that were proposed again after phase 1 are chosen, so new reads need not wait for them.
         if reads.floor <= chosen {
             reads.floor = Slot(0);
         }
 
-        // Read indices increase in arrival order, so the ready reads form a prefix.
+        // Round 0 marks a confirmed read. Read indices increase in arrival order, so the ready reads form a prefix.
         let ready = reads.waiting.iter().take_while(|read| read.round == 0 && read.index <= chosen).count();
         for Waiting { id, index, .. } in reads.waiting.drain(..ready) {
             effects.reply(id, Response::Confirmed { index });
@@ -133,7 +135,7 @@ impl Reads {
         self.is_probing() && !self.alive.contains(peer)
     }
 
-    /// Ends the current probe round, after a quorum has replied.
+    /// Ends the current probe round after a quorum has replied, and marks its reads as confirmed by giving them round 0.
     fn end_round(&mut self) {
         self.alive = Tally::default();
         let round = self.round;

@@ -82,6 +82,7 @@ impl<A: Replicated> Machine for Server<A> {
     type Notice = Notice<A::Command, A::Change>;
     type TimerKind = TimerKind;
 
+    /// Rebuilds a server from its disk. An unreadable snapshot leaves the initial state, which `Input::Start` reports.
     fn recover(config: &Config, id: NodeId, durable: &Self::Durable) -> Self {
         let snapshot = durable.snapshot.as_ref();
         let restored = snapshot.and_then(|snapshot| Executor::restore(config.clients, snapshot));
@@ -195,11 +196,13 @@ impl<A: Replicated> Server<A> {
         }
     }
 
+    /// Answers a retried command from the client table, and passes every other request to the replica.
     #[inline(always)]
     fn handle_request(&mut self, id: RequestId, request: RequestOf<A>, effects: &mut Effects<Self>) {
         match request {
             Request::Transfer { to } => self.drive(id, message::Request::Transfer { to }),
             Request::Stop => self.drive(id, message::Request::Stop),
+            // The snapshot is unreadable, so the state is outdated. Send the client to another server.
             _ if self.is_blind() => effects.reply(id, Response::NotLeader { leader: None }),
             Request::Execute { stamp, command } => match self.known(&stamp) {
                 Some(response) => effects.reply(id, response),
@@ -293,6 +296,7 @@ impl<A: Replicated> Server<A> {
                     answer: self.executor.state.query(&query),
                     index: self.executor.applied,
                 },
+                // The state has not reached the read index, so the client must ask another server.
                 _ => Response::NotLeader { leader: None },
             },
             message::Response::NotLeader { leader } => Response::NotLeader { leader },
@@ -325,6 +329,7 @@ impl<A: Replicated> Server<A> {
 
     /// Executes chosen values, replies to waiting requests, and starts a snapshot when one is due.
     fn execute(&mut self, first: Slot, values: &[ValueOf<A>], effects: &mut Effects<Self>) {
+        // After an unreadable snapshot, the state lacks the earlier slots.
         if first != self.executor.applied {
             return;
         }

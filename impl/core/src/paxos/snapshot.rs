@@ -169,6 +169,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Handles `Message::Fetch`: sends the requested snapshot's chunks from index `at` on. If this replica no
     /// longer has that snapshot, the member's catch-up starts over.
     pub(super) fn fetch(&mut self, to: NodeId, from: Slot, upto: Slot, at: u32, effects: &mut Effects<Self>) {
+        // The request also reports that the member has the slots before `from`.
         self.note_held(to, from.min(self.chosen()), effects);
 
         let needs_compacted_slots = from.0 < self.durable.log.offset();

@@ -230,6 +230,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
     /// The leader, as far as this replica knows.
     pub fn leader(&self) -> Option<NodeId> {
         let ballot = self.follows();
+        // A replica's own ballot names no leader while it campaigns, or after it has stepped down.
         let is_self_without_leading = ballot.node == self.id && self.leading().is_none();
         if ballot == Ballot::ZERO || is_self_without_leading { None } else { Some(ballot.node) }
     }

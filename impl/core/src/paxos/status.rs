@@ -30,6 +30,8 @@ impl Status {
 impl channel::Status for Status {
     type Words = [u64; 4];
 
+    /// Packs the status into four words: the chosen prefix, the leader with the role in the low two bits, the ballot's round,
+    /// and its node and incarnation.
     fn to_words(self) -> [u64; 4] {
         // 0 stands for no leader.
         let leader = self.leader.map_or(0, |node| u64::from(node.0) + 1);
@@ -45,6 +47,7 @@ impl channel::Status for Status {
         [self.chosen.0, leader_and_role, round, owner]
     }
 
+    /// The inverse of `to_words`.
     fn from_words([chosen, leader_and_role, round, owner]: [u64; 4]) -> Self {
         let standing = match leader_and_role & 3 {
             0 => ReplicaRole::Follower,

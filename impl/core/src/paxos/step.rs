@@ -19,6 +19,7 @@ impl<C: Payload, S: Chunk> Machine for Replica<C, S> {
     type Notice = Notice<C>;
     type TimerKind = TimerKind;
 
+    /// Rebuilds a replica from its disk, as a follower in a new incarnation.
     fn recover(config: &Config, id: NodeId, durable: &Durable<C, S>) -> Self {
         let incarnation = durable.incarnation.saturating_add(1);
         Replica {
@@ -40,6 +41,7 @@ impl<C: Payload, S: Chunk> Machine for Replica<C, S> {
         }
     }
 
+    /// Dispatches an input. A message that no correct replica could have sent is dropped.
     #[inline]
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match input {
@@ -74,14 +76,17 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     fn start(&mut self, effects: &mut Effects<Self>) {
         self.restart_election_timer(effects);
         self.announce(self.durable.snapshot_upto(), effects);
+        // A crash may have come between a snapshot's last chunk and the record that completes it.
         self.finish_snapshot(effects);
         self.introduce(effects);
     }
 
+    /// Dispatches a validated message to its handler.
     // Inlined, so that the large message is read in place and not copied.
     #[inline(always)]
     pub(super) fn receive(&mut self, from: NodeId, message: Message<C, S>, effects: &mut Effects<Self>) {
         match message {
+            // A disk that is not admitted may replace one whose votes were lost: see `admission.rs`.
             _ if !self.is_admitted() && message.asks_for_a_vote() => {}
             Message::Prepare { ballot, from } => self.prepare(ballot, from, effects),
             Message::Promise { ballot, chosen, first, accepted, more } => {

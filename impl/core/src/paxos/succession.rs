@@ -12,6 +12,7 @@ impl<C: Plain, S: Plain> Durable<C, S> {
         let mut log = Log::default();
         log.cut(self.log.offset());
         for run in self.log.runs(self.log.offset()..upto.0) {
+            // The zero ballot marks a value as learned, not voted for.
             log.put(run.first, Ballot::ZERO, run.values);
         }
 
@@ -64,7 +65,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             self.step_down(None, effects);
         }
 
-        // The sender of a newer, unfinished snapshot may be gone.
+        // Let the first chunk of this snapshot replace a newer, unfinished one, whose sender may be gone.
         if let Message::Snapshot { upto, at: 0, .. } = message
             && upto > self.chosen
             && self.durable.partial.as_ref().is_some_and(|partial| partial.upto > upto)

@@ -27,12 +27,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             effects.reply(id, Response::NotLeader { leader: hint });
             return;
         };
+        // Without progress records (`peers`), the leader cannot tell when the successor has caught up.
         if !is_other_voter || leader.transfer.is_some() || leader.peers.is_empty() {
             effects.reply(id, Response::NotTransferred);
             return;
         }
 
         leader.transfer = Some(Transfer { to: Some(to), id: Some(id), is_timeout_now_sent: false });
+        // On a leader, the election timer is also the timeout of the transfer.
         effects.set_timer(TimerKind::Election);
         self.hand_over(effects);
     }
@@ -45,9 +47,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
 
         self.stopped = true;
+        // This abandons any pre-vote.
         self.note_leader();
 
         if let Role::Leader(leader) = &mut self.role {
+            // Unless a transfer is in progress, the successor is picked once the last command is chosen.
             leader.transfer.get_or_insert(Transfer { to: None, id: None, is_timeout_now_sent: false });
             effects.set_timer(TimerKind::Election);
             self.hand_over(effects);
@@ -66,6 +70,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
+    /// The slow path of [`Replica::hand_over`]. Once all commands are chosen, it fixes the successor, and sends it `TimeoutNow`
+    /// if it has every proposed slot on disk. Without any successor, the leader steps down.
     fn hand_over_if_finished(&mut self, effects: &mut Effects<Self>) {
         let ballot = self.promised();
         let successor = self.successor();
@@ -116,6 +122,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if stopped && leader.next == chosen && leader.queue.is_empty() {
             self.step_down(None, effects);
         } else if stopped {
+            // Start over, and pick the successor anew.
             leader.transfer = Some(Transfer { to: None, id: None, is_timeout_now_sent: false });
             effects.set_timer(TimerKind::Election);
         }

@@ -19,18 +19,19 @@ struct History {
 }
 
 impl Backoff {
-    /// Runs `eject`, and multiplies the duration for each host of `failing` that it ejects.
+    /// Runs `eject`, and multiplies the duration of each new ejection among `failing` by the host's number of recent ejections.
+    /// Returns the result of `eject`: whether any host changed.
     pub(super) fn lengthen(
         &mut self,
         members: &mut Members,
         failing: &[HostId],
         eject: impl FnOnce(&mut Members) -> bool,
     ) -> bool {
-        let up: Vec<_> =
+        let up_before: Vec<_> =
             failing.iter().filter(|host| members.get(**host).is_some_and(Member::is_up)).collect();
         let changed = eject(members);
 
-        for host in up {
+        for host in up_before {
             if let Some(member) = members.hosts.get_mut(host).filter(|member| member.ejected > 0) {
                 let history = self.0.entry(*host).or_default();
                 *history = History { ejections: MAX_MULTIPLE.min(history.ejections + 1), ticks_up: 0 };

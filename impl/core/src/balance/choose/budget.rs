@@ -59,7 +59,8 @@ impl<D: Discipline> RetryBudget<D> {
         let retries = self.retries();
         let mut is_allowed = false;
         let mut spend = |left| {
-            let (rest, has_retry) = retries.take(left, 0);
+            let new_requests = 0;
+            let (rest, has_retry) = retries.take(left, new_requests);
             is_allowed = has_retry;
             rest
         };

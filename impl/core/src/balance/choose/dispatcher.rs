@@ -146,10 +146,12 @@ impl Dispatcher {
 
         match ending {
             Ending::Answered => load.forgive(),
+            // The host has answered no later attempt either, so it is probably hanging.
             Ending::TimedOut if newest < attempt.number => load.add_failures(SILENCE),
             _ => load.add_failures(1),
         }
 
+        // A host of last resort may be ejected, and its answer shows that it has recovered.
         if ending == Ending::Answered && attempt.is_last_resort {
             self.publisher.readmit(attempt.host);
         }

@@ -124,6 +124,7 @@ impl<D: Discipline> Load<D> {
             cold_path();
             if requests == 0 { 1 } else { UNKNOWN }
         } else {
+            // Adding 1 keeps the request count relevant once the estimate has decayed to 0.
             u64::from(estimate.at(now_ms, decay)) + 1
         };
         Timing { requests, latency, cost: (requests + 1) * latency }
@@ -134,9 +135,11 @@ impl<D: Discipline> Load<D> {
     pub fn begin(self: &Arc<Self>) -> Option<InFlight<D>> {
         let all = &*self.all;
         let before = match self.limit.load(Ordering::Relaxed) {
+            // A limit of 0 means no limit.
             0 => self.in_flight.fetch_add(1, Ordering::Relaxed),
             limit => try_increment::<D>(&self.in_flight, limit)?,
         };
+        // The flag `IN_TOTAL` lies above the count, and says that the request also counts in the total of all hosts.
         if before >= IN_TOTAL {
             all.fetch_add(1, Ordering::Relaxed);
         }
@@ -172,6 +175,7 @@ fn decay(config: &Config) -> u64 {
 
 /// Increments the request count if it is below `limit`, and returns the previous value of the atomic.
 fn try_increment<D: Discipline>(counter: &AtomicU64, limit: u64) -> Option<u64> {
+    // The remainder strips the flag `IN_TOTAL` from the count.
     let next = |taken: u64| (taken % IN_TOTAL < limit).then(|| taken + 1);
     if D::IS_ATOMIC {
         return counter.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).ok();
@@ -219,6 +223,7 @@ impl<D: Discipline> InFlight<D> {
     /// Records a response time of `us` microseconds.
     pub(super) fn took(&self, us: u32, now_ms: u32) {
         if let Some(decay) = self.0.decay() {
+            // An estimate of 0 stands for a host that has never answered, so a sample is at least 1.
             let after = |word| Some(Latency::from_word(word).after(us.max(1), now_ms, decay).to_word());
             // This cannot fail, because `after` always returns `Some`.
             let _ = self.0.latency.fetch_update(Ordering::Relaxed, Ordering::Relaxed, after);
@@ -227,6 +232,7 @@ impl<D: Discipline> InFlight<D> {
 }
 
 impl<D: Discipline> Drop for InFlight<D> {
+    /// Takes the request out of its host's count, and out of the total if the host has the flag [`IN_TOTAL`].
     #[inline]
     fn drop(&mut self) {
         let in_flight = &self.0.in_flight;

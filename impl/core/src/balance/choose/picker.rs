@@ -77,6 +77,7 @@ impl<D: Discipline> Picker<D> {
             }
         };
         let Some(running) = host.load.begin() else {
+            // The chosen host is at its limit, so take any host with capacity.
             return self.find_capacity(request.random, &[]).inspect(|_| earn());
         };
 
@@ -123,6 +124,7 @@ impl<D: Discipline> Picker<D> {
             return self.begin(snapshot, decision, request.random, tried);
         }
 
+        // Every host of the preferred zone was tried, so go to the other zones.
         if let Some(far) = snapshot.far.as_deref() {
             let draw = Draw { turn: below(request.random, far.cycle()), ..draw };
             if let Some(decision) = decide_again(far, &draw, tried, cost) {
@@ -216,6 +218,7 @@ struct Live<'a> {
 }
 
 impl<D: Discipline> Inputs<Arc<Load<D>>> for Live<'_> {
+    /// Advances the picker's position in the round-robin schedule. The first position in a snapshot is random.
     #[inline(always)]
     fn turn(self, snapshot: &LiveSnapshot<D>) -> u64 {
         let turn = match *self.turn {

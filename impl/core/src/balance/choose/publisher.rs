@@ -27,6 +27,7 @@ pub struct Publisher<D = Sound> {
 }
 
 impl<D: Discipline> Publisher<D> {
+    /// A publisher without hosts. `config` must be valid.
     pub(super) fn new(config: Config) -> Self {
         let members = Members::new(config);
         let empty = Snapshot::of(&members, |_| Arc::default());
@@ -52,6 +53,7 @@ impl<D: Discipline> Publisher<D> {
             self.update_loads(change);
         }
 
+        // Readmit hosts if the batch has left too many ejected, or none up.
         changed |= self.members.settle();
         if changed {
             self.publish_snapshot();
@@ -183,7 +185,7 @@ impl<D: Discipline> Publisher<D> {
 
     /// Publishes a snapshot of the hosts as they are now.
     fn publish_snapshot(&self) {
-        // Both maps are sorted by host id.
+        // Both maps are sorted by host id, so one pass over the counters serves all lookups.
         let mut loads = self.loads.iter();
         let load = |id| {
             let (_, load) = loads.find(|(host, _)| **host == id).expect("every host has its counters");

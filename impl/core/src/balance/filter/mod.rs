@@ -139,6 +139,7 @@ impl Filter {
             results = match part {
                 Part::Test(comparison) => results << 1 | u64::from(meets(comparison)),
                 Part::Not => results ^ 1,
+                // A binary operator pops the top bit by the shift, and combines it into the new top.
                 Part::And => (results >> 1) & (results | !1),
                 Part::Or => (results >> 1) | (results & 1),
             };

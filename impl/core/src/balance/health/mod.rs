@@ -116,6 +116,7 @@ impl Health {
         probe: u64,
         effects: &mut Effects<Self>,
     ) {
+        // A registration that is not newer restarts nothing.
         if incarnation <= self.incarnation {
             // If the registry has another status for this incarnation, it has missed a notice. Repeat that.
             if incarnation == self.incarnation
@@ -128,6 +129,7 @@ impl Health {
         }
 
         self.stop(effects);
+        // Probe ids never fall, so a late result for an earlier registration matches no new probe.
         let probe = Probe(self.probe.0.max(probe));
         *self =
             Health { incarnation, status: Some(status), probe, is_new: true, ..Health::new(&self.config) };
@@ -141,6 +143,7 @@ impl Health {
         }
     }
 
+    /// A check whose instance is not registered yet.
     fn new(config: &Config) -> Health {
         Health {
             config: *config,
@@ -156,6 +159,7 @@ impl Health {
         }
     }
 
+    /// Marks the instance as not registered, abandons the probe in flight, and cancels all timers.
     fn stop(&mut self, effects: &mut Effects<Self>) {
         self.status = None;
         self.is_awaited = false;
@@ -170,6 +174,7 @@ impl Health {
         }
     }
 
+    /// Sends the next probe and starts its timeout, unless the instance is not registered or a probe is in flight.
     fn probe(&mut self, effects: &mut Effects<Self>) {
         if self.status.is_some() && !self.is_awaited {
             self.probe.0 += 1;
@@ -246,6 +251,7 @@ impl Health {
         effects.cancel_timer(Timer::Deadline);
     }
 
+    /// Handles a timer: sends a probe, counts a timeout as a failure, resets the flap count, or asks for deregistration.
     fn on_timer(&mut self, timer: Timer, effects: &mut Effects<Self>) {
         match timer {
             Timer::Next => self.probe(effects),
@@ -290,6 +296,7 @@ impl Machine for Health {
         Health::new(config)
     }
 
+    /// Dispatches an input. Requests about an earlier registration, and results of an earlier probe, change nothing.
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match input {
             Input::Request { request: HealthRequest::Registered { incarnation, status, probe }, .. } => {

@@ -178,6 +178,7 @@ impl Attempts {
                 }
             }
             AttemptMessage::Refused { why, .. } => {
+                // No host was picked, so the balancer has no attempt to end.
                 self.is_running = false;
                 self.give_up(Stop::Refused(why), effects);
             }
@@ -215,6 +216,7 @@ impl Machine for Attempts {
         }
     }
 
+    /// Dispatches an input. An attempt's timeout may lead to a retry; the total timeout, or the client's leaving, ends the request.
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match input {
             Input::Request { id, request: ClientInput::Begin(repeat) } => self.begin(id, repeat, effects),

@@ -80,6 +80,7 @@ pub(super) enum Strategy {
 }
 
 impl Strategy {
+    /// The idle state machine for this kind of lock.
     pub(super) fn new(lock: Lock) -> Self {
         match lock {
             Lock::Queue { folder, data } => Strategy::RankedQueue(Recipe::new(folder, data)),
@@ -91,6 +92,7 @@ impl Strategy {
         }
     }
 
+    /// Switches a recipe to node names without the prefix by which Curator orders them.
     pub(super) fn without_ranks(self) -> Self {
         match self {
             Strategy::RankedQueue(recipe) => Strategy::Queue(recipe),
@@ -119,6 +121,7 @@ impl Strategy {
         }
     }
 
+    /// Begins to acquire the lock, if idle. The recipe's flag says whether its node gets a name that Curator can order.
     pub(super) fn acquire(&mut self, session: SessionId) -> Step {
         match self {
             Strategy::Queue(recipe) => recipe.acquire(session, false),

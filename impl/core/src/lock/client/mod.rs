@@ -253,10 +253,12 @@ impl<M: Plain + Ord> Client<M> {
                 let step = if wants { self.strategy.acquire(session) } else { self.strategy.release() };
                 self.run_step(step, effects);
             }
+            // During a handshake, `on_connected` acts on `wants` later.
             _ => {}
         }
     }
 
+    /// Sends the handshake of a new connection, which resumes the session if there is one, and starts its timeout.
     fn connect(&mut self, effects: &mut Effects<Self>) {
         self.standing = SessionState::Connecting;
         self.xid = 0;
@@ -317,6 +319,7 @@ impl<M: Plain + Ord> Client<M> {
         }
     }
 
+    /// Handles a message from the server on the current connection.
     fn on_message(&mut self, message: FrontendMessage<M>, effects: &mut Effects<Self>) {
         match message {
             FrontendMessage::Welcome(_, ConnectResponse::Open { session, timeout_ms }) => {
@@ -333,6 +336,7 @@ impl<M: Plain + Ord> Client<M> {
                 let step = self.strategy.on_wait_outcome(&settled);
                 self.run_step(step, effects);
             }
+            // Only servers receive these.
             FrontendMessage::Log(_)
             | FrontendMessage::Hello(..)
             | FrontendMessage::Call(..)
@@ -340,6 +344,7 @@ impl<M: Plain + Ord> Client<M> {
         }
     }
 
+    /// Completes the handshake: starts the pings, and lets the lock's state machine continue where it was interrupted.
     fn on_connected(&mut self, session: SessionId, timeout_ms: u32, effects: &mut Effects<Self>) {
         self.standing = SessionState::Connected;
         self.session = Some(session);
@@ -353,6 +358,7 @@ impl<M: Plain + Ord> Client<M> {
         self.run_step(step, effects);
     }
 
+    /// Forgets the session and its lock. The client stays disconnected until the application asks again.
     fn on_session_lost(&mut self, effects: &mut Effects<Self>) {
         self.standing = SessionState::Lost;
         self.session = None;

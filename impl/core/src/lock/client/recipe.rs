@@ -107,7 +107,8 @@ impl Recipe {
         self.phase == Phase::Idle
     }
 
-    /// Joins the queue. Unless the node `is_ranked`, Curator overlooks it.
+    /// Joins the queue, if idle. If `is_ranked`, the node's name begins with the marker by which Curator orders nodes.
+    /// Otherwise Curator overlooks the node.
     pub(super) fn acquire(&mut self, session: SessionId, is_ranked: bool) -> Step {
         if self.phase != Phase::Idle {
             return Step::Nothing;
@@ -153,6 +154,7 @@ impl Recipe {
     /// Continues after a reconnection. Replies that were in flight are lost.
     pub(super) fn resume(&mut self, seen: Zxid) -> Step {
         match &self.phase {
+            // The create may have taken effect, so search for the node before creating another.
             Phase::Creating(prefix) => self.phase = Phase::Finding(prefix.clone()),
             // Check that the client's node still exists, because another client may have deleted it.
             Phase::Holding(own) => {
@@ -161,6 +163,7 @@ impl Recipe {
                     watch: false,
                 });
             }
+            // Restore the watch on the predecessor. It fires at once if that node has changed since `seen`.
             Phase::Waiting { before, .. } => {
                 return Step::Call(ClientRequest::Rearm {
                     seen,
@@ -191,6 +194,7 @@ impl Recipe {
             }
             Phase::Finding(_) | Phase::Looking(_) => read(Query::Children(self.folder.clone()), false),
             Phase::Examining(path) => read(Query::Exists(path.clone()), false),
+            // Only this read sets a watch: on the predecessor.
             Phase::Waiting { before, .. } => read(Query::Data(before.clone()), true),
             Phase::Releasing(own) | Phase::Requeuing { own, .. } => {
                 let delete = Operation::Delete { path: own.path.clone(), expected: None };
@@ -228,6 +232,7 @@ impl Recipe {
         }
     }
 
+    /// Handles the reply to the create: takes the node's creation zxid as the fencing token, and lists the queue.
     fn on_created(&mut self, body: Body) -> Step {
         let Body::Said(ServiceOutput::Tree(Output::One(Outcome::Created { path, stat }))) = body else {
             // The queue's parent node is missing, or a server limit is reached.
@@ -321,6 +326,7 @@ impl Recipe {
     /// first, and otherwise watches its predecessor.
     fn phase_for_queue(&self, own: Own, names: &[String]) -> Phase {
         let own_name = own.path.rsplit('/').next().unwrap_or_default();
+        // Another client has deleted this client's node.
         if !names.iter().any(|name| name == own_name) {
             return Phase::Idle;
         }
@@ -349,6 +355,7 @@ fn requeue_prefix(own_name: &str, names: &[String]) -> Option<String> {
 
         // In Curator's own names, only the number follows the marker.
         let is_curators = name.rsplit_once(CURATOR).is_some_and(|(_, suffix)| suffix == other);
+        // Curator's node precedes ours by number, but Curator sorts ours ahead of it: each would wait for the other.
         if is_curators && rank < other && other < own_number {
             return Some(format!("{CURATOR}{own_number}-{rest}"));
         }

@@ -134,6 +134,7 @@ impl Edit<'_> {
         let lock = self.lock;
         let Demand { share, until_ms, delay_ms, asked_ms, .. } = demand;
         let is_free = lock.queue.is_empty() && lock.fits(share);
+        // The deadline 0 asks for a try-lock.
         let may_wait = until_ms != Some(0);
 
         if is_free {

@@ -65,6 +65,7 @@ impl Node {
                 self.agent = Some(Box::new(Agent::new(member)));
                 self.with_agent(effects, Agent::reload);
             }
+            // A repeated `Start` also arrives here, and the agent ignores it.
             request => self.with_agent(effects, |agent, host| agent.call(connection, request, host)),
         }
     }
@@ -93,6 +94,7 @@ impl Node {
 }
 
 impl Agent {
+    /// An agent that has yet to join the catalog as `member`.
     fn new(member: Arc<Member>) -> Agent {
         Agent {
             member,
@@ -110,7 +112,8 @@ impl Agent {
         }
     }
 
-    /// Adapts to a catalog whose changes are unknown: at the start, and after a snapshot.
+    /// Rebuilds the timers and monitors from the whole catalog, and answers the watches whose results may have changed.
+    /// Used when the single changes are unknown: at the start, and after a snapshot.
     pub(super) fn reload(&mut self, host: &mut Host) {
         self.rejoin_unless_alive(host);
 
@@ -123,13 +126,14 @@ impl Agent {
         self.watches.wake_changed(host);
     }
 
-    /// Adapts to the changes of one entry.
+    /// Wakes the watches, and updates the timers and monitors, that the changes of one entry affect.
     pub(super) fn follow(&mut self, changes: &[Change], host: &mut Host) {
         for change in changes {
             match change {
                 Change::Topic(topic) => self.watches.wake(topic, host),
                 Change::Timer(timer) => self.schedule(timer, host),
                 Change::Check(node, id) if self.is_own_node(node) => {
+                    // The changed check may be the one by which the leader reports this server as failed.
                     self.rejoin_unless_alive(host);
                     self.update_monitor(id, host);
                 }
@@ -138,7 +142,8 @@ impl Agent {
         }
     }
 
-    /// A command of this node was executed. Its outcome is unknown if a snapshot contained it.
+    /// Replies to the client whose transaction was executed, or completes the agent's own join.
+    /// `outcome` is `None` if the command arrived in a snapshot.
     pub(super) fn report_outcome(
         &mut self,
         connection: Connection,
@@ -175,6 +180,7 @@ impl Agent {
         host.catalog.is_used() || (!self.held.is_empty() && self.unsupported_member(host).is_none())
     }
 
+    /// Advances the agent's clock and fires its timers. Without a quorum, it interrupts the watches that need one instead.
     pub(super) fn tick(&mut self, host: &mut Host) {
         if !host.heartbeats.is_ready() {
             self.watches.interrupt(host);
@@ -185,6 +191,7 @@ impl Agent {
         self.propose_elapsed(host);
         self.run_monitors(host);
 
+        // The first join waits for that member's upgrade, so refuse the requests that wait for the join.
         if !host.catalog.is_used()
             && let Some(member) = self.unsupported_member(host)
         {
@@ -196,6 +203,7 @@ impl Agent {
 
     /// A member that may be unable to read the catalog's entries. An observer that has never connected does not count: no quorum needs it.
     fn unsupported_member(&self, host: &Host) -> Option<NodeId> {
+        // Every release that can change the membership also has the catalog.
         if host.is_reconfigured {
             return None;
         }

@@ -35,10 +35,12 @@ struct Monitor {
     reported: Option<(Status, u64)>,
 }
 
+/// Translates a check's definition into the settings of its health machine.
 fn health_config(definition: &Definition) -> health::Config {
     let saturate = |ms: u64| u32::try_from(ms).unwrap_or(u32::MAX);
     health::Config {
         failures: definition.failures,
+        // 0 means "never warn", which the machine expresses by equal thresholds.
         warnings: if definition.warnings == 0 { definition.failures } else { definition.warnings },
         successes: definition.successes,
         falls: definition.flaps,
@@ -64,9 +66,11 @@ impl Agent {
     pub(super) fn update_monitor(&mut self, id: &str, host: &mut Host) {
         let id = id.to_ascii_lowercase_smolstr();
         let check = host.catalog.check(&self.member.node.name, &id);
+        // Only a check that a server runs (`defined`), and that has an interval, is probed.
         let check = check.filter(|check| check.defined.is_some() && check.definition.interval_ms > 0);
 
-        // A status that this monitor has not reported is from before a restart of the server. The thresholds must count from it.
+        // Keep a running monitor if the check's definition is the same. The exception is a status change before the monitor's
+        // first report: that comes from before a restart of the server, and the thresholds must count from it.
         if let Some(check) = check
             && let Some(monitor) = self.monitors.running.get_mut(&id)
             && check.defined == monitor.check.defined
@@ -86,17 +90,23 @@ impl Agent {
         }
     }
 
+    /// Creates the monitor of a check, starting from the check's status in the catalog, and schedules its first probe.
     fn start_monitor(&mut self, id: &Name, check: &Arc<Check>, host: &mut Host) {
-        let health = Health::recover(&health_config(&check.definition), NodeId(0), &());
+        // A health machine ignores its node id, and has no durable state.
+        let unused_node_id = NodeId(0);
+        let health = Health::recover(&health_config(&check.definition), unused_node_id, &());
         let monitor = Monitor { check: Arc::clone(check), health, awaited: None, reported: None };
         self.monitors.running.insert(id.clone(), monitor);
 
-        // A check has at most one probe in each tick, so no earlier monitor has used the numbers above the clock.
+        // Probe ids start above the clock, so that a late result for an earlier monitor of this check matches none of them.
+        // That monitor sent at most one probe in each tick.
         let request = HealthRequest::Registered {
+            // Each machine sees only one registration, which must be above its initial incarnation 0.
             incarnation: Incarnation(1),
             status: check.status,
             probe: self.clock,
         };
+        // A registration has no reply, so its request id does not matter.
         self.step_monitor(id, Input::Request { id: RequestId(0), request }, host);
     }
 
@@ -132,6 +142,7 @@ impl Agent {
 
         let status = health.status().unwrap_or(check.status);
         let has_changed = status != check.status || reported.is_some_and(|(last, _)| last != status);
+        // While the thresholds hold the status back, the probe's output would contradict it.
         let has_new_output = status == result && output != check.output;
         let is_output_due =
             reported.is_none_or(|(_, tick)| tick + host.ticks(OUTPUT_INTERVAL_MS) <= self.clock);
@@ -150,7 +161,7 @@ impl Agent {
     fn step_monitor(&mut self, id: &Name, input: Input<Health>, host: &mut Host) {
         let Some(Monitor { check, health, awaited, .. }) = self.monitors.running.get_mut(id) else { return };
         let mut effects = Effects::default();
-        let is_first = matches!(input, Input::Request { .. });
+        let is_registration = matches!(input, Input::Request { .. });
         health.handle(input, &mut effects);
 
         // The node has no random generator, so a hash supplies the jitter.
@@ -162,7 +173,8 @@ impl Agent {
                     host.effects.publish(Notice::Probe(Probe { check: Arc::clone(check), number }));
                 }
                 Effect::SetTimer(timer @ (Timer::Next | Timer::Calm)) => {
-                    let is_steady = timer == Timer::Next && !is_first && !check.definition.backs_off;
+                    // Probes keep their exact interval, except for the first one and those of a check that backs off.
+                    let is_steady = timer == Timer::Next && !is_registration && !check.definition.backs_off;
                     let ms =
                         if is_steady { check.definition.interval_ms } else { health.delay_ms(timer, random) };
                     self.monitors.timers.set((id.clone(), timer), self.clock.saturating_add(host.ticks(ms)));

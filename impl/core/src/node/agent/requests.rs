@@ -10,6 +10,7 @@ use quorate_machine::{Connection, Replicated};
 fn is_local(request: &CatalogRequest, host: &Host) -> bool {
     let (consistency, seen) = match request {
         CatalogRequest::Read { consistency, seen, .. } => (*consistency, *seen),
+        // A transaction names no index that its client has seen.
         CatalogRequest::Execute(transaction, consistency) if transaction.is_read_only() => (*consistency, 0),
         _ => return false,
     };
@@ -35,6 +36,7 @@ fn answer(connection: Connection, request: &CatalogRequest, host: &mut Host) {
             // `apply` needs a mutable catalog, and a clone shares its pages.
             CatalogReply::Executed(host.catalog.clone().apply(host.index, reads))
         }
+        // The callers pass only reads.
         _ => return,
     };
     host.reply(connection, reply);
@@ -44,6 +46,7 @@ impl Agent {
     /// Serves a request at once if it can, and otherwise holds it for [`Agent::advance`].
     pub(super) fn call(&mut self, connection: Connection, request: CatalogRequest, host: &mut Host) {
         match request {
+            // The agent is already running.
             CatalogRequest::Start(_) => {}
             CatalogRequest::Probed(probe, status, output) => {
                 self.handle_probe_result(&probe, status, output, host)
@@ -59,7 +62,7 @@ impl Agent {
         }
     }
 
-    /// Begins a request that was held.
+    /// Proposes a held write, or asks the leader to confirm that this node is fresh enough for a held read.
     pub(super) fn begin(&mut self, connection: Connection, request: CatalogRequest, host: &mut Host) {
         match request {
             CatalogRequest::Execute(transaction, _) if !transaction.is_read_only() => {

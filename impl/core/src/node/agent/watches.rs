@@ -59,6 +59,7 @@ impl Watches {
         group.watchers.insert(connection);
     }
 
+    /// Cancels the connection's watch without a reply, and drops its group if that is then empty.
     pub(super) fn remove(&mut self, connection: Connection) {
         let Some((topic, _)) = self.watchers.remove(&connection) else { return };
         let Some(group) = self.groups.get_mut(&topic) else { return };
@@ -106,6 +107,7 @@ impl Watches {
         }
     }
 
+    /// Sends the current result to all watchers of exactly this topic, which ends their watches.
     fn answer(&mut self, topic: &Key, host: &mut Host) {
         let Some(group) = self.groups.remove(topic) else { return };
         let reply = result(&group.query, host);

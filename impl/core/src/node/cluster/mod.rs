@@ -67,7 +67,7 @@ impl Cluster {
         self.membership.as_ref().map_or(config.log, |membership| membership.configure(config.log))
     }
 
-    /// The id under which other replicas know a node.
+    /// A node's Paxos replica id: its index among the members, or for a non-member its node id with the bit [`OUTSIDE`].
     pub(super) fn replica_of(&self, config: &Config, node: NodeId) -> NodeId {
         let index = match &self.membership {
             Some(membership) => {
@@ -88,7 +88,7 @@ impl Cluster {
         NodeId(replica.0 & !OUTSIDE)
     }
 
-    /// The id of a node's own replica. With any disk but the one that the configuration names, it stays outside.
+    /// The id of a node's own replica. With any disk but the one that the configuration names, it gets a non-member's id, and so no vote.
     pub(super) fn own_replica(
         &self,
         config: &Config,
@@ -98,8 +98,10 @@ impl Cluster {
         let has_expected_disk = match &self.membership {
             Some(membership) => match membership.by_node(node).and_then(|member| member.disk) {
                 Some(epoch) => epoch == disk.epoch,
+                // The configuration names no disk, so the admission of configuration 0 decides.
                 None => disk.may_vote(),
             },
+            // In configuration 0, a disk that was created for a running cluster never votes.
             None => !config.has_joined,
         };
 
@@ -136,7 +138,7 @@ impl Node {
         self.state.configuration() > self.cluster.configuration()
     }
 
-    /// Replaces the replica by one of the state's configuration.
+    /// Ends the current Paxos instance after its stop entry: records the new configuration on disk, and starts a replica for it.
     pub(super) fn enter_configuration(&mut self, effects: &mut Effects<Node>) {
         let membership = self.state.membership.clone().expect("a stop entry sets the membership");
         let first_candidate = self.first_candidate(&membership);
@@ -159,6 +161,7 @@ impl Node {
         self.deferred.persist(record);
 
         self.replica.succeed(&log_config, replica_id, &disk, &mut self.from_log);
+        // The new replica inherits a shutdown that is in progress.
         if was_stopped {
             self.request_from_replica(paxos::Request::Stop);
         } else if first_candidate == Some(self.id()) {
@@ -178,6 +181,7 @@ impl Node {
     /// The node that campaigns as soon as it enters `next`, so that writes do not wait for an election timeout: the leader if it still
     /// votes, or else the first voter.
     fn first_candidate(&self, next: &Membership) -> Option<NodeId> {
+        // A node that is catching up with a still later configuration only passes through `next`.
         if self.is_behind() {
             return None;
         }
@@ -219,6 +223,7 @@ impl Node {
         if is_catch_up {
             self.replica.receive_across(from, message, &mut self.from_log);
         } else {
+            // Drop the message. The poll lets whichever node is behind find that out.
             self.poll_once(sender, effects);
         }
     }

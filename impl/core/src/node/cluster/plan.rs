@@ -36,6 +36,7 @@ impl Survey<'_> {
             member.server.is_voter && (is_replaced(member) || !self.is_current_voter(member))
         };
 
+        // Only a voter that has lost its disk may be replaced.
         for voter in next.voters() {
             if is_replaced(voter) && self.voting_disk(voter).is_some() {
                 return Err(Refusal::StillVotes(voter.server.id));
@@ -56,6 +57,7 @@ impl Survey<'_> {
             return self.finalize(interim).map(Step::Prepare);
         }
 
+        // A new voter must have caught up. The stop entry binds its vote to the disk that it has reported.
         for member in next.members.iter_mut().filter(|member| begins_voting(member)) {
             member.disk = Some(self.caught_up(member)?.disk);
         }

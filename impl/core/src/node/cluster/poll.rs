@@ -35,6 +35,7 @@ impl Node {
         self.cluster.source.is_some()
     }
 
+    /// Continues any catch-up, and polls the members while a request waits or a new configuration is not yet established.
     pub(in crate::node) fn tick_cluster(&mut self, effects: &mut Effects<Node>) {
         self.cluster.alerted.clear();
         self.expire_silent_source();
@@ -90,6 +91,7 @@ impl Node {
         }
     }
 
+    /// Polls every other member, except those whose release cannot read a poll.
     pub(super) fn poll_members(&self, effects: &mut Effects<Node>) {
         let Some(membership) = self.cluster.current_membership() else { return };
 
@@ -112,7 +114,8 @@ impl Node {
         effects.send(to, Peer::Report(Box::new(report)).into());
     }
 
-    /// Answers a poll or records a reply, and then acts on the peer's progress.
+    /// Answers a poll or records a reply. Then begins to catch up if the peer is in a later configuration, or releases this node
+    /// if it was removed and the peer shows that the cluster runs without it.
     pub(in crate::node) fn receive_report(
         &mut self,
         from: NodeId,

@@ -60,6 +60,7 @@ impl Cluster {
 }
 
 impl Node {
+    /// Handles an operator's request. Only one change runs at a time; [`Node::advance_requests`] sends the replies that need polls.
     pub(in crate::node) fn call_cluster(
         &mut self,
         connection: Connection,
@@ -197,7 +198,8 @@ impl Node {
         Ok(false)
     }
 
-    /// The next step; `None` while more replies may change the verdict.
+    /// The next step of a change whose polls began at the tick `since`; `None` while more replies may change the verdict.
+    /// A member has caught up once it has executed the entry `goal`, and the stop entry that began `current`.
     fn decide(
         &self,
         edits: &[Edit],
@@ -219,11 +221,15 @@ impl Node {
 
         let waited = self.now - since;
         let period = u64::from(self.config.ready_ticks);
-        let moves = edits.iter().any(|edit| matches!(edit, Edit::Replace { peer_addr: Some(_), .. }));
+        let replaces_at_new_address =
+            edits.iter().any(|edit| matches!(edit, Edit::Replace { peer_addr: Some(_), .. }));
 
         match verdict {
             // The server gets time to say that it still votes at its old address.
-            Ok(Step::Prepare(_)) if moves && waited < self.config.retry_ticks.into() => Ok(None),
+            Ok(Step::Prepare(_)) if replaces_at_new_address && waited < self.config.retry_ticks.into() => {
+                Ok(None)
+            }
+            // These refusals become final only after the members have had time to answer and to catch up.
             Err(Refusal::NoQuorum | Refusal::LosesQuorum { .. }) if waited <= period => Ok(None),
             Err(Refusal::Silent(_) | Refusal::Behind(..)) if waited <= period * CATCH_UP_PERIODS => Ok(None),
             verdict => verdict.map(Some),
@@ -245,6 +251,7 @@ impl Node {
                 Refusal::NoQuorum | Refusal::LosesQuorum { .. } | Refusal::Silent(_) | Refusal::Behind(..),
             ) => Body::Refused(Error::NewConfigNoQuorum),
             MembershipReply::Refused(_) => lock::Error::BadArguments.into(),
+            // On success, ZooKeeper returns the new contents of `/zookeeper/config`.
             _ => self.state.read(&Caller::server(), Read::Data, CONFIG).unwrap_or_else(Body::from),
         };
         self.reply_and_serve(connection, body, effects);

@@ -127,6 +127,7 @@ impl<O: Plain> Table<O> {
         } else {
             shard.get(stamp.client)
         };
+        // An unknown client's session may be in a slot that is not executed yet, so only execution may refuse it.
         let Some(client) = client else { return CommandStatus::New };
         client.known(stamp.sequence)
     }
@@ -147,6 +148,7 @@ impl<O: Plain> Table<O> {
         };
 
         let client = client.ok_or(Refusal::NoSession)?;
+        // Even a command that is refused below counts as activity, and acknowledges earlier replies.
         client.active = index;
         client.acknowledge(stamp.acknowledged.min(stamp.sequence));
 
@@ -187,6 +189,7 @@ impl<O: Plain> Table<O> {
             }
         }
 
+        // `insert` keeps a static client that the snapshot had. A missing one has no activity yet: index 0.
         for client in 0..limits.residents {
             table.insert(Client::new(ClientId(client.into()), 0));
         }

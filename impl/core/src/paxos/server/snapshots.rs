@@ -27,6 +27,7 @@ impl<A: Replicated> Server<A> {
             // A newer snapshot is being received.
             Some(partial) if partial.upto > capture.upto => return,
             Some(partial) if (partial.upto, partial.of) == (capture.upto, capture.chunks()) => {
+                // Resume at the first missing chunk, but always at a valid index.
                 capture.at = partial.next().min(partial.of - 1);
             }
             _ => {}

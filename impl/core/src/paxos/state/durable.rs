@@ -223,6 +223,7 @@ impl<C: Plain, S: Plain> Durable<C, S> {
             let end = start + stretch.len();
             if !is_stored[start] {
                 let values = entries[start..end].iter().map(|entry| entry.value.clone()).collect();
+                // A learned value is not a vote, which the zero ballot marks.
                 self.log.put(first.after(start).0, Ballot::ZERO, values);
             }
             start = end;

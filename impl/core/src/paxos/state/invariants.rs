@@ -5,6 +5,7 @@ use crate::paxos::message::{Ballot, Slot};
 use quorate_machine::Plain;
 
 impl<C: Plain, S: Plain> Replica<C, S> {
+    /// Panics if the log, or the state of the replica's role, is inconsistent.
     pub(in crate::paxos) fn assert_invariants(&self) {
         let id = self.id;
         assert!(
@@ -21,6 +22,8 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         }
     }
 
+    /// Checks that truncation point, snapshot, chosen prefix and log end are in this order, that the chosen prefix has no hole,
+    /// and that no vote is above the promise.
     fn assert_log(&self) {
         let id = self.id;
         let chosen = self.chosen();
@@ -65,18 +68,20 @@ impl<C: Plain, S: Plain> Replica<C, S> {
             let ballot = held.map(|(ballot, _)| ballot);
             assert!(ballot <= Some(promised), "replica {id}: slot {slot} at {ballot:?}, promised {promised}");
 
-            let is_open = slot >= chosen.0;
+            let is_unchosen = slot >= chosen.0;
             assert!(
-                is_open || ballot.is_some(),
+                is_unchosen || ballot.is_some(),
                 "replica {id}: slot {slot} is empty, but chosen is {chosen}"
             );
+            // The zero ballot marks a value that was learned without a vote.
             assert!(
-                !is_open || ballot != Some(Ballot::ZERO),
+                !is_unchosen || ballot != Some(Ballot::ZERO),
                 "replica {id}: slot {slot} learned but not chosen"
             );
         }
     }
 
+    /// Checks that a candidate campaigns with its own ballot, and still lacks a quorum.
     fn assert_candidate(&self, candidate: &Candidate<C>) {
         let id = self.id;
         let quorum = self.config.quorums.prepare;
@@ -87,6 +92,8 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         );
     }
 
+    /// Checks that a leader owns its ballot and has voted for all its proposals, and that its records of acknowledgements,
+    /// reads, peers and queued commands are within their bounds.
     fn assert_leader(&self, leader: &Leader<C>) {
         let id = self.id;
         let chosen = self.chosen();

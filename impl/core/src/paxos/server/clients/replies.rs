@@ -74,6 +74,7 @@ impl<O> Client<O> {
         Client { id, active, acknowledged: Sequence(0), first: None, rest: VecDeque::new() }
     }
 
+    /// Looks up the cached reply to a command. The cache begins at `acknowledged`: with `first`, and then `rest`.
     #[inline(always)]
     pub(super) fn known(&self, sequence: Sequence) -> CommandStatus<'_, O> {
         let reply = match sequence.0.checked_sub(self.acknowledged.0) {
@@ -97,6 +98,7 @@ impl<O> Client<O> {
         self.acknowledged = acknowledged;
         self.first = None;
         if !self.rest.is_empty() {
+            // One of the discarded replies was `first`.
             self.advance(discarded - 1);
         }
     }
