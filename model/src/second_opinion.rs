@@ -17,12 +17,14 @@ const LOOKUPS: usize = 24;
 /// If more than [`LOOKUPS`] `sometimes` claims return a `Result`, because `sometimes` claims cannot be
 /// combined into one property.
 pub(crate) fn properties<M: Spec>(model: &M) -> Vec<Property<M>> {
-    let (mut properties, reasoned) = state_claims(model);
-    for (claim, holds) in reasoned.iter().zip(lookups()) {
+    let (mut properties, result_claims) = state_claims(model);
+    for (claim, holds) in result_claims.iter().zip(lookups()) {
         properties.push(property(claim, holds));
     }
 
-    if let Some(next) = reasoned.get(LOOKUPS) {
+    // The remaining claims share one property. `sometimes` claims come first, so checking the first of the
+    // rest suffices.
+    if let Some(next) = result_claims.get(LOOKUPS) {
         assert!(
             !is_sometimes(next),
             "{}: at most {LOOKUPS} `sometimes` claims may return a Result",
@@ -39,17 +41,17 @@ fn state_claims<M: Spec>(model: &M) -> (Vec<Property<M>>, Vec<Claim<M>>) {
     let mut claims = Claims::default();
     model.claims(&mut claims);
     let mut plain = Vec::new();
-    let mut reasoned = Vec::new();
+    let mut result_claims = Vec::new();
 
     for claim in claims.as_slice().iter().filter(|claim| claim.liveness().is_none()) {
         let (Shape::Always(holds) | Shape::Sometimes(holds)) = claim.shape() else { continue };
         match holds.as_fn() {
             Some(holds) => plain.push(property(claim, holds)),
-            None if is_sometimes(claim) => reasoned.insert(0, *claim),
-            None => reasoned.push(*claim),
+            None if is_sometimes(claim) => result_claims.insert(0, *claim),
+            None => result_claims.push(*claim),
         }
     }
-    (plain, reasoned)
+    (plain, result_claims)
 }
 
 fn is_sometimes<M: Spec>(claim: &Claim<M>) -> bool {
@@ -76,9 +78,10 @@ fn lookups<M: Spec>() -> [StateFn<M>; LOOKUPS] {
 /// Whether the `Result`-returning claims with indices `first..first + count` all hold in `state`.
 #[inline(never)]
 fn holds<M: Spec>(model: &M, state: &M::State, first: usize, count: usize) -> bool {
-    let (_, reasoned) = state_claims(model);
-    reasoned.iter().skip(first).take(count).all(|claim| match claim.at_state(model, state) {
+    let (_, result_claims) = state_claims(model);
+    result_claims.iter().skip(first).take(count).all(|claim| match claim.at_state(model, state) {
         Truth::Holds => true,
+        // The claim says nothing about this state: that is no violation, but no witness either.
         Truth::Silent => !is_sometimes(claim),
         Truth::Broken => false,
     })

@@ -65,10 +65,12 @@ pub fn setup() -> Action {
         (Id::Session(1), Value::Bound(Id::Node(0))),
     ];
     let register = records.into_iter().map(|(id, value)| Operation::Register(id, value));
+    // Session 0 acquires key 0, and session 1 acquires key 1.
     register.chain([Operation::Acquire(0, 0), Operation::Acquire(1, 1)]).collect()
 }
 
-/// The transactions that a search tries in `state`.
+/// The transactions that a search tries in `state`: each single operation and, if `has_pairs`, each ordered
+/// pair.
 pub fn offered(state: &State, has_pairs: bool) -> Vec<Action> {
     let operations = operations(state);
     let mut transactions: Vec<Action> = operations.iter().map(|operation| vec![*operation]).collect();
@@ -102,6 +104,8 @@ fn operations(state: &State) -> Vec<Operation> {
         all.push(Operation::Register(Id::Session(number), Value::Bound(Id::NodeCheck(number))));
         all.push(Operation::Renew(number));
 
+        // An unconditional write, one that requires a missing key, and a compare-and-set at the current
+        // index.
         for expected_index in [None, Some(0), Some(state.indexes[&Query::Key(number)])] {
             all.push(Operation::Set(number, expected_index));
         }

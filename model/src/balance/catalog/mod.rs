@@ -63,9 +63,12 @@ impl Model for Catalog {
     type State = State;
     type Action = Action;
 
+    /// The state after the setup transaction.
     fn init_states(&self) -> Vec<State> {
+        // Indexes start at 1, because 0 stands for a missing key in a compare-and-set.
         let empty = State { now: 1, indexes: Query::ALL.map(|query| (query, 1)).into(), ..State::default() };
-        vec![Catalog::new(0, false, None).apply(&empty, &action::setup())]
+        let without_defect = Catalog { longest: 0, has_pairs: false, planted: None };
+        vec![without_defect.apply(&empty, &action::setup())]
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
@@ -108,6 +111,7 @@ impl Spec for Catalog {
         vec![Actor { id: LANE.to_owned(), name: LANE.to_owned(), role: LANE.to_owned() }]
     }
 
+    /// Labels a transaction with its operations. Several are numbered from 1, and refused ones are marked.
     fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
         let describe = |(position, operation): (u32, &Operation)| {
             let number = if action.len() > 1 { format!("({}) ", position + 1) } else { String::new() };

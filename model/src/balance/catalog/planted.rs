@@ -42,7 +42,9 @@ pub fn all() -> Vec<(&'static str, Scope<Catalog>)> {
     ];
 
     let plant = |(name, defect, property, says)| {
-        let model = Catalog::new(1, defect == Defect::NoRollback, Some(defect));
+        // A missing rollback shows only if one operation succeeds and another is refused.
+        let has_pairs = defect == Defect::NoRollback;
+        let model = Catalog { longest: 1, has_pairs, planted: Some(defect) };
         let expect = vec![(property, Expectation::Violated { steps: 1 })];
         (property, Scope { name, says, model, depth: Some(1), expect })
     };

@@ -8,6 +8,7 @@ use quorate_spec::{Claims, Step, Violation};
 
 type Verdict = Result<(), String>;
 
+/// Adds the claims, each with its id and its statement.
 pub(super) fn claims(claims: &mut Claims<Catalog>) {
     claims
         .always(
@@ -106,6 +107,7 @@ fn holders_are_open(_: &Catalog, state: &State) -> Verdict {
     Ok(())
 }
 
+/// Explains a violation of RB-S32-open (the session that holds a key of the catalog is open).
 fn why_held(run: &Violation<Catalog>) -> Option<String> {
     let before = run.step()?.before;
     (0..KEYS).find_map(|key| {
@@ -186,6 +188,7 @@ fn timers_run(_: &Catalog, state: &State) -> Verdict {
         if let Id::InstanceCheck(node) = id {
             expect(Timer::Deregister(node), id, is_critical)?;
         }
+        // A critical check has a TTL if a report made it critical, and none if its TTL expired.
         if !is_critical {
             expect(Timer::Ttl(id), id, matches!(state.get(id), Some(Value::Passing | Value::Bound(_))))?;
         }
@@ -262,6 +265,7 @@ fn indexes_follow(_: &Catalog, before: &State, action: &Action, after: &State) -
     Ok(())
 }
 
+/// Explains RB-S33-late and RB-S34-atomic: what the step changed, and why it should have had no effect.
 fn why_void(run: &Violation<Catalog>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let model = run.model;

@@ -7,7 +7,8 @@ use super::state::{Id, KEYS, Query, State, Timer, Value};
 use crate::guard::require;
 
 impl Catalog {
-    /// The state after a transaction.
+    /// The state after a transaction. Each query whose result changes gets the transaction's index. The
+    /// operations after a refused one are still tried, so that `refused` lists them all.
     pub(super) fn apply(&self, state: &State, operations: &[Operation]) -> State {
         let mut next = State { now: state.now + 1, refused: Vec::new(), ..state.clone() };
         for (position, operation) in (0..).zip(operations) {
@@ -55,12 +56,15 @@ impl Catalog {
         Some(())
     }
 
+    /// Gives a key to a session, and writes the value 0. Refused if the session has ended, another session
+    /// holds the key, or its lock-delay is running.
     fn acquire(&self, next: &mut State, key: u8, session: u8) -> Option<()> {
         let holder = next.holder(key);
         require(next.records.contains_key(&Id::Session(session)))?;
         require(holder.is_none_or(|holder| holder == session) || self.has(Defect::Stolen))?;
         require(!next.timers.contains_key(&Timer::LockDelay(key)))?;
 
+        // The lock index counts acquisitions. A holder that repeats its request does not add one.
         let mut lock_index = next.lock_index(key);
         if holder.is_none() {
             lock_index += 1;
@@ -69,7 +73,8 @@ impl Catalog {
         Some(())
     }
 
-    /// Writes a record. Its parent must exist, and must not be a critical check.
+    /// Writes a record, and starts the TTL of a session or a check. Refused if the parent is missing or is a
+    /// critical check, or if the record is a session that already exists.
     fn register(&self, next: &mut State, id: Id, value: Value) -> Option<()> {
         if let Some(parent) = id.parent(value) {
             require(next.get(parent)? != Value::Critical)?;
@@ -80,6 +85,7 @@ impl Catalog {
             Id::NodeCheck(_) | Id::InstanceCheck(_) => {
                 // An existing check keeps its status.
                 let status = next.get(id).unwrap_or(value);
+                // Its timers start afresh: `set_status` starts deregistration, and `renew` the TTL.
                 stop_timers(next, id);
                 self.set_status(next, id, status);
             }
@@ -90,6 +96,7 @@ impl Catalog {
 
         let has_ttl = !matches!(id, Id::Node(_) | Id::Instance(_));
         if has_ttl {
+            // This is never refused, because the record was just written.
             self.renew(next, id)?;
         }
         Some(())
@@ -114,6 +121,7 @@ impl Catalog {
 
         let Id::InstanceCheck(node) = check else { return };
         if status == Value::Critical {
+            // A repeated failure must not postpone the deregistration.
             next.timers.entry(Timer::Deregister(node)).or_insert(next.now);
         } else if !self.has(Defect::Unforgiven) {
             next.timers.remove(&Timer::Deregister(node));
@@ -153,6 +161,7 @@ impl Catalog {
         }
     }
 
+    /// Removes each child of `parent` with all that depends on it. That may end sessions and free their keys.
     fn remove_children(&self, next: &mut State, parent: Id) {
         while let Some((&child, _)) =
             next.records.iter().find(|(id, value)| id.parent(**value) == Some(parent))
@@ -172,6 +181,7 @@ impl Catalog {
             Timer::Ttl(session @ Id::Session(_)) => self.remove(next, session),
             Timer::Ttl(check) => self.set_status(next, check, Value::Critical),
             Timer::Deregister(node) => self.remove(next, Id::Instance(node)),
+            // The key is blocked only while this timer exists.
             Timer::LockDelay(_) => {}
         }
     }
@@ -182,10 +192,13 @@ fn set(next: &mut State, key: u8, expected_index: Option<u64>) -> Option<()> {
     let index = if next.records.contains_key(&Id::Key(key)) { next.indexes[&Query::Key(key)] } else { 0 };
     require(expected_index.is_none_or(|expected| expected == index))?;
 
-    next.records.insert(Id::Key(key), Value::Entry(1, next.holder(key), 0));
+    // A plain write keeps the holder, but resets the lock index.
+    let lock_index = 0;
+    next.records.insert(Id::Key(key), Value::Entry(1, next.holder(key), lock_index));
     Some(())
 }
 
+/// Frees a key without a lock-delay, and writes the value 0. Refused unless `session` holds the key.
 fn release(next: &mut State, key: u8, session: u8) -> Option<()> {
     require(next.holder(key) == Some(session))?;
 

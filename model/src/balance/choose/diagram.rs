@@ -5,9 +5,13 @@ use super::state::{Host, Request, State};
 use super::{Choose, kind};
 use quorate_spec::{Actor, Diagram};
 
+/// The id of the publisher's lane.
+const PUBLISHER: &str = "p";
+
 /// The diagram's lanes: the publisher and the requests.
 pub(super) fn actors(model: &Choose) -> Vec<Actor> {
-    let publisher = Actor { id: "p".to_owned(), name: "publisher".to_owned(), role: "publisher".to_owned() };
+    let publisher =
+        Actor { id: PUBLISHER.to_owned(), name: "publisher".to_owned(), role: "publisher".to_owned() };
     let requests = (0..model.requests).map(|number| Actor::new(format!("r{number}"), "request", number));
     [publisher].into_iter().chain(requests).collect()
 }
@@ -37,13 +41,13 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
         Action::Health { host } => {
             let is_healthy = after.newest[host.index()].is_healthy;
             let now = if is_healthy { "healthy" } else { "unhealthy" };
-            ("p".to_owned(), format!("marks {} as {now} in a new snapshot", name(host)))
+            (PUBLISHER.to_owned(), format!("marks {} as {now} in a new snapshot", name(host)))
         }
         Action::Drain { host } => {
-            ("p".to_owned(), format!("marks {} as draining in a new snapshot", name(host)))
+            (PUBLISHER.to_owned(), format!("marks {} as draining in a new snapshot", name(host)))
         }
-        Action::Tick => ("p".to_owned(), "the clock ticks".to_owned()),
-        Action::Announce => ("p".to_owned(), "announces the snapshot".to_owned()),
+        Action::Tick => (PUBLISHER.to_owned(), "the clock ticks".to_owned()),
+        Action::Announce => (PUBLISHER.to_owned(), "announces the snapshot".to_owned()),
     };
     Diagram { actor: Some(actor), kind: kind(action).to_string(), label, ..Diagram::default() }
 }
@@ -57,6 +61,7 @@ fn count_label(request: &Request, after: &State) -> String {
 /// The label of a `Read` step: the load that was read last.
 fn read_label(request: &Request) -> String {
     let Request::Comparing(candidates) = request else { return "reads a load".to_owned() };
+    // A lone candidate's load is never read, so this step must have dropped the others by a random draw.
     if let [first] = &candidates[..] {
         return format!("keeps {} by chance, because the loads are close", name(&first.host));
     }

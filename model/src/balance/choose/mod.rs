@@ -154,6 +154,7 @@ impl Model for Choose {
     type State = State;
     type Action = Action;
 
+    /// The only initial state: every host is healthy, idle and past its slow start, and no request has begun.
     fn init_states(&self) -> Vec<State> {
         let hosts = self.weights.len();
         let status = HostStatus { is_healthy: true, is_draining: false, ejected: 0, warmth: self.slow_start };
@@ -187,6 +188,7 @@ impl Spec for Choose {
         true
     }
 
+    /// The kinds of action that can occur in this configuration.
     fn kinds(&self) -> Vec<Kind> {
         let mut kinds = vec!["Look", "Decide", "Count", "Finish", "Fail", "Abandon", "Cancel"];
         if self.policy != Policy::Random {
@@ -229,6 +231,7 @@ impl Spec for Choose {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     Kind(match action {
         Action::Look { .. } => "Look",

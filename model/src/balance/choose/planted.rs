@@ -59,6 +59,9 @@ pub fn all() -> Vec<Planted> {
 }
 
 /// The defects in which a pick misuses a snapshot.
+///
+/// A pair such as `("RB-S1", 3)` is a claim that the defect violates, and the number of steps in its shortest
+/// counterexample. A list such as `&[1, 1]` gives the hosts' weights.
 fn snapshots() -> Vec<Planted> {
     let changing = |weights: &[u8]| Choose { changes: 2, ..Choose::new(Policy::Random, weights, 1) };
     let panicking = Choose { threshold: 50, ..changing(&[1, 0]) };
@@ -93,31 +96,50 @@ fn snapshots() -> Vec<Planted> {
 }
 
 /// The defects in which in-flight requests are counted or compared wrongly.
+///
+/// A pair such as `("RB-S9", 4)` is a claim that the defect violates, and the number of steps in its shortest
+/// counterexample. A list such as `&[1, 1]` gives the hosts' weights.
 fn loads() -> Vec<Planted> {
-    let alone = || Choose::new(Policy::Random, &[1], 1);
-    let two = |weights: &[u8], requests| Choose::new(Policy::TwoChoices, weights, requests);
+    let one_host = || Choose::new(Policy::Random, &[1], 1);
+    let two_choices = |weights: &[u8], requests| Choose::new(Policy::TwoChoices, weights, requests);
     let unanswered = "a request is not counted until its host has answered";
     let unweighted =
         "loads are compared without weights, so a small host gets as many requests as a large one";
 
     vec![
-        plant("B11", Defect::B11, "a cancelled request stays counted", ("RB-S9", 4), alone()),
-        plant("B13", Defect::B13, unanswered, ("RB-S9", 3), alone()),
+        plant("B11", Defect::B11, "a cancelled request stays counted", ("RB-S9", 4), one_host()),
+        plant("B13", Defect::B13, unanswered, ("RB-S9", 3), one_host()),
         plant(
             "C05",
             Defect::C05,
             "a finished request is subtracted from the counter twice",
             ("RB-S9", 4),
-            alone(),
+            one_host(),
         ),
-        plant("one-host", Defect::Lonely, "the only host gets no requests", ("RB-S3", 1), two(&[1], 1)),
-        plant("alike", Defect::Alike, "a host is compared with itself", ("RB-S8", 4), two(&[1, 1], 1)),
-        plant("unweighted", Defect::Unweighted, unweighted, ("RB-S8", 14), two(&[1, 2], 3)),
+        plant(
+            "one-host",
+            Defect::Lonely,
+            "the only host gets no requests",
+            ("RB-S3", 1),
+            two_choices(&[1], 1),
+        ),
+        plant(
+            "alike",
+            Defect::Alike,
+            "a host is compared with itself",
+            ("RB-S8", 4),
+            two_choices(&[1, 1], 1),
+        ),
+        plant("unweighted", Defect::Unweighted, unweighted, ("RB-S8", 14), two_choices(&[1, 2], 3)),
     ]
 }
 
 /// The defects in the ejection of hosts.
+///
+/// A pair such as `("RB-L2", 7)` is a claim that the defect violates, and the number of steps in its shortest
+/// counterexample. A list such as `&[1, 1]` gives the hosts' weights.
 fn ejections() -> Vec<Planted> {
+    // One failure ejects a host. `ejected` is the limit on ejected hosts, in percent.
     let ejecting = |weights: &[u8], ejected, requests| Choose {
         ticks: 2,
         failures: 1,
@@ -135,6 +157,8 @@ fn ejections() -> Vec<Planted> {
     ]
 }
 
+/// The scope in which `defect` must violate `property`, with a shortest counterexample of `steps` steps.
+/// `says` describes the defect.
 fn plant(
     id: &'static str,
     defect: Defect,

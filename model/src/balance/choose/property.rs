@@ -124,6 +124,7 @@ pub fn no_host_that_is_down(model: &Choose, before: &State, action: &Action, _: 
         available(model, snapshot).next().is_some() && !is_panic(model, snapshot)
     };
     let is_up = |host: &Host| snapshots.iter().any(|snapshot| snapshot[host.index()].is_up());
+    // In panic mode, or without an available host, the claim requires nothing.
     !snapshots.iter().all(is_normal) || hosts.iter().all(is_up)
 }
 
@@ -175,6 +176,8 @@ pub fn least_loaded(_: &Choose, before: &State, action: &Action, after: &State) 
     let with_host: Vec<_> = candidates.iter().filter(|candidate| candidate.host == host).collect();
     let [chosen] = with_host[..] else { return false };
 
+    // The rival is the least loaded of `others`, counting the new request. On a tie any of them may be the
+    // rival, so it suffices that one explains the choice.
     let is_rival = |candidate: &&Candidate| {
         !others.iter().any(|other| is_less_loaded(&with_new_request(other), &with_new_request(candidate)))
     };
@@ -204,7 +207,8 @@ pub fn in_flight_is_conserved(_: &Choose, state: &State) -> bool {
     (0..).zip(&state.in_flight).all(|(host, counted)| i64::from(*counted) == served(host) as i64)
 }
 
-/// RB-S11: a host enters slow start whenever it becomes available. Source: Envoy, *Slow start mode*.
+/// RB-S11: a host enters slow start whenever it becomes available. Its progress, `warmth`, starts at 0 and
+/// grows by at most 1 in a step. Source: Envoy, *Slow start mode*.
 pub fn starts_slowly(_: &Choose, before: &State, _: &Action, after: &State) -> bool {
     before.newest.iter().zip(&after.newest).all(|(before, after)| match (before.is_up(), after.is_up()) {
         (true, true) => after.warmth <= before.warmth + 1,
@@ -221,6 +225,7 @@ pub fn is_of_one_version(model: &Choose, before: &State, action: &Action, after:
     let Request::Comparing(candidates) = &after.requests[usize::from(*request)] else { return true };
 
     let is_panic = is_panic(model, snapshot);
+    // Each candidate must be eligible in that snapshot, and have the weight that it has there.
     candidates.iter().all(|Candidate { host, weight, .. }| {
         let status = snapshot[host.index()];
         let base_weight = model.weights[host.index()];

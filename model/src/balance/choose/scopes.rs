@@ -17,6 +17,8 @@ pub fn tiered() -> Vec<(Tier, Scope<Choose>)> {
     scopes
 }
 
+/// The scopes in which loads change, but hosts do not. `Choose::new` takes the policy, the hosts' weights and
+/// the number of requests.
 fn of_loads() -> Vec<(Tier, Scope<Choose>)> {
     vec![
         (
@@ -47,6 +49,8 @@ fn of_loads() -> Vec<(Tier, Scope<Choose>)> {
     ]
 }
 
+/// The scopes in which hosts change, so that new snapshots are published. `Choose::new` takes the policy, the
+/// hosts' weights and the number of requests.
 fn of_snapshots() -> Vec<(Tier, Scope<Choose>)> {
     let changing = |weights: &[u8]| Choose {
         changes: 4,
@@ -126,6 +130,7 @@ pub fn together() -> Choose {
     }
 }
 
+/// An exhaustive search of `model`, which `says` describes.
 fn scope(name: &'static str, says: &'static str, model: Choose) -> Scope<Choose> {
     Scope { name, says, model, depth: None, expect: Vec::new() }
 }

@@ -21,6 +21,7 @@ impl Choose {
                 }
                 Request::Comparing(candidates) => {
                     actions.push(Action::Decide { request });
+                    // All loads are read. One more `Read` stands for the random draw that settles a near tie.
                     if is_close(candidates) {
                         actions.push(Action::Read { request });
                     }
@@ -36,6 +37,7 @@ impl Choose {
             }
         }
 
+        // The publisher announces each snapshot before it makes the next change.
         if !state.is_announced {
             actions.push(Action::Announce);
             return;
@@ -90,6 +92,7 @@ impl Choose {
         require(*state.requests.get(request)? == Request::Waiting)?;
         require(self.draws(&self.eligible(snapshot)).iter().any(|draw| draw == hosts))?;
 
+        // The defect mixes two versions: the hosts of one snapshot with the weights of the previous one.
         let weights_from = if self.planted == Some(Defect::Torn) { &state.previous } else { snapshot };
         let candidate = |host: &Host| Candidate {
             host: *host,
@@ -122,6 +125,7 @@ impl Choose {
     /// The newest snapshot, or the previous one if `is_behind`. `None` if the previous one is requested after
     /// the newest was announced.
     fn snapshot<'s>(&self, state: &'s State, is_behind: bool) -> Option<&'s [HostStatus]> {
+        // B03 keeps a replaced snapshot in use, and C01 serves the old contents as the newest version.
         let is_replaced = self.planted == Some(Defect::B03) && state.previous != state.newest;
         let may_be_behind = !state.is_announced || is_replaced;
         if is_behind {
@@ -172,6 +176,7 @@ impl Choose {
     /// Every list of candidates that a random choice can produce. A single host needs no comparison.
     fn draws(&self, eligible: &[Host]) -> Vec<Vec<Host>> {
         let count = eligible.len();
+        // The only outcome is an empty draw, which refuses the request.
         if count == 0 {
             return vec![Vec::new()];
         }
@@ -206,6 +211,8 @@ impl Choose {
             _ => 1,
         };
 
+        // A client that gives up counts against the host, but a cancellation says nothing about it. The count
+        // is capped at the ejection threshold.
         let failures = &mut next.failures[host.index()];
         match action {
             Action::Finish { .. } => *failures = 0,

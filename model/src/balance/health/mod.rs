@@ -112,6 +112,8 @@ impl Model for Check {
         vec![State::default()]
     }
 
+    /// Lists the actions within the search bounds. They include duplicate notifications and stale results,
+    /// which `apply` must ignore or refuse.
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         for incarnation in 1..=self.registrations {
             let register = |status| Action::Register { incarnation, status };
@@ -132,6 +134,7 @@ impl Model for Check {
             let ttl_expiry = |deadline| Action::Count { probe: Some(deadline), result: Status::Critical };
             actions.extend((0..=state.results.len() as u8).map(ttl_expiry));
         }
+        // The result of any probe that was ever sent may arrive now.
         actions.extend((1..=state.sent).flat_map(|probe| count(Some(probe))));
     }
 
@@ -159,6 +162,7 @@ impl Spec for Check {
         before == after
     }
 
+    /// The kinds of action that can occur in this configuration.
     fn kinds(&self) -> Vec<Kind> {
         let mut kinds = vec!["Register", "Remove", "Restart", "Count", "Reap"];
         if !self.reports {
@@ -170,6 +174,7 @@ impl Spec for Check {
         kinds.into_iter().map(Kind).collect()
     }
 
+    /// The name by which reports and diagrams group this action.
     fn kind(&self, action: &Action) -> Kind {
         Kind(match action {
             Action::Register { .. } => "Register",

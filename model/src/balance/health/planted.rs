@@ -36,6 +36,9 @@ pub struct Planted {
 }
 
 /// Every planted variant, in order.
+///
+/// A pair such as `("RB-S14", 3)` is a claim that the defect violates, and the number of steps in its
+/// shortest counterexample.
 pub fn all() -> Vec<Planted> {
     let mut old_deadline = plant(
         "B23-ttl",
@@ -68,6 +71,8 @@ pub fn all() -> Vec<Planted> {
     ]
 }
 
+/// The scope in which `defect` must violate `property`, with a shortest counterexample of `steps` steps.
+/// `says` describes the defect.
 fn plant(id: &'static str, defect: Defect, says: &'static str, caught: (&'static str, u32)) -> Planted {
     let (property, steps) = caught;
     let model = Check { planted: Some(defect), ..Check::probing() };

@@ -99,6 +99,7 @@ pub fn no_stale_result(model: &Check, before: &State, action: &Action, _: &State
 /// Consul's `deregister_critical_service_after`.
 pub fn reaped_in_time(_: &Check, before: &State, action: &Action, _: &State) -> bool {
     let Action::Reap = action else { return true };
+    // `critical_since` is the index of the first result after the removal timer started.
     let since = before.critical_since.map(usize::from);
     let is_critical =
         |since: usize| before.results[since..].iter().all(|counted| counted.status == Status::Critical);

@@ -12,9 +12,12 @@ impl Check {
         let mut next = state.clone();
         match action {
             Action::Register { incarnation, status } => self.register(&mut next, incarnation, status),
+            // Removals and restarts keep the probe counter, so that a new probe never has the number of an
+            // old one.
             Action::Remove { incarnation } if incarnation >= state.incarnation => {
                 next = State { incarnation, sent: state.sent, ..State::default() };
             }
+            // The removal of an earlier registration is stale.
             Action::Remove { .. } => {}
             Action::Restart => next = State { sent: state.sent, ..State::default() },
             Action::Probe => {
@@ -49,6 +52,7 @@ impl Check {
 
         *state = State { incarnation, status: Some(status), sent: state.sent, ..State::default() };
         if status == Status::Critical && self.planted != Some(Defect::Untimed) {
+            // The removal timer runs from the registration on, before the first result.
             state.critical_since = Some(0);
         }
     }
@@ -71,6 +75,8 @@ impl Check {
     /// Records a result, and updates the status, the flap count and the start of the critical period.
     fn record(&self, state: &mut State, result: Status) {
         let before = state.status.unwrap_or(Status::Critical);
+        // `next_status` reads the history with this result in it, so the entry's status is corrected
+        // afterwards.
         state.results.push(Counted { result, status: before });
         let status = self.next_status(state, before, result);
         state.results.last_mut().expect("expected the result that was just pushed").status = status;
@@ -80,6 +86,7 @@ impl Check {
         }
 
         if status == Status::Critical {
+            // A threshold of 0 disables flap damping, which is the only use of this count.
             if self.falls > 0 {
                 state.falls += 1;
             }
@@ -91,6 +98,7 @@ impl Check {
 
     /// The instance's status after `result`, which is already the last element of `state.results`.
     fn next_status(&self, state: &State, before: Status, result: Status) -> Status {
+        // Flap damping blocks recovery.
         let is_held = before == Status::Critical && self.is_held(state);
         match self.planted {
             Some(Defect::B17) if state.results.len() == 1 => return result,

@@ -63,6 +63,7 @@ fn refused(action: &Action) -> String {
     }
 }
 
+/// The reason for a refusal, in words.
 fn refusal(why: Refusal) -> &'static str {
     match why {
         Refusal::Ended => "the session has ended",

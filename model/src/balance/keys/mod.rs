@@ -67,6 +67,8 @@ impl Keys {
     /// The requests that a search tries in `state`.
     pub fn requests(&self, state: &State) -> Vec<Action> {
         let mut requests = Vec::new();
+        // An unconditional write, one that requires a missing key, and a compare-and-set at the current
+        // index.
         for seen in [None, Some(Index(0)), Some(state.index())] {
             requests.extend([0, 1].map(|value| Action::Set { value, seen }));
             requests.push(Action::Delete { seen });
@@ -89,6 +91,7 @@ impl Model for Keys {
     type State = State;
     type Action = Action;
 
+    /// The only initial state: every session is open, and the key has never existed.
     fn init_states(&self) -> Vec<State> {
         let open = vec![true; self.sessions.into()];
         vec![State {
@@ -146,6 +149,7 @@ impl Spec for Keys {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     Kind(match action {
         Action::Set { .. } => "Set",

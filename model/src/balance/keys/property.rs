@@ -78,6 +78,7 @@ fn loses(before: &State, action: &Action) -> bool {
 /// RB-S19. *Chubby* §2.4: if a lock becomes free because its holder has failed, no client can acquire it for
 /// a while.
 pub fn delay_honoured(_: &Keys, before: &State, action: &Action, after: &State) -> bool {
+    // `is_resting` says that a lock-delay is running. Only an acquire after its end clears that flag.
     if loses(before, action) && !after.is_resting {
         return false;
     }

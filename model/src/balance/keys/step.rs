@@ -30,6 +30,8 @@ impl Keys {
         Ok(next.now)
     }
 
+    /// Gives the key to a session, writes the value 0, and returns the fencing token. A holder that repeats
+    /// its request keeps its token. `is_late` says that any lock-delay is over.
     fn acquire(&self, next: &mut State, session: u8, is_late: bool) -> Result<Index, Refusal> {
         if !next.open[usize::from(session)] {
             return Err(Refusal::Ended);
@@ -61,6 +63,7 @@ impl Keys {
             return Ok(next.now);
         }
 
+        // Start the lock-delay.
         next.is_resting = self.planted != Some(Defect::Undelayed);
 
         // The last session deletes the key, and the others release it.

@@ -39,6 +39,7 @@ pub struct Convergence {
 impl Convergence {
     /// The model with this planted defect, if any.
     pub fn new(planted: Option<Defect>) -> Self {
+        // `Queries` implements two of the defects, and `next_state` the third.
         let inner = match planted {
             Some(Defect::Rewound) => Some(planted::Defect::Rewound),
             Some(Defect::LostWake) => Some(planted::Defect::LostWake),
@@ -46,7 +47,8 @@ impl Convergence {
         };
         // One watcher is enough for each defect, and keeps its counterexample short.
         let watchers = if planted.is_some() { 1 } else { 2 };
-        Convergence { queries: Queries { planted: inner, ..Queries::new(watchers, 2) }, planted }
+        let updates = 2;
+        Convergence { queries: Queries { planted: inner, ..Queries::new(watchers, updates) }, planted }
     }
 
     fn assumes_timeouts(&self) -> bool {
@@ -66,6 +68,8 @@ impl Model for Convergence {
         self.queries.actions(state, actions);
     }
 
+    /// A step of [`Queries`]. With `Uncompared`, a watcher that already has a result waits without having its
+    /// query evaluated.
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         let mut next = self.queries.next_state(state, action)?;
         if self.planted == Some(Defect::Uncompared)
@@ -89,6 +93,8 @@ impl Spec for Convergence {
         self.queries.kind(action)
     }
 
+    /// `Look` and `Hear` need strong fairness, because a watcher disables them each time it abandons its
+    /// query.
     fn fairness(&self) -> Vec<Fairness> {
         let mut fairness = vec![
             Fairness::weak("Apply").per("replica"),
@@ -102,6 +108,7 @@ impl Spec for Convergence {
         fairness
     }
 
+    /// The replica or watcher that takes the step. Fairness applies to each separately.
     fn owner(&self, action: &Action) -> Option<u64> {
         match *action {
             Action::Append { .. } => None,
@@ -113,6 +120,7 @@ impl Spec for Convergence {
         }
     }
 
+    /// Adds the claims, each with its id and its statement.
     fn claims(&self, claims: &mut Claims<Self>) {
         claims
             .eventually_always(
@@ -138,10 +146,12 @@ impl Spec for Convergence {
     }
 }
 
+/// Explains a violation of RB-L3-fair (once updates stop, every replica eventually keeps the whole log).
 fn why_behind(run: &Violation<Convergence>) -> Option<String> {
     property::reason::replicas_converge(&run.in_model(&run.model.queries, &run.states(), None))
 }
 
+/// Explains a violation of RB-L5-fair (once updates stop, every watcher eventually keeps the latest result).
 fn why_outdated(run: &Violation<Convergence>) -> Option<String> {
     property::reason::watchers_have_the_last_answer(&run.in_model(&run.model.queries, &run.states(), None))
 }

@@ -74,6 +74,7 @@ impl Recovery {
         // The probe in flight always has the number 1.
         check.sent = if check.is_awaited { 1 } else { 0 };
         check.falls = check.falls.min(self.check.falls);
+        // Steps test only whether the removal timer runs, not since when.
         check.critical_since = check.critical_since.map(|_| 0);
         check
     }
@@ -89,8 +90,10 @@ impl Model for Recovery {
         checks.map(|check| State { check, settled: None, has_restarted: false }).collect()
     }
 
+    /// Lists the steps worth trying. Once the instance has settled, every probe has the same result.
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         actions.extend([Probe, Calm].map(Action::Check));
+        // The removal timer outlasts any temporary failure.
         if state.settled == Some(Status::Critical) {
             actions.push(Action::Check(Reap));
         }
@@ -109,6 +112,8 @@ impl Model for Recovery {
         }
     }
 
+    /// A step of [`Check`] with its history trimmed. After a restart, the check gets its last status back
+    /// from the registry.
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         let mut next = state.clone();
         match action {
@@ -143,6 +148,8 @@ impl Spec for Recovery {
         ["Probe", "Count", "Calm", "Reap"].map(Fairness::weak).to_vec()
     }
 
+    /// The timers that `action` restarts. Fairness does not force a timer to fire if it is restarted again
+    /// and again.
     fn postponed(&self, _: &State, action: &Action) -> Vec<Action> {
         let Action::Check(Count { result, .. }) = action else { return Vec::new() };
         let is_failure = *result == Status::Critical;
@@ -157,6 +164,7 @@ impl Spec for Recovery {
         restarted_timers
     }
 
+    /// Adds the claims, each with its id and its statement.
     fn claims(&self, claims: &mut Claims<Self>) {
         claims
             .eventually_always(
@@ -179,6 +187,7 @@ impl Spec for Recovery {
         self.check.actors(&init.check)
     }
 
+    /// The diagram of one step.
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
         match action {
             Action::Check(step) => self.check.picture(&before.check, step, &after.check),
@@ -195,6 +204,7 @@ impl Spec for Recovery {
     }
 }
 
+/// Explains a violation of RB-L1-fair (an instance that stays up eventually stays passing).
 fn why_not_admitted(run: &Violation<Recovery>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -206,6 +216,7 @@ fn why_not_admitted(run: &Violation<Recovery>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of RB-L4-fair (removal is eventually requested for an instance that stays down).
 fn why_not_reaped(run: &Violation<Recovery>) -> Option<String> {
     Some(format!(
         "the instance went down for good {} and fails every probe, but its removal is never requested",

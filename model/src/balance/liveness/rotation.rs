@@ -88,16 +88,18 @@ impl Model for Rotation {
             .collect()
     }
 
+    /// Lists the draws of a request that waits for its position. If none waits, lists a new request and each
+    /// change to one host.
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         let weights = state.weights();
-        let cycle = weights.iter().sum();
+        let cycle_length = weights.iter().sum();
         if state.is_drawing {
-            let positions = if self.planted == Some(Defect::Restarted) { 1 } else { cycle };
+            let positions = if self.planted == Some(Defect::Restarted) { 1 } else { cycle_length };
             actions.extend((0..positions).map(|position| Action::Draw { weights, position }));
             return;
         }
 
-        if cycle > 0 {
+        if cycle_length > 0 {
             actions.push(Action::Request);
         }
         for (index, host) in (0..).zip(&state.schedule.hosts) {
@@ -107,19 +109,23 @@ impl Model for Rotation {
         }
     }
 
+    /// The state after `action`. Each `Turn` of the schedule picks one host.
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         let mut next = state.clone();
         match action {
+            // The first request of a snapshot must draw its position before it gets a host.
             Action::Request if state.schedule.last.is_none() => next.is_drawing = true,
             Action::Request => next.schedule = self.schedule.next_state(&state.schedule, Turn)?,
             Action::Draw { position, .. } => {
                 next.is_drawing = false;
+                // Run the schedule from the start of the cycle through the drawn position.
                 for _ in 0..=position {
                     next.schedule = self.schedule.next_state(&next.schedule, Turn)?;
                 }
             }
             Action::Publish(index, host) => {
                 next.schedule.hosts[usize::from(index)] = host;
+                // A new snapshot resets the credits.
                 next.schedule = snapshot(next.schedule.hosts);
             }
         }
@@ -144,6 +150,7 @@ impl Spec for Rotation {
         vec![Fairness::weak("Request"), Fairness::strong("Draw").per("snapshot and position")]
     }
 
+    /// Identifies a draw by its snapshot and its position.
     fn owner(&self, action: &Action) -> Option<u64> {
         let Action::Draw { weights, position } = action else { return None };
 
@@ -156,6 +163,7 @@ impl Spec for Rotation {
         Some(owner)
     }
 
+    /// Adds the claims, each with its id and its statement.
     fn claims(&self, claims: &mut Claims<Self>) {
         claims
             .always_eventually(
@@ -174,6 +182,7 @@ impl Spec for Rotation {
         ["publisher", "picker"].map(lane).to_vec()
     }
 
+    /// The diagram of one step.
     fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
         let picks = match after.schedule.last {
             Some(host) => format!("picks host {host}"),
@@ -199,6 +208,8 @@ impl Spec for Rotation {
     }
 }
 
+/// Explains a violation of RB-L2-fair (a host that stays healthy, with a positive weight, is picked again and
+/// again).
 fn why_starved(run: &Violation<Rotation>) -> Option<String> {
     let state = run.last;
     Some(format!(

@@ -93,6 +93,7 @@ impl Model for Queries {
         (0..self.replicas).map(begin).collect()
     }
 
+    /// Lists the actions within the search bounds. `apply` refuses those that are not enabled.
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         let length = state.log.len() as u8;
         if length < self.longest {
@@ -138,6 +139,7 @@ impl Spec for Queries {
         ["Append", "Apply", "Install", "Ask", "Look", "Hear", "Leave"].map(Kind).into()
     }
 
+    /// The name by which reports and diagrams group this action.
     fn kind(&self, action: &Action) -> Kind {
         Kind(match action {
             Action::Append { .. } => "Append",

@@ -33,6 +33,9 @@ pub struct Planted {
 }
 
 /// Every planted variant.
+///
+/// A pair such as `("RB-S17-replica", 4)` is a claim that the defect violates, and the number of steps in its
+/// shortest counterexample. `Queries::new` takes the numbers of watchers and of log entries.
 pub fn all() -> Vec<Planted> {
     let older = "a replica installs a snapshot that is older than its state";
     let back = "a lagging server returns an older list than the client already has";
@@ -53,6 +56,8 @@ pub fn all() -> Vec<Planted> {
     ]
 }
 
+/// The scope in which `defect` must violate `property`, with a shortest counterexample of `steps` steps.
+/// `says` describes the defect.
 fn plant(
     id: &'static str,
     defect: Defect,

@@ -3,7 +3,7 @@
 use super::Queries;
 use crate::Scope;
 
-/// Every scope.
+/// Every scope. `Queries::new` takes the numbers of watchers and of log entries.
 pub fn all() -> Vec<Scope<Queries>> {
     let scope = |name, says, model| Scope { name, says, model, depth: None, expect: Vec::new() };
     vec![

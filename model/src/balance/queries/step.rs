@@ -89,8 +89,10 @@ impl Queries {
         let Call::Asking(replica) = *call else { return None };
 
         let index = state.replicas[usize::from(replica)].indices[self.list(watcher)];
+        // The defect takes any different result for a newer one.
         let is_new = if self.planted == Some(Defect::Backwards) { index != *known } else { index > *known };
         *call = if is_new { Call::Answered(index) } else { Call::Waiting(replica) };
+        // With C03 the waiters wake each other, so an answered query passes the wake-up on.
         if is_new && self.planted == Some(Defect::C03) {
             self.wake(state, replica, [true; LISTS]);
         }

@@ -78,6 +78,7 @@ impl Registry {
             let registrations = past().map(Some).chain([None]);
             requests.extend(registrations.map(|registration| Action::Deregister { instance, registration }));
 
+            // Two sequence numbers suffice for reports that are repeated or out of order.
             for (number, is_passing) in [(1, false), (1, true), (2, false), (2, true)] {
                 let number = Number(number);
                 let report = |registration| Action::Report { instance, registration, number, is_passing };
@@ -94,6 +95,7 @@ impl Model for Registry {
     type State = State;
     type Action = Action;
 
+    /// The only initial state: no instance is registered, and none has a tombstone. Indexes start at 1.
     fn init_states(&self) -> Vec<State> {
         let instances = usize::from(self.instances);
         let records = vec![None; instances];
@@ -146,6 +148,7 @@ impl Spec for Registry {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     Kind(match action {
         Action::Register { .. } => "Register",

@@ -6,7 +6,7 @@ use crate::Scope;
 /// The maximum number of requests in one run: first for the scope with one instance, then for that with two.
 pub const MAX_REQUESTS: [u64; 2] = [7, 4];
 
-/// Every scope.
+/// Every scope. `Registry::new` takes the numbers of instances and of requests.
 pub fn all() -> Vec<Scope<Registry>> {
     let scope = |name, says, model| Scope { name, says, model, depth: None, expect: Vec::new() };
     vec![

@@ -25,7 +25,7 @@ impl Registry {
         };
 
         next.reply = Some(reply);
-        self.renumber(state, &mut next);
+        self.update_list_indexes(state, &mut next);
         next
     }
 
@@ -60,6 +60,7 @@ impl Registry {
         let is_current = seen >= last_change || self.planted == Some(Defect::B21);
 
         match &mut next.records[instance] {
+            // A repeated request changes nothing, so it succeeds even if it is stale.
             Some(record) if record.is_tagged == is_tagged => {
                 if self.planted == Some(Defect::Anew) {
                     record.registration = now;
@@ -79,6 +80,7 @@ impl Registry {
                     number: Number(0),
                     is_maintained: false,
                 });
+                // Clear the tombstone.
                 next.removed[instance] = Index(0);
             }
         }
@@ -86,7 +88,7 @@ impl Registry {
     }
 
     /// Sets the index of each changed list to the index of the current request.
-    fn renumber(&self, before: &State, next: &mut State) {
+    fn update_list_indexes(&self, before: &State, next: &mut State) {
         for (position, list) in LISTS.into_iter().enumerate() {
             let members = next.members(list);
             if members != before.members(list) || self.planted == Some(Defect::Crowd) {

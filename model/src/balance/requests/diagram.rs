@@ -51,6 +51,7 @@ fn name(host: Host) -> String {
     format!("h{}", host.0)
 }
 
+/// The outcome of an attempt, in words.
 fn fate_label(fate: Fate) -> &'static str {
     match fate {
         Fate::Running => "is in flight",

@@ -26,6 +26,7 @@ pub(super) fn refusal(state: &State, action: &Action) -> Option<String> {
             };
             Some(format!("request {request} is retried on host {}, although {objection}", host.0))
         }
+        // `End` with the fate `Running` is an attempt that the code ended without an outcome.
         Action::End { request, fate: Fate::Running } => {
             let host = state.requests.get(usize::from(request))?.running()?;
             Some(format!(

@@ -78,6 +78,7 @@ impl Requests {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     Kind(match action {
         Action::Begin { .. } => "Begin",
@@ -98,6 +99,7 @@ impl Model for Requests {
         vec![State { requests, left: u16::from(self.burst) * RETRY_COST }]
     }
 
+    /// Lists every action of every request. `apply` refuses those that are not enabled.
     fn actions(&self, _: &State, actions: &mut Vec<Action>) {
         let fates = [Fate::Answered, Fate::Unreached, Fate::Broken, Fate::Late];
         for request in 0..self.requests {

@@ -31,6 +31,9 @@ pub struct Planted {
 }
 
 /// Every planted variant, in order.
+///
+/// A pair such as `("nothing-left", 3)` is a claim that the defect violates, and the number of steps in its
+/// shortest counterexample.
 pub fn all() -> Vec<Planted> {
     vec![
         plant(
@@ -66,6 +69,8 @@ pub fn all() -> Vec<Planted> {
     ]
 }
 
+/// The scope in which `defect` must violate `property`, with a shortest counterexample of `steps` steps.
+/// `says` describes the defect.
 fn plant(id: &'static str, defect: Defect, says: &'static str, caught: (&'static str, u32)) -> Planted {
     let (property, steps) = caught;
     let model = Requests { planted: Some(defect), ..Requests::new(2, 2) };

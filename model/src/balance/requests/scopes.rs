@@ -3,7 +3,7 @@
 use super::Requests;
 use crate::Scope;
 
-/// Every scope.
+/// Every scope. `Requests::new` takes the numbers of requests and of hosts.
 pub fn all() -> Vec<Scope<Requests>> {
     let scope = |name, says, model| Scope { name, says, model, depth: None, expect: Vec::new() };
     let retries = Requests { tries: 3, burst: 3, ..Requests::new(1, 4) };

@@ -54,7 +54,8 @@ impl Requests {
         u16::from(self.burst.max(1)) * RETRY_COST
     }
 
-    /// Whether the request may go to this host now.
+    /// Whether the request may go to this host now. A first attempt always may. A retry needs a failure after
+    /// which repeating is safe, an untried host, enough budget, and an attempt left.
     fn may_try(&self, state: &State, request: &Request, host: Host) -> bool {
         if request.client != Client::Waiting || host.0 >= self.hosts {
             return false;
@@ -78,7 +79,8 @@ impl Requests {
         (0..self.hosts).any(|host| self.may_try(state, request, Host(host)))
     }
 
-    /// The reply to the client: a host's response, or a failure once no further attempt is allowed.
+    /// The client's state after its reply: served, or failed once no further attempt is allowed. `None` if no
+    /// reply is due.
     pub(super) fn reply(&self, state: &State, request: &Request) -> Option<Client> {
         if request.client != Client::Waiting {
             return None;

@@ -27,6 +27,9 @@ pub struct Planted {
 }
 
 /// Every planted variant, in order.
+///
+/// A pair such as `("RB-S3", 2)` is a claim that the defect violates, and the number of steps in its shortest
+/// counterexample.
 pub fn all() -> Vec<Planted> {
     vec![
         plant("B01", Defect::B01, "the pick counter overflows, and no host is found", ("RB-S3", 2)),
@@ -36,6 +39,8 @@ pub fn all() -> Vec<Planted> {
     ]
 }
 
+/// The scope in which `defect` must violate `property`, with a shortest counterexample of `steps` steps.
+/// `says` describes the defect.
 fn plant(
     id: &'static str,
     defect: Defect,

@@ -75,6 +75,8 @@ fn is_cycle_over(_: &Schedule, state: &State) -> bool {
     turns > 0 && turns == total_weight(state)
 }
 
+/// Explains a violation of RB-S3 (a pick returns a host whenever one is eligible) or RB-S6 (a host with
+/// weight zero is never picked).
 fn why_misplaced(run: &Violation<Schedule>) -> Option<String> {
     let state = run.last;
     let hosts = (0..).zip(&state.hosts).map(|(index, host)| {
@@ -87,6 +89,7 @@ fn why_misplaced(run: &Violation<Schedule>) -> Option<String> {
     Some(format!("the pick returns {}, although {}", named("host", state.last), list(hosts)))
 }
 
+/// Explains a violation of RB-S7 (credits sum to 0, no host is a full pick ahead, cycles match the weights).
 fn why_not_smooth(run: &Violation<Schedule>) -> Option<String> {
     let state = run.last;
     let sum: i8 = state.credits.iter().sum();
@@ -105,6 +108,7 @@ fn why_not_smooth(run: &Violation<Schedule>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of RB-L2 (every healthy host with a positive weight is picked in each cycle).
 fn why_starved(run: &Violation<Schedule>) -> Option<String> {
     let state = run.last;
     let index =

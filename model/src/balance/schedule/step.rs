@@ -36,6 +36,7 @@ impl Schedule {
             if self.planted != Some(Defect::Unpaid) {
                 next.credits[host] -= total;
             }
+            // The counts of a finished cycle are kept until this pick, so that the claims can read them.
             if is_cycle_over {
                 next.turns.fill(0);
             }

@@ -24,6 +24,7 @@ pub(super) fn picture(action: &Action) -> Diagram {
     Diagram { actor: Some(actor), kind: kind(action).to_string(), label, ..Diagram::default() }
 }
 
+/// The label of the step that appends `entry` to the log.
 fn ordered(entry: Entry) -> String {
     match entry {
         Entry::Open => "the session begins".to_owned(),

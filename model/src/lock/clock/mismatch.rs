@@ -16,6 +16,7 @@ pub(super) fn refusal(model: &Sessions, state: &State, action: &Action) -> Optio
 
     let quiet = plural(watch.quiet, "tick");
     Some(match action {
+        // `closing` says that the leader has proposed the expiry.
         Action::Hear(_) if watch.closing => format!(
             "the leader accepts a heartbeat, although it has already proposed to expire the session after \
          {quiet} of silence"

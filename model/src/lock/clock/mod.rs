@@ -91,6 +91,8 @@ impl Model for Sessions {
         vec![State { servers: vec![Watch::default(); self.servers.into()], ..State::default() }]
     }
 
+    /// Lists the actions within the search's bounds on writes, terms and ticks. `apply` refuses those that
+    /// are not enabled.
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         let end = state.log.len() as u8;
         actions.push(Action::Order(Entry::Open));
@@ -149,6 +151,7 @@ impl Spec for Sessions {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     Kind(match action {
         Action::Order(_) => "Order",

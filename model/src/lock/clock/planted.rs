@@ -25,6 +25,9 @@ pub struct Planted {
 }
 
 /// Every planted variant, in order.
+///
+/// A pair such as `("LK-S10", 7)` is a claim that the defect violates, and the number of steps in its
+/// shortest counterexample.
 pub fn all() -> Vec<Planted> {
     vec![
         plant(
@@ -43,6 +46,9 @@ pub fn all() -> Vec<Planted> {
     ]
 }
 
+/// The scope in which `defect` must violate `property`, with a shortest counterexample of `steps` steps.
+/// `says` describes the defect. The search goes one step deeper, so that it can tell that a state has no
+/// successor.
 fn plant(
     id: &'static str,
     defect: Defect,

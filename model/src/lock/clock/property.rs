@@ -60,6 +60,7 @@ fn the_clock_ticks(_: &Sessions, _: &State, action: &Action, _: &State) -> bool 
     matches!(action, Action::Tick(_))
 }
 
+/// Explains a violation of LK-S10 (a session expires only after a full timeout without a heartbeat).
 fn why_premature(run: &Violation<Sessions>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -72,6 +73,7 @@ fn why_premature(run: &Violation<Sessions>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of LK-L2 (the leader proposes a session's expiry at most one tick after its timeout).
 fn why_late(run: &Violation<Sessions>) -> Option<String> {
     let model = run.model;
     let state = run.last;

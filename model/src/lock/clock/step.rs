@@ -20,16 +20,19 @@ impl Sessions {
         Some(next)
     }
 
+    /// Advances a leader's clock. Not enabled while an expiry is due, because the leader proposes that first.
     fn tick(&self, state: &mut State, server: Server) -> Option<()> {
         require(!self.is_due(state, server))?;
 
         let watch = leader_watch(state, server)?;
+        // `quiet` is the leader's own count of ticks, and `silence` the true one, which the claims read.
         watch.quiet += 1;
         watch.silence += 1;
         Some(())
     }
 
-    /// Restarts the leader's timer, unless it has already proposed the expiry.
+    /// Restarts the leader's timer. Not enabled if the session is not open at that leader, or its expiry is
+    /// already proposed.
     fn receive_heartbeat(&self, state: &mut State, server: Server) -> Option<()> {
         let applied = state.servers[usize::from(server.0)].applied;
         require(state.is_open(applied))?;
@@ -41,6 +44,8 @@ impl Sessions {
         Some(())
     }
 
+    /// The leader proposes the expiry that is due. The proposal names the leader's term and the writes that
+    /// it has applied, so that a later term or write voids it.
     fn propose_expiry(&self, state: &mut State, server: Server) -> Option<()> {
         require(self.is_due(state, server))?;
         let watch = leader_watch(state, server)?;
@@ -62,7 +67,8 @@ impl Sessions {
         watch.quiet > limit && !watch.closing && state.is_open(watch.applied)
     }
 
-    /// Appends `entry` to the log.
+    /// Appends `entry` to the log. The session opens once and writes only while it is open. An expiry must
+    /// have been proposed.
     fn order(&self, state: &mut State, entry: Entry) -> Option<()> {
         let end = state.log.len() as u8;
         match entry {
@@ -97,6 +103,7 @@ impl Sessions {
         let entry = *state.log.get(usize::from(watch.applied))?;
         watch.applied += 1;
         match entry {
+            // The defect inherits a deadline that is about to pass, although no time has passed in this term.
             Entry::Lead(leader) if leader == server && self.planted == Some(Defect::L15) => {
                 watch.quiet = self.timeout;
                 watch.silence = 0;

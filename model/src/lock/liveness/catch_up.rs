@@ -112,14 +112,16 @@ impl CatchUp {
 }
 
 impl Learner {
-    fn next_message(&mut self) -> Option<Message> {
+    fn take_message(&mut self) -> Option<Message> {
         if self.inbox.is_empty() { None } else { Some(self.inbox.remove(0)) }
     }
 
+    /// Handles the oldest message in flight; `None` if there is none.
     fn receive(&mut self) -> Option<()> {
-        match self.next_message()? {
+        match self.take_message()? {
             Message::Ping => self.reply = Some(self.applied),
             Message::Entry(position) if position == self.applied + 1 => self.applied = position,
+            // A duplicate, or an entry after a gap. The reply to the next ping gets the gap repaired.
             Message::Entry(_) => {}
             Message::Snapshot(length) => self.applied = self.applied.max(length),
         }
@@ -135,6 +137,7 @@ impl Model for CatchUp {
         vec![State::default()]
     }
 
+    /// Lists the actions within the bounds on entries and faults.
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         if state.committed < ENTRIES {
             actions.push(Action::Commit);
@@ -145,6 +148,7 @@ impl Model for CatchUp {
         }
 
         for (id, learner) in state.learners.iter().enumerate() {
+            // Pinging only on an empty link keeps the number of messages finite.
             if learner.inbox.is_empty() && learner.reply.is_none() {
                 actions.push(Action::Ping(id));
             }
@@ -155,6 +159,7 @@ impl Model for CatchUp {
         }
     }
 
+    /// The state after `action`; `None` if it needs a message or reply that is not in flight.
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         let mut next = state.clone();
         if self.is_fault(&action) {
@@ -178,7 +183,7 @@ impl Model for CatchUp {
                 }
             }
             Action::Lose(id) => {
-                next.learners[id].next_message()?;
+                next.learners[id].take_message()?;
             }
             Action::LoseReply(id) => {
                 next.learners[id].reply.take()?;
@@ -194,6 +199,7 @@ impl Spec for CatchUp {
         ["Commit", "Compact", "Ping", "Receive", "Repair", "Lose", "Wipe"].map(Kind).to_vec()
     }
 
+    /// The name by which reports and diagrams group this action.
     fn kind(&self, action: &Action) -> Kind {
         Kind(match action {
             Action::Commit => "Commit",
@@ -219,6 +225,7 @@ impl Spec for CatchUp {
         Some(*id as u64)
     }
 
+    /// Adds the claims, each with its id and its statement.
     fn claims(&self, claims: &mut Claims<Self>) {
         claims
             .eventually_always(
@@ -234,6 +241,7 @@ impl Spec for CatchUp {
         ["leader"].into_iter().chain(LEARNERS).map(lane).collect()
     }
 
+    /// The diagram of one step.
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
         let mut diagram =
             Diagram { kind: self.kind(action).to_string(), sends: sent(before, after), ..Diagram::default() };
@@ -290,6 +298,7 @@ fn sent(before: &State, after: &State) -> Vec<DiagramMessage> {
     sent
 }
 
+/// The arrow of a message from the leader to the learner `id`.
 fn to_learner(id: usize, message: Message) -> DiagramMessage {
     let (kind, label) = match message {
         Message::Ping => ("Ping", "Ping".to_owned()),
@@ -308,6 +317,7 @@ fn arrow(kind: &str, label: String, from: &str, to: &str) -> DiagramMessage {
     DiagramMessage { key, kind: kind.to_owned(), label, from: from.to_owned(), to: to.to_owned() }
 }
 
+/// Explains a violation of LK-L4-fair (once writes stop, every follower and observer applies the whole log).
 fn why_behind(run: &Violation<CatchUp>) -> Option<String> {
     let state = run.last;
     let (name, learner) =

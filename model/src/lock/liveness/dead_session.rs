@@ -84,7 +84,7 @@ impl Model for DeadSession {
         let mut clock = self.clock.init_states().remove(0);
         clock.log = vec![Entry::Open, Entry::Lead(Server(0))];
         for watch in &mut clock.servers {
-            watch.applied = 2;
+            watch.applied = clock.log.len() as u8;
         }
         vec![State { clock, is_dead: false }]
     }
@@ -97,6 +97,8 @@ impl Model for DeadSession {
         actions.extend((0..self.clock.servers).map(Server).map(Action::HearOther));
     }
 
+    /// A dead client sends no heartbeats. The heartbeat of another session changes nothing, unless the defect
+    /// counts it for this one.
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         match action {
             Action::Clock(Hear(_)) | Action::Die if state.is_dead => None,
@@ -115,6 +117,8 @@ impl Spec for DeadSession {
         ["Write", "Failover", "Commit", "Apply", "Tick", "Hear", "Propose", "Die"].map(Kind).to_vec()
     }
 
+    /// Splits the appends to the log into three kinds, because fairness applies only to the commit of an
+    /// expiry.
     fn kind(&self, action: &Action) -> Kind {
         match action {
             Action::Clock(Order(Entry::Open | Entry::Write)) => Kind("Write"),
@@ -142,6 +146,7 @@ impl Spec for DeadSession {
         Some(server.0.into())
     }
 
+    /// Adds the claims, each with its id and its statement.
     fn claims(&self, claims: &mut Claims<Self>) {
         claims
             .leads_to(
@@ -159,6 +164,7 @@ impl Spec for DeadSession {
         actors
     }
 
+    /// The diagram of one step.
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
         let diagram = match action {
             Action::Clock(action) => self.clock.picture(&before.clock, action, &after.clock),
@@ -177,6 +183,7 @@ impl Spec for DeadSession {
     }
 }
 
+/// Explains a violation of LK-L2-fair (the session of a dead client ends at every server).
 fn why_open(run: &Violation<DeadSession>) -> Option<String> {
     let state = run.last;
     let open = (0..)

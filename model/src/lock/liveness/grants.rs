@@ -42,6 +42,7 @@ impl Grants {
     /// The model with this planted defect, if any.
     pub fn new(planted: Option<Defect>) -> Self {
         let barging = (planted == Some(Defect::Barging)).then_some(planted::Defect::Barging);
+        // `actions` ignores the bound on requests, so its value does not matter.
         Grants { native: Native { planted: barging, ..Native::new(0) }, planted }
     }
 }
@@ -54,6 +55,8 @@ impl Model for Grants {
         self.native.init_states().into_iter().map(without_tokens).collect()
     }
 
+    /// Lists the requests of the patient client, for one share or the whole lock, and then all requests of
+    /// the others.
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         let patience = Patience::Endless;
         let acquire = |share| Action::Acquire { client: PATIENT, share, patience, is_delayed: false };
@@ -68,8 +71,10 @@ impl Model for Grants {
         }
     }
 
+    /// A step of [`Native`] with its tokens reset; `None` if it changes nothing.
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         let mut before = state.clone();
+        // The defect forgets the earlier wait, so the repeated request joins the end of the queue.
         if self.planted == Some(Defect::Requeued)
             && let Action::Acquire { client, share, .. } = action
         {
@@ -98,6 +103,7 @@ impl Spec for Grants {
         client(action).map(|client| client.0.into())
     }
 
+    /// Adds the claims, each with its id and its statement.
     fn claims(&self, claims: &mut Claims<Self>) {
         claims
             .leads_to(
@@ -113,8 +119,10 @@ impl Spec for Grants {
         self.native.actors(init)
     }
 
+    /// The diagram of [`Native`], with the holders and the queue added to its label.
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
         let mut diagram = self.native.picture(before, action, after);
+        // Omit the token, which is always 0 here.
         if let Action::Release { .. } = action {
             diagram.label = "releases".to_owned();
         }
@@ -146,6 +154,7 @@ fn without_tokens(mut state: State) -> State {
     State { now: Token(0), reply: None, ..state }
 }
 
+/// Explains a violation of LK-L1-fair (a client that keeps waiting for a lock eventually holds it).
 fn why_waiting(run: &Violation<Grants>) -> Option<String> {
     let model = run.model;
     let state = run.last;

@@ -80,12 +80,19 @@ impl Native {
     pub fn requests(&self, state: &State) -> Vec<Action> {
         let mut requests = [false, true].map(|is_over| Action::Elapsed { is_over }).to_vec();
         for client in (0..self.clients).map(Client) {
-            let acquire =
-                |share, patience, is_delayed| Action::Acquire { client, share, patience, is_delayed };
-            requests.push(acquire(1, Patience::Endless, true));
-            requests.push(acquire(self.capacity, Patience::Limited, false));
-            requests.push(acquire(1, Patience::None, false));
+            // These three cover each kind of patience, a part and the whole of the lock, and the lock-delay.
+            requests.extend([
+                Action::Acquire { client, share: 1, patience: Patience::Endless, is_delayed: true },
+                Action::Acquire {
+                    client,
+                    share: self.capacity,
+                    patience: Patience::Limited,
+                    is_delayed: false,
+                },
+                Action::Acquire { client, share: 1, patience: Patience::None, is_delayed: false },
+            ]);
             requests.extend([Action::Cancel { client }, Action::Close { client }, Action::Expire { client }]);
+            // A client also tries the tokens of other holders, which must have no effect.
             let tokens = state.holders.iter().map(|hold| hold.token);
             requests.extend(tokens.map(|token| Action::Release { client, token }));
         }
@@ -149,6 +156,7 @@ impl Spec for Native {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     Kind(match action {
         Action::Acquire { .. } => "Acquire",

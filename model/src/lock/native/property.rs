@@ -97,6 +97,7 @@ pub fn first_come_first_served(_: &Native, before: &State, _: &Action, after: &S
         return true;
     };
 
+    // Each new holder must have been ahead of every client that still waits.
     granted(before, after)
         .all(|(client, _)| old_position(client).is_some_and(|position| position < first_still_waiting))
 }

@@ -46,6 +46,7 @@ impl Native {
     /// Releases the client's share, if `token` is its fencing token.
     fn release(&self, state: &mut State, client: Client, token: Token) -> Reply {
         let is_holder = state.standing(client) == Reply::Holds(token);
+        // The defect trusts the token, whichever client presents it.
         if self.planted == Some(Defect::L08) {
             state.holders.retain(|hold| hold.token != token);
         }
@@ -91,6 +92,7 @@ impl Native {
                 Reply::Expired
             }
             Action::Acquire { client, share, patience, is_delayed } => {
+                // `acquire` derives `is_limited` from `patience`.
                 self.acquire(&mut next, Wait { client, share, is_limited: false, is_delayed }, patience)
             }
             Action::Release { client, token } => self.release(&mut next, client, token),
@@ -102,6 +104,7 @@ impl Native {
             Action::Elapsed { is_over } => self.elapse(&mut next, is_over),
         };
 
+        // Any request may unblock the first waiter. Two defects forget that for some requests.
         let skips_grant = match self.planted {
             Some(Defect::C03) => matches!(action, Action::Cancel { .. } | Action::Elapsed { .. }),
             Some(Defect::L09) => matches!(action, Action::Close { .. } | Action::Expire { .. }),

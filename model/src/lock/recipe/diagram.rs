@@ -45,6 +45,7 @@ pub(super) fn picture(model: &Recipe, action: &Action, after: &State) -> Diagram
     Diagram { actor: Some(actor), kind: kind(action).to_string(), label, fault, ..Diagram::default() }
 }
 
+/// The label of a `List` step: what the client concludes from the queue.
 fn list_label(model: &Recipe, client: Client, after: &State) -> String {
     let what = match after.clients[usize::from(client.0)].phase {
         Phase::Holding(node) => format!("holds the lock, with token {}", model.token(node).0),

@@ -98,6 +98,7 @@ impl Model for Recipe {
     type State = State;
     type Action = Action;
 
+    /// The only initial state: the log is empty, and every client is idle at server 0, which leads.
     fn init_states(&self) -> Vec<State> {
         let member = Member { phase: Phase::Idle, server: Server(0), seen: 0 };
         vec![State {
@@ -132,6 +133,7 @@ impl Spec for Recipe {
         true
     }
 
+    /// The kinds of action that can occur in this configuration.
     fn kinds(&self) -> Vec<Kind> {
         let mut kinds = vec!["Create", "List", "Notify", "Write", "Release"];
         if self.expiries > 0 {
@@ -172,6 +174,7 @@ impl Spec for Recipe {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     Kind(match action {
         Action::Create(_) => "Create",

@@ -41,6 +41,9 @@ pub struct Planted {
 }
 
 /// Every planted variant, in order.
+///
+/// A pair such as `("LK-S1", 7)` is a claim that the defect violates, and the number of steps in its shortest
+/// counterexample. `Recipe::new` takes the number of clients.
 pub fn all() -> Vec<Planted> {
     let expiry = |clients| Recipe { expiries: 1, ..Recipe::new(clients) };
     let loss = Recipe { losses: 1, ..Recipe::new(2) };
@@ -101,6 +104,9 @@ pub fn all() -> Vec<Planted> {
     ]
 }
 
+/// The scope in which `defect` must violate `property`, with a shortest counterexample of `steps` steps.
+/// `says` describes the defect. The search goes one step deeper, so that it can tell that a state has no
+/// successor.
 fn plant(
     id: &'static str,
     defect: Defect,

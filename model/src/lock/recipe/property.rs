@@ -107,6 +107,7 @@ pub fn mutual_exclusion(_: &Recipe, state: &State) -> Result<(), Reason> {
         return Ok(());
     }
 
+    // Point at the holders in the state. `reason::mutual_exclusion` supplies the text.
     let mut reason = Reason::default();
     for (client, _) in holders() {
         reason = reason.rests_on(format!("clients.{}.phase", client.0));
@@ -170,6 +171,7 @@ pub fn no_herd(_: &Recipe, state: &State) -> bool {
 /// LK-L1: in a terminal state, no client waits for a free lock.
 pub fn granted_in_the_end(_: &Recipe, state: &State) -> Result<(), Reason> {
     let head = state.queue(state.end()).next().map(|(_, owner)| owner);
+    // The lock is free for a waiter if the queue is empty, or its own node is first.
     let stuck = waiting(state).find(|(client, _)| head.is_none_or(|owner| owner == *client));
     let Some((Client(number), _)) = stuck else { return Ok(()) };
 
@@ -180,6 +182,8 @@ pub fn granted_in_the_end(_: &Recipe, state: &State) -> Result<(), Reason> {
 /// LK-S12. ZooKeeper's programmer's guide, *ZooKeeper Sessions*: the client is notified that its session has
 /// expired.
 pub fn expiry_is_reported(_: &Recipe, state: &State) -> bool {
+    // A client that was told of a successful release must have deleted a node. A node's token is the index of
+    // the entry that created it.
     let has_released = |client: Client| {
         let mut creations = (0..).zip(&state.log).filter(|(_, entry)| **entry == Entry::Create(client));
         creations.any(|(index, _)| state.log.contains(&Entry::Delete(Token(index))))

@@ -3,7 +3,8 @@
 use super::Recipe;
 use crate::{Expectation, Scope};
 
-/// Every scope, the smallest first.
+/// Every scope, the smallest first. `reached(n)` expects a shortest witness of `n` steps for a `sometimes`
+/// claim.
 pub fn all() -> Vec<Scope<Recipe>> {
     let reached = |steps| Expectation::Reached { steps };
     vec![
@@ -51,6 +52,7 @@ pub fn deep() -> Scope<Recipe> {
     )
 }
 
+/// An exhaustive search of `model`, which `says` describes.
 fn scope(
     name: &'static str,
     says: &'static str,

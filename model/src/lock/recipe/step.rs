@@ -83,6 +83,7 @@ impl Recipe {
     /// makes its server catch up with the leader (`sync`). Otherwise a lagging server might not show the node
     /// yet.
     fn retry(&self, state: &mut State, client: Client) {
+        // The defect creates another node without looking for the first.
         if self.planted == Some(Defect::L03) {
             self.create(state, client);
             return;
@@ -116,6 +117,7 @@ impl Recipe {
 
         let predecessor = queue.iter().copied().filter(|other| *other < node).max();
         let exists = queue.contains(&node) || self.planted == Some(Defect::L09);
+        // The client has not deleted its node, so a missing node means that its session has ended.
         if !exists {
             set_phase(state, client, Phase::Lost);
         } else if let Some(before) = predecessor {
@@ -146,6 +148,7 @@ impl Recipe {
         let Phase::Waiting { node, before } = state.clients[usize::from(client.0)].phase else { return None };
         require(!state.exists(before, state.view(client)))?;
 
+        // The defect takes the lock without listing the queue.
         match self.planted {
             Some(Defect::L01) => self.grant(state, client, node),
             _ => set_phase(state, client, Phase::Queued(node)),
@@ -213,7 +216,7 @@ fn set_phase(state: &mut State, client: Client, phase: Phase) {
     state.clients[usize::from(client.0)].phase = phase;
 }
 
-/// Appends an entry to the log. The leader applies it at once.
+/// Appends an entry to the log, and returns its index as a token. The leader applies it at once.
 fn append(state: &mut State, entry: Entry) -> Token {
     state.log.push(entry);
     let leader = usize::from(state.leader.0);
@@ -255,6 +258,7 @@ fn failover(state: &mut State) -> Option<()> {
     let old = state.leader;
     let end = state.end();
     state.leader = Server((old.0 + 1) % state.servers.len() as u8);
+    // A single server has no successor.
     require(state.leader != old)?;
 
     state.servers[usize::from(state.leader.0)] = end;

@@ -37,6 +37,7 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
     Diagram { actor: Some(actor), kind, label, ..Diagram::default() }
 }
 
+/// One operation in words. An ellipsis stands for the number of a sequential node.
 fn operation(operation: &Operation) -> String {
     match operation {
         Operation::Create { path, sequential: true, .. } => format!("creates {path}…"),

@@ -75,29 +75,34 @@ impl Tree {
         Tree { longest, planted: None }
     }
 
-    /// The writes that a search tries in `state`.
+    /// The writes that a search tries in `state`. Two sessions compete for a lock whose queue is the children
+    /// of `/l`.
     pub fn writes(&self, state: &State) -> Vec<Action> {
+        // A session is identified by the log position of the write that opened it.
         let one = Session(Point(1));
         let two = Session(Point(2));
-        let create = |path: &str, lifetime, sequential| {
-            let path = path.to_owned();
-            Operation::Create { path, lifetime, sequential }
-        };
+        let create =
+            |path: &str, lifetime| Operation::Create { path: path.to_owned(), lifetime, sequential: false };
         let write = |session, operation| Action::Write { session, operations: vec![operation] };
-        let create_lock_node = || create("/l/n-", Lifetime::Ephemeral, true);
+        let create_lock_node = || Operation::Create {
+            path: "/l/n-".to_owned(),
+            lifetime: Lifetime::Ephemeral,
+            sequential: true,
+        };
 
         let mut writes = vec![
-            write(one, create("/l", Lifetime::Persistent, false)),
-            write(two, create("/l", Lifetime::Container, false)),
+            write(one, create("/l", Lifetime::Persistent)),
+            write(two, create("/l", Lifetime::Container)),
             write(one, create_lock_node()),
             write(two, create_lock_node()),
             write(two, Operation::Delete { path: "/l/n-0000000000".to_owned(), expected: None }),
             write(one, Operation::Delete { path: "/l".to_owned(), expected: Some(0) }),
             write(two, Operation::Set { path: "/l".to_owned(), expected: Some(0) }),
+            // Unless `/l` is at version 1, this transaction fails and must undo its create.
             Action::Write {
                 session: two,
                 operations: vec![
-                    create("/l/x", Lifetime::Persistent, false),
+                    create("/l/x", Lifetime::Persistent),
                     Operation::Check { path: "/l".to_owned(), expected: Some(1) },
                 ],
             },
@@ -178,6 +183,7 @@ impl Spec for Tree {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     Kind(match action {
         Action::Open => "Open",

@@ -35,6 +35,9 @@ pub struct Planted {
 }
 
 /// Every planted variant, in order.
+///
+/// A pair such as `("LK-S9", 5)` is a claim that the defect violates, and the number of steps in its shortest
+/// counterexample.
 pub fn all() -> Vec<Planted> {
     vec![
         plant(
@@ -58,6 +61,8 @@ pub fn all() -> Vec<Planted> {
     ]
 }
 
+/// The scope in which `defect` must violate `property`, with a shortest counterexample of `steps` steps.
+/// `says` describes the defect.
 fn plant(
     id: &'static str,
     defect: Defect,

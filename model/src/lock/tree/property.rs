@@ -107,7 +107,7 @@ struct Sequential<'s> {
     created: Point,
 }
 
-/// The sequential nodes.
+/// The sequential nodes: those whose path ends in a ten-digit number.
 fn numbered(state: &State) -> impl Iterator<Item = Sequential<'_>> {
     const SEQUENCE_DIGITS: usize = 10;
 

@@ -14,10 +14,11 @@ impl Tree {
         let reply = match action {
             Action::Open => {
                 let session = Session(next.now);
+                // A session's value is its number of writes.
                 next.sessions.insert(session, 0);
                 Reply::Opened(session)
             }
-            Action::Close { session } => self.end(&mut next, *session),
+            Action::Close { session } => self.end_session(&mut next, *session),
             Action::Write { session, operations } => self.write(&mut next, *session, operations),
             Action::Reap { path } => self.reap(&mut next, path),
             Action::Lead { reign } if *reign > next.reign => {
@@ -25,11 +26,12 @@ impl Tree {
                 Reply::Over
             }
             Action::Lead { .. } => Reply::Void,
+            // An expiry is void if a term has begun, or the session has written, since it was proposed.
             Action::Expire { session, reign, known } => {
                 let is_current_term = *reign == next.reign || self.planted == Some(Defect::L15Reign);
                 let is_silent =
                     next.sessions.get(session) == Some(known) || self.planted == Some(Defect::L15Touch);
-                if is_current_term && is_silent { self.end(&mut next, *session) } else { Reply::Void }
+                if is_current_term && is_silent { self.end_session(&mut next, *session) } else { Reply::Void }
             }
         };
 
@@ -38,7 +40,7 @@ impl Tree {
     }
 
     /// Ends a session and deletes its ephemeral nodes.
-    fn end(&self, state: &mut State, session: Session) -> Reply {
+    fn end_session(&self, state: &mut State, session: Session) -> Reply {
         if state.sessions.remove(&session).is_none() {
             return Reply::Void;
         }
@@ -54,6 +56,8 @@ impl Tree {
 
     /// Performs all operations, or none if one is refused.
     fn write(&self, state: &mut State, session: Session, operations: &[Operation]) -> Reply {
+        // Even a refused write shows that the client is alive, so it is counted outside the rollback. A
+        // refusal names the index of its operation; an ended session fails at the first.
         match state.sessions.get_mut(&session) {
             Some(writes) => *writes += 1,
             None if self.planted == Some(Defect::L13) => {}
@@ -76,6 +80,7 @@ impl Tree {
         Reply::Done(outcomes)
     }
 
+    /// Performs one operation of a transaction. A refused operation changes nothing.
     fn perform(
         &self,
         state: &mut State,
@@ -114,6 +119,8 @@ impl Tree {
         }
     }
 
+    /// Creates a node. The path of a sequential node gets a ten-digit suffix: `births`, the number of
+    /// children that its parent has ever had.
     fn create(
         &self,
         state: &mut State,
@@ -124,6 +131,7 @@ impl Tree {
     ) -> Result<Outcome, Refusal> {
         let parent_node = state.nodes.get(parent(path)).ok_or(Refusal::NoNode)?;
         let number = match self.planted {
+            // The defect lets the number wrap around.
             Some(Defect::L07) => parent_node.births % 2,
             _ => parent_node.births,
         };
@@ -145,6 +153,7 @@ impl Tree {
 
         let mut node =
             Node { kind, created: now, changed: now, children_changed: now, version: 0, births: 0 };
+        // The defect derives the fencing token from the count of children, instead of the log position.
         if self.planted == Some(Defect::L11) {
             node.created.0 = parent_node.births + 1;
         }
@@ -160,6 +169,7 @@ impl Tree {
 
     /// Removes a container only if it is empty now, whatever the leader saw when it proposed this.
     fn reap(&self, state: &mut State, path: &str) -> Reply {
+        // A new container is empty too, but must stay until it has had a child.
         let is_used_container =
             state.nodes.get(path).is_some_and(|node| node.kind == Kind::Container && node.births > 0);
         let has_children = state.children(path).next().is_some() && self.planted != Some(Defect::Reap);

@@ -11,6 +11,7 @@ pub(super) fn refusal(state: &State, action: &Action) -> Option<String> {
             format!("a read waits for {}, but the log has only {}", plural(index.0, "entry"), state.end().0)
         }
         Action::ReadIndex { read, index } => {
+            // `covers` is the length of the log that replies had revealed when the read began.
             let covers = state.reads.get(&read)?.covers;
             if index >= covers {
                 return None;

@@ -163,6 +163,7 @@ impl Spec for Agreed {
         true
     }
 
+    /// The kinds of action that can occur in this configuration.
     fn kinds(&self) -> Vec<Kind> {
         let mut kinds = vec!["Ask", "Order", "Apply", "Answer", "Lose"];
         if self.snapshots {
@@ -201,6 +202,7 @@ impl Spec for Agreed {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     match action {
         Action::Ask { .. } => Kind("Ask"),

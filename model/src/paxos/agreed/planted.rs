@@ -38,6 +38,9 @@ pub struct Planted {
 }
 
 /// Every planted variant, in order.
+///
+/// A pair such as `("PX-S4", 3)` is a claim that the defect violates, and the number of steps in its shortest
+/// counterexample.
 pub fn all() -> Vec<Planted> {
     let plain = Agreed::new;
     let reading = Agreed::reading;
@@ -85,6 +88,8 @@ pub fn all() -> Vec<Planted> {
     ]
 }
 
+/// The scope in which `defect` must violate `property`, with a shortest counterexample of `steps` steps.
+/// `says` describes the defect.
 fn plant(
     id: &'static str,
     defect: Defect,

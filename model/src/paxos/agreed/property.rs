@@ -102,6 +102,7 @@ pub fn snapshot_exact(_: &Agreed, state: &State) -> bool {
 /// Theory and Practice* §6.4). Commands are totally ordered, so this suffices for linearizability (Herlihy
 /// and Wing, *Linearizability* §2).
 pub fn reads_see_answers(_: &Agreed, state: &State) -> Result<(), Reason> {
+    // `answer` is the length of the log that the read saw, and `covers` the length that it had to see.
     let misses = |read: &Read| read.answer.is_some_and(|answer| answer < read.covers);
     let Some((id, read)) = state.reads.iter().find(|(_, read)| misses(read)) else { return Ok(()) };
 

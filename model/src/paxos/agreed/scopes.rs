@@ -4,6 +4,9 @@ use super::Agreed;
 use crate::{Expectation, Scope};
 
 /// Every scope, the smallest first.
+///
+/// A pair such as `("PX-R6", 3)` is a `sometimes` claim that the search must reach, and the number of steps
+/// in its shortest witness.
 pub fn all() -> Vec<Scope<Agreed>> {
     vec![
         scope(
@@ -21,6 +24,8 @@ pub fn all() -> Vec<Scope<Agreed>> {
     ]
 }
 
+/// An exhaustive search of `model`, which `says` describes. `reached` lists `sometimes` claims, each with the
+/// number of steps in its shortest witness.
 fn scope(
     name: &'static str,
     says: &'static str,

@@ -32,6 +32,7 @@ impl Agreed {
     pub(super) fn possible(&self, state: &State, actions: &mut Vec<Action>) {
         let servers = || (0..self.servers).map(Server);
         for stamp in self.stamps() {
+            // `open` counts the command's attempts in flight.
             if state.calls.get(&stamp).is_none_or(|call| call.open == 0) {
                 actions.push(Action::Ask { stamp });
             } else {
@@ -41,6 +42,7 @@ impl Agreed {
                     actions.extend(servers().map(|server| Action::Refuse { stamp, server }));
                 }
             }
+            // A command may reach the log even after its attempt has ended.
             actions.push(Action::Order { stamp });
         }
 
@@ -84,6 +86,7 @@ impl Agreed {
         let State { order, servers, .. } = state;
         let applied = servers.get_mut(usize::from(server.0))?;
         let next = match self.planted {
+            // The defect jumps to the newest entry.
             Some(Defect::P17Skip) => order.last(),
             _ => order.get(applied.entries.len()),
         };
@@ -108,6 +111,8 @@ impl Agreed {
     /// Replies to a command. A retry gets the same reply as the first attempt.
     fn answer(&self, state: &mut State, id: CommandId, server: Server) -> Option<()> {
         let applied = state.applied(server)?;
+        // A reply is the log index at which the command took effect. The defect gives the last applied index
+        // instead.
         let mut reply = applied.knows(id)?;
         if self.planted == Some(Defect::P19Answer) {
             reply = Index(applied.upto.0 - 1);
@@ -119,6 +124,7 @@ impl Agreed {
     /// Ends an attempt without a reply.
     fn lose(&self, state: &mut State, id: CommandId) -> Option<()> {
         end_attempt(state, id)?.lost = true;
+        // The defect drops the newest entry in the leader change that lost the reply.
         if self.planted == Some(Defect::P01) {
             state.order.pop();
         }
@@ -177,6 +183,8 @@ fn refuse(state: &mut State, id: CommandId, server: Server) -> Option<()> {
     Some(())
 }
 
+/// Begins a read, and records how much of the log earlier replies have revealed. The read must see at least
+/// that much.
 fn ask_read(state: &mut State, read: ReadId) -> Option<()> {
     let covers = state.shown();
     require(!state.reads.contains_key(&read))?;

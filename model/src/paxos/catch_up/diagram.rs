@@ -14,6 +14,7 @@ pub(super) fn actors() -> Vec<Actor> {
     vec![actor(LEADER), actor(FOLLOWER)]
 }
 
+/// The diagram of one step.
 pub(super) fn picture(model: &CatchUp, before: &State, action: Action) -> Diagram {
     let mut diagram =
         Diagram { kind: action.kind().to_string(), actor: Some(LEADER.to_owned()), ..Diagram::default() };
@@ -29,6 +30,7 @@ pub(super) fn picture(model: &CatchUp, before: &State, action: Action) -> Diagra
         }
         Action::Deliver { index } => {
             let message = before.network[usize::from(index)];
+            // Deliver the message to a copy of the state, to find the reply.
             if let Some(reply) = model.receive(&mut before.clone(), message) {
                 diagram.sends.push(to_arrow(reply));
             }
@@ -56,6 +58,7 @@ pub(super) fn picture(model: &CatchUp, before: &State, action: Action) -> Diagra
     diagram
 }
 
+/// The arrow of a message between the leader and the follower.
 fn to_arrow(message: Message) -> DiagramMessage {
     match message {
         Message::Heartbeat => arrow("Heartbeat", "Heartbeat".to_owned(), LEADER, FOLLOWER),

@@ -76,6 +76,7 @@ impl Model for CatchUp {
 }
 
 impl Spec for CatchUp {
+    /// The kinds of action that can occur in this configuration.
     fn kinds(&self) -> Vec<Kind> {
         let mut kinds =
             ["Choose", "Compact", "Heartbeat", "Deliver", "Lose", "EarlyHeartbeat"].map(Kind).to_vec();

@@ -3,6 +3,7 @@
 use super::{CatchUp, state::State};
 use quorate_spec::{Claims, Violation};
 
+/// Adds the claims, each with its id and its statement.
 pub(super) fn claims(claims: &mut Claims<CatchUp>) {
     claims
         .always_eventually(
@@ -31,6 +32,7 @@ pub(super) fn is_receiving(_: &CatchUp, state: &State) -> bool {
     state.partial.is_some()
 }
 
+/// Explains a violation of PX-L3 (a lagging replica catches up, from the log or a snapshot).
 fn why_behind(run: &Violation<CatchUp>) -> Option<String> {
     let state = run.last;
     Some(format!(
@@ -40,6 +42,7 @@ fn why_behind(run: &Violation<CatchUp>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of PX-L6-fair (a snapshot transfer finishes).
 fn why_receiving(run: &Violation<CatchUp>) -> Option<String> {
     Some(format!(
         "the follower began to receive a snapshot {}, but never has more than the first chunk of one",

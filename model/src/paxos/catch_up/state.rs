@@ -40,6 +40,7 @@ pub(super) enum Message {
 }
 
 impl Message {
+    /// The log position that the message carries, for renumbering.
     pub(super) fn position(&mut self) -> Option<&mut u8> {
         match self {
             Message::Heartbeat => None,
@@ -53,6 +54,7 @@ impl Message {
 }
 
 impl State {
+    /// The initial state: both logs are empty, and two faults may happen.
     pub(super) fn new() -> State {
         State {
             end: 0,
@@ -66,7 +68,8 @@ impl State {
         }
     }
 
-    /// This state with every position replaced by its rank.
+    /// This state with its positions renumbered 0, 1, 2, … in the same order, so that states repeat although
+    /// the log grows.
     pub(super) fn normalised(mut self) -> State {
         let State { end, snapshot, pin, learned, partial, network, faults: _, target } = &mut self;
         let mut positions = vec![end, snapshot, learned, target];

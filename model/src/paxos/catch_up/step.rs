@@ -17,8 +17,10 @@ pub(super) fn possible(state: &State, actions: &mut Vec<Action>) {
     if state.faults > 0 {
         actions.extend(indices.map(|index| Action::Lose { index }));
         if !state.network.is_empty() {
+            // A heartbeat that does not wait for the messages in flight counts as a fault.
             actions.push(Action::EarlyHeartbeat);
         }
+        // A restart only loses the pinned snapshot, so it has no effect without one.
         if state.pin.is_some() {
             actions.push(Action::Restart);
         }
@@ -49,15 +51,18 @@ impl CatchUp {
         if matches!(action, Action::Lose { .. } | Action::EarlyHeartbeat | Action::Restart) {
             next.faults -= 1;
         }
+        // PX-L3 requires the follower to reach `target` again and again, so a reached target moves on.
         if state.learned >= state.target {
             next.target = next.end;
         }
 
+        // The network is unordered. Sorting makes equal contents compare equal.
         next.network.sort_unstable();
         Some(next)
     }
 
-    /// Handles a message, and returns the reply.
+    /// Handles a message, and returns the reply, if any. A snapshot has two chunks. The leader *pins* the one
+    /// that is being fetched: it keeps that snapshot, and the log after it.
     pub(super) fn receive(&self, state: &mut State, message: Message) -> Option<Message> {
         // The leader has truncated its log below this position.
         let log_start = state.pin.unwrap_or(state.snapshot);
@@ -65,6 +70,7 @@ impl CatchUp {
         match message {
             // Requests, which the leader handles.
             Message::CatchUp(from) if from >= log_start => {
+                // The follower has reached the newest snapshot, so it needs no older one.
                 if from >= state.snapshot {
                     state.pin = None;
                 }
@@ -75,6 +81,7 @@ impl CatchUp {
                 self.pin(state, upto);
                 Some(Message::LastChunk(upto))
             }
+            // The leader has discarded what the follower asks for, so a transfer starts.
             Message::CatchUp(_) | Message::Fetch(_) => {
                 self.pin(state, log_start);
                 Some(Message::FirstChunk(log_start))
@@ -88,6 +95,7 @@ impl CatchUp {
             }
             Message::LastChunk(upto) if state.partial == Some(upto) => Some(learn(state, upto)),
             Message::Learn(upto) if upto > state.learned => Some(learn(state, upto)),
+            // Duplicates and outdated messages.
             Message::FirstChunk(_) | Message::LastChunk(_) | Message::Learn(_) => None,
         }
     }
@@ -111,6 +119,7 @@ fn request(state: &State) -> Message {
 /// The follower now has every slot before `upto`, and asks for more.
 fn learn(state: &mut State, upto: u8) -> Message {
     state.learned = upto;
+    // Drop a partly received snapshot that the follower has caught up with.
     state.partial = state.partial.filter(|partial| *partial > upto);
     request(state)
 }

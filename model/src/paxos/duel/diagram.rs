@@ -39,6 +39,7 @@ pub(super) fn picture(model: &Duel, before: &State, action: Action) -> Diagram {
         _ => {}
     }
 
+    // Tell the reader which ballots change their numbers before the next step.
     let old = after.ballots();
     let new = after.normalised().ballots();
     let changed = old.iter().zip(new.iter()).filter(|(old, new)| old != new);

@@ -108,6 +108,7 @@ impl Spec for Duel {
         fairness
     }
 
+    /// The node that takes the step. Fairness applies to each node separately.
     fn owner(&self, action: &Action) -> Option<u64> {
         // The proposers are numbered first, and the acceptors after them.
         match *action {

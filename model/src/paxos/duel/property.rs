@@ -16,6 +16,7 @@ pub(super) fn is_chosen(_: &Duel, state: &State) -> bool {
     !PAXOS.chosen(&state.paxos).is_empty()
 }
 
+/// Explains a violation of PX-L4 (duelling proposers settle, and a value is chosen).
 fn why_not_chosen(run: &Violation<Duel>) -> Option<String> {
     let state = run.last;
     let ballots = named("ballot", state.ballots().iter().map(|ballot| ballot.0));

@@ -48,6 +48,7 @@ impl State {
     /// This state with the smallest ballots that have the same order and the same owners.
     pub(super) fn normalised(mut self) -> State {
         let old = self.ballots();
+        // `new[i]` replaces the `i`th lowest ballot.
         let mut new = Vec::new();
         for ballot in &old {
             new.push(ballot_above(new.last().copied(), owner(*ballot)));

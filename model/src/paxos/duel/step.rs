@@ -9,6 +9,7 @@ use crate::paxos::single_decree::state::{Acceptor, Proposer, Value, Vote};
 impl Duel {
     /// Every action worth trying in `state`, in a fixed order.
     pub(super) fn possible(&self, state: &State, actions: &mut Vec<Action>) {
+        // A run ends once a value is chosen.
         if !PAXOS.chosen(&state.paxos).is_empty() {
             return;
         }
@@ -20,6 +21,7 @@ impl Duel {
                 actions.push(Action::Accept { acceptor, proposer });
             }
 
+            // Once there is a stable leader, only it starts ballots.
             if state.leader.is_none_or(|leader| leader == proposer) && needs_ballot(state, proposer) {
                 actions.push(Action::Prepare { proposer });
             }
@@ -74,7 +76,8 @@ pub(super) fn phase(state: &State, action: Action) -> Option<Phase> {
             Phase::Promise { acceptor, ballot: state.ballot(proposer)?, proposer }
         }
         Action::Propose { proposer } => {
-            Phase::Propose { proposer, vote: Vote { ballot: state.ballot(proposer)?, value: Value(1) } }
+            let only_value = Value(1);
+            Phase::Propose { proposer, vote: Vote { ballot: state.ballot(proposer)?, value: only_value } }
         }
         Action::Accept { acceptor, proposer } => {
             Phase::Accept { acceptor, proposer, vote: proposal(state, proposer)? }

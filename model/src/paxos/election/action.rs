@@ -48,6 +48,7 @@ pub enum Action {
 }
 
 impl Action {
+    /// The name by which reports and diagrams group this action.
     pub(super) fn kind(self) -> Kind {
         Kind(match self {
             Action::Campaign { .. } => "Campaign",

@@ -13,6 +13,7 @@ fn lane(id: u8) -> String {
     format!("r{id}")
 }
 
+/// The diagram of one step.
 pub(super) fn picture(before: &State, action: Action, after: &State) -> Diagram {
     let kind = action.kind().0;
     let message = |kind: &str, from, to| arrow(kind, kind.to_owned(), &lane(from), &lane(to));
@@ -54,6 +55,7 @@ fn exchange_label(before: &State, from: u8, to: u8, agrees: &str, success: &str)
     format!("{verb} the ballot of replica {from}{outcome}")
 }
 
+/// The label of a `Timer` step, from the replica's roles before and after it.
 fn timer_label(before: &State, replica: u8, after: &State) -> &'static str {
     match (before.replica(replica).role, after.replica(replica).role) {
         (Role::Leader, Role::PreCandidate) => "had no answer for a period, and steps down",

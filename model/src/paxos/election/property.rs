@@ -5,6 +5,7 @@ use super::state::{REPLICAS, Role, State};
 use quorate_spec::words::named;
 use quorate_spec::{Claims, Violation};
 
+/// Adds the claims, each with its id and its statement.
 pub(super) fn claims(claims: &mut Claims<Election>) {
     claims
         .leads_to(
@@ -46,6 +47,7 @@ fn is_settled(model: &Election, state: &State) -> bool {
     no_quorum_is_connected(state) || (is_led(model, state) && contenders.count() == 1)
 }
 
+/// Explains a violation of PX-L5-down (a leader without a quorum steps down).
 fn why_cut_off(run: &Violation<Election>) -> Option<String> {
     let state = run.last;
     let leader = state.with_role(Role::Leader).find(|leader| !has_quorum(state, *leader))?;
@@ -53,6 +55,8 @@ fn why_cut_off(run: &Violation<Election>) -> Option<String> {
     Some(format!("replica {leader} lost its last connected follower {when}, but never steps down"))
 }
 
+/// Explains a violation of PX-L5-fair (a connected quorum elects a leader) or LK-L3 (a stable quorum settles
+/// on one leader).
 fn why_not_led(run: &Violation<Election>) -> Option<String> {
     let model = run.model;
     let state = run.last;

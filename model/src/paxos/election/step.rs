@@ -1,4 +1,6 @@
 //! Guard and effect of every step.
+//!
+//! Only the order of ballots matters, so a ballot is stored as its *rank*: the number of distinct lower ballots.
 
 use super::Election;
 use super::action::Action;
@@ -11,7 +13,7 @@ impl Election {
     pub(super) fn possible(&self, state: &State, actions: &mut Vec<Action>) {
         let mut messages = Vec::new();
         for replica in REPLICAS {
-            self.messages(state, replica, &mut messages);
+            self.offer_exchanges(state, replica, &mut messages);
         }
         messages.retain(|action| self.apply(state, *action) != *state);
 
@@ -34,13 +36,17 @@ impl Election {
         }
     }
 
-    /// Lists the exchanges of messages that the replica `from` can begin.
-    fn messages(&self, state: &State, from: u8, actions: &mut Vec<Action>) {
-        let reached = peers(from).filter(|to| state.is_up(from, *to));
+    /// Adds to `actions` what the replica `from` can begin: a leader's heartbeats, a candidate's prepares, or
+    /// the campaigns of a replica that wins its pre-vote.
+    fn offer_exchanges(&self, state: &State, from: u8, actions: &mut Vec<Action>) {
+        let reachable_peers = peers(from).filter(|to| state.is_up(from, *to));
         match state.replica(from).role {
-            Role::Leader => actions.extend(reached.map(|to| Action::Heartbeat { from, to })),
-            Role::Candidate => actions.extend(reached.map(|to| Action::Prepare { from, to })),
+            Role::Leader => actions.extend(reachable_peers.map(|to| Action::Heartbeat { from, to })),
+            Role::Candidate => actions.extend(reachable_peers.map(|to| Action::Prepare { from, to })),
             Role::PreCandidate if self.may_campaign(state, from) => {
+                // The new ballot exceeds the replica's own promise, but may fall anywhere among the higher
+                // ballots, which it has not seen. So there is one campaign for each ballot that it could
+                // directly follow; `above` is the rank of that ballot.
                 let highest = state.replicas.iter().map(|replica| replica.promised).max().unwrap_or(0);
                 let ranks = state.replica(from).promised..=highest;
                 actions.extend(ranks.map(|above| Action::Campaign { replica: from, above }));
@@ -63,6 +69,7 @@ impl Election {
             Action::Prepare { from, to } | Action::Heartbeat { from, to } => exchange(&mut next, from, to),
             Action::Timer { replica } => {
                 let replica = &mut next.replicas[usize::from(replica)];
+                // Contact counts for one period, and must be renewed in the next.
                 if replica.has_contact {
                     replica.has_contact = false;
                 } else {
@@ -76,6 +83,7 @@ impl Election {
             Action::LinkDown { from, to } => next.down[usize::from(from)][usize::from(to)] = true,
         }
 
+        // A ballot may have lost its last promise, so close the gaps between the ranks.
         by_rank(next.replicas.iter_mut().map(|replica| &mut replica.promised).collect());
         next
     }
@@ -113,6 +121,7 @@ fn exchange(state: &mut State, from: u8, to: u8) {
         state.replicas[usize::from(to)] = follower(ballot);
     }
 
+    // If the reply arrives, one peer's consent is a quorum of the three, and a rejection deposes the sender.
     if state.is_up(to, from) {
         let leader = Replica { role: Role::Leader, promised: ballot, has_contact: true };
         state.replicas[usize::from(from)] = if ballot >= promised { leader } else { follower(promised) };

@@ -44,6 +44,7 @@ pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &Stat
             let promise = promise(model, before, acceptor, ballot);
             diagram.label = format!("{} answers {}", voter(model, acceptor), promise.label);
             diagram.receives = Some(message("Prepare", ballot, "", owner, lane.clone()));
+            // With slow disks, a separate step sends the promise.
             if after.disks.is_empty() {
                 diagram.sends = vec![promise];
             }
@@ -68,6 +69,8 @@ pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &Stat
     diagram
 }
 
+/// Completes the diagram of an `Accept` step: the acceptor receives the proposal, and sends its vote to the
+/// learners.
 fn accept(
     model: &Log,
     before: &State,
@@ -91,6 +94,7 @@ fn accept(
     diagram.actor = Some(lane);
 }
 
+/// Completes the diagram of a `Learn` step.
 fn learn(before: &State, learner: Learner, slot: Slot, value: Value, diagram: &mut Diagram) {
     let lane = format!("l{}", learner.0);
     let what = in_slot(slot, value);
@@ -128,6 +132,7 @@ fn promise(model: &Log, state: &State, acceptor: Acceptor, ballot: Ballot) -> Di
     let mut slots: Vec<Slot> = votes.map(|(slot, _)| *slot).collect();
     slots.dedup();
 
+    // The acceptor has compacted its votes in the slots before this one.
     let first = state.reports_from(acceptor, ballot);
     let mut clauses = Vec::new();
     if first > Slot(0) {

@@ -51,6 +51,8 @@ pub(super) fn refusal(model: &Log, state: &State, action: &Action) -> Option<Str
     })
 }
 
+/// Why `acceptor` may not promise or vote at `ballot`; `None` if no known rule forbids it. `verb` names what
+/// it does.
 fn acceptor_objection(state: &State, acceptor: Acceptor, verb: &str, ballot: Ballot) -> Option<String> {
     if !state.has_acceptor(acceptor) {
         return Some(format!(
@@ -70,6 +72,7 @@ fn acceptor_objection(state: &State, acceptor: Acceptor, verb: &str, ballot: Bal
     Some(format!("acceptor {} {verb} ballot {}, but {objection}", acceptor.0, ballot.0))
 }
 
+/// The first rule of phase 2a that the proposal breaks, as a clause; `None` if it breaks no known one.
 fn proposal_objection(
     model: &Log,
     state: &State,
@@ -108,6 +111,7 @@ fn proposal_objection(
     })
 }
 
+/// A clause that says that `value` lacks a quorum of votes at any one ballot; `None` if it has one.
 fn decision_objection(model: &Log, state: &State, slot: Slot, value: Value) -> Option<String> {
     let voters = |ballot: &Ballot| -> Vec<u8> {
         let has_voted = |acceptor: &Acceptor| state.vote(*acceptor, slot, *ballot) == Some(value);

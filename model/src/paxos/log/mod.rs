@@ -249,6 +249,7 @@ impl Log {
 
         if self.submitted_at_start {
             start.submitted.extend(1..=self.commands);
+            // Record the commands as pending calls, as `Submit` would.
             if self.executes() {
                 let commands = (1..=self.commands).map(Operation::Command);
                 start.calls.extend(commands.map(|operation| (operation, Call::default())));
@@ -289,6 +290,7 @@ impl Spec for Log {
         true
     }
 
+    /// The kinds of action that can occur in this configuration.
     fn kinds(&self) -> Vec<Kind> {
         let mut kinds = ["Prepare", "Promise", "Propose", "Accept"].to_vec();
         if !self.submitted_at_start {
@@ -343,6 +345,7 @@ impl Spec for Log {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     Kind(match action {
         Action::Submit { .. } => "Submit",

@@ -73,6 +73,8 @@ pub fn tiered() -> Vec<(Tier, Planted)> {
     all
 }
 
+/// A scope in which `model` must violate `property`. `expect` lists each violated claim with the number of
+/// steps in its shortest counterexample.
 fn plant(
     id: &'static str,
     property: &'static str,
@@ -90,6 +92,10 @@ fn broken(defect: Defect, model: Log) -> Log {
     Log { planted: Some(defect), ..model }
 }
 
+/// The defects in choosing and learning values.
+///
+/// A pair such as `("PX-S10", 9)` is a claim that the defect violates, and the number of steps in its
+/// shortest counterexample.
 fn agreement() -> Vec<(Tier, Planted)> {
     vec![
         (
@@ -145,6 +151,10 @@ fn agreement() -> Vec<(Tier, Planted)> {
     ]
 }
 
+/// The defects in which an acceptor acknowledges what is not on its disk.
+///
+/// A pair such as `("PX-S19", 3)` is a claim that the defect violates, and the number of steps in its
+/// shortest counterexample.
 fn durability() -> Vec<(Tier, Planted)> {
     vec![
         (
@@ -170,6 +180,10 @@ fn durability() -> Vec<(Tier, Planted)> {
     ]
 }
 
+/// The defects of observers, of the order of execution, and of the client table.
+///
+/// A pair such as `("PX-S12", 4)` is a claim that the defect violates, and the number of steps in its
+/// shortest counterexample.
 fn execution() -> Vec<(Tier, Planted)> {
     vec![
         (
@@ -215,6 +229,10 @@ fn execution() -> Vec<(Tier, Planted)> {
     ]
 }
 
+/// The defects in snapshots and compaction.
+///
+/// A pair such as `("PX-S15", 9)` is a claim that the defect violates, and the number of steps in its
+/// shortest counterexample.
 fn snapshots() -> Vec<(Tier, Planted)> {
     vec![
         (
@@ -270,6 +288,10 @@ fn snapshots() -> Vec<(Tier, Planted)> {
     ]
 }
 
+/// The defects that let a read return an outdated result.
+///
+/// A pair such as `("PX-S17", 13)` is a claim that the defect violates, and the number of steps in its
+/// shortest counterexample.
 fn reads() -> Vec<(Tier, Planted)> {
     vec![
         (

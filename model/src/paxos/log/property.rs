@@ -37,6 +37,7 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
     }
 
     claims.sometimes("PX-R5", "a no-op is chosen", a_noop_is_chosen);
+    // Proposers own the ballots round-robin, so only then does one of them have a second ballot.
     if model.ballots > model.proposers {
         claims.sometimes("PX-R7", "a leader steps down and is elected again", a_leader_returns);
     }

@@ -17,15 +17,27 @@ pub fn tiered() -> Vec<(Tier, Scope<Log>)> {
     scopes
 }
 
+/// An exhaustive search of `model`, which `says` describes. `reached` lists `sometimes` claims, each with the
+/// number of steps in its shortest witness.
 fn scope(name: &'static str, says: &'static str, model: Log, reached: &[(&'static str, u32)]) -> Scope<Log> {
     let expect = reached.iter().map(|(claim, steps)| (*claim, Expectation::Reached { steps: *steps }));
     Scope { name, says, model, depth: None, expect: expect.collect() }
 }
 
 /// The scopes that check only agreement, without disks or execution.
+///
+/// A pair such as `("PX-R1", 6)` is a `sometimes` claim that the search must reach, and the number of steps
+/// in its shortest witness.
 fn agreement() -> Vec<(Tier, Scope<Log>)> {
-    let reached = [("PX-R1", 6), ("PX-R2", 7), ("PX-R3", 5), ("PX-R5", 6)];
-    let again = [("PX-R1", 6), ("PX-R2", 7), ("PX-R3", 5), ("PX-R5", 6), ("PX-R7", 8)];
+    let reached = [
+        ("PX-R1", 6), // A value is chosen.
+        ("PX-R2", 7), // A value is adopted from an earlier ballot.
+        ("PX-R3", 5), // A proposal is refused.
+        ("PX-R5", 6), // A no-op is chosen.
+    ];
+    // A third ballot lets the first leader be elected again.
+    let with_reelection = [reached.as_slice(), &[("PX-R7", 8)]].concat();
+
     vec![
         (
             Quick,
@@ -43,7 +55,7 @@ fn agreement() -> Vec<(Tier, Scope<Log>)> {
                 "three-ballots",
                 "1 slot, 3 ballots of 2 proposers, a command and the no-op, 2 learners",
                 Log { ballots: 3, ..Log::one_slot() },
-                &again,
+                &with_reelection,
             ),
         ),
         (
@@ -59,6 +71,9 @@ fn agreement() -> Vec<(Tier, Scope<Log>)> {
 }
 
 /// Scopes with slow disks.
+///
+/// A pair such as `("PX-R1", 12)` is a `sometimes` claim that the search must reach, and the number of steps
+/// in its shortest witness.
 fn durability() -> Vec<(Tier, Scope<Log>)> {
     vec![
         (
@@ -83,6 +98,9 @@ fn durability() -> Vec<(Tier, Scope<Log>)> {
 }
 
 /// Scopes with replicas that execute the log, take snapshots and answer clients.
+///
+/// A pair such as `("PX-R1", 6)` is a `sometimes` claim that the search must reach, and the number of steps
+/// in its shortest witness.
 fn execution() -> Vec<(Tier, Scope<Log>)> {
     vec![
         (

@@ -42,6 +42,7 @@ impl Log {
         }
     }
 
+    /// A client submits a new command.
     fn submit(&self, state: &State, command: u8) -> Option<State> {
         if state.submitted.contains(&command) {
             return None;
@@ -49,6 +50,7 @@ impl Log {
 
         let mut next = state.clone();
         next.submitted.insert(command);
+        // For linearizability, record which calls were answered before this one began. Only replicas answer.
         if !state.replicas.is_empty() {
             let call = Call { after: state.answered().collect(), ..Call::default() };
             next.calls.insert(Operation::Command(command), call);
@@ -56,6 +58,7 @@ impl Log {
         Some(next)
     }
 
+    /// Phase 1a: `owner` starts a ballot that no proposer has started.
     fn prepare(&self, state: &State, ballot: Ballot, owner: Incarnation) -> Option<State> {
         if ballot == Ballot::NONE || state.owner.contains_key(&ballot) {
             return None;
@@ -66,6 +69,8 @@ impl Log {
         Some(next)
     }
 
+    /// Phase 1b: `acceptor` promises a started ballot that is higher than its last promise, synced or not.
+    /// P07 allows a lower one too.
     fn promise(&self, state: &State, acceptor: Acceptor, ballot: Ballot) -> Option<State> {
         require(state.has_acceptor(acceptor))?;
         let promised = state.believed(acceptor);
@@ -79,6 +84,8 @@ impl Log {
         Some(next)
     }
 
+    /// Phase 2a: a started ballot proposes at most one value in a slot, and only one that its promises show
+    /// to be safe.
     fn propose(&self, state: &State, ballot: Ballot, slot: Slot, value: Value) -> Option<State> {
         let is_first = state.owner.contains_key(&ballot) && !state.proposed.contains_key(&(ballot, slot));
         if !is_first || !self.shown_safe(state, ballot, slot, value) {
@@ -112,6 +119,7 @@ impl Log {
             state.promisers(ballot).filter(fitting).count() >= self.phase1 as usize
         };
 
+        // P01 ignores the reported votes, and P17 leaves holes unfilled.
         if self.planted == Some(Defect::P01) {
             return submitted && state.promisers(ballot).count() >= self.phase1 as usize;
         }
@@ -121,9 +129,12 @@ impl Log {
 
         let mut reports = state.promisers(ballot).filter_map(report);
         let adopted = |(highest, reported)| reported == value && quorum_up_to(Some(highest));
+        // `None` is below every ballot, so it asks for a quorum that reports no vote at all.
         (submitted && quorum_up_to(None)) || reports.any(adopted)
     }
 
+    /// Phase 2b: `acceptor` votes for the ballot's proposal in `slot`, unless it has promised a higher
+    /// ballot. A vote also raises its promise.
     fn accept(&self, state: &State, acceptor: Acceptor, ballot: Ballot, slot: Slot) -> Option<State> {
         require(state.has_acceptor(acceptor))?;
         let value = *state.proposed.get(&(ballot, slot))?;
@@ -137,6 +148,7 @@ impl Log {
         Some(next)
     }
 
+    /// `learner` learns a value that is new to it, once a quorum has sent votes for that value.
     fn learn(&self, state: &State, learner: Learner, slot: Slot, value: Value) -> Option<State> {
         let is_known = state.learned.get(learner.0 as usize)?.get(&slot) == Some(&value);
         if is_known || !self.looks_chosen(state, slot, value) {
@@ -151,6 +163,7 @@ impl Log {
     /// Whether the votes allow a learner to learn that `value` was chosen in `slot`.
     fn looks_chosen(&self, state: &State, slot: Slot, value: Value) -> bool {
         let quorum = self.phase2 as usize;
+        // The defect adds up the votes of different ballots.
         if self.planted == Some(Defect::P15) {
             let voted = |acceptor: &Acceptor| {
                 let votes = &state.votes[acceptor.0 as usize];

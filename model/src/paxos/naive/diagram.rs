@@ -62,6 +62,7 @@ fn sent(before: &State, after: &State) -> Vec<DiagramMessage> {
     proposals.chain(agrees).collect()
 }
 
+/// The arrow of a proposal, from its proposer to an acceptor.
 fn proposed(after: &State, proposal: &Proposal) -> DiagramMessage {
     let Proposal { proposer, acceptor } = proposal;
     let number = after.drawn[*proposer as usize].expect("a proposal's sender must have picked a number");
@@ -74,6 +75,7 @@ fn proposed(after: &State, proposal: &Proposal) -> DiagramMessage {
     }
 }
 
+/// The arrow of an `Agree` message, from its acceptor to a learner.
 fn agreed(agree: &Agree) -> DiagramMessage {
     let Agree { acceptor, learner, number } = agree;
     DiagramMessage {

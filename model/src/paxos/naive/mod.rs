@@ -150,6 +150,7 @@ impl Naive {
             return vec![start.map(Some)];
         }
 
+        // Every way to give each of the three acceptors a value from 1 to 3.
         let mut starts = Vec::new();
         for first in 1..=3 {
             for second in 1..=3 {
@@ -170,6 +171,7 @@ impl Model for Naive {
     type State = State;
     type Action = Action;
 
+    /// One initial state for each assignment of values to the acceptors. Nothing is proposed or learned yet.
     fn init_states(&self) -> Vec<State> {
         let start = |own: [Option<Number>; 3]| State {
             drawn: vec![None; self.proposers as usize],
@@ -220,6 +222,7 @@ impl Spec for Naive {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     match action {
         Action::Propose { .. } => Kind("Propose"),

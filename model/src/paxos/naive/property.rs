@@ -36,6 +36,7 @@ pub fn agreement(_: &Naive, state: &State) -> Result<(), Reason> {
         return Ok(());
     }
 
+    // Point at the learned values in the state. `why_no_agreement` supplies the text.
     let mut reason = Reason::default();
     for (id, learner) in state.learners.iter().enumerate() {
         if learner.learned.is_some() {
@@ -99,6 +100,7 @@ fn values(state: &State) -> impl Iterator<Item = Number> {
     state.learners.iter().filter_map(|learner| learner.learned)
 }
 
+/// Explains a violation of PX-S1 (no two learners have learned different values).
 fn why_no_agreement(run: &Violation<Naive>) -> Option<String> {
     let state = run.last;
     let learned = state.learners.iter().enumerate().filter_map(|(id, learner)| {
@@ -108,6 +110,7 @@ fn why_no_agreement(run: &Violation<Naive>) -> Option<String> {
     Some(list(learned))
 }
 
+/// Explains a violation of PX-S2 (a learned value was proposed).
 fn why_invalid(run: &Violation<Naive>) -> Option<String> {
     let state = run.last;
     let value = values(state).find(|value| !state.drawn.contains(&Some(*value)))?;
@@ -117,6 +120,7 @@ fn why_invalid(run: &Violation<Naive>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of PX-S4 (a learned value never changes).
 fn why_unstable(run: &Violation<Naive>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     before.learners.iter().zip(&after.learners).enumerate().find_map(|(id, (old, new))| {

@@ -33,6 +33,7 @@ impl Naive {
         }
     }
 
+    /// A proposer sends `number` to every acceptor. Each proposer does so once.
     fn propose(&self, state: &State, proposer: u8, number: Number) -> Option<State> {
         let mut next = state.clone();
         let drawn = next.drawn.get_mut(proposer as usize)?;
@@ -45,6 +46,7 @@ impl Naive {
         Some(next)
     }
 
+    /// A live acceptor takes a proposal from the network. If it agrees, it tells every learner.
     fn receive(&self, state: &State, proposal: Proposal) -> Option<State> {
         let mut next = state.clone();
         if !next.proposals.remove(&proposal) {
@@ -68,19 +70,24 @@ impl Naive {
     /// stays silent.
     fn answer(&self, own: &mut Option<Number>, proposed: Number) -> Option<Number> {
         match self.variant {
+            // The acceptor keeps the first value that it receives.
             Variant::N1 | Variant::N2 | Variant::N3 | Variant::N7 => {
                 let own = *own.get_or_insert(proposed);
                 (own == proposed).then_some(own)
             }
+            // The acceptor adopts every value.
             Variant::N4 => {
                 *own = Some(proposed);
                 *own
             }
+            // The acceptor's value is fixed. N5 agrees only to that value, and N6 answers every proposal with
+            // it.
             Variant::N5 => own.filter(|own| *own == proposed),
             Variant::N6 => *own,
         }
     }
 
+    /// A learner takes an `Agree` message from the network, and decides afresh from all that it has received.
     fn learn(&self, state: &State, agree: Agree) -> Option<State> {
         let mut next = state.clone();
         if !next.agrees.remove(&agree) {
@@ -99,6 +106,7 @@ impl Naive {
         let has_agreed = |acceptor: &u8| learner.agreed.iter().any(|(sender, _)| sender == acceptor);
         let senders = (0..self.acceptors()).filter(has_agreed).count();
 
+        // The variants wait for one acceptor, for any two, for two with the same number, or for all.
         match self.variant {
             Variant::N1 | Variant::N5 | Variant::N6 => smallest,
             Variant::N2 if senders >= 2 => smallest,
@@ -112,6 +120,7 @@ impl Naive {
         }
     }
 
+    /// Stops an acceptor for good; `None` if it has already crashed.
     fn crash(&self, state: &State, acceptor: u8) -> Option<State> {
         let mut next = state.clone();
         let acceptor = next.acceptors.get_mut(acceptor as usize)?;

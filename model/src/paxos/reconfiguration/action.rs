@@ -21,6 +21,7 @@ pub enum Action {
 }
 
 impl Action {
+    /// The node that takes the step.
     pub(super) fn node(&self) -> usize {
         let (Action::Promise(node, _)
         | Action::Vote(node, _)
@@ -30,6 +31,7 @@ impl Action {
         *node
     }
 
+    /// The name by which reports and diagrams group this action.
     pub(super) fn kind(&self) -> Kind {
         Kind(match self {
             Action::Promise(..) => "Promise",

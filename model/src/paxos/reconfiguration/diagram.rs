@@ -8,6 +8,7 @@ pub(super) fn actors(state: &State) -> Vec<Actor> {
     (0..state.nodes.len() as u8).map(|node| Actor::new(format!("n{node}"), "node", node)).collect()
 }
 
+/// The diagram of one step.
 pub(super) fn picture(action: &Action) -> Diagram {
     let label = match action {
         Action::Promise(node, ballot) => format!("node {node} promises ballot {ballot}"),

@@ -102,6 +102,7 @@ impl Spec for Reconfiguration {
         true
     }
 
+    /// The bounds in words: the nodes, the proposals that a search tries, and the disk that may be lost.
     fn bounds(&self) -> String {
         let mut bounds = format!("{} nodes", self.start.nodes.len());
         for (number, vote) in &self.proposals {

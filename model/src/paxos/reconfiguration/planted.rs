@@ -14,6 +14,9 @@ pub(super) enum Defect {
 }
 
 /// A scope for each defect, named after it, with the property that the defect violates first.
+///
+/// A pair such as `("RC-S2", 6)` is a claim that the defect violates, and the number of steps in its shortest
+/// counterexample.
 pub fn all() -> Vec<Scope<Reconfiguration>> {
     let planted = |name, says, defect, model, (property, steps)| Scope {
         name,

@@ -17,6 +17,7 @@ pub enum Witness {
     StaleStop,
 }
 
+/// Adds the claims, each with its id and its statement.
 pub(super) fn claims(model: &Reconfiguration, claims: &mut Claims<Reconfiguration>) {
     claims
         .always("RC-S1", "no two nodes execute different entries in one slot", agreement)

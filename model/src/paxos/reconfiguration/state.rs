@@ -135,7 +135,9 @@ impl State {
             .filter(move |vote| vote.slot == slot)
     }
 
-    /// Whether a majority of a configuration that `known_by` knows satisfies `holds`. A message names its node, but not its disk.
+    /// Whether a majority of the voters of configuration `number` satisfies `holds`. The list of voters is
+    /// that of the node `known_by`. Any disk of a voter's node counts, because a message names its node, but
+    /// not its disk.
     pub(super) fn has_majority(
         &self,
         known_by: &Node,

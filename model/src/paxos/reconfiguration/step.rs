@@ -16,6 +16,7 @@ pub(super) fn possible(model: &Reconfiguration, state: &State, actions: &mut Vec
 
     for (id, node) in state.nodes.iter().enumerate() {
         for (number, vote) in &model.proposals {
+            // A node votes only in the configuration that it has entered, but executes the entries of any.
             if *number == node.entered || is_old_proposal(model, state, node, vote) {
                 offer(Action::Promise(id, vote.ballot));
                 offer(Action::Vote(id, vote.clone()));
@@ -26,12 +27,16 @@ pub(super) fn possible(model: &Reconfiguration, state: &State, actions: &mut Vec
         for number in 0..node.configurations.len() {
             offer(Action::Enter(id, number));
         }
+        // Only a node's first disk can be lost, which bounds the search.
         if model.wiped == Some(id) && node.disk == 0 {
             offer(Action::Wipe(id));
         }
     }
 }
 
+/// The guard of `action`. A node promises and votes only in the configuration that it has entered, and only
+/// with the disk that this configuration names. It executes chosen entries in slot order, and enters only a
+/// later configuration that its log has begun.
 fn is_enabled(model: &Reconfiguration, state: &State, action: &Action) -> bool {
     let id = action.node();
     let node = &state.nodes[id];
@@ -81,6 +86,7 @@ fn is_safe(state: &State, node: &Node, vote: &Vote) -> bool {
         earlier.ballot < vote.ballot && earlier.entry == vote.entry && has_no_vote_from(earlier.ballot + 1)
     };
 
+    // Ballot 0 has no lower ballot, so it needs no promises.
     vote.ballot == 0 || has_no_vote_from(0) || votes_in_slot().any(is_adopted)
 }
 
@@ -107,6 +113,7 @@ pub(super) fn apply(model: &Reconfiguration, state: &State, action: Action) -> O
             acceptor.votes.insert(vote);
         }
         Action::Execute(_, slot, entry) => {
+            // A stop entry begins a configuration only if it names the next one. A stale one has no effect.
             if let Entry::Stop(new) = &entry
                 && (new.number == node.configurations.len() || model.has(Defect::StaleStop))
             {
@@ -123,6 +130,7 @@ pub(super) fn apply(model: &Reconfiguration, state: &State, action: Action) -> O
             }
         }
         Action::Wipe(_) => {
+            // An empty disk knows only the founding configuration.
             *node = Node {
                 disk: node.disk + 1,
                 configurations: node.configurations[..1].to_vec(),

@@ -23,6 +23,7 @@ pub enum Action {
 }
 
 impl Action {
+    /// The name by which reports and diagrams group this action.
     pub(super) fn kind(self) -> Kind {
         Kind(match self {
             Action::Recover => "Recover",

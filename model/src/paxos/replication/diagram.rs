@@ -16,6 +16,7 @@ fn lane(follower: u8) -> String {
     format!("follower {follower}")
 }
 
+/// The diagram of one step.
 pub(super) fn picture(before: &State, action: Action, after: &State) -> Diagram {
     let sends = after.network.difference(&before.network).copied().map(to_arrow).collect();
     let mut diagram = Diagram { kind: action.kind().to_string(), sends, ..Diagram::default() };
@@ -49,12 +50,15 @@ pub(super) fn picture(before: &State, action: Action, after: &State) -> Diagram 
         }
         Action::Crash => {
             diagram.fault = Some("crash".to_owned());
+            // The last follower crashes, so its number is the count of those that remain.
             (lane(after.live_followers), "crashes and stays down".to_owned())
         }
     };
     Diagram { label: format!("{actor} {what}"), actor: Some(actor), ..diagram }
 }
 
+/// The arrow of a message. Its key includes the slot, because messages for several slots may be in flight on
+/// one link.
 fn to_arrow(message: Message) -> DiagramMessage {
     let of_slot = |kind: &str, slot: u8, from: &str, to: &str| {
         let sent = arrow(kind, format!("{kind} slot {slot}"), from, to);

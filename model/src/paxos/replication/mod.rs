@@ -96,6 +96,7 @@ impl Spec for Replication {
         fairness
     }
 
+    /// Identifies the message that a step delivers.
     fn owner(&self, action: &Action) -> Option<u64> {
         let Action::Deliver(message) = *action else { return None };
 

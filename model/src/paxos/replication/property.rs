@@ -4,6 +4,7 @@ use super::Replication;
 use super::state::{Client, Slot, State};
 use quorate_spec::{Claims, Violation};
 
+/// Adds the claims, each with its id and its statement.
 pub(super) fn claims(claims: &mut Claims<Replication>) {
     claims
         .leads_to("PX-L1-fair", "with a stable leader, a submitted command is chosen", is_waiting, is_chosen)
@@ -44,6 +45,7 @@ fn unchosen(state: &State, slot: usize) -> &'static str {
     }
 }
 
+/// Explains a violation of PX-L2-fair (every hole below a chosen slot is filled).
 fn why_hole(run: &Violation<Replication>) -> Option<String> {
     let state = run.last;
     let hole = state.executed();
@@ -51,6 +53,8 @@ fn why_hole(run: &Violation<Replication>) -> Option<String> {
     Some(format!("slot {chosen} is chosen, but slot {hole} stays a hole: {}", unchosen(state, hole)))
 }
 
+/// Explains a violation of PX-L1-fair (with a stable leader, a submitted command is chosen) or PX-L7-fair
+/// (every request is answered).
 fn why_waiting(run: &Violation<Replication>) -> Option<String> {
     let model = run.model;
     let state = run.last;

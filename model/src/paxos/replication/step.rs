@@ -7,6 +7,7 @@ use super::state::{Client, FOLLOWERS, Message, Slot, State};
 
 /// Every action worth trying in `state`, in a fixed order.
 pub(super) fn possible(state: &State, actions: &mut Vec<Action>) {
+    // The new leader proposes what phase 1 reported before anything else happens.
     if state.log.contains(&Slot::Reported) {
         actions.push(Action::Recover);
         return;
@@ -21,6 +22,7 @@ pub(super) fn possible(state: &State, actions: &mut Vec<Action>) {
     if state.losses > 0 {
         actions.extend(state.network.iter().copied().map(Action::Lose));
     }
+    // Only one follower may crash, so that a quorum remains.
     if state.live_followers == FOLLOWERS {
         actions.push(Action::Crash);
     }
@@ -64,6 +66,7 @@ impl Replication {
         }
     }
 
+    /// Handles a message at its receiver: the leader, the client or a follower.
     fn receive(&self, state: &mut State, message: Message) {
         match message {
             Message::Request if state.command.is_none() => {
@@ -72,6 +75,8 @@ impl Replication {
                 state.log.push(Slot::Proposed);
                 propose(state, slot);
             }
+            // A retry is answered from the client table. If the command is still pending, `choose` replies
+            // later.
             Message::Request => {
                 if state.is_command_executed() && self.planted != Some(Defect::P33) {
                     state.network.insert(Message::Reply);
@@ -80,10 +85,12 @@ impl Replication {
             Message::Reply => state.client = Client::Answered,
             Message::Accept { follower, slot } => {
                 let is_new = state.votes.insert((follower, slot));
+                // Acknowledge duplicates too, because the first acknowledgement may have been lost.
                 if is_new || self.planted != Some(Defect::P31) {
                     state.network.insert(Message::Accepted { follower, slot });
                 }
             }
+            // One follower's vote and the leader's own are a quorum.
             Message::Accepted { slot, .. } => choose(state, slot),
         }
     }
@@ -104,6 +111,7 @@ fn propose(state: &mut State, slot: u8) {
 /// The leader has a quorum for the slot `chosen`. It replies if that lets it execute the client's command.
 fn choose(state: &mut State, chosen: u8) {
     state.log[usize::from(chosen)] = Slot::Chosen;
+    // Votes and messages for a chosen slot have no effect, so dropping them saves states.
     state.votes.retain(|(_, slot)| *slot != chosen);
     state.network.retain(|sent| {
         !matches!(sent, Message::Accept { slot, .. } | Message::Accepted { slot, .. } if *slot == chosen)

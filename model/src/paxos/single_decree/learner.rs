@@ -19,6 +19,7 @@ impl Paxos {
                     Set::new()
                 }
             }
+            // The learner adds up the votes for a value across ballots.
             Some(Defect::P15b) => {
                 self.values().filter(|value| self.is_quorum(state, |vote| vote.value == *value)).collect()
             }

@@ -168,6 +168,7 @@ impl Spec for Paxos {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     match action {
         Action::Prepare { .. } => Kind("Prepare"),

@@ -42,6 +42,8 @@ pub struct Planted {
 }
 
 impl Planted {
+    /// A scope for the defect `id`. `expect` lists each violated claim with the number of steps in its
+    /// shortest counterexample; the first is the defect's main property.
     fn new(
         id: &'static str,
         name: &'static str,
@@ -81,6 +83,10 @@ pub fn tiered() -> Vec<(Tier, Planted)> {
     all
 }
 
+/// The defects in how proposers count promises and use their reports.
+///
+/// A pair such as `("PX-S1", 12)` is a claim that the defect violates, and the number of steps in its
+/// shortest counterexample.
 fn of_proposers() -> Vec<(Tier, Planted)> {
     let ignored = "a proposer that ignores reported votes overwrites a chosen value";
     let one = "two quorums of one need not intersect";
@@ -101,6 +107,10 @@ fn of_proposers() -> Vec<(Tier, Planted)> {
     ]
 }
 
+/// The defects in what acceptors store and report.
+///
+/// A pair such as `("PX-S7", 4)` is a claim that the defect violates, and the number of steps in its shortest
+/// counterexample.
 fn of_acceptors() -> Vec<(Tier, Planted)> {
     let newest = "an old vote is reported at the new ballot, so it seems to be the latest";
     let harmless = "with two ballots an old vote that is reported at a new ballot does no harm";
@@ -127,6 +137,9 @@ fn of_acceptors() -> Vec<(Tier, Planted)> {
 }
 
 /// The defect P11, which lets two proposers share a ballot, and each of its two halves alone.
+///
+/// A pair such as `("PX-S5", 2)` is a claim that the defect violates, and the number of steps in its shortest
+/// counterexample.
 fn of_ballots() -> Vec<(Tier, Planted)> {
     let both = "two proposers share a ballot, both get promises, and they propose different values";
     let shared =
@@ -143,6 +156,10 @@ fn of_ballots() -> Vec<(Tier, Planted)> {
     ]
 }
 
+/// The defects in how learners count votes.
+///
+/// A pair such as `("PX-S3", 10)` is a claim that the defect violates, and the number of steps in its
+/// shortest counterexample.
 fn of_learners() -> Vec<(Tier, Planted)> {
     let anything = "a learner counts votes for different values as a quorum for the last one";
     let whenever = "a learner counts votes for one value at different ballots as a quorum";

@@ -90,8 +90,8 @@ pub fn agreement(model: &Paxos, state: &State) -> Result<(), String> {
     if decided.len() <= 1 { Ok(()) } else { Err(quorums(model, state, |_| String::new())) }
 }
 
-/// Describes each value that is chosen, with its votes, and each value that is learned but not chosen. `when` dates a
-/// chosen value.
+/// Describes each value that is chosen, with its votes, and each value that is learned but not chosen. `when`
+/// returns the phrase that says at which step a value was chosen.
 fn quorums(model: &Paxos, state: &State, when: impl Fn(Value) -> String) -> String {
     let quorum = model.quorum;
     let mut clauses = Vec::new();
@@ -222,6 +222,7 @@ fn dissenters(state: &State, ballot: u8, value: Value) -> impl Iterator<Item = A
         let mut votes_at_ballot =
             state.votes().filter(|(voter, vote)| voter == acceptor && vote.ballot.0 == ballot);
         match votes_at_ballot.next() {
+            // Two votes at one ballot differ in their values, so one of them is for another value.
             Some((_, vote)) => vote.value != value || votes_at_ballot.next().is_some(),
             None => state.memory(*acceptor).promised.is_none_or(|promised| promised.0 <= ballot),
         }

@@ -10,6 +10,9 @@ pub fn all() -> Vec<Scope<Paxos>> {
 }
 
 /// The same list as [`all`], with the tier of each element.
+///
+/// A pair such as `("PX-R1", 6)` is a `sometimes` claim that the search must reach, and the number of steps
+/// in its shortest witness.
 pub fn tiered() -> Vec<(Tier, Scope<Paxos>)> {
     let reached = |claims: &[(&'static str, u32)]| {
         claims.iter().map(|(claim, steps)| (*claim, Expectation::Reached { steps: *steps })).collect()

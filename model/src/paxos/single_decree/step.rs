@@ -67,6 +67,7 @@ impl Paxos {
     ) -> Option<State> {
         let memory = state.acceptors.get(acceptor.0 as usize)?;
         let high_enough = match self.planted {
+            // P07 also promises lower ballots, and P11 the same ballot again.
             Some(Defect::P07) => Some(ballot) != memory.promised,
             Some(Defect::P11 | Defect::P11Promises) => Some(ballot) >= memory.promised,
             _ => Some(ballot) > memory.promised,
@@ -76,6 +77,7 @@ impl Paxos {
         }
 
         let reported = match self.planted {
+            // The defect reports the old vote as if it were cast at the new ballot.
             Some(Defect::P03) => memory.accepted.map(|vote| Vote { ballot, ..vote }),
             _ => memory.accepted,
         };
@@ -117,11 +119,13 @@ impl Paxos {
             }
         };
 
+        // The defect ignores the reported votes: any quorum of promises will do.
         if self.planted == Some(Defect::P01) {
             return quorum_up_to(Some(ballot));
         }
 
         let mut reports = state.promises(ballot, proposer).filter_map(|(_, reported)| reported);
+        // `None` is below every ballot, so it asks for a quorum that reports no vote at all.
         quorum_up_to(None) || reports.any(|vote| vote.value == value && quorum_up_to(Some(vote.ballot)))
     }
 
@@ -141,9 +145,12 @@ impl Paxos {
         Some(next)
     }
 
+    /// Restarts an acceptor, unless the budget of restarts is spent. Its state is durable, so only P05 loses
+    /// its vote.
     fn restart(&self, state: &State, acceptor: Acceptor) -> Option<State> {
         let mut next = state.clone();
         let memory = next.acceptors.get_mut(acceptor.0 as usize)?;
+        // PX-R4 looks for a restart between a promise and a vote.
         memory.promised_at_restart = memory.promised;
         if self.planted == Some(Defect::P05) {
             memory.accepted = None;

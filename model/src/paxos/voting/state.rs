@@ -85,7 +85,7 @@ impl State {
         self.acceptors.iter().rev().fold(0, |packed, memory| packed * acceptor_state_count() + memory.pack())
     }
 
-    /// The state with this number.
+    /// The inverse of [`State::pack`]: each digit of `packed` is one acceptor, the least significant first.
     pub fn unpack(mut packed: u128) -> State {
         let acceptors = std::array::from_fn(|_| {
             let memory = Memory::unpack(packed % acceptor_state_count());

@@ -21,6 +21,7 @@ pub(super) fn possible(actions: &mut Vec<Action>) {
     }
 }
 
+/// `IncreaseMaxBal(a, b)`: the acceptor promises a ballot that is higher than its last promise.
 fn increase_max_bal(state: &State, acceptor: Acceptor, ballot: Ballot) -> Option<State> {
     if Some(ballot) <= state.promised(acceptor) {
         return None;
@@ -31,6 +32,8 @@ fn increase_max_bal(state: &State, acceptor: Acceptor, ballot: Ballot) -> Option
     Some(next)
 }
 
+/// `VoteFor(a, b, v)`: the acceptor votes once at a ballot that is not below its promise. The value must be
+/// safe, and the only one with votes at that ballot.
 fn vote_for(state: &State, acceptor: Acceptor, ballot: Ballot, value: Value) -> Option<State> {
     let may_vote = Some(ballot) >= state.promised(acceptor) && state.vote(acceptor, ballot).is_none();
     let is_only_value =

@@ -1,4 +1,7 @@
 //! The reason for a violation of each claim.
+//!
+//! A function that takes a `Violation` explains a counterexample, or returns `None` if it finds no cause.
+//! `run.when(condition)` is a phrase that names the step at which the condition last became true.
 
 use super::*;
 use quorate_spec::words::{list, named, plural};
@@ -8,6 +11,7 @@ fn names<'h>(hosts: impl IntoIterator<Item = &'h Host>) -> String {
     named("host", hosts.into_iter().map(|host| format!("h{}", host.0)))
 }
 
+/// Explains a violation of RB-S1 (a pick that begins after a publish uses the published snapshot).
 pub(super) fn no_replaced_snapshot(run: &Violation<Choose>) -> Option<String> {
     Some(format!(
         "the pick uses the previous snapshot, although a newer one was announced {}, before the pick \
@@ -16,6 +20,7 @@ pub(super) fn no_replaced_snapshot(run: &Violation<Choose>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of RB-S2 (no host that is known to be down is picked while others are available).
 pub(super) fn no_host_that_is_down(run: &Violation<Choose>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let model = run.model;
@@ -36,6 +41,8 @@ pub(super) fn no_host_that_is_down(run: &Violation<Choose>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of RB-S3 (a pick returns a host whenever one is eligible) or RB-S4 (only panic mode
+/// picks a down host, or refuses while a host is up).
 pub(super) fn availability(run: &Violation<Choose>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let model = run.model;
@@ -63,6 +70,7 @@ pub(super) fn availability(run: &Violation<Choose>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of RB-S5 (at most the configured percentage is ejected, and never the last host).
 pub(super) fn few_are_ejected(run: &Violation<Choose>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -77,6 +85,7 @@ pub(super) fn few_are_ejected(run: &Violation<Choose>) -> Option<String> {
     Some(format!("the balancer has ejected {ejected} of {}, which {fault}", plural(all, "host")))
 }
 
+/// Explains a violation of RB-S6 (a host with weight zero is never picked).
 pub(super) fn weight_zero_gets_nothing(run: &Violation<Choose>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let model = run.model;
@@ -85,6 +94,8 @@ pub(super) fn weight_zero_gets_nothing(run: &Violation<Choose>) -> Option<String
     Some(format!("h{} has weight 0, but is a candidate of this pick, so it can be picked", host.0))
 }
 
+/// Explains a violation of RB-S8 (a pick compares distinct hosts and takes the one whose load it read as
+/// lowest).
 pub(super) fn least_loaded(run: &Violation<Choose>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let (candidates, host) = decision(before, event, after)?;
@@ -103,6 +114,7 @@ pub(super) fn least_loaded(run: &Violation<Choose>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of RB-S9 (each host's counter equals the number of requests that it is serving).
 pub(super) fn in_flight_is_conserved(run: &Violation<Choose>) -> Option<String> {
     let state = run.last;
     (0..).zip(&state.in_flight).find_map(|(host, counted)| {
@@ -117,12 +129,15 @@ pub(super) fn in_flight_is_conserved(run: &Violation<Choose>) -> Option<String> 
     })
 }
 
+/// Explains a violation of RB-S11 (an admitted host starts at the lowest weight and gains at most one step at
+/// a time).
 pub(super) fn starts_slowly(run: &Violation<Choose>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let model = run.model;
     before.newest.iter().zip(&after.newest).enumerate().find_map(|(host, (old, new))| {
         let max_warmth = if old.is_up() { old.warmth + 1 } else { 0 };
         let how = if old.is_up() { "jumps to" } else { "is readmitted with" };
+        // A host has `(warmth + 1) / parts` of its weight.
         let parts = model.slow_start + 1;
         (new.is_up() && new.warmth > max_warmth).then(|| {
             format!(
@@ -134,6 +149,7 @@ pub(super) fn starts_slowly(run: &Violation<Choose>) -> Option<String> {
     })
 }
 
+/// Explains a violation of RB-S18 (a pick sees the members, health and weights of a single version).
 pub(super) fn is_of_one_version(run: &Violation<Choose>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let model = run.model;
@@ -165,6 +181,7 @@ pub(super) fn is_of_one_version(run: &Violation<Choose>) -> Option<String> {
     })
 }
 
+/// Explains a violation of RB-L2 (each tick shortens the remaining ejection time of every ejected host).
 pub(super) fn ejected_hosts_return(run: &Violation<Choose>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let mut hosts = before.newest.iter().zip(&after.newest).enumerate();

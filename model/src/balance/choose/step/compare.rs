@@ -21,6 +21,7 @@ impl Choose {
 
         let first = candidates.first()?;
         let rival = rival(candidates).unwrap_or(first);
+        // The loads per weight are compared by cross-multiplication.
         let is_less = match self.planted {
             Some(Defect::Unweighted) => load(rival) < load(first),
             _ => load(rival) * weight(first) < load(first) * weight(rival),

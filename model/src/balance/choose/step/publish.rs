@@ -6,7 +6,9 @@ use crate::balance::choose::planted::Defect;
 use crate::balance::choose::state::{Host, HostStatus, State};
 
 impl Choose {
-    /// Applies a change, and installs a new snapshot if the result differs from the current one.
+    /// Applies a tick, a change of health or a drain, and installs a new snapshot if a host's status changes.
+    /// Returns `None` if the last snapshot is not announced yet, or the search's budget for the action is
+    /// spent.
     pub(super) fn publish(&self, next: &mut State, action: &Action) -> Option<()> {
         if !next.is_announced {
             return None;
@@ -25,6 +27,7 @@ impl Choose {
                 next.changes = next.changes.checked_sub(1)?;
                 let status = &mut next.newest[host.index()];
                 status.is_healthy = !status.is_healthy;
+                // Slow start begins again when the host recovers.
                 if self.planted != Some(Defect::B25) {
                     status.warmth = 0;
                 }

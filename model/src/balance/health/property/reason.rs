@@ -1,10 +1,15 @@
 //! The reason for a violation of each claim.
+//!
+//! A function that takes a `Violation` explains a counterexample, or returns `None` if it finds no cause.
+//! `run.when(condition)` is a phrase that names the step at which the condition last became true.
 
 use super::*;
 use crate::balance::health::mismatch::{refusal, status, streak};
 use quorate_spec::words::plural;
 use quorate_spec::{Step, Violation};
 
+/// Explains a violation of RB-S12 (critical after exactly F failures in a row; recovery takes S successes in
+/// a row) or RB-L1 (an instance recovers after S successes in a row, unless it is flapping).
 pub(super) fn thresholds(run: &Violation<Check>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let model = run.model;
@@ -15,6 +20,7 @@ pub(super) fn thresholds(run: &Violation<Check>) -> Option<String> {
     Some(format!("the instance is {} after {}, but must {rule}", status(after), streak(after)))
 }
 
+/// Explains a violation of RB-S13 (registering a health check twice changes nothing).
 pub(super) fn registered_twice_is_once(run: &Violation<Check>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let describe =
@@ -28,12 +34,14 @@ pub(super) fn registered_twice_is_once(run: &Violation<Check>) -> Option<String>
     ))
 }
 
+/// Explains a violation of RB-S14 (only the probe in flight and the latest TTL deadline affect the status).
 pub(super) fn no_stale_result(run: &Violation<Check>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let model = run.model;
     refusal(model, before, event)
 }
 
+/// Explains a violation of RB-S15 (removal is requested only after the full period in critical).
 pub(super) fn reaped_in_time(run: &Violation<Check>) -> Option<String> {
     let model = run.model;
     let timed = run.when(|past| past.critical_since.is_some());
@@ -44,6 +52,7 @@ pub(super) fn reaped_in_time(run: &Violation<Check>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of RB-S16 (a late registration does not bring back a deregistered check).
 pub(super) fn no_resurrection(run: &Violation<Check>) -> Option<String> {
     let after = run.last;
     let when = run.when(|past| past.status.is_none() && past.incarnation >= after.incarnation);
@@ -54,6 +63,7 @@ pub(super) fn no_resurrection(run: &Violation<Check>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of RB-L4 (removal is eventually requested for an instance that stays critical).
 pub(super) fn is_reaped(run: &Violation<Check>) -> Option<String> {
     let model = run.model;
     Some(format!(

@@ -1,9 +1,13 @@
 //! The reason for a violation of each claim.
+//!
+//! A function that takes a `Violation` explains a counterexample, or returns `None` if it finds no cause.
+//! `run.when(condition)` is a phrase that names the step at which the condition last became true.
 
 use super::*;
 use quorate_spec::words::named;
 use quorate_spec::{Step, Violation};
 
+/// Explains a violation of RB-S17-key (a key's index increases when the key changes, and never decreases).
 pub(super) fn index_grows(run: &Violation<Keys>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     Some(format!(
@@ -13,11 +17,13 @@ pub(super) fn index_grows(run: &Violation<Keys>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of RB-S19-open (the session that holds a key is open).
 pub(super) fn holder_is_open(run: &Violation<Keys>) -> Option<String> {
     let state = run.last;
     Some(format!("session {} has ended, but still holds the key", state.holder()?.session))
 }
 
+/// Explains a violation of RB-S19-free (a session acquires a key only if no other session holds it).
 pub(super) fn only_free_keys_are_taken(run: &Violation<Keys>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let new = named("session", after.holder().map(|holder| holder.session));
@@ -28,6 +34,8 @@ pub(super) fn only_free_keys_are_taken(run: &Violation<Keys>) -> Option<String> 
     ))
 }
 
+/// Explains a violation of RB-S19-delay (a key whose holder's session ended cannot be acquired until the
+/// delay is over).
 pub(super) fn delay_honoured(run: &Violation<Keys>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     if loses(before, event) {
@@ -45,6 +53,8 @@ pub(super) fn delay_honoured(run: &Violation<Keys>) -> Option<String> {
     })
 }
 
+/// Explains a violation of RB-S19-token (a holder's fencing token is the index of the entry that granted it
+/// the key).
 pub(super) fn tokens_grow(run: &Violation<Keys>) -> Option<String> {
     let state = run.last;
     let holder = state.holder()?;

@@ -1,9 +1,14 @@
 //! The reason for a violation of each claim.
+//!
+//! A function that takes a `Violation` explains a counterexample, or returns `None` if it finds no cause.
+//! `run.when(condition)` is a phrase that names the step at which the condition last became true.
 
 use super::*;
 use quorate_spec::words::plural;
 use quorate_spec::{Step, Violation, property};
 
+/// Explains a violation of RB-S17-replica (a replica's indices never decrease, even when it installs a
+/// snapshot).
 pub(super) fn indices_grow(run: &Violation<Queries>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     before.replicas.iter().zip(&after.replicas).enumerate().find_map(|(replica, (old, new))| {
@@ -12,6 +17,8 @@ pub(super) fn indices_grow(run: &Violation<Queries>) -> Option<String> {
     })
 }
 
+/// Explains a violation of RB-S17-watch (a blocking query returns only a result that is newer than the
+/// client's).
 pub(super) fn answers_are_newer(run: &Violation<Queries>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let Action::Hear { watcher } = *event else { return None };
@@ -24,6 +31,8 @@ pub(super) fn answers_are_newer(run: &Violation<Queries>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of RB-L3-index (a replica's indices are determined by the entries that it has
+/// applied).
 pub(super) fn indices_follow_the_log(run: &Violation<Queries>) -> Option<String> {
     let state = run.last;
     (0..).zip(&state.replicas).find_map(|(number, replica)| {
@@ -39,6 +48,7 @@ pub(super) fn indices_follow_the_log(run: &Violation<Queries>) -> Option<String>
     })
 }
 
+/// Explains a violation of RB-L3 (every server eventually applies the whole log).
 pub(in crate::balance) fn replicas_converge(run: &Violation<Queries>) -> Option<String> {
     let state = run.last;
     let (number, replica) =
@@ -50,6 +60,7 @@ pub(in crate::balance) fn replicas_converge(run: &Violation<Queries>) -> Option<
     ))
 }
 
+/// Explains a violation of RB-L5 (every watching client eventually has the latest result).
 pub(in crate::balance) fn watchers_have_the_last_answer(run: &Violation<Queries>) -> Option<String> {
     let model = run.model;
     let state = run.last;

@@ -1,10 +1,13 @@
 //! The reason for a violation of each claim.
+//!
+//! A function that takes a `Violation` explains a counterexample, or returns `None` if it finds no cause.
 
 use super::*;
 use crate::balance::registry::mismatch::name;
 use quorate_spec::words::or_none;
 use quorate_spec::{Step, Violation, property};
 
+/// Explains a violation of RB-S13-checked (an instance is passing only after a successful health check).
 pub(super) fn nothing_unchecked_passes(run: &Violation<Registry>) -> Option<String> {
     let state = run.last;
     let is_unchecked = |record: Record| record.is_passing && record.number == Number(0);
@@ -12,6 +15,7 @@ pub(super) fn nothing_unchecked_passes(run: &Violation<Registry>) -> Option<Stri
     Some(format!("instance {instance} is listed as passing, but no health check has reported on it yet"))
 }
 
+/// Explains a violation of RB-S13-twice (registering an instance twice changes nothing).
 pub(super) fn twice_is_once(run: &Violation<Registry>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let Action::Register { instance, .. } = *event else { return None };
@@ -26,6 +30,8 @@ pub(super) fn twice_is_once(run: &Violation<Registry>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of RB-S14-report (a health report for an earlier registration, or older than the last
+/// report, has no effect).
 pub(super) fn late_results_are_void(run: &Violation<Registry>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let Action::Report { instance, registration, number, .. } = *event else { return None };
@@ -43,6 +49,8 @@ pub(super) fn late_results_are_void(run: &Violation<Registry>) -> Option<String>
     ))
 }
 
+/// Explains a violation of RB-S16-register (a registration that was sent before the instance was removed has
+/// no effect).
 pub(super) fn nothing_comes_back(run: &Violation<Registry>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let Action::Register { instance, seen, .. } = *event else { return None };
@@ -54,12 +62,15 @@ pub(super) fn nothing_comes_back(run: &Violation<Registry>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of RB-S17 (the index of a service list never decreases).
 pub(super) fn indices_never_go_back(run: &Violation<Registry>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let changes = (0..LISTS.len()).map(|list| (name(list), before.lists[list].0, after.lists[list].0));
     property::monotonicity("the index of", changes).err()
 }
 
+/// Explains a violation of RB-S17-change (the index of a service list increases if and only if the list
+/// changes).
 pub(super) fn an_index_is_that_of_the_last_change(run: &Violation<Registry>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     (0..LISTS.len()).find_map(|list| {

@@ -1,9 +1,12 @@
 //! The reason for a violation of each claim.
+//!
+//! A function that takes a `Violation` explains a counterexample, or returns `None` if it finds no cause.
 
 use super::*;
 use quorate_spec::words::{named, plural};
 use quorate_spec::{Step, Violation, property};
 
+/// Explains a violation of RB-S10 (a retry goes to a different host, and all retries stay within the budget).
 pub(super) fn retries_are_bounded(run: &Violation<Requests>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -24,6 +27,7 @@ pub(super) fn retries_are_bounded(run: &Violation<Requests>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of executed-once (a non-idempotent request reaches at most one host).
 pub(super) fn executed_once(run: &Violation<Requests>) -> Option<String> {
     let state = run.last;
     let (number, request) =
@@ -33,6 +37,7 @@ pub(super) fn executed_once(run: &Violation<Requests>) -> Option<String> {
     Some(format!("request {number} is not idempotent, but may be executed by {}", named("host", hosts)))
 }
 
+/// Explains a violation of nothing-left (an attempt is in flight only while its client is waiting).
 pub(super) fn nothing_is_left(run: &Violation<Requests>) -> Option<String> {
     let state = run.last;
     let (number, request) = (0..)
@@ -44,6 +49,8 @@ pub(super) fn nothing_is_left(run: &Violation<Requests>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of not-given-up (a request fails only when no further attempt is allowed or its
+/// deadline has passed).
 pub(super) fn not_given_up(run: &Violation<Requests>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let model = run.model;
@@ -57,6 +64,8 @@ pub(super) fn not_given_up(run: &Violation<Requests>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of answered (a waiting request has an attempt in flight, or can be attempted or
+/// answered now).
 pub(super) fn all_go_on(run: &Violation<Requests>) -> Option<String> {
     let model = run.model;
     let state = run.last;

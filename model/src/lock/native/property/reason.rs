@@ -1,9 +1,14 @@
 //! The reason for a violation of each claim.
+//!
+//! A function that takes a `Violation` explains a counterexample, or returns `None` if it finds no cause.
+//! `run.when(condition)` is a phrase that names the step at which the condition last became true.
 
 use super::*;
 use quorate_spec::words::or_none;
 use quorate_spec::{Step, Violation};
 
+/// Explains a violation of LK-S1-told (a client whose acquire is granted or queued has exactly the share that
+/// it requested).
 pub(super) fn told_right(run: &Violation<Native>) -> Option<String> {
     let Step { event, after, .. } = run.step()?;
     let Action::Acquire { client, share, .. } = event else { return None };
@@ -14,6 +19,7 @@ pub(super) fn told_right(run: &Violation<Native>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of LK-S3 (a grant's fencing token is greater than the index of every earlier entry).
 pub(super) fn tokens_grow(run: &Violation<Native>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let (client, token) = granted(before, after).find(|(_, token)| *token <= before.now)?;
@@ -24,6 +30,7 @@ pub(super) fn tokens_grow(run: &Violation<Native>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of LK-S5 (no client is granted the lock before a client that has waited longer).
 pub(super) fn first_come_first_served(run: &Violation<Native>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let (winner, _) = granted(before, after).last()?;
@@ -36,6 +43,7 @@ pub(super) fn first_come_first_served(run: &Violation<Native>) -> Option<String>
     ))
 }
 
+/// Explains a violation of LK-S8 (only the holder of a lock can release it).
 pub(super) fn released_by_its_holder(run: &Violation<Native>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let Action::Release { client, .. } = event else { return None };
@@ -46,6 +54,8 @@ pub(super) fn released_by_its_holder(run: &Violation<Native>) -> Option<String> 
     ))
 }
 
+/// Explains a violation of LK-S18 (an expired session's lock is blocked for the delay; a release frees it at
+/// once).
 pub(super) fn delay_honoured(run: &Violation<Native>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let cause = match event {
@@ -67,6 +77,7 @@ pub(super) fn delay_honoured(run: &Violation<Native>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of LK-L1 (the first waiter gets the lock as soon as there is enough capacity).
 pub(super) fn nobody_waits_in_vain(run: &Violation<Native>) -> Option<String> {
     let model = run.model;
     let state = run.last;

@@ -1,9 +1,13 @@
 //! The reason for a violation of each claim.
+//!
+//! A function that takes a `Violation` explains a counterexample, or returns `None` if it finds no cause.
+//! `run.when(condition)` is a phrase that names the step at which the condition last became true.
 
 use super::*;
 use quorate_spec::words::{named, plural};
 use quorate_spec::{Step, Violation, property};
 
+/// Explains a violation of LK-S1 (of the clients that hold the lock, at most one has an open session).
 pub(super) fn mutual_exclusion(run: &Violation<Recipe>) -> Option<String> {
     let state = run.last;
     let holders = state.believers().filter(|(client, _)| !state.has_ended(*client, state.end()));
@@ -14,6 +18,7 @@ pub(super) fn mutual_exclusion(run: &Violation<Recipe>) -> Option<String> {
     property::mutual_exclusion("client", "the lock, and both sessions are open", holders).err()
 }
 
+/// Explains a violation of LK-S2 (the tokens of the writes that the guarded resource accepts never decrease).
 pub(super) fn fenced_writes(run: &Violation<Recipe>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let when = run.when(|past| past.accepted == before.accepted);
@@ -23,6 +28,7 @@ pub(super) fn fenced_writes(run: &Violation<Recipe>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of LK-S3 (a later grant to an open session has a greater fencing token).
 pub(super) fn tokens_grow(run: &Violation<Recipe>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let model = run.model;
@@ -37,6 +43,7 @@ pub(super) fn tokens_grow(run: &Violation<Recipe>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of LK-S4 (the node exists when the lock is granted).
 pub(super) fn holder_has_node(run: &Violation<Recipe>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let (client, node) = granted(before, event, after)?;
@@ -48,6 +55,7 @@ pub(super) fn holder_has_node(run: &Violation<Recipe>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of LK-S7 (a client has at most one node, and none once it is done).
 pub(super) fn no_orphan(run: &Violation<Recipe>) -> Option<String> {
     let state = run.last;
     state.members().find_map(|(client, member)| {
@@ -73,6 +81,7 @@ pub(super) fn no_orphan(run: &Violation<Recipe>) -> Option<String> {
     })
 }
 
+/// Explains a violation of LK-S14 (no two live clients watch the same node).
 pub(super) fn no_herd(run: &Violation<Recipe>) -> Option<String> {
     let state = run.last;
     let live = || waiting(state).filter(|(client, _)| !state.has_ended(*client, state.end()));
@@ -82,6 +91,7 @@ pub(super) fn no_herd(run: &Violation<Recipe>) -> Option<String> {
     })
 }
 
+/// Explains a violation of LK-S12 (a release succeeds only if the client still owned its node).
 pub(super) fn expiry_is_reported(run: &Violation<Recipe>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let is_done = |state: &State, client: Client| state.clients[usize::from(client.0)].phase == Phase::Done;
@@ -97,6 +107,7 @@ pub(super) fn expiry_is_reported(run: &Violation<Recipe>) -> Option<String> {
     Some(format!("client {} is told that its release succeeded, but {fact}", client.0))
 }
 
+/// Explains a violation of LK-S17 (a client never sees a state older than one that it has seen).
 pub(super) fn monotone_reads(run: &Violation<Recipe>) -> Option<String> {
     let Step { event, after, .. } = run.step()?;
     let Action::Move(client, server) = event else { return None };

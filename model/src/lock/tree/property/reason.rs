@@ -1,9 +1,14 @@
 //! The reason for a violation of each claim.
+//!
+//! A function that takes a `Violation` explains a counterexample, or returns `None` if it finds no cause.
+//! `run.when(condition)` is a phrase that names the step at which the condition last became true.
 
 use super::*;
 use quorate_spec::words::named;
 use quorate_spec::{Step, Violation};
 
+/// Explains a violation of LK-S3 (a new node's creation index is greater than the index of every earlier
+/// entry).
 pub(super) fn tokens_grow(run: &Violation<Tree>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let node = created_nodes(before, after).find(|node| node.created <= before.now)?;
@@ -14,6 +19,7 @@ pub(super) fn tokens_grow(run: &Violation<Tree>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of LK-S6 (the session of every ephemeral node is open).
 pub(super) fn owners_live(run: &Violation<Tree>) -> Option<String> {
     let state = run.last;
     state.nodes.iter().find_map(|(path, node)| match node.kind {
@@ -26,6 +32,7 @@ pub(super) fn owners_live(run: &Violation<Tree>) -> Option<String> {
     })
 }
 
+/// Explains a violation of LK-S9 (sequential nodes are numbered in the order of their creation).
 pub(super) fn numbers_grow(run: &Violation<Tree>) -> Option<String> {
     let state = run.last;
     numbered(state).find_map(|low| {
@@ -43,6 +50,7 @@ pub(super) fn numbers_grow(run: &Violation<Tree>) -> Option<String> {
     })
 }
 
+/// Explains a violation of LK-S10 (an expiry is void after a leader change or a later write of the session).
 pub(super) fn expiry_is_due(run: &Violation<Tree>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let Action::Expire { session, reign, known } = event else { return None };
@@ -60,6 +68,7 @@ pub(super) fn expiry_is_due(run: &Violation<Tree>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of LK-S11 (every write of a session that has ended is refused).
 pub(super) fn no_late_write(run: &Violation<Tree>) -> Option<String> {
     let event = run.step()?.event;
     let Action::Write { session, .. } = event else { return None };
@@ -70,6 +79,8 @@ pub(super) fn no_late_write(run: &Violation<Tree>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of LK-S19 (a refused write changes no node, and reaping leaves no node without its
+/// parent).
 pub(super) fn whole(run: &Violation<Tree>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     if let Some(path) = after.nodes.keys().find(|path| !after.nodes.contains_key(parent(path))) {

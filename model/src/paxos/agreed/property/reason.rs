@@ -1,4 +1,7 @@
 //! The reason for a violation of each claim.
+//!
+//! A function that takes a `Violation` explains a counterexample, or returns `None` if it finds no cause.
+//! `run.when(condition)` is a phrase that names the step at which the condition last became true.
 
 use super::*;
 use quorate_spec::words::{list, named, plural};
@@ -11,6 +14,8 @@ fn describe(entry: &Entry) -> String {
     }
 }
 
+/// Explains a violation of PX-S4 (an ordered entry keeps its index, and a server goes back only after a
+/// crash).
 pub(super) fn stability(run: &Violation<Agreed>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let lost = before.order.iter().enumerate().find(|(index, old)| after.order.get(*index) != Some(old));
@@ -28,6 +33,7 @@ pub(super) fn stability(run: &Violation<Agreed>) -> Option<String> {
     property::monotonicity("without a crash, the number of entries applied by server", changes).err()
 }
 
+/// Explains a violation of PX-S13 (every server has applied a prefix of the agreed log).
 pub(super) fn executed_prefix(run: &Violation<Agreed>) -> Option<String> {
     let state = run.last;
     let (server, applied) =
@@ -45,6 +51,7 @@ pub(super) fn executed_prefix(run: &Violation<Agreed>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of PX-S14 (a command takes effect at most once, and every reply to it is the same).
 pub(super) fn exactly_once(run: &Violation<Agreed>) -> Option<String> {
     let state = run.last;
     for (index, entry) in state.order.iter().enumerate() {
@@ -67,6 +74,7 @@ pub(super) fn exactly_once(run: &Violation<Agreed>) -> Option<String> {
     })
 }
 
+/// Explains a violation of PX-S15 (a snapshot at index i is the state after exactly i entries).
 pub(super) fn snapshot_exact(run: &Violation<Agreed>) -> Option<String> {
     let state = run.last;
     let (server, applied) =
@@ -78,6 +86,7 @@ pub(super) fn snapshot_exact(run: &Violation<Agreed>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of PX-S25 (no command of a client takes effect after the client is evicted).
 pub(super) fn evicted_for_good(run: &Violation<Agreed>) -> Option<String> {
     let state = run.last;
     state.order.iter().enumerate().find_map(|(index, entry)| {
@@ -91,6 +100,7 @@ pub(super) fn evicted_for_good(run: &Violation<Agreed>) -> Option<String> {
     })
 }
 
+/// Explains a violation of PX-S17 (a read reflects every reply sent before the read began).
 pub(super) fn reads_see_answers(run: &Violation<Agreed>) -> Option<String> {
     let state = run.last;
     let (id, read) =

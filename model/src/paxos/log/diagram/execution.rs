@@ -30,6 +30,7 @@ pub(super) fn picture(model: &Log, before: &State, action: Action, after: &State
             diagram.receives = Some(message("Decide", ballot, &decided(before, slot), from, to));
         }
         Action::Answer { replica, slot } => {
+            // The reply to a command is the number of commands that were executed before it.
             let mut calls =
                 after.calls.iter().filter(|(operation, _)| matches!(operation, Operation::Command(_)));
             let count = calls.find_map(|(_, call)| call.answers.get(&slot).copied()).unwrap_or_default();
@@ -101,6 +102,7 @@ fn decided(state: &State, slot: Slot) -> String {
     state.decided.get(&slot).map_or_else(String::new, |decision| in_slot(slot, decision.value))
 }
 
+/// Completes the diagram of a `Decide` step: the leader announces the value to every replica.
 fn decide(model: &Log, before: &State, ballot: Ballot, slot: Slot, diagram: &mut Diagram) {
     let what = proposal(before, ballot, slot);
     diagram.label = format!("ballot {} decides {what}", ballot.0);
@@ -110,6 +112,8 @@ fn decide(model: &Log, before: &State, ballot: Ballot, slot: Slot, diagram: &mut
     diagram.actor = Some(owner_lane(before, ballot));
 }
 
+/// Completes the diagram of a `Confirm` step: the acceptor receives the leader's probe for a read, and
+/// answers it.
 fn confirm(before: &State, read: u8, acceptor: Acceptor, diagram: &mut Diagram) {
     let Some(begun) = before.reads.get(&read) else { return };
     let leader = owner_lane(before, begun.ballot);

@@ -49,6 +49,7 @@ pub fn acknowledged_is_durable(model: &Log, state: &State) -> bool {
 fn holds(state: &State, acceptor: Acceptor, slot: Slot, ballot: Ballot, value: Value) -> bool {
     let execution = state.replicas.get(&Replica(acceptor.0));
     let snapshot = execution.and_then(|execution| execution.snapshot.as_ref());
+    // The last compaction discarded the votes in all slots before `kept`.
     let forgotten = execution
         .and_then(|execution| execution.compacted.last_key_value())
         .is_some_and(|(kept, _)| slot < *kept);
@@ -86,6 +87,7 @@ fn something_is_sent_and_more_is_unsynced(_: &Log, state: &State) -> bool {
     })
 }
 
+/// Explains a violation of PX-S16 (a quorum holds every learned or decided value on disk).
 fn why_not_durable(run: &Violation<Log>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -109,6 +111,7 @@ fn why_not_durable(run: &Violation<Log>) -> Option<String> {
     })
 }
 
+/// Explains a violation of PX-S19 (no message reveals unsynced state).
 fn why_not_synced(run: &Violation<Log>) -> Option<String> {
     let state = run.last;
     state.acceptors().find_map(|acceptor| {

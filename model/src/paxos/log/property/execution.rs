@@ -70,6 +70,7 @@ pub fn exactly_once(model: &Log, state: &State) -> bool {
         distinct(applied.iter().copied()).len() == applied.len()
     });
 
+    // The reply to a command is its position among the distinct commands of the whole log.
     let order = commands(&chosen_log(model, state), Slot(u64::MAX));
     let replied_as_executed = state.calls.iter().all(|(operation, call)| match operation {
         Operation::Command(command) => {
@@ -140,6 +141,7 @@ fn something_is_executed(_: &Log, state: &State) -> bool {
         .any(|execution| execution.executed > Slot(0) || !execution.object.applied.is_empty())
 }
 
+/// Whether some replica has executed two slots that hold the same command.
 fn a_command_is_executed_again(model: &Log, state: &State) -> bool {
     let chosen = chosen_log(model, state);
     state.replicas.values().any(|execution| {
@@ -153,6 +155,7 @@ fn a_snapshot_holds_a_command(_: &Log, state: &State) -> bool {
     snapshots(state).any(|snapshot| !snapshot.object.applied.is_empty())
 }
 
+/// Explains a violation of PX-S13 (every replica has executed the chosen log in order, without a gap).
 fn why_no_prefix(run: &Violation<Log>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -175,6 +178,7 @@ fn why_no_prefix(run: &Violation<Log>) -> Option<String> {
         }
 
         let replica = replica.0;
+        // The cause may be a violation of agreement, which is the more useful report.
         for slot in 0..execution.executed.0 {
             let in_slot = super::chosen(model, state).filter(|(chosen_in, _)| *chosen_in == Slot(slot));
             let values: Vec<Value> = in_slot.map(|(_, value)| value).collect();
@@ -196,6 +200,7 @@ fn why_no_prefix(run: &Violation<Log>) -> Option<String> {
     })
 }
 
+/// Explains a violation of PX-S14 (a command takes effect at most once, and every reply to it is the same).
 fn why_not_once(run: &Violation<Log>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -217,6 +222,7 @@ fn why_not_once(run: &Violation<Log>) -> Option<String> {
     })
 }
 
+/// Explains a violation of PX-S15 (a snapshot at slot i is the state after i slots, client table included).
 fn why_not_exact(run: &Violation<Log>) -> Option<String> {
     let model = run.model;
     let state = run.last;

@@ -31,6 +31,8 @@ pub fn linearizable(_: &Log, state: &State) -> Result<(), Reason> {
 fn contradiction(calls: &[(Operation, &Call)]) -> Reason {
     let is_command = |operation: &&Operation| matches!(operation, Operation::Command(_));
     for (operation, call) in calls {
+        // A reply counts the commands that ran before the call. That is at least those answered before it
+        // began, and at most all other commands.
         let answered_before = call.after.iter().filter(is_command).count() as u64;
         let others = calls.iter().map(|(other, _)| other).filter(|other| *other != operation);
         let other_commands = others.filter(is_command).count() as u64;
@@ -64,6 +66,7 @@ fn contradiction(calls: &[(Operation, &Call)]) -> Reason {
 /// ordered, and `count` is the counter's value after them.
 fn can_follow(calls: &[(Operation, &Call)], done: &Set<Operation>, count: u64) -> bool {
     let mut remaining = calls.iter().filter(|(operation, _)| !done.contains(operation));
+    // Pending calls need not take effect, so the order is complete without them.
     if remaining.clone().all(|(_, call)| call.answers.is_empty()) {
         return true;
     }

@@ -1,4 +1,7 @@
 //! The reason for a violation of each claim.
+//!
+//! A function that takes a `Violation` explains a counterexample, or returns `None` if it finds no cause.
+//! `run.when(condition)` is a phrase that names the step at which the condition last became true.
 
 use super::*;
 use crate::paxos::reasons::{choosable, disjoint};
@@ -11,7 +14,8 @@ fn voters(model: &Log, state: &State, slot: Slot, ballot: Ballot, value: Value) 
     named("acceptor", voters.map(|acceptor| acceptor.0))
 }
 
-/// Describes each value that is chosen or learned in `slot`. `when` dates a chosen value.
+/// Describes each value that is chosen or learned in `slot`. `when` returns the phrase that says at which
+/// step a value was chosen.
 pub(super) fn decided_in(model: &Log, state: &State, slot: Slot, when: impl Fn(Value) -> String) -> String {
     let values: Set<Value> = decisions(model, state)
         .filter(|(decided_in, _)| *decided_in == slot)
@@ -54,6 +58,7 @@ fn without_quorum(model: &Log, state: &State, slot: Slot, value: Value) -> Strin
     )
 }
 
+/// Explains a violation of PX-S1 (in each slot at most one value is chosen or learned).
 pub(super) fn agreement(run: &Violation<Log>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -68,6 +73,7 @@ pub(super) fn agreement(run: &Violation<Log>) -> Option<String> {
     Some(decided_in(model, state, slot, when))
 }
 
+/// Explains a violation of PX-S2 (a chosen or learned value was submitted, or is the no-op).
 pub(super) fn validity(run: &Violation<Log>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -76,6 +82,7 @@ pub(super) fn validity(run: &Violation<Log>) -> Option<String> {
     Some(format!("{value} is decided in slot {}, but no client has submitted it", slot.0))
 }
 
+/// Explains a violation of PX-S3 (a quorum voted for every learned value at a single ballot).
 pub(super) fn integrity(run: &Violation<Log>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -84,6 +91,7 @@ pub(super) fn integrity(run: &Violation<Log>) -> Option<String> {
     Some(without_quorum(model, state, slot, value))
 }
 
+/// Explains a violation of PX-S4 (a chosen or learned value never changes).
 pub(super) fn stability(run: &Violation<Log>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let model = run.model;
@@ -100,12 +108,14 @@ pub(super) fn stability(run: &Violation<Log>) -> Option<String> {
         }
     }
 
+    // No learner has changed, so a value has lost its quorum, or a leader's decision has changed.
     let changed = before.decided.iter().find(|(slot, old)| after.decided.get(slot) != Some(old));
     let lost = chosen(model, before).find(|decision| chosen(model, after).all(|other| other != *decision));
     let (slot, value) = lost.or(changed.map(|(slot, old)| (*slot, old.value)))?;
     Some(format!("{value} was chosen in slot {}, and this step undoes that decision", slot.0))
 }
 
+/// Explains a violation of PX-S5 (each ballot belongs to one incarnation of one proposer).
 pub(super) fn ballot_unique(run: &Violation<Log>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let changed = before
@@ -124,6 +134,7 @@ pub(super) fn ballot_unique(run: &Violation<Log>) -> Option<String> {
     Some(format!("ballot {} passes from {old} to {new}", ballot.0))
 }
 
+/// Explains a violation of PX-S6 (in a slot, every vote is for the one value that its ballot proposed).
 pub(super) fn one_value_per_ballot(run: &Violation<Log>) -> Option<String> {
     let state = run.last;
     let (slot, ballot, value) =
@@ -136,6 +147,7 @@ pub(super) fn one_value_per_ballot(run: &Violation<Log>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of PX-S7 (an acceptor's promised ballot never decreases).
 pub(super) fn promise_monotone(run: &Violation<Log>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let changes = after
@@ -144,6 +156,7 @@ pub(super) fn promise_monotone(run: &Violation<Log>) -> Option<String> {
     property::monotonicity("the promised ballot of acceptor", changes).err()
 }
 
+/// Explains a violation of PX-S8 (an acceptor never votes below its promised ballot).
 pub(super) fn promise_respected(run: &Violation<Log>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     new_votes(before, after).find_map(|(acceptor, (_, ballot))| {
@@ -160,6 +173,8 @@ pub(super) fn promise_respected(run: &Violation<Log>) -> Option<String> {
     })
 }
 
+/// Explains a violation of PX-S10 (if a ballot proposes a value, no other value can be chosen at a lower
+/// ballot).
 pub(super) fn safe_at(run: &Violation<Log>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -189,6 +204,7 @@ pub(super) fn safe_at(run: &Violation<Log>) -> Option<String> {
     None
 }
 
+/// Explains a violation of PX-S12 (proposing and learning each need enough distinct acceptors at one ballot).
 pub(super) fn quorum_distinct(run: &Violation<Log>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let model = run.model;
@@ -214,6 +230,7 @@ pub(super) fn quorum_distinct(run: &Violation<Log>) -> Option<String> {
     })
 }
 
+/// Explains a violation of PX-L2 (at the end of a run, no slot below a learned slot is unlearned).
 pub(super) fn no_hole(run: &Violation<Log>) -> Option<String> {
     let state = run.last;
     (0..).zip(&state.learned).find_map(|(learner, learned)| {

@@ -47,6 +47,7 @@ pub(super) fn restart(state: &State, replica: Replica) -> Option<State> {
         let voted = state.votes[index].keys().any(|(_, ballot)| *ballot == promised);
         disk.promised = promised;
         disk.unsynced.clear();
+        // PX-R4 looks for a restart between a promise and the first vote at that ballot.
         disk.promised_at_restart = if voted { Ballot::NONE } else { promised };
     }
 
@@ -72,6 +73,7 @@ impl Log {
         let mut sent = disk.told.clone();
         sent.promised = sent.promised.max(state.promised(acceptor));
         sent.votes.extend(state.votes[acceptor.0 as usize].keys());
+        // The defect also sends what is not synced yet.
         if self.planted == Some(Defect::P05Early) {
             sent.promised = sent.promised.max(disk.promised);
             sent.votes.extend(disk.unsynced.keys());

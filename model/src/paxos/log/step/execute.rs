@@ -40,10 +40,12 @@ impl Log {
         if object.table.contains_key(&command) && self.planted != Some(Defect::P19) {
             return;
         }
+        // The defect remembers only the last command.
         if self.planted == Some(Defect::P19Last) {
             object.table.clear();
         }
 
+        // The reply to a command is the number of commands before it.
         object.table.insert(command, object.applied.len() as u64);
         object.applied.push(command);
     }

@@ -44,6 +44,8 @@ impl Log {
         Incarnation((ballot.0 - 1) % self.proposers.max(1) + 1)
     }
 
+    /// Adds the syncs and sends of slow disks, and the restarts. The first `self.restarts` replicas may
+    /// restart, and so may the observers, which are numbered after the acceptors.
     fn possible_on_disks(&self, state: &State, actions: &mut Vec<Action>) {
         if self.disks {
             actions.extend(state.acceptors().map(|acceptor| Action::Sync { acceptor }));
@@ -57,6 +59,8 @@ impl Log {
         }
     }
 
+    /// Adds the steps of one replica: executing and answering decided slots, and taking, installing and
+    /// compacting to snapshots.
     fn possible_at_replica(&self, state: &State, replica: Replica, actions: &mut Vec<Action>) {
         actions.extend(state.decided.keys().map(|slot| Action::Execute { replica, slot: *slot }));
         actions.extend(state.decided.keys().map(|slot| Action::Answer { replica, slot: *slot }));
@@ -69,6 +73,8 @@ impl Log {
         }
     }
 
+    /// Adds the next steps of the read with this number: its confirmations and answers if it has begun, and
+    /// otherwise its start at each ballot.
     fn possible_reads(&self, state: &State, read: u8, actions: &mut Vec<Action>) {
         if state.reads.contains_key(&read) {
             actions.extend(state.acceptors().map(|acceptor| Action::Confirm { read, acceptor }));
@@ -86,6 +92,8 @@ impl Log {
         }
     }
 
+    /// Adds the phase-2 steps of `ballot` in `slot`: the votes and the decision if it has proposed a value,
+    /// and otherwise each proposal.
     fn possible_in_slot(&self, state: &State, ballot: Ballot, slot: Slot, actions: &mut Vec<Action>) {
         if state.proposed.contains_key(&(ballot, slot)) {
             actions.extend(state.acceptors().map(|acceptor| Action::Accept { acceptor, ballot, slot }));

@@ -27,22 +27,28 @@ impl Log {
 
         let mut next = state.clone();
         next.reads.insert(read, Read { ballot, index, confirmed: Default::default() });
+        // For linearizability, record which calls were answered before this read began.
         let call = Call { after: state.answered().collect(), ..Call::default() };
         next.calls.insert(Operation::Read(read), call);
         Some(next)
     }
 
-    /// `replica` answers `read`, if enough acceptors have confirmed it, and every slot below the index is executed.
+    /// `replica` answers the read with the number `read` from its own state. Returns `None` unless a quorum
+    /// has confirmed the leader, the replica has executed every slot below the read index, and the read is
+    /// still unanswered.
     pub(super) fn read(&self, state: &State, read: u8, replica: Replica) -> Option<State> {
         let begun = state.reads.get(&read)?;
         let execution = state.replicas.get(&replica)?;
         let operation = Operation::Read(read);
-        let confirmed = begun.confirmed.len() >= self.phase1 as usize || self.planted == Some(Defect::P23);
-        let executed = execution.executed >= begun.index || self.planted == Some(Defect::P23Early);
-        if !confirmed || !executed || !state.calls.get(&operation)?.answers.is_empty() {
+        // Each planted defect skips one of these conditions.
+        let is_confirmed = begun.confirmed.len() >= self.phase1 as usize || self.planted == Some(Defect::P23);
+        let has_caught_up = execution.executed >= begun.index || self.planted == Some(Defect::P23Early);
+        if !is_confirmed || !has_caught_up || !state.calls.get(&operation)?.answers.is_empty() {
             return None;
         }
 
+        // The replicated object is a counter, so a read returns the number of executed commands. The answer
+        // is recorded under the read index.
         let mut next = state.clone();
         let count = execution.object.applied.len() as u64;
         next.calls.get_mut(&operation)?.answers.insert(begun.index, count);

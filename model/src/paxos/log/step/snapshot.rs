@@ -14,6 +14,7 @@ impl Log {
             return None;
         }
 
+        // The defects omit the client table, or label the snapshot with one slot too few.
         match self.planted {
             Some(Defect::P19Table) => snapshot.object.table.clear(),
             Some(Defect::P21Label) => snapshot.upto = Slot(snapshot.upto.0 - 1),
@@ -42,6 +43,8 @@ impl Log {
         }
 
         let mut next = state.clone();
+        // The votes stay in the state as history. The current promise is recorded, because only higher
+        // promises lack them.
         next.replicas.get_mut(&replica)?.compacted.insert(upto, state.believed(acceptor));
         Some(next)
     }

@@ -1,16 +1,21 @@
 //! The reason for a violation of each claim.
+//!
+//! A function that takes a `Violation` explains a counterexample, or returns `None` if it finds no cause.
+//! `run.when(condition)` is a phrase that names the step at which the condition last became true.
 
 use super::*;
 use crate::paxos::reasons::choosable;
 use quorate_spec::words::{list, only, or_none};
 use quorate_spec::{Step, Violation, property};
 
+/// Explains a violation of PX-S1 (at most one value is chosen or learned).
 pub(super) fn agreement(run: &Violation<Paxos>) -> Option<String> {
     let model = run.model;
     let state = run.last;
     Some(quorums(model, state, |value| format!(" {}", run.when(|past| model.chosen(past).contains(&value)))))
 }
 
+/// Explains a violation of PX-S2 (a learned value was proposed).
 pub(super) fn validity(run: &Violation<Paxos>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -19,6 +24,7 @@ pub(super) fn validity(run: &Violation<Paxos>) -> Option<String> {
     Some(format!("value {} is learned, but no proposer has proposed it", value.0))
 }
 
+/// Explains a violation of PX-S3 (a quorum voted for every learned value at a single ballot).
 pub(super) fn integrity(run: &Violation<Paxos>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -36,6 +42,7 @@ pub(super) fn integrity(run: &Violation<Paxos>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of PX-S4 (a chosen value stays chosen).
 pub(super) fn stability(run: &Violation<Paxos>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let model = run.model;
@@ -45,6 +52,7 @@ pub(super) fn stability(run: &Violation<Paxos>) -> Option<String> {
     Some(format!("value {} was chosen or learned, and no longer is", value.0))
 }
 
+/// Explains a violation of PX-S5 (each ballot belongs to one proposer).
 pub(super) fn ballot_unique(run: &Violation<Paxos>) -> Option<String> {
     let state = run.last;
     let started = state.messages.iter().filter_map(|message| match message {
@@ -57,6 +65,7 @@ pub(super) fn ballot_unique(run: &Violation<Paxos>) -> Option<String> {
     })
 }
 
+/// Explains a violation of PX-S6 (all proposals at one ballot are of one value).
 pub(super) fn one_value_per_ballot(run: &Violation<Paxos>) -> Option<String> {
     let state = run.last;
     state.proposals().find_map(|(first, one)| {
@@ -74,6 +83,7 @@ fn promised(state: &State, acceptor: Acceptor) -> String {
     or_none(state.memory(acceptor).promised.map(|ballot| ballot.0))
 }
 
+/// Explains a violation of PX-S7 (an acceptor's promised ballot never decreases).
 pub(super) fn promise_monotone(run: &Violation<Paxos>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let acceptor = after
@@ -84,6 +94,7 @@ pub(super) fn promise_monotone(run: &Violation<Paxos>) -> Option<String> {
     Some(format!("the promised ballot of acceptor {} goes back from {old} to {new}", acceptor.0))
 }
 
+/// Explains a violation of PX-S8 (an acceptor never votes below its promised ballot).
 pub(super) fn promise_respected(run: &Violation<Paxos>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let Action::Accept { acceptor, vote, .. } = event else { return None };
@@ -95,6 +106,8 @@ pub(super) fn promise_respected(run: &Violation<Paxos>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of PX-S10 (if a ballot proposes a value, no other value can be chosen at a lower
+/// ballot).
 pub(super) fn safe_at(run: &Violation<Paxos>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -117,6 +130,7 @@ pub(super) fn safe_at(run: &Violation<Paxos>) -> Option<String> {
     Some(format!("ballot {} proposed value {} {when}, but {clash}", proposal.ballot.0, proposal.value.0))
 }
 
+/// Explains a violation of PX-S12 (a proposal needs promises from a quorum of distinct acceptors).
 pub(super) fn quorum_distinct(run: &Violation<Paxos>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
     let model = run.model;

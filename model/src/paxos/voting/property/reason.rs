@@ -1,4 +1,7 @@
 //! The reason for a violation of each claim.
+//!
+//! A function that takes a `Violation` explains a counterexample, or returns `None` if it finds no cause.
+//! `run.when(condition)` is a phrase that names the step at which the condition last became true.
 
 use super::*;
 use quorate_spec::words::{list, or_none};
@@ -21,6 +24,7 @@ fn votes(state: &State) -> impl Iterator<Item = Vote> {
     })
 }
 
+/// Explains a violation of PX-S1 (at most one value is chosen).
 pub(super) fn agreement(run: &Violation<Voting>) -> Option<String> {
     let state = run.last;
     let chosen = State::values().filter(|value| is_chosen(state, *value));
@@ -33,12 +37,14 @@ pub(super) fn agreement(run: &Violation<Voting>) -> Option<String> {
     Some(format!("at most one value may be chosen, but {both}"))
 }
 
+/// Explains a violation of PX-S4 (a chosen value stays chosen).
 pub(super) fn stability(run: &Violation<Voting>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
     let value = State::values().find(|value| is_chosen(before, *value) && !is_chosen(after, *value))?;
     Some(format!("value {} was chosen, and no longer is", value.0))
 }
 
+/// Explains a violation of PX-S6 (all votes at one ballot are for one value).
 pub(super) fn one_value_per_ballot(run: &Violation<Voting>) -> Option<String> {
     let state = run.last;
     votes(state).find_map(|first| {
@@ -50,6 +56,8 @@ pub(super) fn one_value_per_ballot(run: &Violation<Voting>) -> Option<String> {
     })
 }
 
+/// Explains a violation of PX-S7 (an acceptor's promised ballot never decreases) or PX-S8 (an acceptor never
+/// votes below its promised ballot).
 pub(super) fn promise(run: &Violation<Voting>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let regressed =
@@ -66,6 +74,8 @@ pub(super) fn promise(run: &Violation<Voting>) -> Option<String> {
     Some(format!("the promised ballot of acceptor {} goes from {old} to {new}{vote}", acceptor.0))
 }
 
+/// Explains a violation of PX-S10 (if a value has a vote at a ballot, no other value can be chosen at a lower
+/// ballot).
 pub(super) fn votes_safe(run: &Violation<Voting>) -> Option<String> {
     let state = run.last;
     votes(state).find_map(|Vote { acceptor, ballot, value }| {
