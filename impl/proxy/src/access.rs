@@ -108,6 +108,8 @@ impl AccessLog {
 }
 
 impl Drop for Entry {
+    /// Queues the line. If the queue is full, the line is only counted, so that no request waits
+    /// for the disk.
     fn drop(&mut self) {
         self.line.duration_us = self.began.elapsed().as_micros() as u64;
 

@@ -4,6 +4,7 @@ use crate::{metrics, routes::Proxy, ui};
 use http::{Method, Request, Response, StatusCode, header};
 use std::sync::atomic::Ordering::Relaxed;
 
+/// Answers a request on the admin port. `/health` fails during a shutdown.
 pub(crate) fn respond<B>(proxy: &Proxy, request: &Request<B>) -> Response<String> {
     if !matches!(*request.method(), Method::GET | Method::HEAD) {
         return plain_text(StatusCode::METHOD_NOT_ALLOWED, "expected GET or HEAD");

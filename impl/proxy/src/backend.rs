@@ -29,6 +29,7 @@ pub(crate) struct Backend {
 }
 
 impl Backend {
+    /// A balancer for `route`, without instances yet.
     pub(crate) fn new(route: &config::Route) -> Result<Arc<Backend>, Invalid> {
         let (balance, hosts) = HttpBalance::new(route.balancing())?;
         Ok(Arc::new(Backend {
@@ -47,6 +48,7 @@ impl Backend {
         self.registry_error.lock().expect(UNPOISONED)
     }
 
+    /// Counts a response by its status class and its latency.
     pub(crate) fn record_response(&self, status: http::StatusCode, latency: Duration) {
         // A status above 599 counts as 5xx.
         let first_digit = usize::from(status.as_u16() / 100).min(5);

@@ -32,6 +32,8 @@ impl Body for Outgoing {
     type Data = Bytes;
     type Error = hyper::Error;
 
+    /// Passes a frame on. That counts as progress for the connection's timeouts, and adds to the
+    /// line of the access log.
     fn poll_frame(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,

@@ -72,6 +72,8 @@ impl Client {
         self.activity.lock().expect(UNPOISONED)
     }
 
+    /// What the connection waits for now, with a counter that shows whether it has moved since an
+    /// earlier call.
     pub(crate) fn observe(&self) -> Observation {
         let activity = self.activity();
         let is_new = activity.progress == 0;
@@ -151,6 +153,8 @@ pub(crate) struct Stream {
 }
 
 impl AsyncRead for Stream {
+    /// Reads, and keeps a copy of the bytes between HTTP/1 requests. The copy reveals a stalled
+    /// head, and a `Content-Length` that hyper hides.
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,

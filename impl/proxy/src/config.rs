@@ -95,6 +95,7 @@ impl Config {
         Ok(toml::from_str(&text)?)
     }
 
+    /// Checks the limits, the registry's addresses and each route.
     fn validate(&self) -> Result<()> {
         ensure!((1..=1_024).contains(&self.threads), "`threads` must be from 1 to 1024");
         ensure!(
@@ -230,6 +231,7 @@ impl Route {
 
     /// The configuration of this route's balancer.
     pub(crate) fn balancing(&self) -> quorate_tower::Config {
+        // The default tick is one second, so the settings in seconds serve as counts of ticks.
         let mut config = quorate_tower::Config::default();
 
         let balancer = &mut config.balancer;
@@ -240,6 +242,7 @@ impl Route {
         balancer.near =
             self.zone.as_deref().map(|name| core::ZonePreference { zone: zone_id(name), threshold: 50 });
 
+        // A threshold of 0 turns ejection off.
         if self.eject_failures == Some(0) {
             balancer.ejection = None;
         } else if let Some(ejection) = &mut balancer.ejection {
@@ -262,6 +265,8 @@ impl Route {
         self.prefix = self.prefix.trim_end_matches('/').to_owned();
     }
 
+    /// Checks the host and prefix, that the instances have exactly one source, and the balancer's
+    /// settings.
     fn validate(&self) -> Result<()> {
         ensure!(
             self.host.is_empty() || is_host_pattern(&self.host),

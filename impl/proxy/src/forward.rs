@@ -63,6 +63,7 @@ pub(crate) async fn forward(
     };
 
     let mut response = result.unwrap_or_else(|refusal| refuse(&refusal, &mut entry));
+    // During a shutdown, an HTTP/1 client must not reuse the connection. HTTP/2 has no such header.
     if proxy.is_draining.load(Relaxed) && !is_http2 {
         response.headers_mut().entry(CONNECTION).or_insert(HeaderValue::from_static("close"));
     }

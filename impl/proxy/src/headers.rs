@@ -53,6 +53,7 @@ pub(crate) fn has_unknown_coding(headers: &HeaderMap) -> bool {
     has_more || !first.eq_ignore_ascii_case(b"chunked")
 }
 
+/// Removes every header whose lower-case name is unwanted.
 fn remove_if(headers: &mut HeaderMap, is_unwanted: impl Fn(&str) -> bool) {
     while let Some(name) = headers.keys().find(|name| is_unwanted(name.as_str())).cloned() {
         // `Transfer-Encoding` overrides `Content-Length`, which must not take effect without it.
@@ -115,6 +116,7 @@ pub(crate) fn validate(request: &Request<Incoming>) -> Result<Authority, Refusal
         return Err(Refusal::new(StatusCode::BAD_REQUEST, "the path must not have the segments . and .."));
     }
 
+    // Each pass through a quorated proxy adds to `Via`, so many of them indicate a loop.
     let earlier_passes = tokens(headers, VIA).filter(|hop| hop.ends_with(b" quorated")).count();
     if earlier_passes >= 8 {
         return Err(Refusal::new(

@@ -115,6 +115,7 @@ async fn serve(
     let mut connection = pin!(builder.serve_connection_with_upgrades(stream, service));
     let mut watchdog = Watchdog { timeouts, last: client.observe(), last_change: Instant::now() };
 
+    // The timeout only interrupts the wait for a look at the watchdog. The connection goes on.
     while timeout(CHECK_INTERVAL, connection.as_mut()).await.is_err() {
         let is_draining = port == Port::Clients && proxy.is_draining.load(Relaxed);
         match watchdog.check(client.observe(), is_draining) {
@@ -156,6 +157,8 @@ enum Verdict {
 }
 
 impl Watchdog {
+    /// Compares the time since the last progress with the timeout of the connection's phase. The
+    /// wait for an instance has none here, since the balancer limits it.
     fn check(&mut self, observation: Observation, is_draining: bool) -> Verdict {
         if observation != self.last {
             self.last = observation;

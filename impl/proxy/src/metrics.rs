@@ -48,6 +48,7 @@ pub(crate) fn render(proxy: &Proxy) -> String {
     page.encode()
 }
 
+/// Adds each route's responses and latencies, and whether its list of instances is stale.
 fn add_routes(page: &mut Page, backends: &[&Backend]) {
     let mut responses = page.scalars("responses_total", "Responses to clients, by status class.");
     for backend in backends {
@@ -73,6 +74,7 @@ fn add_routes(page: &mut Page, backends: &[&Backend]) {
     }
 }
 
+/// Adds each of [`INSTANCE_METRICS`] for every instance of every route.
 fn add_instances(page: &mut Page, backends: &[&Backend]) {
     let hosts_by_route: Vec<_> =
         backends.iter().map(|backend| (&backend.name, backend.hosts.status())).collect();

@@ -67,6 +67,8 @@ pub fn main_with_version(
     ExitCode::from(exit_code)
 }
 
+/// Builds the routing table, and serves until a signal stops the proxy. With `--check`, it returns
+/// before any port is opened.
 fn run(command_line: &CommandLine) -> Result<(), Failure> {
     let config = command_line.load().map_err(Failure::BadConfig)?;
     raise_open_file_limit();
@@ -149,6 +151,8 @@ async fn serve(proxy: &Arc<Proxy>, command_line: &CommandLine, mut watches: Join
     Ok(())
 }
 
+/// Reads the configuration again, and replaces the routing table. Requests in flight keep the old
+/// one.
 async fn reload(proxy: &Proxy, command_line: &CommandLine, watches: &mut JoinSet<()>) -> Result<()> {
     let config = command_line.load()?;
     let old = proxy.table();

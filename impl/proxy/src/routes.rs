@@ -49,6 +49,8 @@ pub(crate) struct Route {
 }
 
 impl Route {
+    /// Compares without regard to case. An empty pattern matches any host, and `*.example.com` any
+    /// subdomain.
     fn matches_host(&self, host: &str) -> bool {
         let pattern = &self.config.host;
         match pattern.strip_prefix('*') {
@@ -87,6 +89,8 @@ impl Table {
         let tls = config.tls.as_ref().map(tls::acceptor).transpose()?;
         let registry_tls = config.registry.ca_file.as_deref().map(tls::registry_config).transpose()?;
         log.open(config.access_log.as_deref())?;
+        // Nothing fails from here on: the balancers' settings were validated with the
+        // configuration.
         watches.shutdown().await;
 
         let mut routes = Vec::new();
@@ -123,7 +127,8 @@ impl Table {
     }
 }
 
-/// `None` for a route with a static list of instances.
+/// The client that follows a route's service in the registry; `None` for a route with a static list
+/// of instances.
 fn registry_watch(
     route: &config::Route,
     registry: &config::Registry,

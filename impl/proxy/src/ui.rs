@@ -11,6 +11,7 @@ pub(crate) fn render(table: &Table) -> String {
     page
 }
 
+/// The HTML of one route: its heading, any warning about the registry, and its table of instances.
 fn route_section(route: &Route) -> String {
     let backend = &route.backend;
     let source = match &route.config.service {
@@ -32,6 +33,8 @@ fn route_section(route: &Route) -> String {
     section + "</section>\n"
 }
 
+/// One row of the table. In panic mode, too few instances are healthy, so the balancer also uses
+/// critical ones.
 fn instance_row(host: &HostStatus) -> String {
     let HostStatus { name, settings, skipped, in_flight, answers, failures, share, .. } = host;
     let (class, state) = match skipped {

@@ -35,6 +35,7 @@ impl Body for Upload {
     type Data = Bytes;
     type Error = UploadError;
 
+    /// Passes a frame on, or fails once the client has sent nothing for the whole timeout.
     fn poll_frame(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,

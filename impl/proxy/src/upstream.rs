@@ -165,6 +165,8 @@ impl Pool {
         Ok(shared.insert(sender).clone())
     }
 
+    /// Sends a request on the shared connection. If hyper hands the request back, it was not sent,
+    /// and may be retried.
     async fn send_http2(self: Arc<Self>, request: Request) -> Result<Response<Download>, BoxError> {
         let mut sender = self.connect_http2().await.map_err(unsent)?;
         match sender.try_send_request(request).await {

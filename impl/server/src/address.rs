@@ -34,7 +34,8 @@ pub(crate) enum AddressError {
 }
 
 impl Address {
-    /// The host may be an IPv6 address, with or without brackets.
+    /// Checks the syntax of `host`: a name, an IPv4 address, or an IPv6 address with optional
+    /// brackets and zone (`%eth0`).
     pub(crate) fn new(host: &str, port: u16) -> Result<Address, AddressError> {
         let bare = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(host);
         if bare.len() > MAX_HOST_BYTES {

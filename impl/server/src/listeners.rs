@@ -19,6 +19,8 @@ pub(crate) struct Listeners {
 }
 
 impl Listeners {
+    /// Binds every configured port. Only the default HTTP port may fail without stopping the
+    /// server.
     pub(crate) async fn open(config: &Config) -> Result<Listeners> {
         let security = &config.security;
         let peers_purpose =

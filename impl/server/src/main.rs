@@ -2,6 +2,7 @@
 
 use std::process::ExitCode;
 
+/// Runs the proxy for `quorated proxy`, and otherwise the server or one of its commands.
 #[cfg(unix)]
 fn main() -> ExitCode {
     let version = quorate_version::version!();

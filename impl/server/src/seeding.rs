@@ -60,6 +60,8 @@ impl Target {
         build: impl FnOnce(u64) -> Result<Seed, SeedError>,
     ) -> Result<String> {
         let Config { data_dir, mut identity, .. } = self.config;
+        // The first server draws the time and the nonce. The others take them from its seed id, so
+        // that all write the same state.
         let unix_time = match self.id {
             Some(id) => id.unix_time,
             None => SystemTime::UNIX_EPOCH.elapsed()?.as_secs(),
@@ -73,6 +75,7 @@ impl Target {
         let jump = self.jump.saturating_add(age_seconds.saturating_mul(JUMP_PER_SECOND));
         let seed = build(jump)?;
 
+        // The hash supplies the second half of the cluster id, and then the check of the seed id.
         let mut hash = hash_seed(&seed, &identity, unix_time, nonce);
         let mut check = [0; 4];
         hash.fill(&mut identity.cluster[CONFIGURED_ID_BYTES..]);

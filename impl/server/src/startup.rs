@@ -36,6 +36,7 @@ pub(crate) struct Opened {
 
 /// Opens the data directory. Its members take precedence over those of the configuration.
 pub(crate) fn open(config: &Config, identity: &Identity) -> Result<Opened> {
+    // The cluster id must match only if the user has named the cluster.
     let open = if config.cluster_name.is_some() { Storage::open_exact } else { Storage::open };
     let (storage, durable) = open(&config.data_dir, identity)?;
     let identity = storage.identity();

@@ -41,6 +41,7 @@ async fn start_backend(number: u8) -> std::io::Result<SocketAddr> {
     Ok(address)
 }
 
+/// Starts the three backends, and returns a router that balances over them.
 async fn router() -> Result<Router, Box<dyn std::error::Error>> {
     let mut addresses = Vec::new();
     for number in 1..=3 {
@@ -59,6 +60,7 @@ async fn router() -> Result<Router, Box<dyn std::error::Error>> {
     });
 
     let mut config = Config::default();
+    // After half a second at the hanging server, a request moves to another.
     config.requests.try_ms = 500;
     let (balance, discovery) = balance_http(ServiceList::new::<Request>(servers), config)?;
     tokio::spawn(discovery.run(|never| match never {}));

@@ -15,6 +15,7 @@ use tower::{ServiceExt, discover::ServiceList};
 /// A body that can be cloned, so that a request can be retried.
 type Body = Full<Bytes>;
 
+/// Starts three servers, and sends six requests through a balancer over them.
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     // All hosts share one connection pool. Each host's service puts that host's address into the request's URI.
@@ -33,6 +34,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
 
     let mut config = Config::default();
+    // After half a second at the hanging server, a request moves to another.
     config.requests.try_ms = 500;
     let (balance, discovery) = balance(ServiceList::new::<Request<Body>>(hosts), config)?;
     tokio::spawn(discovery.run(|never| match never {}));

@@ -43,6 +43,8 @@ impl<E> Classify<Call, Response<Body>, E> for Grpc {
     }
 }
 
+/// Makes six calls through a balancer over three servers. A call to the unavailable one is retried
+/// on another.
 #[tokio::main]
 async fn main() -> Result<(), BoxError> {
     let servers = [1, 2, 3].map(|number| service_fn(move |request| serve(number, request)));

@@ -120,7 +120,8 @@ impl<S: Service<R>, C, R, E> InFlightRequest<S, C, R, E> {
         self.upload.as_deref().map(|upload| *lock(upload))
     }
 
-    /// Reports the end of the attempt in flight. It counts towards its host's load until the lease is dropped.
+    /// Reports how the attempt in flight ended, and remembers a failed host for the next pick.
+    /// Returns the lease, which counts towards the host's load until it is dropped.
     fn end_attempt(&mut self, ending: Ending) -> Option<Lease> {
         let RunningAttempt { lease, began } = self.running.take()?;
         self.shared.report(&lease, ending, began);
@@ -173,6 +174,7 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> InFlightRequest<S, C, 
         let spare = classify.copy(&request);
 
         let mut request = Some(request);
+        // No host has failed yet. If none is free, `request` stays in place for `run`.
         let first = shared.start(key, &[], &mut request).ok();
 
         InFlightRequest {
@@ -190,11 +192,13 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> InFlightRequest<S, C, 
         }
     }
 
-    /// Tries one host after another until the request is answered or may not be retried.
+    /// Tries one host after another until the request is answered or may not be retried. The
+    /// returned lease counts towards the host's load until it is dropped.
     pub(crate) async fn run(&mut self) -> Result<(S::Response, Option<Lease>), Error<E>> {
         let config = self.shared.lock().config.requests;
         let began = Instant::now();
         let effects = &mut PendingEffects::new(config, began);
+        // The machine serves only this request, and `PendingEffects` ignores node and request ids.
         let mut machine = Driver::<Attempts>::start(&config, NodeId(1), &(), effects);
         machine.request(RequestId(0), ClientInput::Begin(self.repeat), effects);
 
@@ -250,6 +254,7 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> InFlightRequest<S, C, 
             return match reply {
                 Reply::Failed { last: Some((_, Failure::Late)), why } => Err(Error::Late(why)),
                 Reply::Failed { why, .. } => finish(last_result, lease, why),
+                // A served request normally has a response, which needs no reason to stop.
                 Reply::Served(_) => finish(last_result, lease, Stop::Tries),
             };
         }
@@ -281,6 +286,7 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> InFlightRequest<S, C, 
 
     /// Starts an attempt. Waits until the total deadline if the hosts are full, or if none was discovered yet.
     async fn start_attempt(&mut self, effects: &mut PendingEffects) -> Result<Started<S, R>, Stop> {
+        // The last attempt consumed the request. Without a copy, no attempt is left.
         if self.request.is_none() {
             let copy = self.spare.as_ref().and_then(|spare| self.classify.copy(spare));
             self.request = Some(copy.ok_or(Stop::Tries)?);
@@ -340,6 +346,7 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> InFlightRequest<S, C, 
             };
 
             effects.extend_deadlines(last_progress);
+            // An unchanged deadline means that the body has not moved for a whole timeout.
             let (extended, _) = effects.next_deadline();
             if extended == deadline {
                 return Err(timer);

@@ -56,7 +56,8 @@ struct Recording<B> {
 }
 
 impl<B> Replay<B> {
-    /// The body for the first attempt. Unless it is empty, a handle on its progress comes with it.
+    /// The body for the first attempt, which has number 0. Unless it is empty, a handle on its
+    /// progress comes with it. Only the body of an idempotent request is recorded for retries.
     pub(crate) fn new(body: B, is_idempotent: bool) -> (Self, Option<Upload>)
     where
         B: Body,
@@ -81,7 +82,9 @@ impl<B> Replay<B> {
         Replay { recording, attempt, offset: 0, is_over: false }
     }
 
-    /// A copy of an attempt's body is a spare. A copy of a spare starts the next attempt, and cuts off the last.
+    /// Copying an attempt's body gives a spare, which is never read. Copying the spare gives the
+    /// body of the next attempt, and makes further reads of the previous one fail. `None` if too
+    /// much has been read for a replay.
     pub(crate) fn copy(&self) -> Option<Self> {
         let is_spare = self.attempt.is_none();
         let attempt = match &self.recording {
@@ -137,6 +140,7 @@ impl<B: Body<Error: Into<BoxError>>> Recording<B> {
         let frame = match ready!(polled) {
             Some(Ok(frame)) => frame,
             Some(Err(error)) => {
+                // A broken body must not be replayed.
                 self.data = None;
                 return Poll::Ready(Err(error.into()));
             }
@@ -165,6 +169,8 @@ impl<B: Body<Error: Into<BoxError>>> Body for Replay<B> {
     type Data = Bytes;
     type Error = BoxError;
 
+    /// Yields the recorded data, then the rest of the client's body, then its trailers. Fails once
+    /// a later attempt has taken the body over.
     fn poll_frame(
         self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -197,6 +203,8 @@ impl<B: Body<Error: Into<BoxError>>> Body for Replay<B> {
         self.recording.is_none() || self.is_over
     }
 
+    /// The recorded bytes still to replay plus those that the client has yet to send, if that
+    /// number is known.
     fn size_hint(&self) -> SizeHint {
         let Some(recording) = self.recording.as_deref().map(lock) else { return SizeHint::with_exact(0) };
 
@@ -246,6 +254,8 @@ impl<B: Body> Body for Tracked<B> {
     type Data = B::Data;
     type Error = B::Error;
 
+    /// Passes a frame on. At the end of the body, it drops the lease, so that the request stops
+    /// counting towards the host's load.
     fn poll_frame(
         self: Pin<&mut Self>,
         context: &mut Context<'_>,

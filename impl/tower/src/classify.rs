@@ -129,6 +129,8 @@ pub(crate) fn repeat<B>(request: &http::Request<B>) -> Repeat {
     }
 }
 
+/// A gateway status (502 to 504) or any error is a failure of the host. Only a refused connection
+/// shows that the request did not reach it.
 fn failure<C, E: Error + 'static>(answer: Result<&http::Response<C>, &E>) -> Option<Failure> {
     match answer {
         Ok(response) if matches!(response.status().as_u16(), 502..=504) => Some(Failure::Broken),

@@ -103,6 +103,7 @@ impl Watch {
 
         let server =
             self.servers.first().ok_or("expected the address of at least one registry server")?.clone();
+        // Index 0 asks for the list at once. With any other, the server may hold the query.
         let limit = if self.index == 0 { GRACE } else { WAIT + GRACE };
         let result = timeout(limit, self.query(&server)).await.unwrap_or_else(|elapsed| Err(elapsed.into()));
 
@@ -126,6 +127,8 @@ impl Watch {
         }
     }
 
+    /// Sends one query on a new connection. The server holds it until the list is newer than
+    /// `self.index`, or the wait ends.
     async fn query(&self, server: &str) -> Result<Listing, BoxError> {
         let stream = match &self.connect {
             Some(connect) => connect(server.to_owned()).await?,
@@ -235,6 +238,8 @@ impl Entry {
         if host.parse::<Ipv6Addr>().is_ok() { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
     }
 
+    /// Derives the balancer's settings from the instance's checks, weights and `Meta.zone`, by the
+    /// rules at [`Watch`].
     fn settings(&self) -> HostSettings {
         let checks = self.checks.as_deref().unwrap_or_default();
         let is_healthy = !checks.iter().any(Check::is_critical);

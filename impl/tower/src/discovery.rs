@@ -36,6 +36,8 @@ struct NetChange<S> {
 
 type Batch<K, S> = BTreeMap<K, NetChange<S>>;
 
+/// Folds a change into the batch. A removal is remembered even if the key is inserted again, since
+/// that makes it a new host.
 fn add_to_batch<K: Ord, S>(batch: &mut Batch<K, S>, change: discover::Change<K, S>) {
     match change {
         discover::Change::Insert(key, service) => {
@@ -95,6 +97,8 @@ impl<D: Discover> Discovery<D>
 where
     D::Key: Clone + Ord,
 {
+    /// Takes the hosts that `discover` has ready. `hash` derives a host's id from its key; without
+    /// it, hosts are numbered.
     pub(crate) fn new(
         discover: D,
         shared: Arc<Shared<D::Service>>,
@@ -193,6 +197,7 @@ where
         // A configuration may have been sent before this task started.
         configs.mark_changed();
 
+        // This task holds one reference. Handles and requests hold the others.
         while Arc::strong_count(&self.shared) > 1 {
             let should_poll = !self.is_over && !is_paused;
             tokio::select! {

@@ -92,11 +92,23 @@ where
         self.poll_capacity(context).map(Ok)
     }
 
+    /// Starts the first attempt at once if a host is free, so that the next `poll_ready` counts it.
+    /// The future waits for the response, and makes any retries.
     fn call(&mut self, request: Request) -> Self::Future {
-        let mut in_flight =
-            InFlightRequest::new(Arc::clone(&self.shared), self.classify.clone(), identity, request, None);
+        // Host errors keep their type, and there is no streamed body whose progress could extend
+        // the timeouts.
+        let convert_error = identity;
+        let upload = None;
+        let mut in_flight = InFlightRequest::new(
+            Arc::clone(&self.shared),
+            self.classify.clone(),
+            convert_error,
+            request,
+            upload,
+        );
 
         Box::pin(async move {
+            // Dropping the lease takes the request off its host's load.
             let (response, _lease) = in_flight.run().await?;
             Ok(response)
         })

@@ -92,6 +92,7 @@ pub(crate) struct Started<S: Service<R>, R> {
 }
 
 impl<S> Shared<S> {
+    /// The state of a balancer without hosts. Fails if the configuration is invalid.
     pub(crate) fn new(config: Config) -> Result<Arc<Self>, Invalid> {
         let dispatcher = Dispatcher::new(config.balancer)?;
         let state = State {
@@ -102,8 +103,11 @@ impl<S> Shared<S> {
             latency: Duration::ZERO,
         };
 
+        // Every host is polled with this one waker, which wakes all requests that wait on
+        // `changed`.
         let changed = Arc::new(Notify::new());
         let waker = Arc::new(Signal(Arc::clone(&changed))).into();
+        // Waiting requests queue for the single permit, so that a free host goes to the oldest.
         let queue = AssertUnwindSafe(Semaphore::new(1));
         Ok(Arc::new(Shared { state: Mutex::new(state), changed, waker, queue, started: Instant::now() }))
     }
@@ -136,7 +140,8 @@ impl<S> Shared<S> {
         })
     }
 
-    /// Picks a ready host, and calls it. The request is taken only if it is sent.
+    /// Picks a ready host, and calls it. `key` is for the hash policy, and `failed` lists the
+    /// request's earlier attempts. The request is taken only if it is sent.
     pub(crate) fn start<R>(
         &self,
         key: u64,
@@ -187,6 +192,7 @@ impl<S> Shared<S> {
             _ => elapsed.max(Duration::from_millis(state.config.requests.try_ms.into())),
         };
         if ending == Ending::Answered {
+            // An exponential moving average, in which the new sample weighs 1/16.
             state.latency = (state.latency * 15 + latency) / 16;
         }
 
@@ -194,6 +200,7 @@ impl<S> Shared<S> {
         lease.assignment.took(latency_us, self.clock_ms(now));
         state.dispatcher.report(&lease.assignment, ending);
 
+        // The host may have been removed during the attempt.
         let Some(host) = state.hosts.get_mut(&lease.assignment.host()) else { return };
         if ending == Ending::Answered {
             host.answers += 1;

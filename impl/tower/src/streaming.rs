@@ -90,6 +90,9 @@ where
         self.0.poll_capacity(context).map(Ok)
     }
 
+    /// Makes the request's body replayable, and starts the first attempt at once if a host is free.
+    /// The future makes any retries. The response's body then holds the lease, which counts the
+    /// request towards its host's load.
     fn call(&mut self, request: Request<B>) -> Self::Future {
         let is_idempotent = repeat(&request) == Repeat::Safe;
         let (head, body) = request.into_parts();
@@ -104,9 +107,9 @@ where
             let (response, lease) = in_flight.run().await?;
 
             // The host stays busy while the body streams, or while an upgraded connection is in use.
-            let is_open =
+            let keeps_host_busy =
                 !response.body().is_end_stream() || response.status() == StatusCode::SWITCHING_PROTOCOLS;
-            let lease = if is_open { lease } else { None };
+            let lease = if keeps_host_busy { lease } else { None };
             Ok(response.map(|body| Tracked::new(body, lease)))
         })
     }

@@ -99,6 +99,7 @@ impl Remote {
         }
     }
 
+    /// Builds a request for a path below [`PREFIX`], with the admin token if a file names one.
     fn request(&self, method: Method, path: &str, json: Option<serde_json::Value>) -> Result<Request<Bytes>> {
         let mut request = Request::builder()
             .method(method)
@@ -114,6 +115,7 @@ impl Remote {
         Ok(request.body(body.into())?)
     }
 
+    /// Opens a connection to the server, with TLS if that is configured.
     async fn connect(&self) -> Result<Stream> {
         let tls_config = self.tls_config()?;
         let Address { host, port } = &self.addr.address;

@@ -43,6 +43,7 @@ impl Access {
         }
     }
 
+    /// Decides from a request's headers whether it may use the admin API.
     fn check(self, headers: &HeaderMap) -> Result<(), Denial> {
         match self {
             Access::Token(expected) => match bearer_token(headers) {

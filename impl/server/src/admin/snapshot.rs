@@ -24,6 +24,8 @@ pub(super) fn routes() -> Router<Handle> {
     Router::new().route("/snapshot", get(stream_backup))
 }
 
+/// `GET /snapshot`: streams a backup. Without `?stale`, a quorum must first confirm that this
+/// server is up to date.
 async fn stream_backup(State(engine): State<Handle>, uri: Uri) -> Reply {
     let is_stale = uri.query() == Some("stale");
     if !is_stale {
@@ -41,6 +43,7 @@ async fn stream_backup(State(engine): State<Handle>, uri: Uri) -> Reply {
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], body).into_response())
 }
 
+/// Fails unless this server executes every acknowledged write within [`QUORUM_TIMEOUT`].
 async fn confirm_up_to_date(engine: &Handle) -> Result<(), ApiError> {
     let has_caught_up = tokio::time::timeout(QUORUM_TIMEOUT, catch_up(engine)).await.unwrap_or(false);
     if has_caught_up {
@@ -75,6 +78,7 @@ async fn catch_up(engine: &Handle) -> bool {
         return false;
     }
 
+    // Without a session id, the request opens a new session.
     let request = ConnectRequest::new(None, password, QUORUM_TIMEOUT.as_millis() as u32);
     engine.send(Message::Connect(connection, request));
     let Some(Message::Connected(_, ConnectResponse::Open { .. })) = messages.recv().await else {
@@ -95,6 +99,7 @@ impl<I: Iterator<Item = Vec<u8>> + Unpin> Body for Pieces<I> {
     type Data = Bytes;
     type Error = io::Error;
 
+    /// Encodes the next piece, but yields to the runtime first if the last call returned one.
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<io::Result<Frame<Bytes>>>> {
         if self.must_yield {
             self.must_yield = false;
@@ -128,6 +133,7 @@ pub(crate) async fn save(remote: &Remote, path: &Path, is_stale: bool) -> Result
     let backup = Backup::read(file.path())?;
 
     file.persist_noclobber(path).map_err(|failure| explain(failure.error))?;
+    // The new name is durable only once its directory is synced.
     std::fs::File::open(dir).and_then(|dir| dir.sync_all()).map_err(explain)?;
     Ok(backup.to_string())
 }

@@ -25,6 +25,7 @@ pub(super) fn routes() -> Router<Handle> {
     Router::new().route("/status", get(report))
 }
 
+/// `GET /status`: this server's role and readiness.
 async fn report(State(engine): State<Handle>) -> Reply {
     let status = engine.status();
     json(&Report {
@@ -38,6 +39,7 @@ async fn report(State(engine): State<Handle>) -> Reply {
     })
 }
 
+/// Fetches and formats a server's status. Fails if the server is not ready.
 pub(crate) async fn run(remote: &Remote) -> Result<String> {
     let Report { id, version, role, zxid, lacks_vote, problem, .. } =
         remote.call(Method::GET, "/status", None).await?;

@@ -78,6 +78,7 @@ impl Backup {
         Backup::decode(BufReader::new(file)).with_context(context)
     }
 
+    /// Parses the layout above. The chunks are decoded only after the hash has been verified.
     fn decode(source: impl Read) -> Result<Backup, Problem> {
         let mut input = Input { source, hasher: blake3::Hasher::new() };
         match (input.number()?, input.number()?) {

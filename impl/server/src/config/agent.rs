@@ -10,11 +10,14 @@ use std::time::Duration;
 /// A leader that is cut off notices that within 2 s, and must not report the others as failed before.
 const MIN_SERVER_TIMEOUT_MS: u32 = 3_000;
 
+/// Validates the settings of Consul's API, and fills in their defaults. `http` is the address of
+/// the HTTP port.
 pub(super) fn settings(
     options: &Options,
     peers: &peers::Settings,
     http: Option<&Address>,
 ) -> Result<Settings> {
+    // In the API's copy of the members, this server has the address that it advertises.
     let mut peers = peers.clone();
     let this_server = &mut peers.members[usize::from(peers.node.0)];
     this_server.address = advertised_address(options, &this_server.address, http)?;
@@ -45,6 +48,7 @@ pub(super) fn settings(
 
 /// This server's address in the catalog. It defaults to the address for peers, for HTTP or for HTTPS, in that order.
 fn advertised_address(options: &Options, peer: &Address, http: Option<&Address>) -> Result<Address> {
+    // Port 0 stands for a single server without a port for peers.
     let peer = (peer.port != 0).then_some(peer);
     let candidates: Vec<&Address> = [peer, http, options.https_addr.as_ref()].into_iter().flatten().collect();
 

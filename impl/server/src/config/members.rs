@@ -77,6 +77,7 @@ pub(super) fn peer_settings(
     }
 
     for MemberOptions { id: other, peer_addr, .. } in members {
+        // As in ZooKeeper, a server may list itself as 0.0.0.0.
         if peer_addr.port == 0 || (peer_addr.is_wildcard() && *other != id) {
             bail!("server {other} cannot be reached at {peer_addr}: give its real host and port");
         }
@@ -94,7 +95,9 @@ pub(super) fn peer_settings(
     Ok(settings)
 }
 
-/// A single server opens a port for peers only if `peer_addr` is set, so that servers can be added. It can also run without.
+/// The settings of a single server. It opens a port for peers only if `peer_addr` is set, so that
+/// servers can be added. It does not need that port, so invalid settings for it cause only a
+/// warning.
 fn alone(settings: peers::Settings, options: &Options, member: Option<&MemberOptions>) -> peers::Settings {
     let Some(listen) = &options.peer_addr else { return settings };
     let own_address = member.map_or(listen, |member| &member.peer_addr);
@@ -110,6 +113,7 @@ fn alone(settings: peers::Settings, options: &Options, member: Option<&MemberOpt
 
 /// Sets the addresses and the secret of the port for peers. Fails if a peer address is unprotected.
 fn configure_port(settings: &mut peers::Settings, options: &Options, own_address: &Address) -> Result<()> {
+    // Peers cannot dial a wildcard, so `advertise_addr` replaces it.
     let host = match &options.advertise_addr {
         Some(host) if own_address.is_wildcard() => host,
         _ => &own_address.host,
@@ -128,6 +132,7 @@ fn configure_port(settings: &mut peers::Settings, options: &Options, own_address
     Ok(())
 }
 
+/// Reads the secret that peers share, and refuses a short one.
 fn read_secret(path: &Path) -> Result<Secret> {
     let secret = &text::read_trimmed(path)?;
     if secret.len() < MIN_SECRET_BYTES {
@@ -141,6 +146,7 @@ fn read_secret(path: &Path) -> Result<Secret> {
 /// The cluster id for a new data directory. Hosts do not count, since each server may know them by other names, and itself as 0.0.0.0.
 pub(super) fn cluster_id(name: Option<&str>, members: &[MemberOptions]) -> [u8; 16] {
     let mut hasher = blake3::Hasher::new_derive_key("quorated cluster id 1");
+    // The tags 0 and 1 keep a name from hashing like a list of members.
     match name {
         Some(name) => {
             hasher.update(&[0]).update(name.as_bytes());

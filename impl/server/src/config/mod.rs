@@ -54,6 +54,7 @@ impl Config {
         let file = match (config, zoo_cfg) {
             (Some(path), _) => read_toml(&path)?,
             (None, Some(path)) => zoo_cfg::read(&path, &flags)?,
+            // Without a file, the server takes ZooKeeper's and Consul's usual ports, on loopback.
             (None, None) => Options {
                 zk_addr: Some(Address::loopback(2181)),
                 http_addr: Some(Address::loopback(8500)),
@@ -107,6 +108,7 @@ impl Config {
     }
 }
 
+/// Parses a TOML configuration. An error quotes the offending line.
 fn read_toml(path: &Path) -> Result<Options> {
     let text = text::read(path)?;
     toml::from_str(&text).map_err(|error| {
@@ -133,6 +135,7 @@ fn refuse_zookeeper_data(dir: &Path) -> Result<()> {
     Ok(())
 }
 
+/// The configuration of the protocol core: its defaults, overridden by the options.
 fn node_config(options: &Options, peers: &peers::Settings) -> Result<node::Config> {
     let mut config = node::Config::new(peers.voters);
     config.log.observers = peers.members.len() as u16 - peers.voters;
@@ -145,6 +148,7 @@ fn node_config(options: &Options, peers: &peers::Settings) -> Result<node::Confi
     let min = options.min_session_timeout_ms.unwrap_or(config.min_session_ms);
     let max = options.max_session_timeout_ms.unwrap_or(config.max_session_ms);
     let least = MIN_TICK_MS * TICKS_PER_SESSION;
+    // ZooKeeper's protocol carries a timeout as an `i32`.
     if min < least || max < min || i32::try_from(max).is_err() {
         bail!(
             "session timeouts must satisfy {least} ms <= minimum <= maximum <= {} ms, got {min} ms and {max} ms",
@@ -166,6 +170,8 @@ fn node_config(options: &Options, peers: &peers::Settings) -> Result<node::Confi
     Ok(config)
 }
 
+/// Validates the limits of the ZooKeeper port, and fills in their defaults. `shown` is what the
+/// command `conf` prints.
 fn zookeeper_settings(
     options: &Options,
     peers: &peers::Settings,

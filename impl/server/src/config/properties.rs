@@ -60,7 +60,8 @@ fn split(line: &str) -> (&str, &str) {
     (key, rest.strip_prefix(['=', ':']).unwrap_or(rest))
 }
 
-/// Works in UTF-16, since two escapes may form one character.
+/// Resolves backslash escapes, and trims the result; `None` for a malformed `\uXXXX`. It works in
+/// UTF-16, since two escapes may form one character.
 fn unescape(text: &str) -> Option<String> {
     let mut units = Vec::new();
     let mut chars = text.chars();

@@ -22,6 +22,7 @@ pub(crate) struct Security {
 }
 
 impl Security {
+    /// Loads the certificates of the client ports, and chooses the access control of the admin API.
     pub(super) fn new(options: &Options, peers: &Peers) -> Result<Security> {
         let has_zk = options.zk_tls_addr.is_some() || options.zk_port_unification;
         let has_https = options.https_addr.is_some();
@@ -63,6 +64,8 @@ impl Security {
     }
 }
 
+/// The admin API requires its token if one is set. Otherwise it serves only loopback, or nobody if
+/// Consul's API has a token.
 fn admin_access(options: &Options) -> Result<admin::Access> {
     match &options.admin_token_file {
         Some(path) => {
@@ -75,6 +78,8 @@ fn admin_access(options: &Options) -> Result<admin::Access> {
     }
 }
 
+/// Loads the TLS settings between servers. They need all three files, unless no such setting is
+/// given.
 pub(super) fn peer_tls(options: &Options) -> Result<Peers> {
     let Options { peer_cert_file, peer_key_file, peer_ca_file, peer_tls, peer_tls_name, .. } =
         options.clone();

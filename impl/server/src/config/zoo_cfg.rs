@@ -86,6 +86,7 @@ struct File {
 }
 
 impl File {
+    /// Parses a properties file. If a key is repeated, its last value counts.
     fn read(path: &Path) -> Result<File> {
         let text = text::read(path)?;
         let properties = properties::parse(&text)
@@ -137,6 +138,7 @@ impl File {
         self.take_with(key, parse_value)
     }
 
+    /// Removes and parses the `server.ID` lines.
     fn take_members(&mut self) -> Result<Vec<MemberOptions>> {
         let keys: Vec<String> =
             self.properties.keys().filter(|key| key.starts_with("server.")).cloned().collect();
@@ -151,6 +153,8 @@ impl File {
         Ok(members)
     }
 
+    /// Moves the addresses for clients, metrics and peers into `options`, which must already have
+    /// the members and the id.
     fn take_addresses(&mut self, options: &mut Options, flags: &Options) -> Result<()> {
         let this_server = options.members.iter().find(|member| Some(member.id) == options.id);
 
@@ -194,7 +198,9 @@ impl File {
         Ok(timeout_ms.unwrap_or(default_ms))
     }
 
+    /// Moves the timeouts, limits, super user and four-letter words into `options`.
     fn take_limits(&mut self, options: &mut Options) -> Result<()> {
+        // ZooKeeper's default session timeouts range from 2 to 20 ticks.
         let tick: u32 = self.take("tickTime")?.unwrap_or(TICK_TIME);
         options.min_session_timeout_ms =
             Some(self.take_timeout("minSessionTimeout", tick.saturating_mul(2))?);
@@ -217,9 +223,11 @@ impl File {
         Ok(())
     }
 
+    /// Warns of each remaining key, except for harmless ones, which share one line.
     fn log_unused_keys(&self) {
         let mut needless = Vec::new();
         for (key, property) in &self.properties {
+            // A security switch that remains is off, or it would have been refused.
             if begins_with_any(key, NEEDLESS) || is_security_switch(key) {
                 needless.push(key.as_str());
             } else {

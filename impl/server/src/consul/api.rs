@@ -70,7 +70,8 @@ impl Api {
         servers
     }
 
-    /// The error for a request without a result.
+    /// The error for a request that the node refused, or did not answer in time (`None`). `remark`
+    /// is appended if the outcome is unknown.
     fn failure(&self, reply: Option<CatalogReply>, remark: &str) -> Reply {
         let text = match (reply, self.engine.not_ready_reason()) {
             (Some(CatalogReply::Unsupported(node)), _) => {
@@ -85,6 +86,7 @@ impl Api {
         Reply::text(500, text)
     }
 
+    /// Executes the operations as one transaction. An error means that the cluster gave no outcome.
     pub(super) async fn execute(
         &self,
         operations: Vec<Operation>,
@@ -140,7 +142,8 @@ impl Api {
         Ok(reply.with(CONSISTENCY, HeaderValue::from_static(mode)))
     }
 
-    /// Answers a read of an agent endpoint. It has no index, needs no quorum, and blocks while its result has the `hash`.
+    /// Answers a read of an agent endpoint from this server's own state. Such a read has no index:
+    /// it blocks while the content hash of its result equals the parameter `hash`.
     pub(super) async fn read_agent(&self, call: &Call, query: Query, render: Render) -> Answer {
         let read = Read { api: self, call, query, consistency: Consistency::Stale, render };
         let mut fetched = read.fetch(0).await?;
@@ -172,7 +175,8 @@ impl Api {
 }
 
 impl Read<'_> {
-    /// Reads the current result. The cached encoding is used if the node confirms its index.
+    /// Reads the current result. `seen` is the index that the client has, or 0. The cached encoding
+    /// is used if the node confirms its index.
     async fn fetch(&self, seen: u64) -> Result<Fetched, Reply> {
         let cached = self.api.cache.get(&self.call.cache_key());
         let request = CatalogRequest::Read {
@@ -197,8 +201,10 @@ impl Read<'_> {
         loop {
             let watch = CatalogRequest::Watch(self.query.clone(), self.consistency, current.index);
             let next = match self.api.engine.call(watch, deadline).await {
+                // The wait is over, and the client gets the unchanged result.
                 None => return Ok(current),
                 Some(CatalogReply::Found(index, found)) => self.encode(index, found).await,
+                // The watch has ended without a result, so a plain read decides.
                 Some(_) => self.fetch(current.index).await?,
             };
 
@@ -216,6 +222,8 @@ impl Read<'_> {
         Fetched { index, reply }
     }
 
+    /// Encodes a result. A large or filtered one goes to another thread, so that it does not delay
+    /// the engine.
     async fn render_reply(&self, found: Arc<Found>) -> Reply {
         let render = self.render;
         let answer = if is_small(&found) && !self.call.has("filter") {

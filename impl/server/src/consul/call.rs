@@ -53,6 +53,7 @@ impl Call {
         let pairs = form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes());
         let mut parameters: Vec<(Name, Name)> =
             pairs.map(|(name, value)| (name.into(), value.into())).collect();
+        // As a parameter, the header becomes part of the cache key.
         if header(head, "accept").is_some_and(|types| types.starts_with("text/plain")) {
             parameters.push(("format".into(), "text".into()));
         }
@@ -128,6 +129,7 @@ impl Call {
             return Ok(());
         }
 
+        // The error repeats the query, but must not reveal the token.
         let mut pairs: Vec<_> = self.parameters.iter().filter(|(name, _)| name != "token").collect();
         pairs.sort();
         let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
@@ -150,7 +152,8 @@ impl Call {
         ensure(name.is_empty() || name == self.settings.datacenter, 500, "No path to datacenter")
     }
 
-    /// A bound on staleness is met by not being stale.
+    /// The consistency mode that the parameters ask for. `stale` with a bound `max_stale` gets the
+    /// default mode, which meets any bound.
     pub(super) fn consistency(&self) -> Result<Consistency, Reply> {
         match (self.has("stale"), self.has("consistent")) {
             (true, true) => {
@@ -162,6 +165,8 @@ impl Call {
         }
     }
 
+    /// Parses the parameters `index` and `wait`. A wait that is missing or not positive gets the
+    /// default.
     pub(super) fn blocking(&self) -> Result<Blocking, Reply> {
         let wait = match self.value("wait").map(duration::parse) {
             Some(Ok(ns)) if ns > 0 => Duration::from_nanos(ns as u64).min(MAX_WAIT),

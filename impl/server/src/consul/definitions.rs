@@ -4,7 +4,7 @@ use super::input::Input;
 use super::reply::{Reply, ensure};
 use quorate_core::balance::catalog::{Check, Definition, Name, Node, Pairs, Service, Status};
 
-/// The fields that [`definition`] reads, and the others of a check within a service's registration.
+/// The fields that [`read_definition`] reads, and the others of a check within a service's registration.
 pub(super) const CHECK_FIELDS: &str = "HTTP Method Header Body DisableRedirects TCP GRPC GRPCUseTLS TLSServerName TLSSkipVerify Interval \
     Timeout TTL DeregisterCriticalServiceAfter SuccessBeforePassing FailuresBeforeWarning FailuresBeforeCritical FlapsBeforeDamping \
     DampingPeriod BackOff CheckID Name Status Notes OutputMaxSize";
@@ -28,7 +28,7 @@ pub(super) enum InvalidRecord {
     MetaPair { key: Name, value: Name, reason: &'static str },
 }
 
-pub(super) fn status(text: &str) -> Option<Status> {
+pub(super) fn parse_status(text: &str) -> Option<Status> {
     match text {
         "passing" => Some(Status::Passing),
         "warning" => Some(Status::Warning),
@@ -42,7 +42,8 @@ pub(super) fn is_uuid(text: &str) -> bool {
         && text.chars().all(|c| c == '-' || c.is_ascii_hexdigit())
 }
 
-pub(super) fn node(input: Input, meta_field: &'static str) -> Result<Node, Reply> {
+/// Reads a node. Its metadata is in `meta_field`, whose name differs between endpoints.
+pub(super) fn read_node(input: Input, meta_field: &'static str) -> Result<Node, Reply> {
     let mut node = Node::new(&input.text("Node")?, &input.text("Address")?);
     node.id = input.text("ID")?;
     node.tagged_addresses = input.pairs("TaggedAddresses")?;
@@ -65,8 +66,11 @@ pub(super) fn validate_node(node: &Node) -> Result<(), InvalidRecord> {
     }
 }
 
-/// An instance on this node. `name_field` is the field with the name of its service.
-pub(super) fn service(input: Input, node: &str, name_field: &'static str) -> Result<Service, Reply> {
+/// Reads the registration of a service instance on the catalog node `node`. The service's name is
+/// in `name_field`: `Name` for the agent's endpoint, and `Service` for the catalog and
+/// transactions. The id defaults to that name.
+pub(super) fn read_service(input: Input, node: &str, name_field: &'static str) -> Result<Service, Reply> {
+    // These fields configure Connect, Consul's service mesh.
     for field in ["Kind", "Proxy", "Connect"] {
         ensure(
             input.field(field)?.is_empty(),
@@ -86,7 +90,8 @@ pub(super) fn service(input: Input, node: &str, name_field: &'static str) -> Res
         service.tagged_addresses.push((tag.into(), tagged.text("Address")?, tagged.number("Port")?));
     }
 
-    // Consul's Go client sends two zeros to the catalog for weights that were not set.
+    // Consul's Go client sends two zeros for weights that were not set. Those count as empty, so
+    // the default weights stay.
     let weights = input.field("Weights")?;
     if !weights.is_empty() {
         let passing: i64 = weights.number("Passing")?;
@@ -104,6 +109,7 @@ pub(super) fn service(input: Input, node: &str, name_field: &'static str) -> Res
     Ok(service)
 }
 
+/// A service needs a name, and its address must not be a wildcard.
 pub(super) fn validate_service(service: &Service) -> Result<(), InvalidRecord> {
     if service.name.is_empty() {
         return Err(InvalidRecord::UnnamedService);
@@ -114,6 +120,7 @@ pub(super) fn validate_service(service: &Service) -> Result<(), InvalidRecord> {
     Ok(())
 }
 
+/// Applies Consul's limits on the number, characters and lengths of metadata pairs.
 pub(super) fn validate_meta(meta: &Pairs) -> Result<(), InvalidRecord> {
     if meta.len() > 64 {
         return Err(InvalidRecord::TooMuchMeta);
@@ -139,7 +146,7 @@ pub(super) fn validate_meta(meta: &Pairs) -> Result<(), InvalidRecord> {
 }
 
 /// Reads how a check is run: its target, its timing and its thresholds.
-pub(super) fn definition(input: Input) -> Result<Definition, Reply> {
+pub(super) fn read_definition(input: Input) -> Result<Definition, Reply> {
     let mut definition = Definition::default();
     definition.http = input.text("HTTP")?;
     definition.method = input.text("Method")?;
@@ -182,11 +189,13 @@ pub(super) fn kind(definition: &Definition) -> Name {
     if definition.ttl_ms > 0 { "ttl".into() } else { Name::default() }
 }
 
-/// A check that is only stored. It is on this node, unless it names another.
-pub(super) fn stored_check(input: Input, node: &str) -> Result<Check, Reply> {
+/// Reads a check that is registered through the catalog, so that no server runs it. It belongs to
+/// `node`, unless it names another.
+pub(super) fn read_stored_check(input: Input, node: &str) -> Result<Check, Reply> {
     let name = input.text("Name")?;
     let text = input.text_or("Status", "critical")?;
-    let status = status(&text).ok_or_else(|| Reply::text(400, format!("Invalid check status: '{text}'")))?;
+    let status =
+        parse_status(&text).ok_or_else(|| Reply::text(400, format!("Invalid check status: '{text}'")))?;
     let mut check = Check::new(
         &input.text_or("Node", node)?,
         &input.text_or("CheckID", &name)?,
@@ -194,7 +203,7 @@ pub(super) fn stored_check(input: Input, node: &str) -> Result<Check, Reply> {
         status,
     );
 
-    check.definition = definition(input.field("Definition")?)?.into();
+    check.definition = read_definition(input.field("Definition")?)?.into();
     check.name = name;
     check.notes = input.text("Notes")?;
     check.output = input.text("Output")?;

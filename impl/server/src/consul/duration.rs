@@ -18,6 +18,7 @@ pub(super) enum DurationError {
 pub(super) fn parse(text: &str) -> Result<i64, DurationError> {
     let invalid = || DurationError::Invalid(text.to_owned());
     let mut rest = text.strip_prefix(['-', '+']).unwrap_or(text);
+    // Zero is the only number that needs no unit.
     if rest == "0" {
         return Ok(0);
     }
@@ -58,6 +59,7 @@ fn split_while(text: &str, matches: impl Fn(char) -> bool) -> (&str, &str) {
     text.split_at(text.find(|c| !matches(c)).unwrap_or(text.len()))
 }
 
+/// Writes milliseconds as Go prints a duration, such as `250ms` or `1h0m30s`.
 pub(super) fn format(ms: u64) -> String {
     let hours = ms / 3_600_000;
     let minutes = ms / 60_000 % 60;

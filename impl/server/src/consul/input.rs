@@ -113,6 +113,8 @@ impl<'v> Input<'v> {
         field.expect("true or false", field.value.as_bool())
     }
 
+    /// An integer field that must fit into `T`. The error names the range, judging by the size of
+    /// `T`.
     pub(super) fn number<T: TryFrom<i128> + Default>(self, name: &'static str) -> Result<T, Reply> {
         let what = match size_of::<T>() {
             1 => "an integer from 0 to 255",

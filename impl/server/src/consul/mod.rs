@@ -45,6 +45,7 @@ const MAX_BODY_BYTES: u64 = 512 << 10;
 /// A body that is too large is still read up to this length, because many clients read no response before they have sent everything.
 const MAX_DRAINED_BYTES: u64 = 32 * MAX_BODY_BYTES;
 
+/// The routes of the API and of the page. `member` is this server's entry in the catalog.
 pub(crate) fn routes(settings: Settings, member: Member, engine: Handle) -> Router {
     if let Access::Closed = settings.access {
         tracing::warn!("{}", settings::CLOSED);
@@ -58,6 +59,7 @@ pub(crate) fn routes(settings: Settings, member: Member, engine: Handle) -> Rout
         .merge(ui::routes())
 }
 
+/// Authorises a request, reads its body within the timeout, and passes it to its endpoint.
 async fn serve(State(api): State<Arc<Api>>, request: Request) -> Answer {
     let (head, mut body) = request.into_parts();
     let mut call = Call::authorize(&head, &api.settings)?;
@@ -95,6 +97,8 @@ async fn read_body<'a>(
             frame.map_err(|error| Reply::text(400, format!("Cannot read the request body: {error}")))?;
         let data = frame.into_data().unwrap_or_default();
         length += data.len() as u64;
+        // An oversized body is read and discarded, because many clients would otherwise miss the
+        // error.
         if declared.max(length) > MAX_BODY_BYTES {
             continue;
         }

@@ -32,6 +32,7 @@ fn indexed(object: Object<impl Fields>, indexes: Indexes) -> impl Serialize {
     object.with("CreateIndex", indexes.created).with("ModifyIndex", indexes.modified)
 }
 
+/// The fields that a node has both alone and within an instance of the catalog.
 fn node_fields(node: &Node, datacenter: &str) -> Object<impl Fields> {
     object()
         .with("ID", &node.id)
@@ -61,6 +62,7 @@ fn proxy() -> impl Serialize {
     object().with("MeshGateway", object()).with("Expose", object())
 }
 
+/// The fields that an instance has in both the catalog's and the agent's responses.
 fn service_fields(service: &Service) -> Object<impl Fields> {
     object()
         .with("ID", &service.id)
@@ -130,8 +132,10 @@ pub(super) fn check(check: &Check) -> impl Serialize {
     indexed(fields, check.indexes)
 }
 
+/// How a check is run. Fields that are not set are omitted.
 fn definition(definition: &Definition) -> impl Serialize {
     let time = |ms: u64| (ms > 0).then(|| duration::format(ms));
+    // The values of one header are adjacent.
     let groups = definition.headers.chunk_by(|(name, _), (next_name, _)| name == next_name);
     let headers = groups.map(|group| {
         let (name, _) = &group[0];
@@ -153,6 +157,7 @@ fn definition(definition: &Definition) -> impl Serialize {
         .optional("TTL", (definition.ttl_ms > 0).then_some(definition.ttl_ms.saturating_mul(duration::MS)))
 }
 
+/// A key with its metadata. Its value is null if it is empty, or unless `has_value`.
 pub(super) fn entry(entry: &Entry, has_value: bool) -> impl Serialize {
     let value = (has_value && !entry.value.is_empty()).then(|| BASE64_STANDARD.encode(&entry.value));
     let fields =

@@ -78,6 +78,8 @@ fn invalid_filter(error: impl std::fmt::Display, schema: &[(&str, Kind)]) -> Rep
 pub(super) struct Filter(Option<JsonFilter>);
 
 impl Filter {
+    /// Parses the parameter `filter`, which may name only these selectors (fields of the endpoint's
+    /// rows).
     pub(super) fn of(call: &Call, selectors: Selectors) -> Result<Filter, Reply> {
         let Some(text) = call.value("filter") else { return Ok(Filter(None)) };
 

@@ -26,6 +26,7 @@ fn split_last_label(name: &str) -> (&str, &str) {
     name.rsplit_once('.').unwrap_or(("", name))
 }
 
+/// Parses 8 hexadecimal digits as an IPv4 address, or 32 as an IPv6 address.
 fn parse_hex_ip(hex: &str) -> Option<IpAddr> {
     let bits = u128::from_str_radix(hex, 16).ok()?;
     match hex.len() {
@@ -36,7 +37,8 @@ fn parse_hex_ip(hex: &str) -> Option<IpAddr> {
 }
 
 impl<'n> Lookup<'n> {
-    /// `name` is in lower case, and has no final dot.
+    /// Classifies a name from right to left: the domain, an optional datacenter, and the kind of
+    /// lookup. `name` is in lower case, and has no final dot.
     pub(super) fn parse(name: &'n str, datacenter: &str) -> Lookup<'n> {
         let (rest, DOMAIN) = split_last_label(name) else { return Lookup::Foreign };
         let (before_last, last) = split_last_label(rest);

@@ -33,6 +33,7 @@ pub(crate) struct Sockets {
 }
 
 impl Sockets {
+    /// Binds TCP and UDP to the same port.
     pub(crate) async fn open(address: &Address) -> io::Result<Sockets> {
         let mut retries_left = 10;
         loop {
@@ -56,6 +57,8 @@ pub(crate) async fn serve(sockets: Sockets, datacenter: String, engine: Handle, 
     tokio::join!(serve_udp(sockets.udp.into(), &resolver), serve_tcp(sockets.tcp, &resolver, files));
 }
 
+/// Answers each datagram in a task of its own, at most [`MAX_QUERIES`] at a time. Socket errors are
+/// ignored, since clients retry.
 async fn serve_udp(socket: Arc<UdpSocket>, resolver: &Arc<Resolver>) {
     let permits = Arc::new(Semaphore::new(MAX_QUERIES));
     let mut buffer = [0; QUERY_BYTES];
@@ -74,6 +77,8 @@ async fn serve_udp(socket: Arc<UdpSocket>, resolver: &Arc<Resolver>) {
     }
 }
 
+/// Serves each connection in a task of its own. At the limit the oldest is closed, so that idle
+/// clients lock nobody out.
 async fn serve_tcp(mut listener: TcpListener, resolver: &Arc<Resolver>, files: Files) {
     let mut open: VecDeque<JoinHandle<()>> = VecDeque::new();
     loop {
@@ -86,6 +91,7 @@ async fn serve_tcp(mut listener: TcpListener, resolver: &Arc<Resolver>, files: F
             oldest.abort();
         }
 
+        // Without a spare file descriptor, the new connection is closed.
         let Some(file) = files.take() else { continue };
         let resolver = Arc::clone(resolver);
         open.push_back(tokio::spawn(async move {

@@ -34,6 +34,8 @@ pub(super) fn record<'r>(name: Name<'r>, data: RData<'r>) -> ResourceRecord<'r> 
     ResourceRecord::new(name, CLASS::IN, 0, data)
 }
 
+/// The zone's SOA record. Its `minimum` of 0 keeps resolvers from caching negative answers. The
+/// other numbers matter only for zone transfers, which are refused.
 pub(super) fn soa() -> ResourceRecord<'static> {
     let soa = SOA {
         mname: Name::new_unchecked("consul.service.consul"),
@@ -59,6 +61,8 @@ impl Endpoint {
         Some(Endpoint { host, instance: None, target: String::new() })
     }
 
+    /// The endpoint of an instance that may get traffic. An SRV target must be a name, so an IP
+    /// address is replaced by the node's name, or else encoded below `addr`.
     pub(super) fn from_instance(instance: &Instance, datacenter: &str) -> Option<Endpoint> {
         // An instance without a weight must get no traffic.
         instance.weight()?;

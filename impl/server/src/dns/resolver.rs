@@ -40,7 +40,8 @@ impl Resolver {
         Resolver { datacenter, engine, cache: Mutex::default() }
     }
 
-    /// `None` for bytes that must get no answer, such as another server's response.
+    /// The encoded response to a query; `None` for bytes that must get none, such as another
+    /// server's response.
     pub(super) async fn answer(&self, bytes: &[u8], is_tcp: bool) -> Option<Vec<u8>> {
         let Some(offset) = unknown_type_offset(bytes) else {
             return self.resolve(bytes, is_tcp).await;
@@ -59,6 +60,8 @@ impl Resolver {
         Some(answer)
     }
 
+    /// Parses a query with one question, looks its name up, and encodes the records or an error
+    /// code.
     async fn resolve(&self, bytes: &[u8], is_tcp: bool) -> Option<Vec<u8>> {
         if bytes.len() < HEADER_BYTES || header_buffer::has_flags(bytes, PacketFlag::RESPONSE).ok()? {
             return None;
@@ -71,6 +74,7 @@ impl Resolver {
 
         let question = &query.questions[0];
         echo_query(&query, &mut reply);
+        // AXFR and IXFR are zone transfers.
         if query.opcode() != OPCODE::StandardQuery || matches!(question.qtype, QTYPE::AXFR | QTYPE::IXFR) {
             return encode_empty(reply, RCODE::NotImplemented);
         }
@@ -129,6 +133,7 @@ impl Resolver {
         Some(endpoints)
     }
 
+    /// The usable endpoints in a result, sorted so that duplicates are adjacent.
     fn sorted_endpoints(&self, query: &Query, found: &Found) -> Endpoints {
         let mut endpoints: Vec<Endpoint> = match query {
             Query::Node(_) => {
@@ -166,6 +171,7 @@ fn echo_query<'a>(query: &Packet<'a>, reply: &mut Packet<'a>) {
     }
 }
 
+/// The size limit of the answer. Over UDP, a client can raise it with EDNS.
 fn max_answer_bytes(query: &Packet, is_tcp: bool) -> u16 {
     if is_tcp {
         return u16::MAX;

@@ -31,6 +31,7 @@ fn select(endpoints: &mut Vec<&Endpoint>, kind: QTYPE) {
         (QTYPE::TYPE(TYPE::A), Host::Ip(ip)) => ip.is_ipv4(),
         (QTYPE::TYPE(TYPE::AAAA), Host::Ip(ip)) => ip.is_ipv6(),
         (_, Host::Ip(_)) => kind == QTYPE::ANY,
+        // A host name becomes a CNAME record, which must not stand beside addresses.
         (_, Host::Named(_)) => !has_ip,
     });
 

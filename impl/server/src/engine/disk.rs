@@ -33,6 +33,7 @@ pub(super) struct Disk {
 }
 
 impl Disk {
+    /// Starts the storage thread. Returns its queue, and the receiver of its results.
     pub(super) fn spawn(storage: Storage) -> io::Result<(Disk, Commits)> {
         let (queue, batches) = mpsc::channel();
         let (done, commits) = unbounded_channel();
@@ -64,7 +65,8 @@ impl Disk {
     }
 }
 
-/// The body of the storage thread.
+/// The body of the storage thread: commits all queued batches together, and reports each commit. It
+/// ends at the first error, or seals the log once the queue is closed.
 fn commit_all(
     mut storage: Storage,
     batches: &mpsc::Receiver<Vec<Write>>,

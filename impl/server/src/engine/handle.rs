@@ -103,6 +103,7 @@ impl Handle {
         self.command(Command::Call(connection, request(connection), Some(sender)));
 
         let Ok(Ok(reply)) = tokio::time::timeout_at(deadline, receiver).await else { return None };
+        // The request is answered, so there is nothing to cancel.
         std::mem::forget(cancel);
         Some(reply)
     }

@@ -143,7 +143,8 @@ impl Engine {
             has_stopped: false,
         };
 
-        // The agent must exist before the first peer connects.
+        // The node's catalog agent must exist before the first peer connects. Nobody waits for a
+        // reply to these two requests.
         let connection = engine.handle.new_connection();
         let agent = CatalogRequest::Start(member.into());
         engine.handle_command(Command::Call(
@@ -157,6 +158,7 @@ impl Engine {
             None,
         ));
 
+        // No leader is known yet, so the first election need not wait for the long timeout.
         engine.suspect_leader();
         engine.finish_batch()?;
         Ok(engine)
@@ -193,6 +195,8 @@ impl Engine {
             }
 
             self.run_batch(first)?;
+            // More commands wait, so the loop would never sleep. The sockets' tasks need their
+            // turn.
             if !self.commands.is_empty() {
                 tokio::task::yield_now().await;
             }
@@ -252,6 +256,8 @@ impl Engine {
         Ok(())
     }
 
+    /// Passes a peer's messages and capabilities to the node. A new connection, or the loss of the
+    /// leader's, may hasten an election.
     fn handle_peer_event(&mut self, event: Event) {
         match event {
             Event::Messages(from, messages) => self.receive(from, messages),
@@ -279,11 +285,12 @@ impl Engine {
         self.request(Request::Outdated(peer, is_outdated));
     }
 
+    /// Carries out a command that another task has sent through the [`Handle`].
     fn handle_command(&mut self, command: Command) {
         match command {
             Command::Open(connection, messages) => self.outputs.open(connection, messages),
             Command::Client(message, since) => {
-                if let Some(client) = self.outputs.admit(&message, since) {
+                if let Some(client) = self.outputs.track_client_message(&message, since) {
                     self.driver.message(client, message, &mut self.outputs);
                 }
             }
@@ -304,6 +311,7 @@ impl Engine {
         }
     }
 
+    /// Gives the node a local request. Its reply carries nothing, so all requests share one id.
     fn request(&mut self, request: Request) {
         self.driver.request(RequestId(0), request, &mut self.outputs);
     }
@@ -312,6 +320,7 @@ impl Engine {
         self.driver.machine().leader()
     }
 
+    /// Updates the disk's metrics, and tells the node that the commit's writes are durable.
     fn handle_commit(&mut self, commit: &Commit) {
         let status = &mut self.outputs.status;
         status.commits.record(commit.duration);
@@ -335,6 +344,8 @@ impl Engine {
         }
     }
 
+    /// Passes a timer to the node. An election timeout also shortens the next one, and a tick
+    /// refreshes the status.
     fn fire(&mut self, timer: Timer) {
         self.driver.timer(timer, &mut self.outputs);
         match timer {
@@ -355,6 +366,7 @@ impl Engine {
         }
 
         self.hears_leader = false;
+        // A sole voter has no rival, and needs no random delay.
         if replica.config().replicas == 1 {
             self.outputs.timers.fire_election_by(self.outputs.now);
         } else {

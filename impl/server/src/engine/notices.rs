@@ -50,6 +50,7 @@ impl Engine {
         Ok(())
     }
 
+    /// Logs a new membership, and hastens the election of its leader.
     fn handle_reconfigured(&mut self, membership: &Membership) {
         let mut voters = Vec::new();
         let mut observers = Vec::new();
@@ -68,6 +69,7 @@ impl Engine {
         self.retry_election();
     }
 
+    /// Notes that the node has finished its hand-over, and logs the successor if this server led.
     fn handle_stopped(&mut self) {
         self.has_stopped = true;
         if self.has_led

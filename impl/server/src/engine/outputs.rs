@@ -46,8 +46,9 @@ impl Outputs {
         self.clients.insert(connection, Client { messages, unanswered: VecDeque::new() });
     }
 
-    /// Takes note of a client's message. Returns the client, unless the connection is closed already.
-    pub(super) fn admit(&mut self, message: &Message, since: Instant) -> Option<NodeId> {
+    /// Starts timing a client's request, or unregisters its connection if that has ended. Returns
+    /// the client's node id, or `None` if the connection was closed before.
+    pub(super) fn track_client_message(&mut self, message: &Message, since: Instant) -> Option<NodeId> {
         let connection = message.connection()?;
         let client = self.clients.get_mut(&connection)?;
         match message {
@@ -59,18 +60,20 @@ impl Outputs {
                 client.unanswered.push_back(Unanswered { xid: *xid, is_write, since });
                 self.status.outstanding += 1;
             }
-            Message::Closed(_) => self.forget(connection),
+            Message::Closed(_) => self.remove_client(connection),
             _ => {}
         }
         Some(connection.client)
     }
 
-    fn forget(&mut self, connection: Connection) {
+    fn remove_client(&mut self, connection: Connection) {
         if let Some(client) = self.clients.remove(&connection) {
             self.status.outstanding -= client.unanswered.len() as u64;
         }
     }
 
+    /// Passes a message to its connection's task, and records the latency of a reply. A message for
+    /// a closed connection is dropped.
     fn send_to_client(&mut self, connection: Connection, message: Message) {
         let Some(client) = self.clients.get_mut(&connection) else { return };
         if let Message::Reply { xid, .. } = &message
@@ -85,12 +88,14 @@ impl Outputs {
         // If the receiver is gone, its `Closed` is on the way.
         let _ = client.messages.send(message);
         if is_last {
-            self.forget(connection);
+            self.remove_client(connection);
         }
     }
 }
 
 impl Shell<Node> for Outputs {
+    /// Routes a message to a waiting caller, to a ZooKeeper client or, if it names no connection,
+    /// to a peer.
     fn send(&mut self, to: NodeId, message: Message) {
         match (message.connection(), message) {
             (Some(connection), reply @ (Message::CatalogReply(..) | Message::MembershipReply(..))) => {
@@ -109,6 +114,8 @@ impl Shell<Node> for Outputs {
 
     fn reply(&mut self, _: RequestId, (): ()) {}
 
+    /// Forwards a probe at once, and keeps other notices for the end of the batch. The engine has
+    /// no use for chosen entries.
     fn publish(&mut self, notice: Notice) {
         match notice {
             Notice::Log(paxos::Notice::Chosen { .. }) => {}

@@ -113,7 +113,8 @@ struct Condition {
 }
 
 impl Condition {
-    /// Returns the text if it is to be logged now.
+    /// Records the current description. Returns it when it has lasted for [`LOG_DELAY`], and then
+    /// every [`REPEAT`].
     fn update(&mut self, text: Option<String>, now: Instant) -> Option<&str> {
         if text != self.text {
             self.text = text;

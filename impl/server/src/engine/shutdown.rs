@@ -11,11 +11,12 @@ use tracing::warn;
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Engine {
-    /// Begins the hand-over.
+    /// Begins the shutdown: asks the node to hand any leadership over and to stop.
     pub(super) fn stop(&mut self) {
         self.stop_by = Some(self.outputs.now + STOP_TIMEOUT);
         self.has_led = self.driver.machine().replica().standing() == ReplicaRole::Leader;
 
+        // These are the other voters. With this server, half of them make a quorum.
         let voters = self.outputs.links.status().into_iter().filter(|peer| peer.is_voter);
         let (up, down): (Vec<_>, Vec<_>) = voters.partition(|peer| peer.problem.is_none());
         if up.len() < down.len() {
@@ -41,6 +42,7 @@ impl Engine {
         has_timed_out
     }
 
+    /// What still delays the shutdown, in words for the log.
     fn shutdown_waits_for(&self) -> Option<&'static str> {
         if self.driver.writes_to_next_release().is_some() {
             Some("the disk")

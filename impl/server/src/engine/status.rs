@@ -129,7 +129,8 @@ impl Status {
         self.is_standalone = self.is_voter && membership.members().len() == 1;
     }
 
-    /// Copies what the node shows. Takes constant time.
+    /// Copies the node's role, progress and sizes. It runs after every batch, and takes constant
+    /// time.
     pub(super) fn observe(&mut self, node: &Node, links: &Links) {
         let replica = node.replica();
         let state = node.state();
@@ -144,6 +145,7 @@ impl Status {
         self.configuration = state.configuration();
         self.is_released = node.is_released();
         self.is_read_only = node.is_read_only();
+        // A voter whose data directory was lost runs as an observer.
         self.awaits_replacement = self.is_voter && replica.is_observer();
 
         if self.is_ready {
@@ -164,6 +166,7 @@ impl Status {
         self.snapshot_slot = replica.compacted().0;
         self.is_admitted = replica.is_admitted() && !replica.is_observer();
         self.is_stopping = replica.is_stopped();
+        // An unfinished snapshot that is ahead of the local log must come from a peer.
         let partial = replica.durable().partial.as_ref().filter(|partial| partial.upto > replica.chosen());
         self.receiving = partial.map(|partial| (partial.chunks.len(), partial.of));
     }
@@ -192,6 +195,7 @@ impl Status {
         (!self.is_ready).then(|| self.explain_wait(&peers()))
     }
 
+    /// Why this server has no leader, followed by the voters that it cannot reach.
     fn explain_wait(&self, peers: &[PeerStatus]) -> String {
         let others = peers.iter().filter(|peer| peer.is_voter);
         let describe = |peer: &PeerStatus| Some(format!("server {} ({})", peer.id, peer.problem.as_ref()?));
@@ -235,6 +239,7 @@ impl Histogram {
         2_500_000, 10_000_000,
     ];
 
+    /// Counts a duration. One above the last bound enters only the count and the sum.
     pub(super) fn record(&mut self, duration: Duration) {
         let us = duration.as_micros() as u64;
         if let Some(index) = Histogram::BOUNDS_US.iter().position(|bound| us <= *bound) {

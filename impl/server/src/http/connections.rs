@@ -30,7 +30,8 @@ impl Connection {
     }
 }
 
-/// Serves `routes` on at most `limit` connections.
+/// Serves `routes` on at most `limit` connections. At that limit, or without a file descriptor, a
+/// new connection replaces an old one.
 pub(crate) async fn serve(
     mut listener: TcpListener,
     acceptor: Acceptor,
@@ -68,7 +69,8 @@ pub(crate) async fn serve(
     }
 }
 
-/// Closes the oldest connection without a request in progress, or else the oldest.
+/// Closes the oldest connection without a request in progress, or else the oldest. Returns its file
+/// permit for reuse.
 fn evict(open: &mut BTreeMap<u64, Connection>) -> Option<File> {
     let oldest_idle = open.iter().find(|(_, connection)| connection.is_idle());
     let (&id, _) = oldest_idle.or(open.first_key_value())?;
@@ -78,7 +80,8 @@ fn evict(open: &mut BTreeMap<u64, Connection>) -> Option<File> {
     evicted.file
 }
 
-/// Returns `id` when the connection has ended.
+/// Serves HTTP/1.1 on one connection, and returns `id` when it has ended. Each request holds a
+/// clone of `user`, whose reference count thus tells whether the connection is idle.
 async fn serve_connection(
     id: u64,
     stream: TcpStream,

@@ -52,6 +52,7 @@ pub(super) fn render(status: &Status, peers: &[PeerStatus], clients: &Table, tls
     page.encode()
 }
 
+/// Adds the version, the role, and the engine's metrics without labels.
 fn add_status(page: &mut Page, status: &Status) {
     page.scalars("build_info", "The version of the server.")
         .add(&[("version", env!("CARGO_PKG_VERSION"))], 1);
@@ -66,6 +67,7 @@ fn add_status(page: &mut Page, status: &Status) {
     }
 }
 
+/// Adds the counts and latencies of ZooKeeper requests.
 fn add_requests(page: &mut Page, status: &Status) {
     let kinds = [("read", &status.reads), ("write", &status.writes)];
 
@@ -96,6 +98,7 @@ fn add_commits(page: &mut Page, commits: &Histogram) {
     durations.add(&[], &commits.buckets, commits.count, commits.sum_us);
 }
 
+/// Adds the back-pressure and the faults of ZooKeeper connections.
 fn add_clients(page: &mut Page, clients: &Table) {
     page.scalars("paused_connections", "The client connections that back-pressure keeps from being read.")
         .add(&[], clients.paused());
@@ -121,6 +124,7 @@ fn add_peers(page: &mut Page, peers: &[PeerStatus]) {
     }
 }
 
+/// Adds each TLS port's expiry times, and whether its last reload failed.
 fn add_certificates(page: &mut Page, tls: &[Credentials]) {
     let mut expiries = page.scalars(
         "tls_expiry_timestamp_seconds",

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 /// The nodes in the core's form, each with whether its data is null.
 pub(super) fn nodes(tree: Tree, drop_unsupported_acls: bool) -> Result<Vec<(Path, lock::Node, bool)>> {
+    // Most nodes share a few lists, so each is converted, and warned of, only once.
     let mut converted_acls = BTreeMap::<_, Acl>::new();
     let mut nodes = Vec::new();
     for (path, node) in tree.into_nodes() {
@@ -30,6 +31,8 @@ pub(super) fn nodes(tree: Tree, drop_unsupported_acls: bool) -> Result<Vec<(Path
     Ok(nodes)
 }
 
+/// Copies a node's data and stat into the core's fields. ZooKeeper's files hold no count of
+/// children, so that is left at 0.
 fn convert_node(node: Node, acl: Acl) -> lock::Node {
     lock::Node {
         data: node.data.unwrap_or_else(|| Vec::new().into()),
@@ -47,7 +50,8 @@ fn convert_node(node: Node, acl: Acl) -> lock::Node {
     }
 }
 
-/// Dropping an entry never grants more: a list that loses all its entries grants nothing.
+/// Converts an access list. An unsupported entry is an error, unless `drop_unsupported` is set.
+/// Dropping never grants more: a list that loses all its entries grants nothing.
 fn convert_acl(path: &str, entries: &[AclEntry], drop_unsupported: bool) -> Result<Acl> {
     let mut grants = Vec::new();
     for entry in entries {

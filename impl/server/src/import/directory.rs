@@ -12,6 +12,7 @@ pub(super) struct DataFile {
 
 /// The files of one kind, oldest first. There is at least one.
 pub(super) fn list(dir: &Path, prefix: &str) -> Result<Vec<DataFile>> {
+    // The user may name the data directory, or the subdirectory in which ZooKeeper keeps its files.
     let versioned = dir.join("version-2");
     let dir = if versioned.exists() { &versioned } else { dir };
     let cannot_read = || format!("cannot read {}", dir.display());

@@ -64,6 +64,7 @@ impl<'b> Input<'b> {
         })
     }
 
+    /// Consumes a file's header, and checks its magic and format version.
     pub(super) fn file_header(&mut self, expected_magic: &str) -> Result<()> {
         let magic = self.bytes(4)?;
         let version = self.int()?;

@@ -16,6 +16,7 @@ pub(super) fn counter(zxid: u64) -> u32 {
 /// Applies all transactions after the tree's zxid.
 pub(super) fn replay(logs: &[DataFile], tree: &mut Tree) -> Result<()> {
     let next_zxid = tree.zxid.saturating_add(1);
+    // A log is named after its first transaction.
     let first_needed = logs.iter().rposition(|log| log.zxid <= next_zxid).unwrap_or(0);
 
     for log in &logs[first_needed..] {
@@ -24,7 +25,8 @@ pub(super) fn replay(logs: &[DataFile], tree: &mut Tree) -> Result<()> {
     Ok(())
 }
 
-/// The only damage that this tolerates is a last record that a crash has cut short.
+/// Applies the transactions of one log file. The only damage that this tolerates is a last record
+/// that a crash has cut short.
 fn replay_file(path: &Path, tree: &mut Tree) -> Result<()> {
     let bytes = std::fs::read(path)?;
     let Some(last_nonzero) = bytes.iter().rposition(|byte| *byte != 0) else { return Ok(()) };
@@ -74,6 +76,7 @@ fn apply(mut transaction: Input<'_>, tree: &mut Tree) -> Result<()> {
         return Ok(());
     }
 
+    // The first transaction of a new epoch may follow any zxid.
     let is_next = zxid == tree.zxid + 1 || counter(zxid) == 1;
     ensure!(is_next, "transactions are missing between {:#x} and {zxid:#x}", tree.zxid);
 

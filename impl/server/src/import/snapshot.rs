@@ -33,6 +33,8 @@ pub(super) struct Snapshot {
     pub(super) end_zxid: Option<u64>,
 }
 
+/// Reads and verifies a snapshot, which may be compressed. Its sessions serve only to classify the
+/// nodes' owners.
 pub(super) fn read(file: &DataFile) -> Result<Snapshot> {
     let bytes = decompress(std::fs::read(&file.path)?)?;
     let mut input = Input::new(&bytes);
@@ -62,6 +64,7 @@ fn read_session_id(input: &mut Input<'_>) -> Result<u64> {
     Ok(id)
 }
 
+/// Reads a node. The fields below stand in the order of the file.
 fn read_node(input: &mut Input<'_>, acls: &AclsById, sessions: &BTreeSet<u64>) -> Result<Node> {
     Ok(Node {
         data: input.data()?,
@@ -110,6 +113,7 @@ fn read_digest_zxid(input: &mut Input<'_>, file: &[u8]) -> Result<u64> {
     Ok(zxid)
 }
 
+/// Undoes gzip or snappy compression, which the first bytes reveal.
 fn decompress(bytes: Vec<u8>) -> Result<Vec<u8>> {
     if bytes.starts_with(GZIP_MAGIC) {
         let mut plain = Vec::new();

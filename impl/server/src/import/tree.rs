@@ -86,6 +86,7 @@ impl Tree {
         }
     }
 
+    /// Removes a node, also from its session's ephemeral nodes, and leaves its parent unchanged.
     fn remove(&mut self, path: &str) {
         let Some(node) = self.nodes.remove(path) else { return };
         if let Kind::Ephemeral(session) = node.kind
@@ -122,6 +123,7 @@ impl Tree {
         Ok(())
     }
 
+    /// Applies a transaction other than a multi, or one operation of a multi.
     fn apply_operation(&mut self, header: Header, code: i32, mut body: Input<'_>) -> Result<()> {
         match code {
             opcode::CREATE | opcode::CREATE2 | opcode::CREATE_CONTAINER | opcode::CREATE_TTL => {
@@ -137,6 +139,7 @@ impl Tree {
         Ok(())
     }
 
+    /// Applies one of the four kinds of creation, whose bodies differ by `code`.
     fn create(&mut self, header: Header, code: i32, mut body: Input<'_>) -> Result<()> {
         let path = body.text()?;
         let data = body.data()?;
@@ -186,6 +189,8 @@ impl Tree {
         }
     }
 
+    /// Applies new data. A node that the fuzzy snapshot lacks is skipped, since a later transaction
+    /// deletes it.
     fn set_data(&mut self, header: Header, mut body: Input<'_>) -> Result<()> {
         if let Some(node) = self.nodes.get_mut(body.text()?) {
             node.data = body.data()?;
@@ -204,6 +209,8 @@ impl Tree {
         Ok(())
     }
 
+    /// Deletes the ephemeral nodes that the transaction lists, and any others that the tree has for
+    /// the session.
     fn close_session(&mut self, session: SessionId, body: Input<'_>) {
         if let Some(paths) = listed_paths(body) {
             for path in paths {

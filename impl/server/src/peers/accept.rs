@@ -43,6 +43,8 @@ struct Connections {
     throttle: Throttle,
 }
 
+/// Accepts connections forever. Each makes its handshake in a task of its own, and then gets a
+/// reader.
 pub(super) async fn run(listener: TcpListener, links: Links, events: Sender<Event>) {
     let mut connections = Connections::default();
     loop {
@@ -64,6 +66,8 @@ pub(super) async fn run(listener: TcpListener, links: Links, events: Sender<Even
 }
 
 impl Connections {
+    /// Spawns a handshake. Beyond [`MAX_HANDSHAKES`] it aborts the oldest, so that idle connections
+    /// cannot lock a peer out.
     fn start_handshake(&mut self, stream: TcpStream, ip: IpAddr, links: Links) {
         let handshake = self.handshakes.spawn(async move { (ip, admit(stream, links).await) });
         self.unfinished.retain(|earlier| !earlier.is_finished());
@@ -76,6 +80,7 @@ impl Connections {
         }
     }
 
+    /// Spawns the reader of a connection, in place of that for the same peer and lane.
     fn start_reader(&mut self, inbound: Inbound, events: Sender<Event>) {
         let key = (inbound.from, inbound.lane);
         let reader = tokio::spawn(inbound.read(events)).abort_handle();
@@ -106,6 +111,7 @@ impl Connections {
 async fn admit(stream: TcpStream, links: Links) -> Result<Inbound, LinkError> {
     let settings = links.settings();
     let mut stream = settings.tls.accept(stream).await?;
+    // The hello's addressee and lane are placeholders, which the handshake takes from the dialer.
     let (hello, inbox) =
         handshake::accept(&mut stream, settings.secret.as_ref(), links.hello(0, Lane::Control)).await?;
     if hello.is_joining() {
@@ -114,11 +120,14 @@ async fn admit(stream: TcpStream, links: Links) -> Result<Inbound, LinkError> {
     }
 
     let link = links.register_peer(&hello)?;
+    // The peer is evidently up, so this server's own dialer can skip its backoff.
     link.outbox(hello.lane).redial.notify_one();
     Ok(Inbound { from: link.node, id: link.id, lane: hello.lane, stream, inbox })
 }
 
 impl Inbound {
+    /// Receives until the connection fails. The end of a control connection is reported to the
+    /// engine.
     async fn read(mut self, events: Sender<Event>) {
         match self.pump(&events).await {
             Err(error @ LinkError::Frame(_)) => {

@@ -146,6 +146,7 @@ impl Dialer {
         Err(failures)
     }
 
+    /// Connects at one address, and checks that the expected member answers there.
     async fn connect_at(&self, address: &Address) -> Result<Outbound, LinkError> {
         let ours = self.links.hello(self.link.id, self.lane);
         let outbound = open(address, self.links.settings(), &ours).await?;

@@ -49,6 +49,7 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<(Vec<Message>, usize), FrameError> 
     let mut rest = bytes;
     while let Some((payload, after)) = split(rest, MAX_FRAME_BYTES)? {
         rest = after;
+        // An empty frame is a keepalive.
         if !payload.is_empty() {
             messages.push(match quorate_wire::decode(payload).ok_or(FrameError::Malformed)? {
                 Payload::Paxos(message) => Message::Paxos(message),

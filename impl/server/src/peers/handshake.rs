@@ -120,6 +120,7 @@ struct Session {
 }
 
 impl Session {
+    /// Exchanges greetings, agrees on a version, and starts the keyed hash that both proofs extend.
     async fn greet<S>(stream: &mut S, secret: Option<&Secret>, side: Side) -> Result<Session, LinkError>
     where
         S: AsyncRead + AsyncWrite + Unpin,
@@ -152,6 +153,7 @@ impl Session {
         self.transcript.clone().update(&[side as u8]).update(hello).finalize()
     }
 
+    /// Encodes and authenticates this side's hello. Version 1 of the protocol has no `place`.
     fn prove(&self, side: Side, hello: &Hello) -> Proof {
         let mut bytes = Vec::new();
         quorate_wire::encode(hello, &mut bytes);
@@ -177,7 +179,8 @@ impl Session {
 }
 
 impl Greeting {
-    /// Returns the version of the connection.
+    /// Returns the newest version that both sides speak. Fails if there is none, or if only one
+    /// side has a secret.
     fn agree(&self, theirs: &Greeting) -> Result<u16, LinkError> {
         if theirs.magic != self.magic {
             return Err(LinkError::Foreign);

@@ -51,6 +51,7 @@ async fn ask_all(settings: &Settings) -> Result<Identity> {
     let Some(Answer { terms, membership }) = newest else {
         let errors = answers.into_iter().filter_map(Result::err);
         let mut problems: Vec<String> = errors.map(|error| format!("{error:#}")).collect();
+        // The answers arrive in any order, and the log's throttle needs a stable text.
         problems.sort();
         bail!("no member answers: {}", problems.join(", "));
     };
@@ -83,6 +84,7 @@ fn member_flags(settings: &Settings) -> String {
     flags
 }
 
+/// Makes a handshake as a joining server, only to read the member's hello.
 async fn ask(member: Member, settings: Settings) -> Result<Answer> {
     let Member { id, address, .. } = member;
     let from = settings.own_id();

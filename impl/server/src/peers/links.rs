@@ -147,6 +147,7 @@ impl Links {
     /// Stores the address of each other member, and has it dialed at once.
     fn add_members(&self, membership: &Membership) {
         for member in membership.members().iter().filter(|member| member.node != self.shared.node) {
+            // The address is set below, for new and known links alike.
             let link = self.get_or_add_link(member.node, member.server.id, "");
             for outbox in &link.outboxes {
                 outbox.redial.notify_one();
@@ -175,6 +176,7 @@ impl Links {
         std::mem::take(&mut self.table().fresh)
     }
 
+    /// This server's hello to the server `to`, with the newest membership that it knows.
     pub(super) fn hello(&self, to: u64, lane: Lane) -> Hello {
         let settings = self.settings();
         let membership = self.membership();
@@ -193,6 +195,7 @@ impl Links {
                 self.learn(membership);
                 Some(self.get_or_add_link(*node, theirs.from, address))
             }
+            // The sender is still joining, or claims an impossible node id.
             Some(_) => None,
             None => self.version_1_link(theirs.from),
         };

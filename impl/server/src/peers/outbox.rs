@@ -77,6 +77,8 @@ impl Outbox {
         queue.taken = 0;
     }
 
+    /// Queues a message. It is dropped if there is no connection or the queue is full, since the
+    /// protocol repeats what is lost.
     pub(super) fn push(&self, message: Message) {
         let mut queue = self.lock();
         if queue.version.is_none() || queue.frames.len() + queue.taken >= QUEUE_BYTES {
@@ -84,6 +86,8 @@ impl Outbox {
             return;
         }
 
+        // The writer waits only on an empty queue, and cannot take the lock before the frame is in
+        // it.
         if queue.frames.is_empty() {
             self.filled.notify_one();
         }

@@ -48,7 +48,8 @@ pub(crate) enum PeerAddressError {
 }
 
 impl Settings {
-    /// The settings of a server without peers.
+    /// The settings of a server without peers. It is node 0, and port 0 stands for its missing peer
+    /// address.
     pub(crate) fn alone(id: u64) -> Settings {
         let members = vec![Member { id, address: Address::loopback(0), client_address: None }];
         Settings {

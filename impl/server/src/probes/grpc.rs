@@ -20,6 +20,8 @@ const NOT_SERVING: u8 = 2;
 const PREFIX_BYTES: usize = 5;
 const UNCOMPRESSED: u8 = 0;
 
+/// Passes if the server reports `service` as serving; any other result is an error. An empty name
+/// asks about the whole server.
 pub(super) async fn probe(
     address: Address,
     service: &str,
@@ -45,6 +47,7 @@ pub(super) async fn probe(
     }
 }
 
+/// The body of a `HealthCheckRequest` for `service`, in gRPC's framing.
 fn encode_request(service: &str) -> Result<Bytes> {
     // Like protobuf, postcard writes a string as a varint of its length and then its bytes.
     let message = postcard::to_stdvec(&(SERVICE_TAG, service))?;

@@ -23,6 +23,8 @@ pub(super) struct Target<'d> {
 }
 
 impl Target<'_> {
+    /// Validates a check's URL, headers and method. Credentials in the URL become Basic
+    /// authentication.
     pub(super) fn parse(definition: &Definition) -> Result<Target<'_>> {
         let url = Url::parse(&definition.http)?;
 
@@ -89,6 +91,7 @@ impl Target<'_> {
         Ok(())
     }
 
+    /// Sends the request on a new connection.
     async fn send(&self) -> Result<Response<Body>> {
         let request = self.request()?;
         let stream = if self.url.is_https {
@@ -99,6 +102,7 @@ impl Target<'_> {
         Ok(client::send(stream, request).await?)
     }
 
+    /// Builds the request. The check's own headers take precedence over Consul's default ones.
     fn request(&self) -> Result<Request<Bytes>> {
         let body = Bytes::from(self.body.to_owned());
         let mut request = Request::builder().method(&self.method).uri(&self.url.path_and_query).body(body)?;

@@ -25,6 +25,7 @@ enum Target<'d> {
 }
 
 impl Target<'_> {
+    /// The first target that is set: HTTP, TCP, or gRPC as `HOST:PORT[/SERVICE]`.
     fn parse(definition: &Definition) -> Result<Target<'_>> {
         if !definition.http.is_empty() {
             Ok(Target::Http(http::Target::parse(definition)?))
@@ -45,7 +46,8 @@ impl Target<'_> {
         }
     }
 
-    /// The boxes keep the task of a TCP probe small.
+    /// Probes once, and returns the check's status and output. The larger futures are boxed, which
+    /// keeps the task of a TCP probe small.
     async fn probe(self, definition: &Definition) -> Result<(Status, String)> {
         match self {
             Target::Http(target) => Box::pin(target.probe()).await,

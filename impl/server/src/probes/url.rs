@@ -17,7 +17,8 @@ pub(super) struct Url {
 }
 
 impl Url {
-    /// An empty host means `localhost`. A fragment is dropped.
+    /// Parses an absolute HTTP or HTTPS URL. An empty host means `localhost`, and a fragment is
+    /// dropped.
     pub(super) fn parse(text: &str) -> Result<Url> {
         let invalid = || anyhow!("expected a URL that begins with http:// or https://, got {text:?}");
         let uri: Uri = text.parse().map_err(|_| invalid())?;

@@ -88,6 +88,7 @@ fn remove_all(paths: mpsc::Receiver<PathBuf>) {
 }
 
 impl Drop for SystemDirectory {
+    /// Waits for the pending removals, and then unlocks the directory.
     fn drop(&mut self) {
         if let Some((sender, thread)) = self.remover.take() {
             drop(sender);

@@ -79,7 +79,7 @@ impl Disk {
     }
 
     /// Adds the file and the action to an I/O error.
-    fn check<T>(
+    fn with_context<T>(
         &self,
         name: impl Display,
         action: &'static str,
@@ -89,22 +89,22 @@ impl Disk {
     }
 
     pub(super) fn random(&self) -> Result<u64, StorageError> {
-        self.check("", "draw a random number", self.directory.random())
+        self.with_context("", "draw a random number", self.directory.random())
     }
 
     pub(super) fn list(&self) -> Result<Vec<String>, StorageError> {
-        self.check("", "list the directory", self.directory.list())
+        self.with_context("", "list the directory", self.directory.list())
     }
 
     pub(super) fn read(&self, name: Name) -> Result<Box<dyn Source>, StorageError> {
-        self.check(name, "open the file", self.directory.read(&name.to_string()))
+        self.with_context(name, "open the file", self.directory.read(&name.to_string()))
     }
 
     /// Begins a file under a temporary name.
     pub(super) fn create(&mut self, header: Header) -> Result<Appender, StorageError> {
         let name = Name::Temporary(header.kind);
         let bytes = header.encode();
-        let file = self.check(name, "create the file", self.directory.create(&name.to_string()))?;
+        let file = self.with_context(name, "create the file", self.directory.create(&name.to_string()))?;
 
         let next_batch = header.first_batch;
         let end = bytes.len() as u64;
@@ -133,8 +133,8 @@ impl Disk {
         next_batch: u64,
     ) -> Result<Appender, StorageError> {
         let name = header.name();
-        let mut file = self.check(name, "open the file", self.directory.open(&name.to_string()))?;
-        self.check(name, "truncate the file", file.truncate(end))?;
+        let mut file = self.with_context(name, "open the file", self.directory.open(&name.to_string()))?;
+        self.with_context(name, "truncate the file", file.truncate(end))?;
         Ok(Appender { file, name, header, next_batch, end, synced: 0, allocated: end })
     }
 
@@ -145,7 +145,7 @@ impl Disk {
         bytes: &[u8],
     ) -> Result<(), StorageError> {
         self.stats.bytes_written += bytes.len() as u64;
-        self.check(file.name, "write", file.file.write_at(offset, bytes))
+        self.with_context(file.name, "write", file.file.write_at(offset, bytes))
     }
 
     /// Writes the batch, and empties its buffer.
@@ -182,7 +182,7 @@ impl Disk {
 
     pub(super) fn sync(&mut self, file: &mut Appender) -> Result<(), StorageError> {
         self.stats.syncs += 1;
-        self.check(file.name, "sync", file.file.sync())?;
+        self.with_context(file.name, "sync", file.file.sync())?;
         file.synced = file.end;
         Ok(())
     }
@@ -192,18 +192,22 @@ impl Disk {
         self.sync(file)?;
         let from = file.name;
         let to = file.header.name();
-        self.check(from, "rename the file", self.directory.rename(&from.to_string(), &to.to_string()))?;
+        self.with_context(
+            from,
+            "rename the file",
+            self.directory.rename(&from.to_string(), &to.to_string()),
+        )?;
         file.name = to;
         self.sync_directory()
     }
 
     pub(super) fn sync_directory(&mut self) -> Result<(), StorageError> {
         self.stats.syncs += 1;
-        self.check("", "sync the directory", self.directory.sync())
+        self.with_context("", "sync the directory", self.directory.sync())
     }
 
     pub(super) fn remove(&mut self, name: Name) -> Result<(), StorageError> {
-        self.check(name, "delete the file", self.directory.remove(&name.to_string()))
+        self.with_context(name, "delete the file", self.directory.remove(&name.to_string()))
     }
 
     pub(super) fn remove_later(&mut self, name: Name) {

@@ -128,6 +128,7 @@ impl Header {
         Name::Final(self.kind, self.number)
     }
 
+    /// The bytes of the header, in the layout that the module's first table gives.
     pub(super) fn encode(&self) -> Vec<u8> {
         let Header { owner, kind, number, salt, first_batch, base, snapshot } = *self;
         let mut bytes = [&MAGIC[..], &VERSION.to_le_bytes()].concat();
@@ -144,7 +145,8 @@ impl Header {
         bytes
     }
 
-    /// Decodes the first [`FILE_HEADER`] bytes of a file, or all bytes of a shorter one.
+    /// Decodes the first [`FILE_HEADER`] bytes of a file, or all bytes of a shorter one. The
+    /// offsets are those of the module's first table.
     pub(super) fn decode(bytes: &[u8]) -> Result<Header, Problem> {
         if !bytes.starts_with(&MAGIC) {
             return Err(Problem::Foreign);

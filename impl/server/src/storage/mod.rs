@@ -158,6 +158,8 @@ impl Storage {
         Storage::open_on(Disk::lock(dir)?, identity, Some(identity.cluster), Tuning::DEFAULT)
     }
 
+    /// Recovers the directory, deletes obsolete files, and opens the newest segment for appending.
+    /// If `cluster` is given, the directory must belong to it.
     fn open_on(
         mut disk: Disk,
         identity: &Identity,
@@ -234,6 +236,8 @@ impl Storage {
         Ok(())
     }
 
+    /// Routes a write to the snapshot file, to a new segment or to the current batch, which is
+    /// committed early if it is full.
     fn add(&mut self, write: &Write) -> Result<(), StorageError> {
         match write {
             Write::Log(paxos::Write::Chunk { upto, at, of, .. }) => self.add_chunk(write, *upto, *at, *of),
@@ -296,6 +300,7 @@ impl Storage {
         for number in old.base..=old.number {
             self.disk.remove_later(Name::Final(Kind::Segment, number));
         }
+        // Snapshot 0 stands for none.
         if old.snapshot > 0 {
             self.disk.remove_later(Name::Final(Kind::Snapshot, old.snapshot));
         }
@@ -314,6 +319,7 @@ impl Storage {
 
         let is_small = self.batch.len() < self.tuning.large_batch;
         self.disk.append(&mut self.segment, &mut self.batch)?;
+        // Zeros ahead of the log speed up later syncs, which pays only for small batches.
         if is_small {
             self.disk.preallocate(&mut self.segment, self.tuning.preallocate)?;
         }
@@ -336,6 +342,8 @@ impl Storage {
     }
 }
 
+/// Replaces the manifest. It records that `segment` exists, and that all batches before
+/// `next_batch` are durable.
 fn write_manifest(
     disk: &mut Disk,
     identity: &Identity,
@@ -364,6 +372,7 @@ fn create(
 ) -> Result<Appender, StorageError> {
     let Identity { cluster, node, .. } = *identity;
     let owner = owner.unwrap_or(Owner { cluster, node, configuration: 0, directory: disk.random()? });
+    // Segment 0 marks a directory that is still being created.
     write_manifest(disk, identity, owner, 0, 0)?;
 
     // Epoch 0 would mean that the log has none.

@@ -57,7 +57,8 @@ impl<R: Read + Seek> Reader<R> {
         self.header
     }
 
-    /// The next batch, if it is whole. After `None`, only [`Reader::finish`] may be called.
+    /// The next batch; `None` at the end of the file, or at an incomplete or corrupt batch. Only
+    /// [`Reader::finish`], which tells those cases apart, may be called then.
     pub(super) fn next(&mut self) -> Result<Option<Batch>, Problem> {
         let Some(left) = (self.length - self.offset).checked_sub(BATCH_HEADER as u64) else {
             return Ok(None);
@@ -151,6 +152,7 @@ impl Batch {
         self.for_each_encoded(|offset, record| visit(offset, decode(offset, record)?))
     }
 
+    /// Passes the bytes of each record to `visit`, with its offset in the file.
     pub(super) fn for_each_encoded(
         &self,
         mut visit: impl FnMut(u64, &[u8]) -> Result<(), Problem>,

@@ -73,6 +73,7 @@ pub(super) fn read(
     };
 
     let (durable, tail) = replay(disk, &headers, newest, manifest.next_batch)?;
+    // Once the log holds a membership, the configured members no longer count.
     if durable.membership().is_none() {
         check_members(disk, identity, &stored)?;
     }
@@ -134,6 +135,7 @@ fn check_equal<T: PartialEq + ToString>(what: &'static str, expected: T, found: 
     Err(Problem::Mismatch { what, expected: expected.to_string(), found: found.to_string() })
 }
 
+/// Checks that a file's header names the same cluster, node and directory as `owner`.
 fn check_owner(header: Header, owner: &Owner) -> Result<Header, Problem> {
     let hex = |cluster: [u8; 16]| format!("{:032x}", u128::from_be_bytes(cluster));
     check_equal("cluster", hex(owner.cluster), hex(header.owner.cluster))?;
@@ -164,6 +166,7 @@ fn read_manifest(
         })?;
     }
 
+    // A published manifest was durable, so its first batch must be whole.
     let end = reader.finish(header.first_batch.saturating_add(1))?;
     let manifest = manifest.ok_or_else(|| Problem::damaged(end.offset, "it has no record"))?;
     if !(1..=manifest.members.len()).contains(&manifest.voters.into()) {
@@ -271,6 +274,7 @@ fn read_snapshot(mut reader: Reader<impl Read + Seek>, durable: &mut Durable) ->
         })?;
     }
 
+    // No batch counts as sealed here: the count of chunks below detects a missing one.
     let end = reader.finish(0)?;
     let missing = match &durable.log().partial {
         Some(partial) if partial.next() == partial.of => return Ok(()),

@@ -18,6 +18,7 @@ impl Storage {
         Storage::seed_on(Disk::lock(dir)?, identity, seed)
     }
 
+    /// Like [`Storage::seed`], on a directory that is already locked.
     pub(super) fn seed_on(mut disk: Disk, identity: &Identity, seed: &Seed) -> Result<(), StorageError> {
         if let Some(name) = own_files(&disk)?.first() {
             return Err(disk.error(name, Problem::NotEmpty));
@@ -48,6 +49,7 @@ fn own_files(disk: &Disk) -> Result<Vec<Name>, StorageError> {
 fn write(disk: &mut Disk, identity: &Identity, seed: &Seed) -> Result<(), StorageError> {
     let Identity { cluster, node, .. } = *identity;
     let owner = Owner { cluster, node, configuration: 0, directory: disk.random()? };
+    // Epoch 0 would mean that the log has none. Snapshots and segments are numbered from 1.
     let epoch = disk.random()?.max(1);
     let (chunks, checkpoint) = seed.records(epoch);
 

@@ -30,6 +30,7 @@ impl Acceptor {
         }
     }
 
+    /// Prepares an accepted socket, with a TLS handshake if the port and the client use TLS.
     pub(crate) async fn accept(&self, stream: TcpStream) -> io::Result<Stream> {
         // Without this option the connection still works.
         let _ = stream.set_nodelay(true);

@@ -51,6 +51,7 @@ impl AsyncRead for Stream {
 }
 
 impl AsyncWrite for Stream {
+    /// With TLS, reports bytes as written only once they are flushed to the socket.
     fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         match self.get_mut() {
             Stream::Plain(stream) => Pin::new(stream).poll_write(cx, buf),
@@ -67,6 +68,8 @@ impl AsyncWrite for Stream {
         }
     }
 
+    /// With TLS, writes only the first buffer that is not empty. A retry then begins with the same
+    /// bytes.
     fn poll_write_vectored(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,

@@ -25,6 +25,8 @@ enum Opening {
     Word(&'static str),
 }
 
+/// Serves one connection: a session, or the answer to a four-letter word. `row` is its entry in the
+/// table of connections.
 pub(super) async fn run(stream: TcpStream, acceptor: Acceptor, row: Row, port: Arc<Port>) {
     let mut stream = match acceptor.accept(stream).await {
         Ok(stream) => stream,
@@ -68,6 +70,7 @@ async fn read_opening(stream: &mut Stream, inbox: &mut Inbox, row: &Row) -> Opti
         }
 
         match inbox.frame(MAX_HANDSHAKE_BYTES) {
+            // The frame is still incomplete.
             Ok(None) => {}
             Ok(Some(frame)) => {
                 let opening = handshake(frame, row);
@@ -88,6 +91,7 @@ async fn read_opening(stream: &mut Stream, inbox: &mut Inbox, row: &Row) -> Opti
     None
 }
 
+/// Decodes a client's handshake, and draws the password for a new session. A failure is logged.
 fn handshake(frame: &[u8], row: &Row) -> Option<Opening> {
     let mut password = Password::default();
     if let Err(error) = getrandom::fill(&mut password) {
@@ -95,6 +99,7 @@ fn handshake(frame: &[u8], row: &Row) -> Option<Opening> {
         return None;
     }
 
+    // The `ip` scheme of access lists covers only IPv4.
     let ip = match row.peer.ip() {
         IpAddr::V4(ip) => Some(ip.octets()),
         IpAddr::V6(_) => None,

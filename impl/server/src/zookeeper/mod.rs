@@ -82,6 +82,8 @@ fn port_number(listener: &TcpListener) -> Option<u16> {
     listener.local_addr().ok().map(|address| address.port())
 }
 
+/// Spawns a task for each client within the limits, and closes the connections of the others. Never
+/// returns, even without a listener.
 async fn accept(listener: Option<TcpListener>, acceptor: Acceptor, port: &Arc<Port>, files: &Files) {
     let Some(listener) = listener else { return std::future::pending().await };
     loop {
@@ -121,6 +123,7 @@ fn connection_limit(configured: u32, possible: u32) -> u32 {
 pub fn decode_client_frame(frame: &[u8]) -> (Option<ConnectRequest>, Option<ClientRequest>) {
     let handshake = request::handshake(frame, [0; 16], None).map(|handshake| handshake.request);
 
+    // These settings enable the paths for `reconfig` and the super user. No port is opened.
     let peers = peers::Settings { listen: Some(Address::loopback(1)), ..peers::Settings::alone(1) };
     let settings = Settings {
         super_digest: Some("super:digest".to_owned()),

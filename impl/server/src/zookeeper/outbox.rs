@@ -81,7 +81,8 @@ impl Outbox {
         outbox
     }
 
-    /// Takes note of a request with a frame of this length. Returns it with its xid for the node.
+    /// Charges a request, whose frame has `length` bytes, to the connection's load, and keeps what
+    /// its reply will need. Returns it with its xid for the node.
     pub(super) fn track_request(&mut self, call: Call, length: usize, now: Instant) -> (i32, ClientRequest) {
         self.activity.traffic.received += 1;
         self.load.requests += 1;
@@ -112,6 +113,7 @@ impl Outbox {
             Message::Reply { xid: xid::ORDERED, zxid, body, .. } => Unsent::Reply(zxid, body),
             Message::Reply { xid: xid::PING, zxid, .. } => Unsent::Ping(zxid),
             Message::Event(_, change) => Unsent::Event(change),
+            // This includes the reply to a keep-alive ping, which the client has not sent.
             _ => return,
         };
 
@@ -177,7 +179,8 @@ impl Outbox {
         &self.encoded[self.written..]
     }
 
-    /// The socket has taken this many bytes.
+    /// Marks `count` bytes as written. Once the connection is idle, its buffers give back the
+    /// memory of a burst.
     pub(super) fn advance(&mut self, count: usize) {
         self.written += count;
         if self.written < self.encoded.len() {

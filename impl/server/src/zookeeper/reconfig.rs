@@ -6,7 +6,8 @@ use anyhow::{Context, Result, anyhow, bail};
 use quorate_core::lock::Zxid;
 use quorate_core::node::{Edit, Membership, Server};
 
-/// Each text is a list with commas. A `version` of -1 matches every version.
+/// Translates either `joining` and `leaving`, or the complete new `members`. Each is a list with
+/// commas. A `version` of -1 matches every version of the membership.
 pub(super) fn edits(
     joining: &str,
     leaving: &str,
@@ -36,6 +37,8 @@ pub(super) fn edits(
     Ok(edits)
 }
 
+/// Parses a list with commas. It skips `version=`, which a list copied from `/zookeeper/config`
+/// has.
 fn parse_list<T>(text: &str, parse: impl Fn(&str) -> Result<T>) -> Result<Vec<T>> {
     let items =
         text.split(',').map(str::trim).filter(|item| !item.is_empty() && !item.starts_with("version="));

@@ -54,7 +54,8 @@ pub(super) fn event(change: Change, out: &mut Vec<u8>) {
     append_frame(&(header, Event { kind, state: CONNECTED, path }), out);
 }
 
-/// Appends the reply to a request.
+/// Appends the reply to a request. `echo` is what the reply repeats of the request, and `body` is
+/// the node's result.
 pub(super) fn reply(request: Header, echo: &Echo, zxid: Zxid, body: &Body, out: &mut Vec<u8>) {
     let error = if let Body::Refused(error) = body { Some(*error) } else { None };
     // ZooKeeper sends fixed zxids with the replies that bypass its request pipeline.
@@ -83,6 +84,8 @@ pub(super) fn reply(request: Header, echo: &Echo, zxid: Zxid, body: &Body, out: 
     append_frame(&(header, response), out);
 }
 
+/// The wire form of a successful result. The opcode `code` selects between the forms with and
+/// without a stat.
 fn response(code: i32, body: &Body) -> Response<'_> {
     fn texts(names: &[String]) -> Vec<&str> {
         names.iter().map(String::as_str).collect()
@@ -132,6 +135,8 @@ fn write_results<'a>(opcodes: &[i32], body: &'a Body) -> Vec<Result<(i32, Respon
     }
 }
 
+/// The wire form of a write's result. Of the creations, only the original opcode is answered
+/// without a stat.
 fn write_response(code: i32, outcome: &Outcome) -> Response<'_> {
     match outcome {
         Outcome::Created { path, .. } if code == opcode::CREATE => Response::Path(path),

@@ -156,6 +156,7 @@ impl Call {
         ClientRequest::Refuse(error)
     }
 
+    /// Answers an invalid `reconfig` with `BadArguments`, and keeps the reason for the log.
     fn refuse_reconfig(&mut self, error: &anyhow::Error) -> ClientRequest {
         // The reason quotes the client's text, so its length is limited.
         let reason = format!("{error:#}");
@@ -166,6 +167,7 @@ impl Call {
         )
     }
 
+    /// Translates an `auth` request. Any scheme but `digest` and `ip` fails.
     fn authenticate(
         &mut self,
         scheme: &str,
@@ -187,7 +189,8 @@ impl Call {
         }
     }
 
-    /// Within a multi, ZooKeeper 3.8 takes the kind of a creation from its mode, and reports a stat only for containers and TTL nodes.
+    /// Translates a multi, and keeps the opcodes for its reply. Within a multi, ZooKeeper 3.8 takes
+    /// the kind of a creation from its mode, and reports a stat only for containers and TTL nodes.
     fn multi(&mut self, mut operations: Vec<Operation<'_>>) -> ClientRequest {
         for operation in &mut operations {
             if let Operation::Create { opcode: code, mode, .. } = operation {
@@ -234,7 +237,8 @@ fn write(operation: Operation<'_>) -> node::Operation {
     }
 }
 
-/// As in ZooKeeper, the opcode makes a container, and the container mode with another opcode makes a persistent node.
+/// The lifetime of a new node; `None` for an invalid combination. As in ZooKeeper, the opcode makes
+/// a container, and the container mode with another opcode makes a persistent node.
 fn lifetime(code: i32, mode: i32, ttl_ms: i64) -> Option<Lifetime> {
     match (code, mode) {
         (opcode::CREATE_TTL, mode::TTL | mode::TTL_SEQUENTIAL) => ttl_ms.try_into().ok().map(Lifetime::Ttl),
@@ -262,6 +266,8 @@ fn read_in_multi(operation: &Operation<'_>) -> Option<(Read, String)> {
     }
 }
 
+/// The request that restores a reconnected client's watches. `seen` is the last zxid that the
+/// client has seen.
 fn set_watches(seen: i64, lists: [(Interest, Vec<&str>); 5]) -> ClientRequest {
     let mut watches = Vec::new();
     for (interest, paths) in lists {

@@ -48,7 +48,8 @@ struct Session<'a> {
     is_at_end: bool,
 }
 
-/// Returns when the connection has nothing more to send.
+/// Passes the handshake to the node, and then moves requests and replies until the connection has
+/// nothing more to send.
 pub(super) async fn serve(
     stream: &mut Stream,
     inbox: Inbox,
@@ -95,6 +96,8 @@ pub(super) async fn serve(
             }
             is_open = session.inbox.fill(&mut reader), if may_read => session.is_at_end = !is_open,
             () = sleep_until(deadline) => {
+                // A closed connection timed out on its last replies, and an open one on an
+                // incomplete frame.
                 if session.phase == Phase::Closed {
                     return;
                 }
@@ -112,7 +115,8 @@ async fn sleep_until(deadline: Option<Instant>) {
 }
 
 impl Session<'_> {
-    /// Does what needs no waiting. Returns false when the connection is finished.
+    /// Encodes replies, delivers complete frames and publishes the connection's load, without
+    /// waiting. Returns false when the connection is finished.
     fn advance(&mut self) -> bool {
         let now = Instant::now();
         self.other_load = self.row.other_load();
@@ -150,7 +154,7 @@ impl Session<'_> {
                 Err(length) => {
                     let limit = settings.max_frame_bytes;
                     let what = format_args!("a frame of {length} bytes; max_frame_bytes is {limit}");
-                    self.refuse(Fault::Oversized, what);
+                    self.close_for_fault(Fault::Oversized, what);
                     return;
                 }
             };
@@ -163,7 +167,10 @@ impl Session<'_> {
 
             let length = frame.len();
             let Ok(call) = request::translate(frame, settings) else {
-                self.refuse(Fault::Malformed, format_args!("a frame of {length} bytes, which has no header"));
+                self.close_for_fault(
+                    Fault::Malformed,
+                    format_args!("a frame of {length} bytes, which has no header"),
+                );
                 return;
             };
 
@@ -180,7 +187,7 @@ impl Session<'_> {
     /// Handles an inbox without a complete frame. The timeout runs from a frame's first byte.
     fn await_frame(&mut self, now: Instant) {
         if self.is_at_end {
-            self.drain();
+            self.stop_delivering();
         } else if self.inbox.is_empty() {
             self.waiting_since = None;
         } else {
@@ -191,6 +198,7 @@ impl Session<'_> {
     /// Whether the limits allow another request.
     fn has_room(&self) -> bool {
         let load = self.outbox.load();
+        // One request is always allowed, so that other clients cannot starve this one.
         if load.requests == 0 {
             return true;
         }
@@ -228,7 +236,8 @@ impl Session<'_> {
         }
     }
 
-    /// `None` is a failed write. The replies are then dropped, but the requests that have arrived are still delivered.
+    /// Records that the socket took `count` bytes. After a failed write (`None`) the replies are
+    /// dropped, but the requests that have arrived are still delivered.
     fn note_written(&mut self, count: Option<usize>) {
         self.outbox.advance(count.unwrap_or(self.outbox.bytes().len()));
         match self.phase {
@@ -247,15 +256,15 @@ impl Session<'_> {
 
     fn refuse_slow_frame(&mut self) {
         let timeout = self.port.settings.frame_timeout;
-        self.refuse(Fault::Timeout, format_args!("only a part of a frame in {timeout:?}"));
+        self.close_for_fault(Fault::Timeout, format_args!("only a part of a frame in {timeout:?}"));
     }
 
-    fn refuse(&mut self, fault: Fault, what: fmt::Arguments<'_>) {
+    fn close_for_fault(&mut self, fault: Fault, what: fmt::Arguments<'_>) {
         self.row.report(fault, format_args!("closing a connection that sent {what}"));
-        self.drain();
+        self.stop_delivering();
     }
 
-    fn drain(&mut self) {
+    fn stop_delivering(&mut self) {
         self.phase = Phase::Draining;
         self.waiting_since = None;
     }

@@ -165,6 +165,7 @@ impl Table {
 
     /// Enters a new connection, unless a limit is reached.
     pub(super) fn admit(&self, peer: SocketAddr, settings: &Settings) -> Option<Row> {
+        // An IPv4 client on an IPv6 socket counts under its IPv4 address.
         let peer = SocketAddr::new(peer.ip().to_canonical(), peer.port());
         let mut rows = self.rows();
         if let Some((name, limit)) = rows.reached_limit(peer.ip(), settings) {
@@ -255,6 +256,7 @@ impl Row {
 }
 
 impl Drop for Row {
+    /// Removes the connection and its load, and keeps its traffic in the totals.
     fn drop(&mut self) {
         let mut rows = self.table.rows();
         let Some(entry) = rows.open.remove(&self.id) else { return };

@@ -22,6 +22,7 @@ pub(super) fn known(prefix: [u8; 4]) -> Option<&'static str> {
     SUPPORTED.into_iter().chain(UNSUPPORTED).find(|word| word.as_bytes() == prefix)
 }
 
+/// The answer to a word that [`known`] has recognised.
 pub(super) fn answer(word: &str, port: &Port) -> String {
     if !port.settings.four_letter_words.iter().any(|allowed| allowed == word || allowed == "*") {
         return format!("{word} is not executed because it is not in the whitelist.\n");
@@ -46,6 +47,7 @@ pub(super) fn answer(word: &str, port: &Port) -> String {
         ),
         "cons" => clients(port, true),
         "conf" => configuration(port, &status),
+        // Only `mntr` remains.
         _ => monitor(port, &status),
     }
 }
@@ -103,6 +105,7 @@ fn monitor(port: &Port, status: &Status) -> String {
         let peers = port.engine.peers();
         let connected = peers.iter().filter(|peer| peer.problem.is_none());
         numbers.push(("learners", connected.clone().count() as u64));
+        // A voter that still asks for admission does not vote, so it is not counted as synced.
         let voters = connected.filter(|peer| peer.is_voter).count() as u64;
         numbers.push(("synced_followers", voters.saturating_sub(status.unadmitted_peers)));
     }
@@ -113,6 +116,7 @@ fn monitor(port: &Port, status: &Status) -> String {
 
 /// The answer to `conf`.
 fn configuration(port: &Port, status: &Status) -> String {
+    // As in ZooKeeper, -1 stands for a port that is not open.
     let plain = port.plain_number.map_or(-1, i32::from);
     let secure = port.secure_number.map_or(-1, i32::from);
     let per_ip = port.settings.max_connections_per_ip;
@@ -136,6 +140,7 @@ fn configuration(port: &Port, status: &Status) -> String {
     text
 }
 
+/// The answer to `envi`.
 fn environment() -> String {
     let lines = [
         line("zookeeper.version", VERSION),
@@ -191,6 +196,7 @@ fn session(entry: &Entry, port: &Port) -> Option<String> {
     ))
 }
 
+/// ZooKeeper's short name for an opcode in the answer to `cons`.
 fn abbreviation(code: i32) -> &'static str {
     match code {
         opcode::CREATE | opcode::CREATE2 | opcode::CREATE_CONTAINER | opcode::CREATE_TTL => "CREA",

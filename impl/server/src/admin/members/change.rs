@@ -159,6 +159,7 @@ fn client_address(text: &str) -> Result<String> {
     Ok(address.to_string())
 }
 
+/// `POST /members`: asks the cluster for the [`Change`] in the body, and reports the outcome.
 pub(super) async fn serve(State(engine): State<Handle>, body: Bytes) -> Reply {
     let change: Change =
         serde_json::from_slice(&body).map_err(|error| ApiError::new(StatusCode::BAD_REQUEST, error))?;
@@ -210,6 +211,7 @@ fn reply_waiting(reason: String) -> Reply {
     Ok((StatusCode::ACCEPTED, response).into_response())
 }
 
+/// Reports success, with the ids of the resulting voters and observers.
 fn reply_changed(membership: &Membership) -> Reply {
     let mut voters = Vec::new();
     let mut observers = Vec::new();

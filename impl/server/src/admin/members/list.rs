@@ -38,7 +38,9 @@ struct Row {
 }
 
 impl Row {
-    /// `progress` is the member's reply, if it gave one. `peer` is this server's link to it.
+    /// Describes one member. `progress` is its reply, if it gave one, and `peer` is this server's
+    /// link to it. A member that has not reached the membership numbered `configuration` is
+    /// catching up.
     fn new(
         server: &Server,
         progress: Option<&Progress>,
@@ -78,6 +80,7 @@ impl Row {
         }
     }
 
+    /// The member's line of the table, in the order of [`HEADINGS`].
     fn cells(&self, leader: Option<u64>) -> Cells {
         let role = if leader == Some(self.id) {
             "leader"
@@ -97,6 +100,7 @@ impl Row {
     }
 }
 
+/// `GET /members`: lists each member with the progress that it reports.
 pub(super) async fn serve(State(engine): State<Handle>) -> Reply {
     let reply = engine.call_cluster(MembershipRequest::List, Instant::now() + DEADLINE).await;
     let Some(MembershipReply::Listed(membership, replies)) = reply else {
@@ -120,6 +124,7 @@ pub(super) async fn serve(State(engine): State<Handle>) -> Reply {
     })
 }
 
+/// Fetches the list from a server, and formats it as a table with a summary.
 pub(super) async fn run(remote: &Remote) -> anyhow::Result<String> {
     let Listing { configuration, leader, problem, members } = remote.call(Method::GET, PATH, None).await?;
 
@@ -148,8 +153,10 @@ fn format_table(table: &[Cells]) -> String {
     text
 }
 
+/// Says how many more voters may fail before the quorum is lost.
 fn describe_fault_tolerance(members: &[Row]) -> String {
     let voters: Vec<&Row> = members.iter().filter(|member| member.voter).collect();
+    // Only a release without membership changes cannot say whether it votes.
     if voters.iter().any(|voter| voter.votes.is_none()) {
         return "the membership cannot change until every server is upgraded".to_owned();
     }

@@ -20,11 +20,14 @@ struct Stores {
 impl File {
     /// `flags` may name PEM files in place of Java's stores.
     pub(super) fn take_tls(&mut self, options: &mut Options, flags: &Options) -> Result<()> {
+        // Certificates are always reloaded.
         self.properties.retain(|key, _| key != "sslQuorumReloadCertFiles" && key != "client.certReload");
         self.take_client_tls(options, flags)?;
         self.take_peer_tls(options, flags)
     }
 
+    /// Moves the TLS settings of the ZooKeeper port into `options`. As in ZooKeeper, clients need a
+    /// certificate by default.
     fn take_client_tls(&mut self, options: &mut Options, flags: &Options) -> Result<()> {
         options.zk_tls_addr = self.take_address("secureClientPortAddress", "secureClientPort")?;
         options.zk_port_unification = self.take_switch("client.portUnification");
@@ -40,6 +43,7 @@ impl File {
         }
 
         options.tls_cert_file = self.require("ssl.keyStore.location", keys, &flags.tls_cert_file)?;
+        // A key store in PEM format holds both the certificate and its key.
         options.tls_key_file = options.tls_cert_file.clone();
         if needs_certificate {
             let key = "ssl.trustStore.location, or ssl.clientAuth=none";
@@ -48,6 +52,8 @@ impl File {
         Ok(())
     }
 
+    /// Moves the TLS settings between servers into `options`. ZooKeeper's two switches select the
+    /// stage of a rolling upgrade to TLS.
     fn take_peer_tls(&mut self, options: &mut Options, flags: &Options) -> Result<()> {
         options.peer_tls = match (self.take_switch("sslQuorum"), self.take_switch("portUnification")) {
             (false, false) => flags.peer_tls,

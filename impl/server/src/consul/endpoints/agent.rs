@@ -10,6 +10,7 @@ use quorate_core::balance::catalog::{
     Check, Condition, Found, Name, Operation, SERVER_CHECK, Status, Target,
 };
 
+/// `GET /v1/agent/services`: this node's instances by id, without the server's own.
 pub(super) fn services(call: &Call, found: &Found) -> Answer {
     let filter = Filter::of(call, SERVICE)?;
     let rows = found
@@ -19,12 +20,15 @@ pub(super) fn services(call: &Call, found: &Found) -> Answer {
     call.json(Map(rows.filter(|(id, row)| *id != SERVER_SERVICE && filter.keeps(row))))
 }
 
+/// `GET /v1/agent/checks`: this node's checks by id, without the server's own.
 pub(super) fn checks(call: &Call, found: &Found) -> Answer {
     let filter = Filter::of(call, CHECK)?;
     let rows = found.checks.iter().map(|(_, check)| (&check.id, render::check(check)));
     call.json(Map(rows.filter(|(id, row)| *id != SERVER_CHECK && filter.keeps(row))))
 }
 
+/// `GET /v1/agent/service/ID`: one instance. The index of its last change serves as the content
+/// hash on which clients block.
 pub(super) fn service(call: &Call, found: &Found) -> Answer {
     let Some(instance) = found.instances.first() else {
         return Err(Reply::text(404, format!("unknown service ID: {}", call.name)));
@@ -55,11 +59,12 @@ async fn deregister(api: &Api, target: Target, is_reserved: bool) -> Answer {
     Ok(Reply::done())
 }
 
+/// `PUT /v1/agent/check/update/ID`: sets a TTL check to the status and output in the body.
 pub(super) async fn update(api: &Api, call: &Call) -> Answer {
     let body = input::parse(&call.body)?;
     let text = Input::body(&body).text("Status")?;
     let output = Input::body(&body).text("Output")?;
-    let status = definitions::status(&text)
+    let status = definitions::parse_status(&text)
         .ok_or_else(|| Reply::text(400, format!("Invalid check status: '{text}'")))?;
     report(api, call, status, Some(&output)).await
 }
@@ -84,7 +89,8 @@ fn truncate_output(output: &str) -> Name {
     format!("{start} ... (captured {} of {} bytes)", start.len(), output.len()).into()
 }
 
-/// Maintenance is a critical check of the instance with this id, or of the node if that is empty.
+/// Turns maintenance mode on or off for the instance with the id `service`, or for the node if that
+/// is empty. As in Consul, the mode is a critical check with a reserved id.
 pub(super) async fn maintenance(api: &Api, call: &Call, service: &str) -> Answer {
     let value = call.get("enable").ok_or_else(|| Reply::text(400, "Missing value for enable"))?;
     let enable = match call.flag("enable") {
@@ -109,6 +115,8 @@ pub(super) async fn maintenance(api: &Api, call: &Call, service: &str) -> Answer
     }
 }
 
+/// The critical check that marks the instance `service`, or the node if that is empty, as in
+/// maintenance.
 fn maintenance_check(call: &Call, id: &str, service: &str) -> Check {
     let owner = if service.is_empty() { "Node" } else { "Service" };
     let default_reason = format!(

@@ -8,6 +8,7 @@ use crate::consul::{api::Api, call::Call, definitions, render};
 use quorate_core::balance::catalog::{Condition, Found, Name, Operation, Refusal, Target};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// `GET /v1/catalog/nodes`: the nodes that the parameters select.
 pub(super) fn nodes(call: &Call, found: &Found) -> Answer {
     let filter = Filter::of(call, NODE)?;
     let sorted = call.by_distance(found.nodes.iter().filter(|node| call.selects_node(node)), |node| node);
@@ -29,6 +30,7 @@ pub(super) fn services(call: &Call, found: &Found) -> Answer {
     call.json(tags)
 }
 
+/// `GET /v1/catalog/service/NAME`: the selected instances, whatever their health.
 pub(super) fn service(call: &Call, found: &Found) -> Answer {
     let filter = Filter::of(call, CATALOG_SERVICE)?;
     let selected = found.instances.iter().filter(|instance| call.selects(instance));
@@ -38,6 +40,7 @@ pub(super) fn service(call: &Call, found: &Found) -> Answer {
     call.json(List(rows.filter(|row| filter.keeps(row))))
 }
 
+/// `GET /v1/catalog/node/NAME`: a node with its instances by id; null for an unknown node.
 pub(super) fn node(call: &Call, found: &Found) -> Answer {
     let filter = Filter::of(call, SERVICE)?;
     let Some(node) = found.nodes.first() else { return call.json(serde_json::Value::Null) };
@@ -48,6 +51,7 @@ pub(super) fn node(call: &Call, found: &Found) -> Answer {
     call.json(object().with("Node", render::node(node, &call.settings.datacenter)).with("Services", services))
 }
 
+/// `GET /v1/catalog/node-services/NAME`: a node with its instances as a list.
 pub(super) fn node_services(call: &Call, found: &Found) -> Answer {
     let filter = Filter::of(call, SERVICE)?;
     let rows = found
@@ -62,10 +66,12 @@ pub(super) fn node_services(call: &Call, found: &Found) -> Answer {
     call.json(object().with("Node", node).with("Services", has_list.then_some(List(rows))))
 }
 
+/// `PUT /v1/catalog/register`: stores a node, and optionally an instance and checks, in one
+/// transaction. With `SkipNodeUpdate`, an existing node stays as it is.
 pub(super) async fn register(api: &Api, call: &Call) -> Answer {
     let body = input::parse(&call.body)?;
     let input = Input::body(&body);
-    let node = definitions::node(input, "NodeMeta")?;
+    let node = definitions::read_node(input, "NodeMeta")?;
     let keeps_node = input.flag("SkipNodeUpdate")?;
     call.check_datacenter(&input.text("Datacenter")?)?;
     definitions::validate_node(&node).map_err(|error| Reply::text(500, error.to_string()))?;
@@ -75,13 +81,13 @@ pub(super) async fn register(api: &Api, call: &Call) -> Answer {
     let condition = if keeps_node { Condition::Missing } else { Condition::Always };
     let mut operations = vec![Operation::Put(node.into(), condition)];
     if let Some(service) = input.field("Service")?.given() {
-        let service = definitions::service(service, &name, "Service")?;
+        let service = definitions::read_service(service, &name, "Service")?;
         definitions::validate_service(&service).map_err(|error| Reply::text(500, error.to_string()))?;
         operations.push(Operation::put(service));
     }
 
     for check in input.field("Checks")?.items()?.chain(input.field("Check")?.given()) {
-        let check = definitions::stored_check(check, &name)?;
+        let check = definitions::read_stored_check(check, &name)?;
         ensure(
             check.node == name,
             500,
@@ -99,6 +105,8 @@ pub(super) async fn register(api: &Api, call: &Call) -> Answer {
     call.json(true)
 }
 
+/// `PUT /v1/catalog/deregister`: deletes the named instance, or else the named check, or else the
+/// whole node.
 pub(super) async fn deregister(api: &Api, call: &Call) -> Answer {
     let body = input::parse(&call.body)?;
     let input = Input::body(&body);

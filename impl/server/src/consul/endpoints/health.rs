@@ -8,6 +8,7 @@ use quorate_core::balance::catalog::{Check, Found, Instance, Node, SERVER_CHECK,
 use serde::Serialize;
 use std::sync::Arc;
 
+/// `GET /v1/health/service/NAME`: the selected instances, each with its node and checks.
 pub(super) fn service(call: &Call, found: &Found) -> Answer {
     let filter = Filter::of(call, HEALTH)?;
     let must_pass = call.flag("passing").ok_or_else(|| Reply::text(400, "Invalid value for ?passing"))?;
@@ -38,10 +39,12 @@ pub(super) fn checks(call: &Call, found: &Found) -> Answer {
     list(call, checks)
 }
 
+/// `GET /v1/health/node/NAME`: the checks of a node.
 pub(super) fn node(call: &Call, found: &Found) -> Answer {
     list(call, found.checks.iter().map(|(node, check)| (node, check)).collect())
 }
 
+/// `GET /v1/health/state/STATE`: the checks with this status, or all for `any`.
 pub(super) fn state(call: &Call, found: &Found) -> Answer {
     let has_state = |check: &Check| call.name == "any" || call.name == render::status(check.status);
     let all = found.checks.iter().map(|(node, check)| (node, check));
@@ -99,13 +102,14 @@ impl Health {
 }
 
 /// The health of an instance's worst check.
-fn aggregate(instance: &Instance) -> Health {
+fn worst_health(instance: &Instance) -> Health {
     local_checks(instance).map(|check| Health::of(check)).max().unwrap_or(Health::Passing)
 }
 
+/// An instance with its checks and their worst status. A missing instance counts as critical.
 fn summary(instance: Option<&Instance>) -> impl Serialize {
     object()
-        .with("AggregatedStatus", instance.map_or(Health::Critical, aggregate).name())
+        .with("AggregatedStatus", instance.map_or(Health::Critical, worst_health).name())
         .with("Service", instance.map(|instance| render::agent_service(&instance.service)))
         .with(
             "Checks",
@@ -113,22 +117,26 @@ fn summary(instance: Option<&Instance>) -> impl Serialize {
         )
 }
 
-pub(super) fn by_id(call: &Call, found: &Found) -> Answer {
+/// `GET /v1/agent/health/service/id/ID`: the health of one instance on this server's node.
+pub(super) fn local_service_by_id(call: &Call, found: &Found) -> Answer {
     let instance = found.instances.first();
     health_reply(
         call,
-        instance.map(aggregate),
+        instance.map(worst_health),
         &format!("ServiceId {} not found", call.name),
         summary(instance),
     )
 }
 
-pub(super) fn by_name(call: &Call, found: &Found) -> Answer {
+/// `GET /v1/agent/health/service/name/NAME`: the health of each instance of the service on this
+/// server's node. The least healthy one determines the status code.
+pub(super) fn local_service_by_name(call: &Call, found: &Found) -> Answer {
+    // The query returns the service's instances on all nodes.
     let local = found
         .instances
         .iter()
         .filter(|instance| instance.node.name.eq_ignore_ascii_case(&call.settings.node));
-    let worst = local.clone().map(aggregate).max();
+    let worst = local.clone().map(worst_health).max();
     let summaries = local.map(|instance| summary(Some(instance)));
     health_reply(call, worst, &format!("ServiceName {} Not Found", call.name), List(summaries))
 }

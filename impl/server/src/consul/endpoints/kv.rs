@@ -6,6 +6,8 @@ use bytes::Bytes;
 use quorate_core::balance::catalog::{Condition, Entry, Found, Operation, Query, Refusal, Target};
 use std::sync::Arc;
 
+/// `GET /v1/kv/KEY`: one entry. With `recurse` or `keys`, the entries or keys that have this
+/// prefix.
 pub(super) async fn get(api: &Api, call: &Call) -> Answer {
     let is_tree = call.has("keys") || call.has("recurse");
     let query = if is_tree {
@@ -16,6 +18,7 @@ pub(super) async fn get(api: &Api, call: &Call) -> Answer {
     api.read(call, query, if call.has("keys") { keys } else { entries }).await
 }
 
+/// Renders the entries with their values, or the bare value for `raw`; 404 if there is none.
 fn entries(call: &Call, found: &Found) -> Answer {
     match &found.entries[..] {
         [] => Err(Reply::text(404, "")),
@@ -48,6 +51,8 @@ fn keys(call: &Call, found: &Found) -> Answer {
     call.json(keys)
 }
 
+/// `PUT /v1/kv/KEY`: stores the body. `acquire` and `release` also take or free the key's lock for
+/// a session, and `cas` makes the write depend on the key's index.
 pub(super) async fn put(api: &Api, call: &Call) -> Answer {
     let mut entry = Entry::new(&call.required_name("key name")?, &call.body);
     call.exclusive(&["cas", "acquire", "release"])?;
@@ -62,6 +67,7 @@ pub(super) async fn put(api: &Api, call: &Call) -> Answer {
     write(api, call, operation).await
 }
 
+/// `DELETE /v1/kv/KEY`: deletes one key or, with `recurse`, all that have this prefix.
 pub(super) async fn delete(api: &Api, call: &Call) -> Answer {
     call.exclusive(&["recurse", "cas"])?;
     if call.has("recurse") {

@@ -84,8 +84,8 @@ static ENDPOINTS: &[Endpoint] = endpoints! { |api, call|
     GET "agent/services" => api.read_agent(call, Query::Node(call.node()), agent::services).await,
     GET "agent/checks" => api.read_agent(call, Query::NodeChecks(call.node()), agent::checks).await,
     GET "agent/service/" => api.read_agent(call, Query::Instance(call.node(), call.name.clone()), agent::service).await,
-    GET "agent/health/service/id/" => api.read_agent(call, Query::Instance(call.node(), call.required_name("serviceID")?), health::by_id).await,
-    GET "agent/health/service/name/" => api.read_agent(call, Query::Health(call.required_name("service Name")?), health::by_name).await,
+    GET "agent/health/service/id/" => api.read_agent(call, Query::Instance(call.node(), call.required_name("serviceID")?), health::local_service_by_id).await,
+    GET "agent/health/service/name/" => api.read_agent(call, Query::Health(call.required_name("service Name")?), health::local_service_by_name).await,
 
     GET "agent/self" => status::agent_self(api, call),
     GET "agent/members" => status::members(api, call).await,
@@ -94,6 +94,8 @@ static ENDPOINTS: &[Endpoint] = endpoints! { |api, call|
     GET "status/peers" => status::peers(api, call),
 };
 
+/// Finds the endpoint by path and method, puts the rest of the path into `call.name`, and runs its
+/// handler.
 pub(super) async fn dispatch(api: &Api, mut call: Call) -> Answer {
     let rest = call.path.strip_prefix("/v1/").unwrap_or_default();
     let Some(&Endpoint { path, .. }) = ENDPOINTS.iter().find(|endpoint| endpoint.matches(rest)) else {
@@ -104,6 +106,7 @@ pub(super) async fn dispatch(api: &Api, mut call: Call) -> Answer {
     let endpoint = ENDPOINTS.iter().find(|endpoint| endpoint.path == path && endpoint.method == call.method);
     let Some(Endpoint { handler, .. }) = endpoint else { return Ok(list_methods(path, &call.method)) };
 
+    // The agent's endpoints and the list of datacenters are local, so they ignore `dc`.
     if !path.starts_with("agent/") && path != "catalog/datacenters" {
         call.check_datacenter(call.get("dc").unwrap_or_default())?;
     }

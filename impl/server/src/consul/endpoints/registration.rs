@@ -16,11 +16,13 @@ const MIN_INTERVAL_MS: u64 = 1_000;
 const DEFAULT_TIMEOUT_MS: u64 = 10_000;
 const DEFAULT_DAMPING_MS: u64 = 60_000;
 
+/// Registers an instance and its checks in one transaction. With `replace-existing-checks`, its
+/// other checks are deleted.
 pub(super) async fn service(api: &Api, call: &Call) -> Answer {
     let body = input::parse(&call.body)?;
     let input = Input::body(&body);
     let node = call.node();
-    let mut service = definitions::service(input, &node, "Name")?;
+    let mut service = definitions::read_service(input, &node, "Name")?;
     input.deny_unknown_fields(SERVICE_FIELDS)?;
     validate_service(&service)?;
     add_default_tagged_addresses(&mut service);
@@ -41,6 +43,7 @@ pub(super) async fn service(api: &Api, call: &Call) -> Answer {
     Ok(Reply::done())
 }
 
+/// Applies the agent's rules for a service, which are stricter than the catalog's.
 fn validate_service(service: &Service) -> Result<(), Reply> {
     ensure(!service.name.is_empty(), 400, "Missing service name")?;
     ensure(
@@ -87,6 +90,7 @@ fn embedded_checks(call: &Call, registration: Input, service: &Service) -> Resul
     Ok(checks)
 }
 
+/// Registers a check that this server runs, for its node or for the instance in `ServiceID`.
 pub(super) async fn check(api: &Api, call: &Call) -> Answer {
     let body = input::parse(&call.body)?;
     let input = Input::body(&body);
@@ -115,7 +119,9 @@ fn refuse_unsupported(check: Input) -> Result<(), Reply> {
     Ok(())
 }
 
-/// A check that this server can run, with the defaults filled in.
+/// Reads a check that this server can run, and fills in the defaults. `service` is empty for a
+/// check of the node. `bad_status` is the error text for an invalid status, which differs between
+/// endpoints.
 fn runnable_check(
     call: &Call,
     input: Input,
@@ -129,9 +135,9 @@ fn runnable_check(
         "The check ID \"serfHealth\" is reserved for the server",
     )?;
 
-    let mut definition = definitions::definition(input)?;
+    let mut definition = definitions::read_definition(input)?;
     let status_text = input.text_or("Status", "critical")?;
-    let status = definitions::status(&status_text).ok_or_else(|| Reply::text(400, bad_status))?;
+    let status = definitions::parse_status(&status_text).ok_or_else(|| Reply::text(400, bad_status))?;
     validate_definition(&definition)?;
     apply_defaults(&mut definition, call.settings.min_deregister_ms);
 

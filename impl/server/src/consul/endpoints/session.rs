@@ -26,6 +26,8 @@ pub(super) fn of_node(call: &Call, found: &Found) -> Answer {
     call.json(List(sessions.map(|session| render::session(session))))
 }
 
+/// `PUT /v1/session/create`: stores a session under a random id, and returns the id. The body is
+/// optional.
 pub(super) async fn create(api: &Api, call: &Call) -> Answer {
     let body = input::parse(if call.body.is_empty() { b"{}" } else { &call.body })?;
     let input = Input::body(&body);

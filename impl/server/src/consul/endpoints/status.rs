@@ -39,6 +39,8 @@ fn member(call: &Call, node: &Node, port: u16, is_alive: bool) -> Value {
     })
 }
 
+/// `GET /v1/agent/members`: the servers, found as the instances of the service `consul`. One is
+/// alive while its server check passes.
 pub(super) async fn members(api: &Api, call: &Call) -> Answer {
     fn list(call: &Call, found: &Found) -> Answer {
         let server = |instance: &Instance| {
@@ -50,6 +52,8 @@ pub(super) async fn members(api: &Api, call: &Call) -> Answer {
     api.read_agent(call, Query::Health(SERVER_SERVICE.into()), list).await
 }
 
+/// `GET /v1/agent/self`: describes this server in the shape of a Consul agent, with constants for
+/// what it lacks.
 pub(super) fn agent_self(api: &Api, call: &Call) -> Answer {
     let node = &api.member.node;
     let status = api.engine.status();

@@ -38,8 +38,11 @@ struct StepError {
     message: String,
 }
 
+/// `PUT /v1/txn`: executes all steps or none. Invalid or refused steps are listed with status 409.
 pub(super) async fn execute(api: &Api, call: &Call) -> Answer {
     let steps = read_steps(&call.body)?;
+    // A step with an unknown verb has no operation. Its validation fails below, so nothing is
+    // executed then.
     let transaction = Transaction::from(steps.iter().filter_map(Step::operation).collect::<Vec<_>>());
     let consistency = call.consistency()?;
     let is_read_only = transaction.is_read_only();
@@ -62,6 +65,7 @@ pub(super) async fn execute(api: &Api, call: &Call) -> Answer {
     Ok(if is_read_only { api.with_leader(reply, consistency) } else { reply })
 }
 
+/// Parses the body's list of at most [`MAX_OPERATIONS`] steps.
 fn read_steps(body: &[u8]) -> Result<Vec<Step>, Reply> {
     let json = input::parse(body)?;
     let input = Input::body(&json);
@@ -81,6 +85,7 @@ fn read_steps(body: &[u8]) -> Result<Vec<Step>, Reply> {
     Ok(steps)
 }
 
+/// One error for each invalid step.
 fn validate_steps(steps: &[Step]) -> Vec<StepError> {
     let mut errors = Vec::new();
     for (position, step) in (0..).zip(steps) {
@@ -91,6 +96,7 @@ fn validate_steps(steps: &[Step]) -> Vec<StepError> {
     errors
 }
 
+/// Puts each refusal, which comes with the position of its step, into Consul's words.
 fn explain_refusals(steps: &[Step], mut refusals: Vec<(u32, Refusal)>) -> Vec<StepError> {
     // Consul tests the lock-delay before it executes anything.
     if refusals.iter().any(|(_, refusal)| *refusal == Refusal::Delayed) {
@@ -121,6 +127,7 @@ fn render_errors(call: &Call, errors: &[StepError]) -> Answer {
     Ok(call.json(body)?.with_status(409))
 }
 
+/// Reads the key, the flags and the Base64 value of a `KV` step.
 fn read_entry(input: Input) -> Result<Entry, Reply> {
     let value = BASE64_STANDARD
         .decode(input.text("Value")?.as_bytes())
@@ -138,9 +145,9 @@ impl Step {
             let Some(outer) = input.field(kind)?.given() else { continue };
             let inner = outer.field(kind)?;
             let record = match kind {
-                "Node" => definitions::node(inner, "Meta")?.into(),
-                "Service" => definitions::service(inner, &outer.text("Node")?, "Service")?.into(),
-                "Check" => definitions::stored_check(inner, "")?.into(),
+                "Node" => definitions::read_node(inner, "Meta")?.into(),
+                "Service" => definitions::read_service(inner, &outer.text("Node")?, "Service")?.into(),
+                "Check" => definitions::read_stored_check(inner, "")?.into(),
                 _ => read_entry(outer)?.into(),
             };
 
@@ -154,11 +161,12 @@ impl Step {
             }));
         }
 
+        // No known kind is present, so any field with a value is unknown.
         input.deny_unknown_fields("")?;
         Ok(None)
     }
 
-    /// `None` for an unknown verb.
+    /// The catalog's operation for this step; `None` if its kind of record has no such verb.
     fn operation(&self) -> Option<Operation> {
         let target = self.record.target();
         let session = self.session.clone();
@@ -185,6 +193,7 @@ impl Step {
         })
     }
 
+    /// Checks what needs no state: the verb, and the fields that it requires.
     fn validate(&self) -> Result<(), InvalidStep> {
         if self.operation().is_none() {
             return Err(InvalidStep::UnknownVerb { kind: self.kind, verb: self.verb.clone() });
@@ -202,6 +211,7 @@ impl Step {
         }
     }
 
+    /// An item of `Results`. Only a read returns the value of a key.
     fn result(&self, record: &Record, datacenter: &str) -> Value {
         match record {
             Record::Entry(entry) => json!({ "KV": render::entry(entry, self.verb.starts_with("get")) }),

@@ -30,6 +30,7 @@ pub(super) fn all(state: &State) -> Vec<Lock<'_>> {
     of_consul(state.catalog()).chain(of_zookeeper(state.tree())).collect()
 }
 
+/// The keys that a session holds.
 fn of_consul(catalog: &Catalog) -> impl Iterator<Item = Lock<'_>> {
     catalog.entries("").filter(|entry| !entry.session.is_empty()).map(|entry| {
         let sessions = catalog.query(&Query::Session(entry.session.clone())).sessions;
@@ -55,7 +56,8 @@ impl Contender<'_> {
     }
 }
 
-/// Only locks whose children anybody may list are shown, because the HTTP port knows no ZooKeeper identities.
+/// Groups the ephemeral nodes of lock recipes by parent, which is the lock. Only locks whose
+/// children anybody may list are shown, because the HTTP port knows no ZooKeeper identities.
 fn of_zookeeper(tree: &Tree) -> impl Iterator<Item = Lock<'_>> {
     let mut queues = BTreeMap::<&str, Vec<_>>::new();
     for (session, _) in tree.sessions() {

@@ -21,6 +21,7 @@ const MAX_VALUE_BYTES: usize = 200;
 
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; frame-ancestors 'none'";
 
+/// Serves the page's static files, which need no token.
 pub(super) fn routes() -> Router {
     let page = ("text/html; charset=utf-8", include_str!("page.html"));
     let files = [
@@ -38,6 +39,8 @@ pub(super) fn routes() -> Router {
     router
 }
 
+/// `GET /ui/state`: the page's tables, narrowed by the parameter `search`. They are built on
+/// another thread, since that walks the whole state.
 pub(super) async fn state(extract::State(api): extract::State<Arc<Api>>, head: Parts) -> Answer {
     let call = Call::authorize(&head, &api.settings)?;
     let state = api.engine.state().await.ok_or_else(|| Reply::text(503, "The server is stopping"))?;
@@ -79,6 +82,8 @@ fn page<T>(mut items: impl Iterator<Item = T>, row: impl Fn(T) -> Value) -> Valu
     json!({ "total": rows.len() + items.count(), "rows": rows })
 }
 
+/// The table of servers. A server's node in the catalog is found by the `server_id` in its
+/// metadata.
 fn members(api: &Api, catalog: &Catalog) -> Value {
     let status = api.engine.status();
     let peers = api.engine.peers();
@@ -108,6 +113,7 @@ fn members(api: &Api, catalog: &Catalog) -> Value {
     })
 }
 
+/// The table of services that have an instance that matches the search. Names ignore letter case.
 fn services(catalog: &Catalog, search: &Search) -> Value {
     let all = catalog.query(&Query::Services).instances;
     let mut names: Vec<String> =
@@ -131,6 +137,7 @@ fn matching_instances(catalog: &Catalog, name: &str, search: &Search) -> Vec<Ins
     instances
 }
 
+/// A service with its instances, of which there must be at least one, and their counts by status.
 fn service_row(instances: &[Instance]) -> Value {
     let count = |status| instances.iter().filter(|instance| instance.status() == status).count();
     json!({
@@ -142,6 +149,7 @@ fn service_row(instances: &[Instance]) -> Value {
     })
 }
 
+/// An instance, with the truncated output of each check that does not pass.
 fn instance_row(instance: &Instance) -> Value {
     let failing = instance.checks.iter().filter(|check| check.status != Status::Passing);
     let problems = failing.map(|check| {
