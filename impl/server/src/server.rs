@@ -8,7 +8,7 @@ use crate::startup::{self, Opened};
 use crate::{admin, consul, dns, files::Files, http, peers, probes, tls, zookeeper};
 use anyhow::{Result, bail};
 use clap::{CommandFactory, FromArgMatches};
-use quorate_core::balance::catalog::Member;
+use quorate_core::catalog::Member;
 use std::io::{self, Write};
 use std::process::ExitCode;
 use tokio::signal::unix::{Signal, SignalKind, signal};

@@ -10,7 +10,7 @@ use quorate::{
     replicated::{Applied, Sequences},
     trace::Form,
 };
-use quorate_core::balance::catalog::{
+use quorate_core::catalog::{
     self as code, Catalog, Check, Condition, Definition, Entry, Name, Node, Record, Service, Session, Status,
     Target, Transaction,
 };

@@ -13,7 +13,7 @@ use crate::server::{Notice, Server};
 use crate::start::{self, Bounds};
 use property::{KEY, fresh, guard, index, probe, timer, unlogged, wakes};
 use quorate::world::{Member, Role};
-use quorate_core::balance::catalog::{
+use quorate_core::catalog::{
     self, Check, Definition, Entry, Node, Operation, Query, Service, Session, Status,
 };
 use quorate_core::node::{CatalogRequest, Config, Consistency, Message, Probe, Request, Timer};

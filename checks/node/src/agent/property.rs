@@ -3,7 +3,7 @@
 use crate::history::{Agents, Pending, Rule};
 use crate::start::{Model, State};
 use quorate::world::Member;
-use quorate_core::balance::catalog::Query;
+use quorate_core::catalog::Query;
 use quorate_spec::Claims;
 
 /// The key that all clients write and read.

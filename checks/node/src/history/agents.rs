@@ -2,7 +2,7 @@
 
 use super::verdicts::{Rule, Verdicts};
 use crate::server::Notice;
-use quorate_core::balance::catalog::{Catalog, Query};
+use quorate_core::catalog::{Catalog, Query};
 use quorate_core::node::{CatalogReply, CatalogRequest, Consistency, Entry, Message};
 use quorate_core::paxos::Value;
 use quorate_flat::{Map, Set};

@@ -4,7 +4,7 @@
 //! an entry executes: append a new variant.
 
 use super::{access::Caller, config::Limits, membership::Membership, operation::Operation};
-use crate::balance::catalog::Transaction;
+use crate::catalog::Transaction;
 use crate::lock::{Password, SessionId};
 use crate::paxos::Ballot;
 use quorate_machine::{NodeId, Weigh};

@@ -4,7 +4,7 @@
 
 use super::membership::Membership;
 use super::state::{Head, State};
-use crate::balance::catalog::{self, Catalog};
+use crate::catalog::{self, Catalog};
 use crate::lock::{self, Path, Tree};
 use crate::pages::{Page, Pages};
 use crate::paxos::Snapshot;

@@ -6,7 +6,7 @@ use super::config::Limits;
 use super::entry::{Command, Entry, EntryKind, Proposal, ProposerId};
 use super::membership::Membership;
 use super::operation::{CONFIG, Operation, RESERVED};
-use crate::balance::catalog::{self, Catalog};
+use crate::catalog::{self, Catalog};
 use crate::lock::{
     self, Change, Grant, Holder, Moment, Noted, Outcome, Output, Password, Path, Permissions, SessionId,
     Tree, Zxid,

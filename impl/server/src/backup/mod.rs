@@ -16,7 +16,7 @@
 mod tests;
 
 use anyhow::{Context, Result};
-use quorate_core::balance::catalog::Query;
+use quorate_core::catalog::Query;
 use quorate_core::node::{Chunk, State};
 use quorate_core::paxos::{Slot, Snapshot};
 use quorate_machine::Replicated;

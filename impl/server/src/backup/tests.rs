@@ -1,5 +1,5 @@
 use super::*;
-use quorate_core::balance::catalog::{Member, Node, Operation, SERVER_CHECK, Service, Status, Timer};
+use quorate_core::catalog::{Member, Node, Operation, SERVER_CHECK, Service, Status, Timer};
 use quorate_core::node::Seed;
 use quorate_machine::NodeId;
 

@@ -6,7 +6,7 @@ use super::reply::{Answer, CONSISTENCY, CONTENT_HASH, INDEX, KNOWN_LEADER, LAST_
 use super::settings::Settings;
 use crate::engine::Handle;
 use axum::http::HeaderValue;
-use quorate_core::balance::catalog::{Found, Member, Operation, Outcome, Query, Record, Refusal};
+use quorate_core::catalog::{Found, Member, Operation, Outcome, Query, Record, Refusal};
 use quorate_core::node::{CatalogReply, CatalogRequest, Consistency, Server};
 use std::sync::Arc;
 use std::time::Duration;

@@ -2,7 +2,7 @@
 //! for each request which index is current, so the cache weakens no consistency.
 
 use super::reply::Reply;
-use quorate_core::balance::catalog::Pairs;
+use quorate_core::catalog::Pairs;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::OnceCell;

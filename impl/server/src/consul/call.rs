@@ -5,7 +5,7 @@ use super::duration;
 use super::reply::{Answer, Reply, ensure};
 use super::settings::{Access, CLOSED, Settings};
 use axum::http::{Method, request::Parts};
-use quorate_core::balance::catalog::{Instance, Name, Node};
+use quorate_core::catalog::{Instance, Name, Node};
 use quorate_core::node::Consistency;
 use serde::Serialize;
 use std::num::IntErrorKind;

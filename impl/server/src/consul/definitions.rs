@@ -2,7 +2,7 @@
 
 use super::input::Input;
 use super::reply::{Reply, ensure};
-use quorate_core::balance::catalog::{Check, Definition, Name, Node, Pairs, Service, Status};
+use quorate_core::catalog::{Check, Definition, Name, Node, Pairs, Service, Status};
 
 /// The fields that [`read_definition`] reads, and the others of a check within a service's registration.
 pub(super) const CHECK_FIELDS: &str = "HTTP Method Header Body DisableRedirects TCP GRPC GRPCUseTLS TLSServerName TLSSkipVerify Interval \

@@ -2,7 +2,7 @@
 
 use super::duration;
 use super::reply::Reply;
-use quorate_core::balance::catalog::{Name, Pairs};
+use quorate_core::catalog::{Name, Pairs};
 use serde_json::Value;
 
 pub(super) fn invalid(reason: impl std::fmt::Display) -> Reply {

@@ -35,7 +35,7 @@ use axum::extract::{Request, State};
 use axum::routing::{any, get};
 use call::Call;
 use http_body_util::BodyExt;
-use quorate_core::balance::catalog::Member;
+use quorate_core::catalog::Member;
 use reply::{Answer, Reply};
 use std::sync::Arc;
 use tokio::sync::SemaphorePermit;

@@ -2,7 +2,7 @@
 
 use super::definitions::is_uuid;
 use super::reply::Reply;
-use quorate_core::balance::catalog::{Node, Refusal, Target};
+use quorate_core::catalog::{Node, Refusal, Target};
 
 pub(super) const NOT_A_UUID: &str = "failed session lookup: index error: UUID must be 36 characters";
 

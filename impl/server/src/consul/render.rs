@@ -3,7 +3,7 @@
 use super::duration;
 use super::object::{Fields, List, Map, Object, object};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use quorate_core::balance::catalog::{
+use quorate_core::catalog::{
     Check, Definition, Entry, Indexes, Instance, Name, Node, Pairs, Service, Session, Status,
 };
 use serde::Serialize;

@@ -2,7 +2,7 @@
 
 use crate::address::Address;
 use crate::peers;
-use quorate_core::balance::catalog::{Member, Name, Node, Service};
+use quorate_core::catalog::{Member, Name, Node, Service};
 use std::net::IpAddr;
 use std::time::Duration;
 

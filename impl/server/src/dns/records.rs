@@ -1,7 +1,7 @@
 //! The records of nodes and instances. Their TTL is 0, since health can change at any moment.
 
 use super::lookup::DOMAIN;
-use quorate_core::balance::catalog::Instance;
+use quorate_core::catalog::Instance;
 use simple_dns::rdata::{CNAME, RData, SOA, SRV};
 use simple_dns::{CLASS, Name, ResourceRecord};
 use std::net::IpAddr;

@@ -4,7 +4,7 @@ use super::lookup::{DOMAIN, Lookup};
 use super::records::{Endpoint, soa};
 use super::response::{EDNS_UDP_BYTES, PLAIN_UDP_BYTES, encode_empty, encode_endpoints};
 use crate::engine::Handle;
-use quorate_core::balance::catalog::{Found, Query};
+use quorate_core::catalog::{Found, Query};
 use quorate_core::node::{CatalogReply, CatalogRequest, Consistency};
 use simple_dns::rdata::OPT;
 use simple_dns::{OPCODE, Packet, PacketFlag, QTYPE, RCODE, TYPE, header_buffer};

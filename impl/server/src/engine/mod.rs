@@ -21,7 +21,7 @@ use crate::storage::{Storage, StorageError};
 use disk::{Commit, Commits, Disk};
 use handle::Command;
 use outputs::Outputs;
-use quorate_core::balance::catalog::Member;
+use quorate_core::catalog::Member;
 use quorate_core::node::{
     self, CatalogRequest, Durable, MembershipRequest, Message, Node, Probe, Request, Timer,
 };

@@ -1,7 +1,7 @@
 //! The connection of a probe, with or without TLS.
 
 use crate::address::Address;
-use quorate_core::balance::catalog::Definition;
+use quorate_core::catalog::Definition;
 use quorate_net::{client::Transport, tls};
 use rustls::ClientConfig;
 use std::{io, sync::LazyLock};

@@ -6,7 +6,7 @@ use crate::address::Address;
 use anyhow::{Result, bail};
 use bytes::Bytes;
 use hyper::{Request, Response};
-use quorate_core::balance::catalog::{Definition, Status};
+use quorate_core::catalog::{Definition, Status};
 use quorate_net::client::{self, Body};
 
 /// The protobuf tags of field 1 as a string, and as a number.

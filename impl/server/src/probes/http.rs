@@ -8,7 +8,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use bytes::Bytes;
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::{HeaderMap, Method, Request, Response};
-use quorate_core::balance::catalog::{Definition, Status};
+use quorate_core::catalog::{Definition, Status};
 use quorate_net::client::{self, Body};
 use std::fmt;
 

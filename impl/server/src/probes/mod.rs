@@ -9,7 +9,7 @@ use crate::address::Address;
 use crate::{engine::Handle, files::Files};
 use anyhow::Result;
 use connect::connect_plain;
-use quorate_core::balance::catalog::{Definition, Status};
+use quorate_core::catalog::{Definition, Status};
 use quorate_core::node::{CatalogRequest, Probe};
 use std::time::Duration;
 use tokio::sync::mpsc::UnboundedReceiver;

@@ -90,7 +90,7 @@ pub fn tiered() -> Vec<(Tier, Planted)> {
 fn of_proposers() -> Vec<(Tier, Planted)> {
     let ignored = "a proposer that ignores reported votes overwrites a chosen value";
     let one = "two quorums of one need not intersect";
-    let half = "a duplicated promise is counted twice";
+    let half = "two halves of four acceptors need not intersect";
     let counted = "one promise that arrives twice counts as two";
     let quorum_of_one = Paxos { quorum: 1, ..Paxos::new() };
     let four_acceptors = Paxos { acceptors: 4, ..Paxos::new() };

@@ -1,6 +1,6 @@
 //! Real nodes with agents, and a history that executes their log once more.
 
-use quorate_core::balance::catalog::{self, Catalog, Member, Operation, SERVER_CHECK, Service, Status};
+use quorate_core::catalog::{self, Catalog, Member, Operation, SERVER_CHECK, Service, Status};
 use quorate_core::node::{
     CatalogReply, CatalogRequest, Config, Consistency, Durable, Message, Node, Notice, Request, State, Timer,
     Write,

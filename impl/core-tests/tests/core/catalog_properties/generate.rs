@@ -1,6 +1,6 @@
 //! Operations and queries over a few names, which differ in case, begin each other, or contain the bytes that separate names in a key.
 
-use quorate_core::balance::catalog::{
+use quorate_core::catalog::{
     Catalog, Check, Condition, Definition, Entry, Member, Name, Node, Operation, Query, Record, Requirement,
     SERVER_CHECK, Service, Session, Status, Target,
 };

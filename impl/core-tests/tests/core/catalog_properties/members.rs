@@ -1,7 +1,7 @@
 //! How servers join the catalog and fail, and how it stays unused while a member could not read it.
 
 use crate::catalog_properties::cluster::{NAMES, READY_TICKS, Servers, TICK_MS, settings};
-use quorate_core::balance::catalog::{Entry, Operation, Query, SERVER_CHECK, Session};
+use quorate_core::catalog::{Entry, Operation, Query, SERVER_CHECK, Session};
 use quorate_core::node::{CatalogReply, CatalogRequest, Consistency, Request};
 use quorate_core_tests::runner::{Draw, check, ensure, same, variant, words};
 use quorate_machine::{NodeId, Replicated};

@@ -1,7 +1,7 @@
 //! The reference model: plain maps without secondary indexes. An operation writes its own record, and `settle` then restores every
 //! rule by looking at all records.
 
-use quorate_core::balance::catalog::{
+use quorate_core::catalog::{
     Check, Condition, Entry, Indexes, Member, Name, Node, Operation, Query, Record, Refusal, Requirement,
     SERVER_CHECK, Service, Session, Status, Target, Timer,
 };

@@ -2,7 +2,7 @@
 
 use crate::catalog_properties::cluster::{Servers, TICK_MS};
 use crate::catalog_properties::generate::STATUSES;
-use quorate_core::balance::catalog::{Check, Definition, Operation, Status, Target};
+use quorate_core::catalog::{Check, Definition, Operation, Status, Target};
 use quorate_core::node::{CatalogRequest, Notice, Probe};
 use quorate_core_tests::runner::{Draw, Record, Verdict, check, ensure, same, words};
 

@@ -2,7 +2,7 @@
 
 use crate::catalog_properties::cluster::{READY_TICKS, Servers, TICK_MS};
 use crate::catalog_properties::generate::{KEYS, prelude, queries, request};
-use quorate_core::balance::catalog::{Catalog, Countdown, Entry, Operation, Query, Timer};
+use quorate_core::catalog::{Catalog, Countdown, Entry, Operation, Query, Timer};
 use quorate_core::node::{CatalogReply, CatalogRequest, Consistency, Message};
 use quorate_core::paxos::ReplicaRole;
 use quorate_core_tests::runner::{Draw, Record, Verdict, check, ensure, same, variant, words};

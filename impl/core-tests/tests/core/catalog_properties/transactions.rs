@@ -2,7 +2,7 @@
 
 use crate::catalog_properties::generate::{operation, prelude, queries};
 use crate::catalog_properties::model::Model;
-use quorate_core::balance::catalog::{
+use quorate_core::catalog::{
     Catalog, Chunk, Entry, Found, Instance, Member, Node, Operation, Outcome, Query, Record as Stored,
     Service, Status, Target, Transaction,
 };

@@ -2,7 +2,7 @@
 
 use crate::node::cluster::{create, get, set_version, snapshot_always, stat, versions};
 use crate::node::fleet::{Fleet, id, observer, replace, voter};
-use quorate_core::balance::catalog::{self, Query, SERVER_CHECK};
+use quorate_core::catalog::{self, Query, SERVER_CHECK};
 use quorate_core::lock::Lifetime;
 use quorate_core::node::Edit::{self, Add, Expect, Promote, Put, Remove, Retain};
 use quorate_core::node::{

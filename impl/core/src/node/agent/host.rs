@@ -1,7 +1,7 @@
 //! The parts of a node that its agent works with.
 
 use super::message::CatalogReply;
-use crate::balance::catalog::{Catalog, Operation};
+use crate::catalog::{Catalog, Operation};
 use crate::node::entry::Command;
 use crate::node::heartbeat::Heartbeats;
 use crate::node::proposer::Proposer;

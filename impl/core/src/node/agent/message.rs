@@ -1,8 +1,8 @@
 //! The requests for the catalog, and their replies. Each request has a [`Connection`](quorate_machine::Connection) of its own, and
 //! closing that cancels it.
 
-use crate::balance::catalog::{Check, Found, Member, Name, Outcome, Query, Status, Transaction};
 use crate::balance::health;
+use crate::catalog::{Check, Found, Member, Name, Outcome, Query, Status, Transaction};
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The node's service for Consul's clients. Each server is one node of the [catalog](crate::balance::catalog), and that node's agent.
+//! The node's service for Consul's clients. Each server is one node of the [catalog](crate::catalog), and that node's agent.
 //!
 //! * The catalog stays unused until its first request, and until every voter is known to read its entries. So a rolling upgrade works,
 //!   and a cluster with only ZooKeeper's clients never writes such an entry. From then on every server joins the catalog.
@@ -20,7 +20,7 @@ mod watches;
 
 use super::Node;
 use super::deadlines::Deadlines;
-use crate::balance::catalog::{Change, Member, Operation, Outcome, SERVER_CHECK, Status, Timer};
+use crate::catalog::{Change, Member, Operation, Outcome, SERVER_CHECK, Status, Timer};
 use host::{Host, JOIN};
 use message::{CatalogReply, CatalogRequest};
 use probes::Monitors;

@@ -3,8 +3,8 @@
 use super::Agent;
 use super::host::{Host, UNANSWERED};
 use super::message::Probe;
-use crate::balance::catalog::{Check, Definition, Name, Operation, Query, Status};
 use crate::balance::health::{self, Health, HealthRequest, INSTANCE, Incarnation, ProbeMessage, Timer};
+use crate::catalog::{Check, Definition, Name, Operation, Query, Status};
 use crate::node::Notice;
 use crate::node::deadlines::Deadlines;
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};

@@ -4,7 +4,7 @@
 
 use super::Agent;
 use super::host::{Host, UNANSWERED};
-use crate::balance::catalog::{Name, Operation, Timer};
+use crate::catalog::{Name, Operation, Timer};
 use quorate_machine::NodeId;
 
 /// The node whose agent waits for the timer; `None` for the leader's.

@@ -2,7 +2,7 @@
 
 use super::host::Host;
 use super::message::{CatalogReply, Consistency};
-use crate::balance::catalog::{Key, Query, Topic};
+use crate::catalog::{Key, Query, Topic};
 use quorate_machine::{Connection, Replicated};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};

@@ -5,7 +5,7 @@ use crate::consul::object::{List, Map, object};
 use crate::consul::reply::{Answer, Reply, ensure};
 use crate::consul::selectors::{CATALOG_SERVICE, Filter, NODE, SERVICE};
 use crate::consul::{api::Api, call::Call, definitions, render};
-use quorate_core::balance::catalog::{Condition, Found, Name, Operation, Refusal, Target};
+use quorate_core::catalog::{Condition, Found, Name, Operation, Refusal, Target};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// `GET /v1/catalog/nodes`: the nodes that the parameters select.

@@ -4,7 +4,7 @@ use crate::consul::object::{List, object};
 use crate::consul::reply::{Answer, REASON, Reply};
 use crate::consul::selectors::{CHECK, Filter, HEALTH};
 use crate::consul::{call::Call, render};
-use quorate_core::balance::catalog::{Check, Found, Instance, Node, SERVER_CHECK, Status};
+use quorate_core::catalog::{Check, Found, Instance, Node, SERVER_CHECK, Status};
 use serde::Serialize;
 use std::sync::Arc;
 

@@ -3,7 +3,7 @@
 use crate::consul::reply::{Answer, Reply, ensure};
 use crate::consul::{api::Api, call::Call, object::List, render};
 use bytes::Bytes;
-use quorate_core::balance::catalog::{Condition, Entry, Found, Operation, Query, Refusal, Target};
+use quorate_core::catalog::{Condition, Entry, Found, Operation, Query, Refusal, Target};
 use std::sync::Arc;
 
 /// `GET /v1/kv/KEY`: one entry. With `recurse` or `keys`, the entries or keys that have this

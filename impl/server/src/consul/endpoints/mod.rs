@@ -13,7 +13,7 @@ use super::api::Api;
 use super::call::Call;
 use super::reply::{Answer, Reply};
 use axum::http::{Method, header};
-use quorate_core::balance::catalog::{Query, Status};
+use quorate_core::catalog::{Query, Status};
 use std::pin::Pin;
 
 type Handler = for<'a> fn(&'a Api, &'a Call) -> Pin<Box<dyn Future<Output = Answer> + Send + 'a>>;

@@ -6,7 +6,7 @@ use crate::consul::reply::{Answer, Reply, ensure};
 use crate::consul::settings::{SERVER_SERVICE, address_tags};
 use crate::consul::{api::Api, call::Call};
 use crate::probes;
-use quorate_core::balance::catalog::{Check, Definition, Operation, Refusal, SERVER_CHECK, Service, Target};
+use quorate_core::catalog::{Check, Definition, Operation, Refusal, SERVER_CHECK, Service, Target};
 
 const SERVICE_FIELDS: &str =
     "ID Name Tags Address Port TaggedAddresses Meta Weights EnableTagOverride Check Checks Token";

@@ -5,7 +5,7 @@ use crate::consul::input::{self, Input};
 use crate::consul::object::{List, object};
 use crate::consul::reply::{Answer, Reply, ensure};
 use crate::consul::{api::Api, call::Call, definitions, refusal, render, settings};
-use quorate_core::balance::catalog::{Found, Name, Operation, Record, SERVER_CHECK, Session, Target};
+use quorate_core::catalog::{Found, Name, Operation, Record, SERVER_CHECK, Session, Target};
 
 const DEFAULT_LOCK_DELAY_NS: u64 = 15_000 * MS;
 const MAX_TTL_MS: u64 = 24 * 3_600_000;

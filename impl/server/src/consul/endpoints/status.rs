@@ -3,7 +3,7 @@
 use crate::consul::settings::{SERVER_SERVICE, VERSION};
 use crate::consul::{api::Api, call::Call, object::List, render, reply::Answer};
 use crate::engine::Role;
-use quorate_core::balance::catalog::{Found, Instance, Node, Query, SERVER_CHECK, Status};
+use quorate_core::catalog::{Found, Instance, Node, Query, SERVER_CHECK, Status};
 use serde_json::{Value, json};
 
 /// The numbers of a member's status in Consul's gossip pool.

@@ -5,7 +5,7 @@ use crate::consul::object::{List, object};
 use crate::consul::reply::{Answer, Reply, ensure};
 use crate::consul::{api::Api, call::Call, definitions, refusal, render};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use quorate_core::balance::catalog::{
+use quorate_core::catalog::{
     Condition, Entry, Name, Operation, Record, Refusal, Requirement, Target, Transaction,
 };
 use serde_json::{Value, json};

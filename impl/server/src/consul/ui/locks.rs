@@ -1,6 +1,6 @@
 //! Finds the locks in the state. For ZooKeeper's clients, a lock is a node whose ephemeral children have the names of a lock recipe.
 
-use quorate_core::balance::catalog::{Catalog, Query};
+use quorate_core::catalog::{Catalog, Query};
 use quorate_core::lock::{Holder, Permissions, SessionId, Tree};
 use quorate_core::node::State;
 use quorate_machine::Replicated;

@@ -9,7 +9,7 @@ use super::reply::{Answer, Reply};
 use super::settings::SERVER_SERVICE;
 use axum::http::{header, request::Parts};
 use axum::{Router, extract, routing::get};
-use quorate_core::balance::catalog::{Catalog, Entry, Instance, Query, Status};
+use quorate_core::catalog::{Catalog, Entry, Instance, Query, Status};
 use quorate_core::node::State;
 use quorate_machine::Replicated;
 use serde_json::{Value, json};

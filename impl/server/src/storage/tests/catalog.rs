@@ -1,6 +1,6 @@
 //! Transactions with every variant and field of the catalog's stored types, and the text of its state.
 
-use quorate_core::balance::catalog::{
+use quorate_core::catalog::{
     Catalog, Check, Condition, Definition, Entry, Member, Node, Operation, Query, Requirement, Service,
     Session, Status, Target, Timer,
 };
