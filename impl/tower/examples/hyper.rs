@@ -15,6 +15,7 @@ use tower::{ServiceExt, discover::ServiceList};
 /// A body that can be cloned, so that a request can be retried.
 type Body = Full<Bytes>;
 
+/// Starts three servers, and sends six requests through a balancer over them.
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     // All hosts share one connection pool. Each host's service puts that host's address into the request's URI.
@@ -24,6 +25,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let address = listener.local_addr()?;
         tokio::spawn(serve(listener, number));
+
         hosts.push(client.clone().map_request(move |mut request: Request<Body>| {
             let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
             *request.uri_mut() = format!("http://{address}{path}").parse().expect("both parts are valid");
@@ -32,13 +34,16 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
 
     let mut config = Config::default();
+    // After half a second at the hanging server, a request moves to another.
     config.requests.try_ms = 500;
     let (balance, discovery) = balance(ServiceList::new::<Request<Body>>(hosts), config)?;
     tokio::spawn(discovery.run(|never| match never {}));
 
     for _ in 0..6 {
-        let response = balance.clone().oneshot(Request::get("/").body(Body::default())?).await?;
-        println!("{}", str::from_utf8(&response.into_body().collect().await?.to_bytes())?);
+        let request = Request::get("/").body(Body::default())?;
+        let response = balance.clone().oneshot(request).await?;
+        let body = response.into_body().collect().await?.to_bytes();
+        println!("{}", str::from_utf8(&body)?);
     }
     Ok(())
 }
@@ -51,6 +56,7 @@ async fn serve(listener: TcpListener, number: u8) {
         }
         Ok::<_, Infallible>(Response::new(Body::from(format!("hello from server {number}"))))
     });
+
     while let Ok((stream, _)) = listener.accept().await {
         tokio::spawn(http1::Builder::new().serve_connection(TokioIo::new(stream), answer));
     }

@@ -43,6 +43,8 @@ impl<E> Classify<Call, Response<Body>, E> for Grpc {
     }
 }
 
+/// Makes six calls through a balancer over three servers. A call to the unavailable one is retried
+/// on another.
 #[tokio::main]
 async fn main() -> Result<(), BoxError> {
     let servers = [1, 2, 3].map(|number| service_fn(move |request| serve(number, request)));
@@ -55,7 +57,8 @@ async fn main() -> Result<(), BoxError> {
         let balance = balance.clone();
         async move {
             let (head, body) = request.into_parts();
-            let call = Call::from_parts(head, Full::new(body.collect().await?.to_bytes()));
+            let bytes = body.collect().await?.to_bytes();
+            let call = Call::from_parts(head, Full::new(bytes));
             balance.oneshot(call).await.map_err(|error| Status::unavailable(error.to_string()))
         }
     });

@@ -32,6 +32,8 @@ pub(super) struct FirstStart {
 pub(crate) type OfStart<'a, M, G> = &'a dyn Fn(&World<M, G>, &Event<M>, &World<M, G>) -> bool;
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+    /// Boots every node. Returns one world for each initial budget: several only if crashes are
+    /// assigned to replicas in advance.
     pub(super) fn initial_worlds(&self) -> Vec<World<M, G>> {
         // Only a step can carry choices.
         if self.first_inputs.is_extended() && !self.acting().is_empty() {
@@ -194,6 +196,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             for sent in &booted.sends {
                 match scope.streams {
                     Some(streams) if scope.is_on_stream(&sent.message) => {
+                        // The receiver counts as up, since all nodes start together.
                         connections.send(sent, true, streams);
                     }
                     _ => network.add(sent.clone(), scope.network),

@@ -252,6 +252,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 continue;
             }
 
+            // A crash before the first output equals a crash before the event, which is listed
+            // above.
             for (outputs, unsynced) in self.outputs(world, &event).into_iter().enumerate().skip(1) {
                 for keep in 0..=unsynced {
                     let event = Box::new(event.clone());

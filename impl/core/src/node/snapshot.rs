@@ -4,7 +4,7 @@
 
 use super::membership::Membership;
 use super::state::{Head, State};
-use crate::balance::catalog::{self, Catalog};
+use crate::catalog::{self, Catalog};
 use crate::lock::{self, Path, Tree};
 use crate::pages::{Page, Pages};
 use crate::paxos::Snapshot;
@@ -91,6 +91,7 @@ impl State {
                 ChunkKind::Tree(chunk) => tree.push(chunk.clone()),
                 ChunkKind::NullData(page) => null_data.push(page.clone()),
                 ChunkKind::Catalog(chunk) => catalog.push(chunk.clone()),
+                // Read below, from the last chunk.
                 ChunkKind::Membership(_) => {}
             }
         }

@@ -22,6 +22,7 @@ pub(crate) struct Security {
 }
 
 impl Security {
+    /// Loads the certificates of the client ports, and chooses the access control of the admin API.
     pub(super) fn new(options: &Options, peers: &Peers) -> Result<Security> {
         let has_zk = options.zk_tls_addr.is_some() || options.zk_port_unification;
         let has_https = options.https_addr.is_some();
@@ -44,7 +45,6 @@ impl Security {
                 bail!("TLS for clients needs tls_cert_file and tls_key_file");
             };
             Credentials::load(purpose, Paths { cert: cert.clone(), key: key.clone(), ca: ca.clone() })
-                .map_err(anyhow::Error::msg)
         };
         let zk = if has_zk { Some(load(Purpose::ZooKeeper, &options.zk_client_ca_file)?) } else { None };
         let https = if has_https { Some(load(Purpose::Https, &options.https_client_ca_file)?) } else { None };
@@ -64,6 +64,8 @@ impl Security {
     }
 }
 
+/// The admin API requires its token if one is set. Otherwise it serves only loopback, or nobody if
+/// Consul's API has a token.
 fn admin_access(options: &Options) -> Result<admin::Access> {
     match &options.admin_token_file {
         Some(path) => {
@@ -76,14 +78,15 @@ fn admin_access(options: &Options) -> Result<admin::Access> {
     }
 }
 
+/// Loads the TLS settings between servers. They need all three files, unless no such setting is
+/// given.
 pub(super) fn peer_tls(options: &Options) -> Result<Peers> {
     let Options { peer_cert_file, peer_key_file, peer_ca_file, peer_tls, peer_tls_name, .. } =
         options.clone();
     match (peer_cert_file, peer_key_file, peer_ca_file) {
         (None, None, None) if peer_tls.is_none() && peer_tls_name.is_none() => Ok(Peers::default()),
         (Some(cert), Some(key), Some(ca)) => {
-            let credentials = Credentials::load(Purpose::Peers, Paths { cert, key, ca: Some(ca) })
-                .map_err(anyhow::Error::msg)?;
+            let credentials = Credentials::load(Purpose::Peers, Paths { cert, key, ca: Some(ca) })?;
             let name = peer_tls_name.as_deref().map(parse_peer_tls_name).transpose()?;
             Ok(Peers::new(credentials, peer_tls.unwrap_or(PeerMode::Require), name))
         }

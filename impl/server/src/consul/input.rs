@@ -2,7 +2,7 @@
 
 use super::duration;
 use super::reply::Reply;
-use quorate_core::balance::catalog::{Name, Pairs};
+use quorate_core::catalog::{Name, Pairs};
 use serde_json::Value;
 
 pub(super) fn invalid(reason: impl std::fmt::Display) -> Reply {
@@ -113,6 +113,8 @@ impl<'v> Input<'v> {
         field.expect("true or false", field.value.as_bool())
     }
 
+    /// An integer field that must fit into `T`. The error names the range, judging by the size of
+    /// `T`.
     pub(super) fn number<T: TryFrom<i128> + Default>(self, name: &'static str) -> Result<T, Reply> {
         let what = match size_of::<T>() {
             1 => "an integer from 0 to 255",

@@ -146,7 +146,7 @@ impl Choose {
     /// Whether this configuration ever publishes a new snapshot. It does if health can change or hosts can be
     /// ejected.
     fn publishes(&self) -> bool {
-        self.changes > 0 || self.ticks > 0 && self.failures > 0
+        self.changes > 0 || (self.ticks > 0 && self.failures > 0)
     }
 }
 
@@ -154,6 +154,7 @@ impl Model for Choose {
     type State = State;
     type Action = Action;
 
+    /// The only initial state: every host is healthy, idle and past its slow start, and no request has begun.
     fn init_states(&self) -> Vec<State> {
         let hosts = self.weights.len();
         let status = HostStatus { is_healthy: true, is_draining: false, ejected: 0, warmth: self.slow_start };
@@ -187,12 +188,21 @@ impl Spec for Choose {
         true
     }
 
+    /// The kinds of action that can occur in this configuration.
     fn kinds(&self) -> Vec<Kind> {
         let mut kinds = vec!["Look", "Decide", "Count", "Finish", "Fail", "Abandon", "Cancel"];
-        kinds.extend((self.policy != Policy::Random).then_some("Read"));
-        kinds.extend((self.changes > 0).then_some(["Health", "Drain"]).into_iter().flatten());
-        kinds.extend((self.ticks > 0).then_some("Tick"));
-        kinds.extend(self.publishes().then_some("Announce"));
+        if self.policy != Policy::Random {
+            kinds.push("Read");
+        }
+        if self.changes > 0 {
+            kinds.extend(["Health", "Drain"]);
+        }
+        if self.ticks > 0 {
+            kinds.push("Tick");
+        }
+        if self.publishes() {
+            kinds.push("Announce");
+        }
         kinds.into_iter().map(Kind).collect()
     }
 
@@ -221,6 +231,7 @@ impl Spec for Choose {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     Kind(match action {
         Action::Look { .. } => "Look",

@@ -112,6 +112,8 @@ impl Model for Check {
         vec![State::default()]
     }
 
+    /// Lists the actions within the search bounds. They include duplicate notifications and stale results,
+    /// which `apply` must ignore or refuse.
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         for incarnation in 1..=self.registrations {
             let register = |status| Action::Register { incarnation, status };
@@ -127,10 +129,12 @@ impl Model for Check {
         let results = [Status::Passing, Status::Warning, Status::Critical];
         let count = |probe| results.map(|result| Action::Count { probe, result });
         if self.reports && state.results.len() < usize::from(self.longest) {
+            // A report has no probe number. A TTL deadline is numbered by the results before it.
             actions.extend(count(None));
-            let silence = |deadline| Action::Count { probe: Some(deadline), result: Status::Critical };
-            actions.extend((0..=state.results.len() as u8).map(silence));
+            let ttl_expiry = |deadline| Action::Count { probe: Some(deadline), result: Status::Critical };
+            actions.extend((0..=state.results.len() as u8).map(ttl_expiry));
         }
+        // The result of any probe that was ever sent may arrive now.
         actions.extend((1..=state.sent).flat_map(|probe| count(Some(probe))));
     }
 
@@ -158,13 +162,19 @@ impl Spec for Check {
         before == after
     }
 
+    /// The kinds of action that can occur in this configuration.
     fn kinds(&self) -> Vec<Kind> {
-        let always = ["Register", "Remove", "Restart", "Count", "Reap"];
-        let others = [("Probe", !self.reports), ("Calm", self.falls > 0)];
-        let others = others.into_iter().filter(|(_, is_there)| *is_there).map(|(name, _)| name);
-        always.into_iter().chain(others).map(Kind).collect()
+        let mut kinds = vec!["Register", "Remove", "Restart", "Count", "Reap"];
+        if !self.reports {
+            kinds.push("Probe");
+        }
+        if self.falls > 0 {
+            kinds.push("Calm");
+        }
+        kinds.into_iter().map(Kind).collect()
     }
 
+    /// The name by which reports and diagrams group this action.
     fn kind(&self, action: &Action) -> Kind {
         Kind(match action {
             Action::Register { .. } => "Register",

@@ -66,10 +66,13 @@ impl Keys {
 
     /// The requests that a search tries in `state`.
     pub fn requests(&self, state: &State) -> Vec<Action> {
-        let seen = [None, Some(Index(0)), Some(state.index())];
-        let about =
-            |seen| [Action::Set { value: 0, seen }, Action::Set { value: 1, seen }, Action::Delete { seen }];
-        let mut requests: Vec<Action> = seen.into_iter().flat_map(about).collect();
+        let mut requests = Vec::new();
+        // An unconditional write, one that requires a missing key, and a compare-and-set at the current
+        // index.
+        for seen in [None, Some(Index(0)), Some(state.index())] {
+            requests.extend([0, 1].map(|value| Action::Set { value, seen }));
+            requests.push(Action::Delete { seen });
+        }
         for session in 0..self.sessions {
             requests.extend([false, true].map(|is_late| Action::Acquire { session, is_late }));
             requests.extend([Action::Release { session }, Action::End { session }]);
@@ -88,6 +91,7 @@ impl Model for Keys {
     type State = State;
     type Action = Action;
 
+    /// The only initial state: every session is open, and the key has never existed.
     fn init_states(&self) -> Vec<State> {
         let open = vec![true; self.sessions.into()];
         vec![State {
@@ -145,6 +149,7 @@ impl Spec for Keys {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     Kind(match action {
         Action::Set { .. } => "Set",

@@ -56,8 +56,8 @@ pub enum Action {
 impl Recovery {
     /// The model with this planted defect, if any.
     pub fn new(planted: Option<Defect>) -> Self {
-        let never = (planted == Some(Defect::NeverRecovers)).then_some(planted::Defect::B19);
-        Recovery { check: Check { falls: 2, planted: never, ..Check::probing() }, planted }
+        let check_defect = (planted == Some(Defect::NeverRecovers)).then_some(planted::Defect::B19);
+        Recovery { check: Check { falls: 2, planted: check_defect, ..Check::probing() }, planted }
     }
 
     /// The state of a check that has just been told of the instance.
@@ -68,9 +68,13 @@ impl Recovery {
     /// Drops the part of the history that no step reads.
     fn trimmed(&self, mut check: health::state::State) -> health::state::State {
         let kept = self.check.failures.max(self.check.successes);
-        check.results.drain(..check.results.len().saturating_sub(kept.into()));
-        check.sent = check.is_awaited.into();
+        let dropped = check.results.len().saturating_sub(kept.into());
+        check.results.drain(..dropped);
+
+        // The probe in flight always has the number 1.
+        check.sent = if check.is_awaited { 1 } else { 0 };
         check.falls = check.falls.min(self.check.falls);
+        // Steps test only whether the removal timer runs, not since when.
         check.critical_since = check.critical_since.map(|_| 0);
         check
     }
@@ -86,8 +90,10 @@ impl Model for Recovery {
         checks.map(|check| State { check, settled: None, has_restarted: false }).collect()
     }
 
+    /// Lists the steps worth trying. Once the instance has settled, every probe has the same result.
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         actions.extend([Probe, Calm].map(Action::Check));
+        // The removal timer outlasts any temporary failure.
         if state.settled == Some(Status::Critical) {
             actions.push(Action::Check(Reap));
         }
@@ -106,11 +112,14 @@ impl Model for Recovery {
         }
     }
 
+    /// A step of [`Check`] with its history trimmed. After a restart, the check gets its last status back
+    /// from the registry.
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         let mut next = state.clone();
         match action {
             Action::Check(Restart) => {
-                (next.check, next.has_restarted) = (self.registered(state.check.status?)?, true)
+                next.check = self.registered(state.check.status?)?;
+                next.has_restarted = true;
             }
             Action::Check(action) => next.check = self.trimmed(self.check.next_state(&state.check, action)?),
             Action::Settle(result) => next.settled = Some(result),
@@ -139,18 +148,23 @@ impl Spec for Recovery {
         ["Probe", "Count", "Calm", "Reap"].map(Fairness::weak).to_vec()
     }
 
+    /// The timers that `action` restarts. Fairness does not force a timer to fire if it is restarted again
+    /// and again.
     fn postponed(&self, _: &State, action: &Action) -> Vec<Action> {
-        let timers: &[_] = match (action, self.planted) {
-            (Action::Check(Count { result: Status::Critical, .. }), Some(Defect::ReapRestarted)) => {
-                &[Calm, Reap]
-            }
-            (Action::Check(Count { result: Status::Critical, .. }), _)
-            | (Action::Check(Count { .. }), Some(Defect::CalmRestarted)) => &[Calm],
-            _ => &[],
-        };
-        timers.iter().copied().map(Action::Check).collect()
+        let Action::Check(Count { result, .. }) = action else { return Vec::new() };
+        let is_failure = *result == Status::Critical;
+
+        let mut restarted_timers = Vec::new();
+        if is_failure || self.planted == Some(Defect::CalmRestarted) {
+            restarted_timers.push(Action::Check(Calm));
+        }
+        if is_failure && self.planted == Some(Defect::ReapRestarted) {
+            restarted_timers.push(Action::Check(Reap));
+        }
+        restarted_timers
     }
 
+    /// Adds the claims, each with its id and its statement.
     fn claims(&self, claims: &mut Claims<Self>) {
         claims
             .eventually_always(
@@ -173,6 +187,7 @@ impl Spec for Recovery {
         self.check.actors(&init.check)
     }
 
+    /// The diagram of one step.
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
         match action {
             Action::Check(step) => self.check.picture(&before.check, step, &after.check),
@@ -189,20 +204,22 @@ impl Spec for Recovery {
     }
 }
 
+/// Explains a violation of RB-L1-fair (an instance that stays up eventually stays passing).
 fn why_not_admitted(run: &Violation<Recovery>) -> Option<String> {
     let model = run.model;
     let state = run.last;
     let held = if model.check.is_held(&state.check) { ", because its flap damping never ends" } else { "" };
     Some(format!(
         "the instance came up for good {} and passes every probe, but stays {}{held}",
-        run.when(|it| it.settled.is_some()),
+        run.when(|past| past.settled.is_some()),
         health::mismatch::status(&state.check)
     ))
 }
 
+/// Explains a violation of RB-L4-fair (removal is eventually requested for an instance that stays down).
 fn why_not_reaped(run: &Violation<Recovery>) -> Option<String> {
     Some(format!(
         "the instance went down for good {} and fails every probe, but its removal is never requested",
-        run.when(|it| it.settled.is_some())
+        run.when(|past| past.settled.is_some())
     ))
 }

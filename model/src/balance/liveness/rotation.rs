@@ -68,10 +68,11 @@ impl Rotation {
 impl State {
     fn weights(&self) -> [i8; HOSTS] {
         let weight = |host: Host| if host.is_up { host.weight } else { 0 };
-        std::array::from_fn(|at| weight(self.schedule.hosts[at]))
+        std::array::from_fn(|index| weight(self.schedule.hosts[index]))
     }
 }
 
+/// The schedule of a new snapshot, before its first pick.
 fn snapshot(hosts: Vec<Host>) -> schedule::state::State {
     schedule::state::State { hosts, credits: vec![0; HOSTS], turns: vec![0; HOSTS], last: None }
 }
@@ -87,37 +88,44 @@ impl Model for Rotation {
             .collect()
     }
 
+    /// Lists the draws of a request that waits for its position. If none waits, lists a new request and each
+    /// change to one host.
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         let weights = state.weights();
-        let cycle = weights.iter().sum();
+        let cycle_length = weights.iter().sum();
         if state.is_drawing {
-            let positions = if self.planted == Some(Defect::Restarted) { 1 } else { cycle };
-            return actions.extend((0..positions).map(|position| Action::Draw { weights, position }));
+            let positions = if self.planted == Some(Defect::Restarted) { 1 } else { cycle_length };
+            actions.extend((0..positions).map(|position| Action::Draw { weights, position }));
+            return;
         }
 
-        if cycle > 0 {
+        if cycle_length > 0 {
             actions.push(Action::Request);
         }
-        for (at, host) in (0..).zip(&state.schedule.hosts) {
-            actions.push(Action::Publish(at, Host { is_up: !host.is_up, ..*host }));
+        for (index, host) in (0..).zip(&state.schedule.hosts) {
+            actions.push(Action::Publish(index, Host { is_up: !host.is_up, ..*host }));
             let others = (0..=HEAVIEST).filter(|weight| *weight != host.weight);
-            actions.extend(others.map(|weight| Action::Publish(at, Host { weight, ..*host })));
+            actions.extend(others.map(|weight| Action::Publish(index, Host { weight, ..*host })));
         }
     }
 
+    /// The state after `action`. Each `Turn` of the schedule picks one host.
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         let mut next = state.clone();
         match action {
+            // The first request of a snapshot must draw its position before it gets a host.
             Action::Request if state.schedule.last.is_none() => next.is_drawing = true,
             Action::Request => next.schedule = self.schedule.next_state(&state.schedule, Turn)?,
             Action::Draw { position, .. } => {
                 next.is_drawing = false;
+                // Run the schedule from the start of the cycle through the drawn position.
                 for _ in 0..=position {
                     next.schedule = self.schedule.next_state(&next.schedule, Turn)?;
                 }
             }
-            Action::Publish(at, host) => {
-                next.schedule.hosts[usize::from(at)] = host;
+            Action::Publish(index, host) => {
+                next.schedule.hosts[usize::from(index)] = host;
+                // A new snapshot resets the credits.
                 next.schedule = snapshot(next.schedule.hosts);
             }
         }
@@ -142,11 +150,20 @@ impl Spec for Rotation {
         vec![Fairness::weak("Request"), Fairness::strong("Draw").per("snapshot and position")]
     }
 
+    /// Identifies a draw by its snapshot and its position.
     fn owner(&self, action: &Action) -> Option<u64> {
         let Action::Draw { weights, position } = action else { return None };
-        Some(weights.iter().fold(*position as u64, |owner, weight| owner << 8 | *weight as u64))
+
+        // Fairness is per draw, so each draw gets its own number: one byte for the position, and one for each
+        // weight.
+        let mut owner = *position as u64;
+        for weight in weights {
+            owner = (owner << 8) | *weight as u64;
+        }
+        Some(owner)
     }
 
+    /// Adds the claims, each with its id and its statement.
     fn claims(&self, claims: &mut Claims<Self>) {
         claims
             .always_eventually(
@@ -165,17 +182,20 @@ impl Spec for Rotation {
         ["publisher", "picker"].map(lane).to_vec()
     }
 
+    /// The diagram of one step.
     fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
-        let picks = after.schedule.last.map(|host| format!("picks host {host}"));
-        let picks = picks.unwrap_or_else(|| "gets the first request of this snapshot".to_owned());
+        let picks = match after.schedule.last {
+            Some(host) => format!("picks host {host}"),
+            None => "gets the first request of this snapshot".to_owned(),
+        };
         let (actor, label) = match action {
             Action::Request => ("picker", picks),
             Action::Draw { position, .. } => {
                 ("picker", format!("starts at position {position}, and {picks}"))
             }
-            Action::Publish(at, Host { weight, is_up }) => (
+            Action::Publish(index, Host { weight, is_up }) => (
                 "publisher",
-                format!("host {at} is {}, with weight {weight}", if *is_up { "up" } else { "down" }),
+                format!("host {index} is {}, with weight {weight}", if *is_up { "up" } else { "down" }),
             ),
         };
 
@@ -188,6 +208,8 @@ impl Spec for Rotation {
     }
 }
 
+/// Explains a violation of RB-L2-fair (a host that stays healthy, with a positive weight, is picked again and
+/// again).
 fn why_starved(run: &Violation<Rotation>) -> Option<String> {
     let state = run.last;
     Some(format!(

@@ -93,12 +93,15 @@ impl Model for Queries {
         (0..self.replicas).map(begin).collect()
     }
 
+    /// Lists the actions within the search bounds. `apply` refuses those that are not enabled.
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         let length = state.log.len() as u8;
         if length < self.longest {
-            let subsets =
-                (0..1_u8 << self.lists).map(|bits| std::array::from_fn(|list| bits >> list & 1 == 1));
-            actions.extend(subsets.map(|changes| Action::Append { changes }));
+            // An entry may change any subset of the lists. Bit `i` of `subset` stands for list `i`.
+            for subset in 0..(1_u8 << self.lists) {
+                let changes = std::array::from_fn(|list| subset & (1 << list) != 0);
+                actions.push(Action::Append { changes });
+            }
         }
 
         for replica in 0..self.replicas {
@@ -136,6 +139,7 @@ impl Spec for Queries {
         ["Append", "Apply", "Install", "Ask", "Look", "Hear", "Leave"].map(Kind).into()
     }
 
+    /// The name by which reports and diagrams group this action.
     fn kind(&self, action: &Action) -> Kind {
         Kind(match action {
             Action::Append { .. } => "Append",

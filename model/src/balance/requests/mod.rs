@@ -50,7 +50,7 @@ mod step;
 use action::Action;
 use planted::Defect;
 use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
-use state::{Fate, Host, Request, State};
+use state::{Fate, Host, RETRY_COST, Request, State};
 use stateright::{Model, Property};
 
 /// Requests that share a retry budget.
@@ -78,6 +78,7 @@ impl Requests {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     Kind(match action {
         Action::Begin { .. } => "Begin",
@@ -95,9 +96,10 @@ impl Model for Requests {
 
     fn init_states(&self) -> Vec<State> {
         let requests = vec![Request::default(); usize::from(self.requests)];
-        vec![State { requests, left: u16::from(self.burst) * 100 }]
+        vec![State { requests, left: u16::from(self.burst) * RETRY_COST }]
     }
 
+    /// Lists every action of every request. `apply` refuses those that are not enabled.
     fn actions(&self, _: &State, actions: &mut Vec<Action>) {
         let fates = [Fate::Answered, Fate::Unreached, Fate::Broken, Fate::Late];
         for request in 0..self.requests {

@@ -60,6 +60,7 @@ fn the_clock_ticks(_: &Sessions, _: &State, action: &Action, _: &State) -> bool 
     matches!(action, Action::Tick(_))
 }
 
+/// Explains a violation of LK-S10 (a session expires only after a full timeout without a heartbeat).
 fn why_premature(run: &Violation<Sessions>) -> Option<String> {
     let model = run.model;
     let state = run.last;
@@ -72,11 +73,13 @@ fn why_premature(run: &Violation<Sessions>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of LK-L2 (the leader proposes a session's expiry at most one tick after its timeout).
 fn why_late(run: &Violation<Sessions>) -> Option<String> {
     let model = run.model;
     let state = run.last;
-    let waiting = (0..).zip(&state.servers).filter(|(_, it)| !it.closing && state.is_open(it.applied));
-    let (server, watch) = waiting.max_by_key(|(_, it)| it.silence)?;
+    let waiting =
+        (0..).zip(&state.servers).filter(|(_, watch)| !watch.closing && state.is_open(watch.applied));
+    let (server, watch) = waiting.max_by_key(|(_, watch)| watch.silence)?;
 
     Some(format!(
         "server {server} has not proposed the expiry after {} ticks without a heartbeat, although the \

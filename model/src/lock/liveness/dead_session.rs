@@ -60,6 +60,7 @@ impl DeadSession {
         DeadSession { clock: Sessions { reigns: 3, ticks: u8::MAX, ..Sessions::new() }, planted }
     }
 
+    /// Takes a step of [`Sessions`], and caps its counters so that the state space stays finite.
     fn step(&self, state: &State, action: clock::action::Action) -> Option<State> {
         let mut clock = self.clock.apply(&state.clock, action)?;
         // Only the safety claims read `silence` and `ended_after`.
@@ -68,7 +69,9 @@ impl DeadSession {
             watch.quiet = watch.quiet.min(self.clock.timeout + 1);
             watch.silence = 0;
         }
-        Some(State { clock, is_dead: state.is_dead }).filter(|next| next != state)
+
+        let next = State { clock, is_dead: state.is_dead };
+        (next != *state).then_some(next)
     }
 }
 
@@ -80,8 +83,8 @@ impl Model for DeadSession {
     fn init_states(&self) -> Vec<State> {
         let mut clock = self.clock.init_states().remove(0);
         clock.log = vec![Entry::Open, Entry::Lead(Server(0))];
-        for watch in clock.servers.iter_mut() {
-            watch.applied = 2;
+        for watch in &mut clock.servers {
+            watch.applied = clock.log.len() as u8;
         }
         vec![State { clock, is_dead: false }]
     }
@@ -94,6 +97,8 @@ impl Model for DeadSession {
         actions.extend((0..self.clock.servers).map(Server).map(Action::HearOther));
     }
 
+    /// A dead client sends no heartbeats. The heartbeat of another session changes nothing, unless the defect
+    /// counts it for this one.
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         match action {
             Action::Clock(Hear(_)) | Action::Die if state.is_dead => None,
@@ -112,6 +117,8 @@ impl Spec for DeadSession {
         ["Write", "Failover", "Commit", "Apply", "Tick", "Hear", "Propose", "Die"].map(Kind).to_vec()
     }
 
+    /// Splits the appends to the log into three kinds, because fairness applies only to the commit of an
+    /// expiry.
     fn kind(&self, action: &Action) -> Kind {
         match action {
             Action::Clock(Order(Entry::Open | Entry::Write)) => Kind("Write"),
@@ -139,6 +146,7 @@ impl Spec for DeadSession {
         Some(server.0.into())
     }
 
+    /// Adds the claims, each with its id and its statement.
     fn claims(&self, claims: &mut Claims<Self>) {
         claims
             .leads_to(
@@ -156,6 +164,7 @@ impl Spec for DeadSession {
         actors
     }
 
+    /// The diagram of one step.
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
         let diagram = match action {
             Action::Clock(action) => self.clock.picture(&before.clock, action, &after.clock),
@@ -174,13 +183,16 @@ impl Spec for DeadSession {
     }
 }
 
+/// Explains a violation of LK-L2-fair (the session of a dead client ends at every server).
 fn why_open(run: &Violation<DeadSession>) -> Option<String> {
     let state = run.last;
-    let open =
-        (0..).zip(&state.clock.servers).filter(|(_, it)| state.clock.is_open(it.applied)).map(|it| it.0);
+    let open = (0..)
+        .zip(&state.clock.servers)
+        .filter(|(_, watch)| state.clock.is_open(watch.applied))
+        .map(|(server, _)| server);
     Some(format!(
         "the client died {}, but its session stays open at {}",
-        run.when(|it| it.is_dead),
+        run.when(|past| past.is_dead),
         named("server", open)
     ))
 }

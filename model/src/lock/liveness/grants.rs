@@ -42,6 +42,7 @@ impl Grants {
     /// The model with this planted defect, if any.
     pub fn new(planted: Option<Defect>) -> Self {
         let barging = (planted == Some(Defect::Barging)).then_some(planted::Defect::Barging);
+        // `actions` ignores the bound on requests, so its value does not matter.
         Grants { native: Native { planted: barging, ..Native::new(0) }, planted }
     }
 }
@@ -54,10 +55,14 @@ impl Model for Grants {
         self.native.init_states().into_iter().map(without_tokens).collect()
     }
 
+    /// Lists the requests of the patient client, for one share or the whole lock, and then all requests of
+    /// the others.
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         let patience = Patience::Endless;
         let acquire = |share| Action::Acquire { client: PATIENT, share, patience, is_delayed: false };
         actions.extend([1, self.native.capacity].map(acquire));
+
+        // The patient client never cancels and never loses its session. It only releases.
         for action in self.native.requests(state) {
             let is_offered = client(&action) != Some(PATIENT) || matches!(action, Action::Release { .. });
             if is_offered && !actions.contains(&action) {
@@ -66,12 +71,18 @@ impl Model for Grants {
         }
     }
 
+    /// A step of [`Native`] with its tokens reset; `None` if it changes nothing.
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         let mut before = state.clone();
-        if let (Some(Defect::Requeued), Action::Acquire { client, share, .. }) = (self.planted, action) {
-            before.queue.retain(|wait| (wait.client, wait.share) != (client, share));
+        // The defect forgets the earlier wait, so the repeated request joins the end of the queue.
+        if self.planted == Some(Defect::Requeued)
+            && let Action::Acquire { client, share, .. } = action
+        {
+            before.queue.retain(|wait| wait.client != client || wait.share != share);
         }
-        Some(without_tokens(self.native.apply(&before, action))).filter(|next| next != state)
+
+        let next = without_tokens(self.native.apply(&before, action));
+        (next != *state).then_some(next)
     }
 }
 
@@ -92,6 +103,7 @@ impl Spec for Grants {
         client(action).map(|client| client.0.into())
     }
 
+    /// Adds the claims, each with its id and its statement.
     fn claims(&self, claims: &mut Claims<Self>) {
         claims
             .leads_to(
@@ -107,11 +119,14 @@ impl Spec for Grants {
         self.native.actors(init)
     }
 
+    /// The diagram of [`Native`], with the holders and the queue added to its label.
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
         let mut diagram = self.native.picture(before, action, after);
+        // Omit the token, which is always 0 here.
         if let Action::Release { .. } = action {
-            "releases".clone_into(&mut diagram.label);
+            diagram.label = "releases".to_owned();
         }
+
         let holders: Vec<String> = after.holders.iter().map(|hold| hold.client.0.to_string()).collect();
         let queue: Vec<String> = after.queue.iter().map(|wait| wait.client.0.to_string()).collect();
         diagram.label += &format!("; holders [{}], queue [{}]", holders.join(", "), queue.join(", "));
@@ -133,16 +148,17 @@ fn client(action: &Action) -> Option<Client> {
 
 /// The state without its log position, its tokens and its last reply.
 fn without_tokens(mut state: State) -> State {
-    for hold in state.holders.iter_mut() {
+    for hold in &mut state.holders {
         hold.token = Token(0);
     }
     State { now: Token(0), reply: None, ..state }
 }
 
+/// Explains a violation of LK-L1-fair (a client that keeps waiting for a lock eventually holds it).
 fn why_waiting(run: &Violation<Grants>) -> Option<String> {
     let model = run.model;
     let state = run.last;
-    let when = run.when(|it| it.standing(PATIENT) == Reply::Waits);
+    let when = run.when(|past| past.standing(PATIENT) == Reply::Waits);
     Some(format!(
         "client {} began to wait {when} for {} of the lock's {} shares, and is passed over forever",
         PATIENT.0,

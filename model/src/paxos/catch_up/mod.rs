@@ -76,11 +76,14 @@ impl Model for CatchUp {
 }
 
 impl Spec for CatchUp {
+    /// The kinds of action that can occur in this configuration.
     fn kinds(&self) -> Vec<Kind> {
         let mut kinds =
             ["Choose", "Compact", "Heartbeat", "Deliver", "Lose", "EarlyHeartbeat"].map(Kind).to_vec();
         // A restart only loses the pin.
-        kinds.extend(self.planted.is_none().then_some(Kind("Restart")));
+        if self.planted.is_none() {
+            kinds.push(Kind("Restart"));
+        }
         kinds
     }
 

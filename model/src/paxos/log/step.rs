@@ -11,6 +11,7 @@ use super::Log;
 use super::action::Action;
 use super::planted::Defect;
 use super::state::{Acceptor, Ballot, Call, Incarnation, Learner, Operation, Slot, State, Value};
+use crate::guard::require;
 use disk::{restart, sync, write_promise, write_vote};
 use execute::answer;
 use read::confirm;
@@ -41,6 +42,7 @@ impl Log {
         }
     }
 
+    /// A client submits a new command.
     fn submit(&self, state: &State, command: u8) -> Option<State> {
         if state.submitted.contains(&command) {
             return None;
@@ -48,6 +50,7 @@ impl Log {
 
         let mut next = state.clone();
         next.submitted.insert(command);
+        // For linearizability, record which calls were answered before this one began. Only replicas answer.
         if !state.replicas.is_empty() {
             let call = Call { after: state.answered().collect(), ..Call::default() };
             next.calls.insert(Operation::Command(command), call);
@@ -55,17 +58,21 @@ impl Log {
         Some(next)
     }
 
+    /// Phase 1a: `owner` starts a ballot that no proposer has started.
     fn prepare(&self, state: &State, ballot: Ballot, owner: Incarnation) -> Option<State> {
         if ballot == Ballot::NONE || state.owner.contains_key(&ballot) {
             return None;
         }
+
         let mut next = state.clone();
         next.owner.insert(ballot, owner);
         Some(next)
     }
 
+    /// Phase 1b: `acceptor` promises a started ballot that is higher than its last promise, synced or not.
+    /// P07 allows a lower one too.
     fn promise(&self, state: &State, acceptor: Acceptor, ballot: Ballot) -> Option<State> {
-        state.promised.get(acceptor.0 as usize)?;
+        require(state.has_acceptor(acceptor))?;
         let promised = state.believed(acceptor);
         let high_enough = ballot > promised || (ballot < promised && self.planted == Some(Defect::P07));
         if !high_enough || !state.owner.contains_key(&ballot) {
@@ -77,11 +84,14 @@ impl Log {
         Some(next)
     }
 
+    /// Phase 2a: a started ballot proposes at most one value in a slot, and only one that its promises show
+    /// to be safe.
     fn propose(&self, state: &State, ballot: Ballot, slot: Slot, value: Value) -> Option<State> {
         let is_first = state.owner.contains_key(&ballot) && !state.proposed.contains_key(&(ballot, slot));
         if !is_first || !self.shown_safe(state, ballot, slot, value) {
             return None;
         }
+
         let mut next = state.clone();
         next.proposed.insert((ballot, slot), value);
         Some(next)
@@ -97,16 +107,19 @@ impl Log {
 
         // An acceptor that has compacted the slot reports nothing about it. That must not be read as "no
         // vote".
-        let silent = |acceptor: &Acceptor| slot < state.reports_from(*acceptor, ballot);
-        let report = |acceptor| if silent(&acceptor) { None } else { state.report(acceptor, slot, ballot) };
-        let heeded = |acceptor: &Acceptor| !silent(acceptor) || self.planted == Some(Defect::P21);
+        let has_compacted = |acceptor: &Acceptor| slot < state.reports_from(*acceptor, ballot);
+        let report =
+            |acceptor| if has_compacted(&acceptor) { None } else { state.report(acceptor, slot, ballot) };
+        let counts = |acceptor: &Acceptor| !has_compacted(acceptor) || self.planted == Some(Defect::P21);
 
         // Whether enough acceptors for a quorum have promised `ballot` and report no vote above `highest`.
         let quorum_up_to = |highest: Option<Ballot>| {
             let reported = |acceptor| report(acceptor).map(|(ballot, _)| ballot);
-            let fitting = |acceptor: &Acceptor| heeded(acceptor) && reported(*acceptor) <= highest;
+            let fitting = |acceptor: &Acceptor| counts(acceptor) && reported(*acceptor) <= highest;
             state.promisers(ballot).filter(fitting).count() >= self.phase1 as usize
         };
+
+        // P01 ignores the reported votes, and P17 leaves holes unfilled.
         if self.planted == Some(Defect::P01) {
             return submitted && state.promisers(ballot).count() >= self.phase1 as usize;
         }
@@ -116,11 +129,14 @@ impl Log {
 
         let mut reports = state.promisers(ballot).filter_map(report);
         let adopted = |(highest, reported)| reported == value && quorum_up_to(Some(highest));
+        // `None` is below every ballot, so it asks for a quorum that reports no vote at all.
         (submitted && quorum_up_to(None)) || reports.any(adopted)
     }
 
+    /// Phase 2b: `acceptor` votes for the ballot's proposal in `slot`, unless it has promised a higher
+    /// ballot. A vote also raises its promise.
     fn accept(&self, state: &State, acceptor: Acceptor, ballot: Ballot, slot: Slot) -> Option<State> {
-        state.promised.get(acceptor.0 as usize)?;
+        require(state.has_acceptor(acceptor))?;
         let value = *state.proposed.get(&(ballot, slot))?;
         if ballot < state.believed(acceptor) || state.has_voted(acceptor, slot, ballot) {
             return None;
@@ -132,12 +148,13 @@ impl Log {
         Some(next)
     }
 
+    /// `learner` learns a value that is new to it, once a quorum has sent votes for that value.
     fn learn(&self, state: &State, learner: Learner, slot: Slot, value: Value) -> Option<State> {
-        if state.learned.get(learner.0 as usize)?.get(&slot) == Some(&value)
-            || !self.looks_chosen(state, slot, value)
-        {
+        let is_known = state.learned.get(learner.0 as usize)?.get(&slot) == Some(&value);
+        if is_known || !self.looks_chosen(state, slot, value) {
             return None;
         }
+
         let mut next = state.clone();
         next.learned[learner.0 as usize].insert(slot, value);
         Some(next)
@@ -146,6 +163,7 @@ impl Log {
     /// Whether the votes allow a learner to learn that `value` was chosen in `slot`.
     fn looks_chosen(&self, state: &State, slot: Slot, value: Value) -> bool {
         let quorum = self.phase2 as usize;
+        // The defect adds up the votes of different ballots.
         if self.planted == Some(Defect::P15) {
             let voted = |acceptor: &Acceptor| {
                 let votes = &state.votes[acceptor.0 as usize];
@@ -155,21 +173,25 @@ impl Log {
         }
 
         let mut proposals = state.proposed.iter().filter(|((_, other_slot), _)| *other_slot == slot);
-        proposals.any(|((ballot, _), proposed)| *proposed == value && self.counted(state, *ballot, slot))
+        proposals
+            .any(|((ballot, _), proposed)| *proposed == value && self.has_vote_quorum(state, *ballot, slot))
     }
 
     /// Whether a phase-2 quorum has sent votes in `slot` at `ballot`. At one ballot there is only one value to vote
     /// for.
-    fn counted(&self, state: &State, ballot: Ballot, slot: Slot) -> bool {
-        let told = |acceptor: &Acceptor| match self.planted {
+    fn has_vote_quorum(&self, state: &State, ballot: Ballot, slot: Slot) -> bool {
+        let has_sent_vote = |acceptor: &Acceptor| match self.planted {
+            // The defect counts a vote in any later slot of the ballot as a vote in this one.
             Some(Defect::P27) => {
-                let mut later =
-                    state.proposed.range((ballot, slot)..).take_while(|((at, _), _)| *at == ballot);
+                let mut later = state
+                    .proposed
+                    .range((ballot, slot)..)
+                    .take_while(|((proposed_at, _), _)| *proposed_at == ballot);
                 later.any(|((_, other_slot), _)| state.told_vote(*acceptor, *other_slot, ballot))
             }
             _ => state.told_vote(*acceptor, slot, ballot),
         };
-        state.acceptors().filter(told).count() >= self.phase2 as usize
+        state.acceptors().filter(has_sent_vote).count() >= self.phase2 as usize
     }
 }
 

@@ -39,9 +39,10 @@ pub(super) fn picture(before: &State, action: &Action, after: &State) -> Diagram
         }
         Action::Learn(agree) => {
             let message = agreed(agree);
-            let learned = after.learners[agree.learner as usize].learned;
-            let learned =
-                learned.map_or("has learned nothing".to_owned(), |value| format!("has learned {value}"));
+            let learned = match after.learners[agree.learner as usize].learned {
+                Some(value) => format!("has learned {value}"),
+                None => "has learned nothing".to_owned(),
+            };
             diagram.actor = Some(message.to.clone());
             diagram.label = format!("learner {} receives {} and {learned}", agree.learner, message.label);
             diagram.receives = Some(message);
@@ -61,6 +62,7 @@ fn sent(before: &State, after: &State) -> Vec<DiagramMessage> {
     proposals.chain(agrees).collect()
 }
 
+/// The arrow of a proposal, from its proposer to an acceptor.
 fn proposed(after: &State, proposal: &Proposal) -> DiagramMessage {
     let Proposal { proposer, acceptor } = proposal;
     let number = after.drawn[*proposer as usize].expect("a proposal's sender must have picked a number");
@@ -73,6 +75,7 @@ fn proposed(after: &State, proposal: &Proposal) -> DiagramMessage {
     }
 }
 
+/// The arrow of an `Agree` message, from its acceptor to a learner.
 fn agreed(agree: &Agree) -> DiagramMessage {
     let Agree { acceptor, learner, number } = agree;
     DiagramMessage {

@@ -141,6 +141,7 @@ impl Naive {
         self.proposers
     }
 
+    /// The acceptors' values in each initial state.
     fn starts(&self) -> Vec<[Option<Number>; 3]> {
         if !self.variant.has_own_state() {
             return vec![[None; 3]];
@@ -149,19 +150,20 @@ impl Naive {
             return vec![start.map(Some)];
         }
 
-        let mut own = Vec::new();
+        // Every way to give each of the three acceptors a value from 1 to 3.
+        let mut starts = Vec::new();
         for first in 1..=3 {
             for second in 1..=3 {
-                own.extend((1..=3).map(|third| [Some(first), Some(second), Some(third)]));
+                starts.extend((1..=3).map(|third| [Some(first), Some(second), Some(third)]));
             }
         }
 
         if self.variant == Variant::N6 {
             // Try the highest initial values first: no proposer can propose them, which gives the simplest
             // counterexample.
-            own.reverse();
+            starts.reverse();
         }
-        own
+        starts
     }
 }
 
@@ -169,6 +171,7 @@ impl Model for Naive {
     type State = State;
     type Action = Action;
 
+    /// One initial state for each assignment of values to the acceptors. Nothing is proposed or learned yet.
     fn init_states(&self) -> Vec<State> {
         let start = |own: [Option<Number>; 3]| State {
             drawn: vec![None; self.proposers as usize],
@@ -219,6 +222,7 @@ impl Spec for Naive {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     match action {
         Action::Propose { .. } => Kind("Propose"),

@@ -35,8 +35,15 @@ pub fn agreement(_: &Naive, state: &State) -> Result<(), Reason> {
     if learned.all(|value| Some(value) == first) {
         return Ok(());
     }
-    let learned = (0..).zip(&state.learners).filter(|(_, learner)| learner.learned.is_some());
-    Err(learned.fold(Reason::default(), |reason, (at, _)| reason.rests_on(format!("learners.{at}.learned"))))
+
+    // Point at the learned values in the state. `why_no_agreement` supplies the text.
+    let mut reason = Reason::default();
+    for (id, learner) in state.learners.iter().enumerate() {
+        if learner.learned.is_some() {
+            reason = reason.rests_on(format!("learners.{id}.learned"));
+        }
+    }
+    Err(reason)
 }
 
 /// PX-S2. *Paxos Made Simple* §2.1: "only a value that has been proposed may be chosen".
@@ -93,15 +100,17 @@ fn values(state: &State) -> impl Iterator<Item = Number> {
     state.learners.iter().filter_map(|learner| learner.learned)
 }
 
+/// Explains a violation of PX-S1 (no two learners have learned different values).
 fn why_no_agreement(run: &Violation<Naive>) -> Option<String> {
     let state = run.last;
-    let learned = state.learners.iter().enumerate().filter_map(|(at, learner)| {
-        let when = run.when(|it| it.learners[at].learned == learner.learned);
-        Some(format!("learner {at} learned the value {} {when}", learner.learned?))
+    let learned = state.learners.iter().enumerate().filter_map(|(id, learner)| {
+        let when = run.when(|past| past.learners[id].learned == learner.learned);
+        Some(format!("learner {id} learned the value {} {when}", learner.learned?))
     });
     Some(list(learned))
 }
 
+/// Explains a violation of PX-S2 (a learned value was proposed).
 fn why_invalid(run: &Violation<Naive>) -> Option<String> {
     let state = run.last;
     let value = values(state).find(|value| !state.drawn.contains(&Some(*value)))?;
@@ -111,13 +120,18 @@ fn why_invalid(run: &Violation<Naive>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of PX-S4 (a learned value never changes).
 fn why_unstable(run: &Violation<Naive>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    before.learners.iter().zip(&after.learners).enumerate().find_map(|(at, (old, new))| {
-        let value = old.learned.filter(|_| old.learned != new.learned)?;
-        let when = run.when(|it| it.learners[at].learned == old.learned);
+    before.learners.iter().zip(&after.learners).enumerate().find_map(|(id, (old, new))| {
+        let value = old.learned?;
+        if new.learned == Some(value) {
+            return None;
+        }
+
+        let when = run.when(|past| past.learners[id].learned == old.learned);
         Some(format!(
-            "learner {at} learned the value {value} {when}, and now replaces it with {}",
+            "learner {id} learned the value {value} {when}, and now replaces it with {}",
             or_none(new.learned)
         ))
     })

@@ -109,8 +109,8 @@ impl Paxos {
     /// defect makes proposers share ballots.
     pub fn owners(&self, ballot: Ballot) -> impl Iterator<Item = Proposer> + use<> {
         let shared = matches!(self.planted, Some(Defect::P11 | Defect::P11Ballots));
-        let turn = ballot.0 % self.proposers;
-        (0..self.proposers).filter(move |proposer| shared || *proposer == turn).map(Proposer)
+        let owner = ballot.0 % self.proposers;
+        (0..self.proposers).filter(move |proposer| shared || *proposer == owner).map(Proposer)
     }
 }
 
@@ -168,6 +168,7 @@ impl Spec for Paxos {
     }
 }
 
+/// The name by which reports and diagrams group this action.
 fn kind(action: &Action) -> Kind {
     match action {
         Action::Prepare { .. } => Kind("Prepare"),

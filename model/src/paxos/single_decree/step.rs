@@ -28,13 +28,12 @@ impl Paxos {
                     continue;
                 }
 
-                actions.extend(state.acceptors().map(|acceptor| Action::Promise {
-                    acceptor,
-                    ballot,
-                    proposer,
-                }));
-                let propose = |value| Action::Propose { proposer, vote: Vote { ballot, value } };
-                actions.extend(self.values().map(propose));
+                for acceptor in state.acceptors() {
+                    actions.push(Action::Promise { acceptor, ballot, proposer });
+                }
+                for value in self.values() {
+                    actions.push(Action::Propose { proposer, vote: Vote { ballot, value } });
+                }
             }
         }
 
@@ -51,6 +50,7 @@ impl Paxos {
         if !self.owners(ballot).any(|owner| owner == proposer) {
             return None;
         }
+
         let mut next = state.clone();
         next.messages.insert(Message::Prepare { ballot, proposer });
         Some(next)
@@ -67,6 +67,7 @@ impl Paxos {
     ) -> Option<State> {
         let memory = state.acceptors.get(acceptor.0 as usize)?;
         let high_enough = match self.planted {
+            // P07 also promises lower ballots, and P11 the same ballot again.
             Some(Defect::P07) => Some(ballot) != memory.promised,
             Some(Defect::P11 | Defect::P11Promises) => Some(ballot) >= memory.promised,
             _ => Some(ballot) > memory.promised,
@@ -76,6 +77,7 @@ impl Paxos {
         }
 
         let reported = match self.planted {
+            // The defect reports the old vote as if it were cast at the new ballot.
             Some(Defect::P03) => memory.accepted.map(|vote| Vote { ballot, ..vote }),
             _ => memory.accepted,
         };
@@ -88,10 +90,12 @@ impl Paxos {
     /// `Phase2a(b, v)`: the proposer proposes the value, if nothing was proposed at the ballot yet and a
     /// quorum of promises shows that the value is safe.
     fn propose(&self, state: &State, proposer: Proposer, vote: Vote) -> Option<State> {
-        let proposed = |(by, earlier): (Proposer, Vote)| by == proposer && earlier.ballot == vote.ballot;
+        let proposed =
+            |(sender, earlier): (Proposer, Vote)| sender == proposer && earlier.ballot == vote.ballot;
         if state.proposals().any(proposed) || !self.shown_safe(state, proposer, vote) {
             return None;
         }
+
         let mut next = state.clone();
         next.messages.insert(Message::Propose { proposer, vote });
         Some(next)
@@ -114,11 +118,14 @@ impl Paxos {
                 _ => promisers.len() >= self.quorum as usize,
             }
         };
+
+        // The defect ignores the reported votes: any quorum of promises will do.
         if self.planted == Some(Defect::P01) {
             return quorum_up_to(Some(ballot));
         }
 
         let mut reports = state.promises(ballot, proposer).filter_map(|(_, reported)| reported);
+        // `None` is below every ballot, so it asks for a quorum that reports no vote at all.
         quorum_up_to(None) || reports.any(|vote| vote.value == value && quorum_up_to(Some(vote.ballot)))
     }
 
@@ -126,9 +133,8 @@ impl Paxos {
     /// nothing.
     fn accept(&self, state: &State, acceptor: Acceptor, proposer: Proposer, vote: Vote) -> Option<State> {
         let memory = state.acceptors.get(acceptor.0 as usize)?;
-        if Some(vote.ballot) < memory.promised
-            || !state.messages.contains(&Message::Propose { proposer, vote })
-        {
+        let is_proposed = state.messages.contains(&Message::Propose { proposer, vote });
+        if !is_proposed || Some(vote.ballot) < memory.promised {
             return None;
         }
 
@@ -139,13 +145,17 @@ impl Paxos {
         Some(next)
     }
 
+    /// Restarts an acceptor, unless the budget of restarts is spent. Its state is durable, so only P05 loses
+    /// its vote.
     fn restart(&self, state: &State, acceptor: Acceptor) -> Option<State> {
         let mut next = state.clone();
         let memory = next.acceptors.get_mut(acceptor.0 as usize)?;
+        // PX-R4 looks for a restart between a promise and a vote.
         memory.promised_at_restart = memory.promised;
         if self.planted == Some(Defect::P05) {
             memory.accepted = None;
         }
+
         next.restarts += 1;
         (next.restarts <= self.restarts).then_some(next)
     }

@@ -5,7 +5,7 @@ use crate::consul::input::{self, Input};
 use crate::consul::object::{List, object};
 use crate::consul::reply::{Answer, Reply, ensure};
 use crate::consul::{api::Api, call::Call, definitions, refusal, render, settings};
-use quorate_core::balance::catalog::{Found, Name, Operation, Record, SERVER_CHECK, Session, Target};
+use quorate_core::catalog::{Found, Name, Operation, Record, SERVER_CHECK, Session, Target};
 
 const DEFAULT_LOCK_DELAY_NS: u64 = 15_000 * MS;
 const MAX_TTL_MS: u64 = 24 * 3_600_000;
@@ -26,6 +26,8 @@ pub(super) fn of_node(call: &Call, found: &Found) -> Answer {
     call.json(List(sessions.map(|session| render::session(session))))
 }
 
+/// `PUT /v1/session/create`: stores a session under a random id, and returns the id. The body is
+/// optional.
 pub(super) async fn create(api: &Api, call: &Call) -> Answer {
     let body = input::parse(if call.body.is_empty() { b"{}" } else { &call.body })?;
     let input = Input::body(&body);

@@ -1,9 +1,14 @@
 //! The reason for a violation of each claim.
+//!
+//! A function that takes a `Violation` explains a counterexample, or returns `None` if it finds no cause.
+//! `run.when(condition)` is a phrase that names the step at which the condition last became true.
 
 use super::*;
 use quorate_spec::words::or_none;
 use quorate_spec::{Step, Violation};
 
+/// Explains a violation of LK-S1-told (a client whose acquire is granted or queued has exactly the share that
+/// it requested).
 pub(super) fn told_right(run: &Violation<Native>) -> Option<String> {
     let Step { event, after, .. } = run.step()?;
     let Action::Acquire { client, share, .. } = event else { return None };
@@ -14,9 +19,10 @@ pub(super) fn told_right(run: &Violation<Native>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of LK-S3 (a grant's fencing token is greater than the index of every earlier entry).
 pub(super) fn tokens_grow(run: &Violation<Native>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    let (client, token) = granted(before, after).find(|it| it.1 <= before.now)?;
+    let (client, token) = granted(before, after).find(|(_, token)| *token <= before.now)?;
     Some(format!(
         "client {} is granted the lock with token {}, but the log had already reached index {}, so \
          the token must be greater",
@@ -24,18 +30,20 @@ pub(super) fn tokens_grow(run: &Violation<Native>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of LK-S5 (no client is granted the lock before a client that has waited longer).
 pub(super) fn first_come_first_served(run: &Violation<Native>) -> Option<String> {
     let Step { before, after, .. } = run.step()?;
-    let winner = granted(before, after).last()?.0;
+    let (winner, _) = granted(before, after).last()?;
     let waiter = after.queue.first()?.client;
     Some(format!(
         "client {} is granted the lock ahead of client {}, which began to wait {}",
         winner.0,
         waiter.0,
-        run.when(|it| it.standing(waiter) == Reply::Waits)
+        run.when(|past| past.standing(waiter) == Reply::Waits)
     ))
 }
 
+/// Explains a violation of LK-S8 (only the holder of a lock can release it).
 pub(super) fn released_by_its_holder(run: &Violation<Native>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let Action::Release { client, .. } = event else { return None };
@@ -46,6 +54,8 @@ pub(super) fn released_by_its_holder(run: &Violation<Native>) -> Option<String> 
     ))
 }
 
+/// Explains a violation of LK-S18 (an expired session's lock is blocked for the delay; a release frees it at
+/// once).
 pub(super) fn delay_honoured(run: &Violation<Native>) -> Option<String> {
     let Step { before, event, after, .. } = run.step()?;
     let cause = match event {
@@ -67,6 +77,7 @@ pub(super) fn delay_honoured(run: &Violation<Native>) -> Option<String> {
     ))
 }
 
+/// Explains a violation of LK-L1 (the first waiter gets the lock as soon as there is enough capacity).
 pub(super) fn nobody_waits_in_vain(run: &Violation<Native>) -> Option<String> {
     let model = run.model;
     let state = run.last;

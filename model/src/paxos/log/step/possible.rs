@@ -31,7 +31,7 @@ impl Log {
 
         self.possible_on_disks(state, actions);
         for replica in state.replicas.keys() {
-            self.possible_at(state, *replica, actions);
+            self.possible_at_replica(state, *replica, actions);
         }
         for read in 1..=self.reads {
             self.possible_reads(state, read, actions);
@@ -40,21 +40,28 @@ impl Log {
 
     /// The proposer that starts `ballot` in a search.
     fn owner(&self, ballot: Ballot) -> Incarnation {
+        // Ballots and proposers are both numbered from 1.
         Incarnation((ballot.0 - 1) % self.proposers.max(1) + 1)
     }
 
+    /// Adds the syncs and sends of slow disks, and the restarts. The first `self.restarts` replicas may
+    /// restart, and so may the observers, which are numbered after the acceptors.
     fn possible_on_disks(&self, state: &State, actions: &mut Vec<Action>) {
         if self.disks {
             actions.extend(state.acceptors().map(|acceptor| Action::Sync { acceptor }));
             actions.extend(state.acceptors().map(|acceptor| Action::Tell { acceptor }));
         }
-        let observers = state.replicas.keys().filter(|replica| replica.0 >= self.acceptors);
-        let restarting =
-            (0..self.restarts).map(Replica).chain(observers.copied().filter(|_| self.restarts > 0));
-        actions.extend(restarting.map(|replica| Action::Restart { replica }));
+
+        if self.restarts > 0 {
+            let observers = state.replicas.keys().copied().filter(|replica| replica.0 >= self.acceptors);
+            let restarting = (0..self.restarts).map(Replica).chain(observers);
+            actions.extend(restarting.map(|replica| Action::Restart { replica }));
+        }
     }
 
-    fn possible_at(&self, state: &State, replica: Replica, actions: &mut Vec<Action>) {
+    /// Adds the steps of one replica: executing and answering decided slots, and taking, installing and
+    /// compacting to snapshots.
+    fn possible_at_replica(&self, state: &State, replica: Replica, actions: &mut Vec<Action>) {
         actions.extend(state.decided.keys().map(|slot| Action::Execute { replica, slot: *slot }));
         actions.extend(state.decided.keys().map(|slot| Action::Answer { replica, slot: *slot }));
         if self.snapshots {
@@ -66,6 +73,8 @@ impl Log {
         }
     }
 
+    /// Adds the next steps of the read with this number: its confirmations and answers if it has begun, and
+    /// otherwise its start at each ballot.
     fn possible_reads(&self, state: &State, read: u8, actions: &mut Vec<Action>) {
         if state.reads.contains_key(&read) {
             actions.extend(state.acceptors().map(|acceptor| Action::Confirm { read, acceptor }));
@@ -77,10 +86,14 @@ impl Log {
             // Try only the lowest allowed read index, because a higher one merely delays the answer.
             let read_index = |index| Action::ReadIndex { read, ballot: *ballot, index: Slot(index) };
             let allowed = |action: &Action| self.apply(state, *action).is_some();
-            actions.extend((0..=self.slots).map(read_index).find(allowed));
+            if let Some(action) = (0..=self.slots).map(read_index).find(allowed) {
+                actions.push(action);
+            }
         }
     }
 
+    /// Adds the phase-2 steps of `ballot` in `slot`: the votes and the decision if it has proposed a value,
+    /// and otherwise each proposal.
     fn possible_in_slot(&self, state: &State, ballot: Ballot, slot: Slot, actions: &mut Vec<Action>) {
         if state.proposed.contains_key(&(ballot, slot)) {
             actions.extend(state.acceptors().map(|acceptor| Action::Accept { acceptor, ballot, slot }));
@@ -92,6 +105,7 @@ impl Log {
         }
     }
 
+    /// The values that may be proposed: the no-op, and the submitted commands.
     fn values<'a>(&self, state: &'a State) -> impl Iterator<Item = Value> + use<'a> {
         std::iter::once(Value::Noop).chain(state.submitted.iter().map(|command| Value::Command(*command)))
     }

@@ -1,6 +1,7 @@
 //! Reads that use a read index instead of a log slot. Ongaro describes them for Raft: *Consensus: Bridging
 //! Theory and Practice*, §6.4.
 
+use crate::guard::require;
 use crate::paxos::log::Log;
 use crate::paxos::log::planted::Defect;
 use crate::paxos::log::state::{Acceptor, Ballot, Call, Operation, Read, Replica, Slot, State};
@@ -16,32 +17,38 @@ impl Log {
             return None;
         }
 
-        let own = state.decided.iter().filter(|(_, decision)| decision.ballot == ballot);
-        let covers_own = own.into_iter().all(|(slot, _)| *slot < index);
+        let mut decided_by_leader = state.decided.iter().filter(|(_, decision)| decision.ballot == ballot);
+        let covers_decisions = decided_by_leader.all(|(slot, _)| *slot < index);
         let covered = |acceptor: &Acceptor| reported_end(state, *acceptor, ballot) <= index;
         let covers_reports = state.promisers(ballot).filter(covered).count() >= self.phase1 as usize;
-        if !covers_own || !(covers_reports || self.planted == Some(Defect::P23Index)) {
+        if !covers_decisions || !(covers_reports || self.planted == Some(Defect::P23Index)) {
             return None;
         }
 
         let mut next = state.clone();
         next.reads.insert(read, Read { ballot, index, confirmed: Default::default() });
+        // For linearizability, record which calls were answered before this read began.
         let call = Call { after: state.answered().collect(), ..Call::default() };
         next.calls.insert(Operation::Read(read), call);
         Some(next)
     }
 
-    /// `replica` answers `read`, if enough acceptors have confirmed it, and every slot below the index is executed.
+    /// `replica` answers the read with the number `read` from its own state. Returns `None` unless a quorum
+    /// has confirmed the leader, the replica has executed every slot below the read index, and the read is
+    /// still unanswered.
     pub(super) fn read(&self, state: &State, read: u8, replica: Replica) -> Option<State> {
         let begun = state.reads.get(&read)?;
         let execution = state.replicas.get(&replica)?;
         let operation = Operation::Read(read);
-        let confirmed = begun.confirmed.len() >= self.phase1 as usize || self.planted == Some(Defect::P23);
-        let executed = execution.executed >= begun.index || self.planted == Some(Defect::P23Early);
-        if !confirmed || !executed || !state.calls.get(&operation)?.answers.is_empty() {
+        // Each planted defect skips one of these conditions.
+        let is_confirmed = begun.confirmed.len() >= self.phase1 as usize || self.planted == Some(Defect::P23);
+        let has_caught_up = execution.executed >= begun.index || self.planted == Some(Defect::P23Early);
+        if !is_confirmed || !has_caught_up || !state.calls.get(&operation)?.answers.is_empty() {
             return None;
         }
 
+        // The replicated object is a counter, so a read returns the number of executed commands. The answer
+        // is recorded under the read index.
         let mut next = state.clone();
         let count = execution.object.applied.len() as u64;
         next.calls.get_mut(&operation)?.answers.insert(begun.index, count);
@@ -59,10 +66,11 @@ fn reported_end(state: &State, acceptor: Acceptor, ballot: Ballot) -> Slot {
 /// `acceptor` confirms `read` if it has promised no ballot above that of the leader.
 pub(super) fn confirm(state: &State, read: u8, acceptor: Acceptor) -> Option<State> {
     let begun = state.reads.get(&read)?;
-    state.promised.get(acceptor.0 as usize)?;
+    require(state.has_acceptor(acceptor))?;
     if state.believed(acceptor) > begun.ballot || begun.confirmed.contains(&acceptor) {
         return None;
     }
+
     let mut next = state.clone();
     next.reads.get_mut(&read)?.confirmed.insert(acceptor);
     Some(next)
