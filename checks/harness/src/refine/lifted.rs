@@ -4,6 +4,9 @@
 //!
 //! The claims are not known at compile time, so one function evaluates all claims of a shape; it gets the index of the
 //! claim.
+//!
+//! A claim's *shape* says where it must hold: in every state, in some state, at the ends of runs, or over every step. Its
+//! *trigger* says where it applies. The *image* of a state is its abstraction, with the cached values of the claims.
 
 use super::{Mapping, Refinement};
 use crate::stated;
@@ -158,6 +161,7 @@ pub(super) fn gaps<R: Mapping>(refinement: &Refinement<R>) -> Vec<String> {
         }
     }
 
+    // A stateright property is not evaluated either if a claim of the same name replaces it.
     lines.extend(stated::replaced(refinement.mapping().specification()));
     lines.extend(stated::replaced(refinement.concrete()));
     lines
@@ -181,6 +185,7 @@ pub(super) fn claims<R: Mapping>(refinement: &Refinement<R>, claims: &mut Claims
             Shape::AlwaysStep(_) => continue,
         };
 
+        // Both models may use the same id, so one that is taken gets a number.
         let id = stated::free_id(claims, claim.id());
         claims.add(id, claim.text(), shape).triggered(Trigger::State(trigger)).stated_at(claim.place());
         claims.with_liveness(claim.liveness());
@@ -206,6 +211,7 @@ fn add_concrete_claims<R: Mapping>(refinement: &Refinement<R>, claims: &mut Clai
             ),
         };
 
+        // Both models may use the same id, so one that is taken gets a number.
         let id = stated::free_id(claims, claim.id());
         claims.add(id, claim.text(), shape).triggered(trigger).stated_at(claim.place());
         claims.with_liveness(claim.liveness());

@@ -1,4 +1,10 @@
 //! [`Refinement`]: wraps a concrete model, and adds the claim that it refines the specification.
+//!
+//! * The *abstraction* of a concrete state is the specification state that it maps to. Its *image* is that state with the
+//!   values of the specification's claims. Its *view* is a digest of all that the abstraction reads, and keys the image.
+//! * The *witness* names the specification's actions that a concrete step performs; a *stutter* performs none.
+//! * A *walk* takes those actions in the specification, until one is *refused*.
+//! * *Adequacy* is how often each kind of action was performed. The *tally* holds the counts.
 
 use super::{
     Adequacy, Mapping, Mismatch, Walk,
@@ -99,6 +105,8 @@ impl<R: Mapping> Refinement<R> {
     /// If an initial state of the concrete model corresponds to no initial state of the specification.
     #[track_caller]
     pub fn new(mut concrete: R::Concrete, mapping: R) -> Self {
+        // If the first starts of the nodes become steps, they are checked as such. The states after them are then exempt
+        // from the test of initial states below.
         let searches_start = mapping.search_start(&mut concrete);
         let claims = stated::claims(mapping.specification());
         let concrete_claims = stated::claims(&concrete);
@@ -356,6 +364,7 @@ impl<R: Mapping> Refinement<R> {
         let view_after = self.mapping.view(&self.concrete, after);
         self.tally.raise(self.step_counter());
 
+        // An equal step that has already passed only needs to be counted again.
         let key = self.step_key(before, action, *view_before, view_after);
         if let Some(key) = key
             && let Some(counters) = self.allowed.get(key)

@@ -1,4 +1,8 @@
 //! Refinement mappings for replicas that run in a world.
+//!
+//! The *abstraction* maps the disks and the *ghost* (the recorded history) to a state of the specification. The *witness*
+//! names the specification's actions that an event performs. A *walk* takes them, until one is *refused*. A *stutter*
+//! performs none. A world is *starting* until every node has had its first start.
 
 use super::{Mapping, Waiver, Walk};
 use crate::world::{Checkable, Event, Ghost, Observation, World, WorldModel, mix};
@@ -84,6 +88,7 @@ pub struct OnWorld<R>(pub R);
 
 type WorldOf<R> = World<<R as Refines>::Machine, <R as Refines>::Ghost>;
 
+/// Whether observing `seen` leaves the ghost unchanged.
 fn ignores<M: Machine, G: Ghost<M>>(ghost: &G, at: NodeId, seen: &Observation<M>) -> bool {
     let mut after = ghost.clone();
     after.observe(at, seen);
@@ -140,6 +145,8 @@ impl<R: Refines> Mapping for OnWorld<R> {
         });
     }
 
+    /// Makes the nodes' first starts steps of the runs, if one of them names an action of the specification or changes the
+    /// abstract state. Returns whether it did.
     fn search_start(&self, concrete: &mut Self::Concrete) -> bool {
         // The initial state of a specification may already include the first start.
         let initial = self.specification().init_states();
@@ -149,6 +156,7 @@ impl<R: Refines> Mapping for OnWorld<R> {
         }
 
         let acts = concrete.any_start(&|before, event, after| {
+            // The walk gets no claims: the search checks them when it takes the step.
             let mut walk =
                 Walk::new(self.specification(), &[], Cow::Owned(self.abstraction(concrete, before)));
             self.witness(concrete, before, event, after, &mut walk);

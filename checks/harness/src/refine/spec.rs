@@ -1,5 +1,10 @@
 //! Implements [`Spec`] for a refinement: its claims, and the remarks that it adds after searches and random
 //! runs.
+//!
+//! The *concrete* model is the code. The *abstraction*, or *image*, of its state is the specification's state that it maps
+//! to. A step is a *mismatch* if the specification *refuses* an action that it performs, or ends in a state that *differs*.
+//! *Adequacy* is how often each action was performed; *gaps* are the properties that are not evaluated. A *lane* is an
+//! actor's line in a diagram.
 
 use super::model::Refinement;
 use super::{Mapping, Mismatch, explain::disabling_changes, lifted};

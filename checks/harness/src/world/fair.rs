@@ -1,4 +1,12 @@
 //! The fairness of a world, and what its nodes wait for when a run stops.
+//!
+//! * *Weak* fairness forces an event that stays enabled; *strong* fairness also one that is enabled again and again.
+//! * A world is *idle* if no message can arrive and no disk can sync. It *drains* by deliveries, closes and syncs.
+//! * A timer's *pace* says when it fires: a *retry* timer at any time and an *idle* timer only in an idle world, both
+//!   without a budget. An *optional* timer need not fire. A timer without a pace must, while its budget lasts.
+//! * An *armed* (set) timer is *blocked* while it waits for a shorter one, which the scope says it *outlasts*.
+//! * A *monotone* network keeps every message, and may deliver it any number of times, or never.
+//! * A node has a *driver*, which runs its machine, only while it is up.
 
 use super::{Checkable, Event, Ghost, NetworkKind, World, WorldModel, digest, pace::Pace, shared::Remainder};
 use crate::plural::plural;
@@ -51,6 +59,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let mut kinds = self.kinds();
         kinds.retain(|kind| !self.is_unfair(*kind));
 
+        // Each of the assumptions above names exactly one kind.
         let assumed: Vec<_> =
             all.into_iter().filter(|fairness| kinds.contains(&fairness.kinds()[0])).collect();
         // An empty list would select the default assumption of progress.
@@ -61,6 +70,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     pub(super) fn owner_of(&self, event: &Event<M>) -> Option<u64> {
         match event {
             Event::Deliver(envelope) => {
+                // Equal messages may be merged into a pile. Its last copy has its own owner, so that the pile must run out.
                 let is_last_of_pile = self.remainder(envelope) == Some(Remainder::Nothing);
                 Some(envelope.digest() as u64 ^ u64::from(is_last_of_pile))
             }
@@ -101,7 +111,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if can_retry && !timers.is_empty() && self.becomes_idle(world) { timers } else { Vec::new() }
     }
 
-    /// Whether events that are assumed fair lead to an idle world, if no timer fires.
+    /// Whether events that are assumed fair lead to an idle world, if no timer fires. Only one schedule is tried, which
+    /// always takes the first draining event.
     fn becomes_idle(&self, world: &World<M, G>) -> bool {
         if world.is_starting() {
             return false;
@@ -124,6 +135,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         false
     }
 
+    /// Whether events of this kind may stay enabled forever without happening.
     fn is_unfair(&self, kind: Kind) -> bool {
         self.unfair.contains(&kind) || (self.scope().network == NetworkKind::Monotone && kind.0 == "deliver")
     }
@@ -142,6 +154,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             let Some(driver) = world.node(id).driver() else { continue };
             for kind in driver.armed() {
                 if self.is_used_up(world, id, *kind) && !world.is_timer_blocked(id, *kind) {
+                    // Recorded so that the result can name the budget that ran out.
                     self.out_of_scope.note_used_up(*kind);
                     events.push(Event::Timer { node: id, kind: *kind });
                 }
@@ -178,6 +191,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let mut waits = Vec::new();
         let on_connections = world.connections().map_or_else(Vec::new, |connections| connections.messages());
         for sent in world.network.messages().iter().chain(on_connections).filter(|sent| sent.to == id) {
+            // A message is listed only with a reason why it may never arrive. An idle delivery is one without effect.
             let why = if world.is_cut(sent.from, id) {
                 "the network blocks"
             } else if self.scope().network == NetworkKind::Monotone && !self.idle_delivery(world, sent) {

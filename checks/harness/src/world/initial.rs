@@ -2,6 +2,12 @@
 //!
 //! The nodes start before anything else happens, in any order. Runs begin after that. They also begin before it if a start
 //! matters as a step: a crash can interrupt it, a step claim is about it, or it performs an action of a specification.
+//!
+//! * A node is *acting* if its first start does more than set timers, and *silent* otherwise. Only the order of the
+//!   acting nodes can matter.
+//! * The starts are *shown* if runs also begin before them. Each is then a `Restart` event of an *unstarted* node.
+//! * In an *after-start* scope, the starts only prepare the initial state, and no node counts as acting.
+//! * In an *extended* world, a machine may ask for choices, which the search answers in every way.
 
 use super::{
     Checkable, Clocks, Connections, Event, Ghost, Links, Network, Observation, Partition, RemainingBudgets,
@@ -32,10 +38,10 @@ pub(super) struct FirstStart {
 pub(crate) type OfStart<'a, M, G> = &'a dyn Fn(&World<M, G>, &Event<M>, &World<M, G>) -> bool;
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// Boots every node. Returns one world for each initial budget: several only if crashes are
-    /// assigned to replicas in advance.
+    /// The worlds in which runs begin: one for each distinct order of starts and each initial budget, followed by the
+    /// unstarted worlds if the starts are shown. There are several budgets only if crashes are assigned in advance.
     pub(super) fn initial_worlds(&self) -> Vec<World<M, G>> {
-        // Only a step can carry choices.
+        // Only a step can carry choices, so the runs of an extended world all begin before the starts.
         if self.first_inputs.is_extended() && !self.acting().is_empty() {
             return self.unstarted_worlds();
         }
@@ -71,7 +77,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.first_start.is_shown = OnceLock::from(true);
     }
 
+    /// Whether runs also begin before the first starts. The answer is computed once.
     pub(super) fn shows_start(&self) -> bool {
+        // A step claim is about a start that breaks it or meets its trigger. Holding without a trigger does not count.
         let is_claimed = |before: &World<M, G>, event: &Event<M>, after: &World<M, G>| {
             self.own_claims().iter().any(|claim| match claim.over_step(self, before, event, after) {
                 Truth::Broken => true,
@@ -119,6 +127,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             .then_some("scope limit: the nodes start in some orders, not in all")
     }
 
+    /// The acting nodes, in the order of their ids. They are found once, by a trial start of every node.
     fn acting(&self) -> &[NodeId] {
         self.first_start.acting.get_or_init(|| {
             let mut acting = Vec::new();
@@ -128,6 +137,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
             for id in self.ids() {
                 let booted = self.boot(id, node::Writes::ATOMIC);
+                // Every start is observed as `Restarted`. Any further observation, or a choice, makes the node acting.
                 if !matches!(booted.seen[..], [Observation::Restarted]) || !booted.asked.is_empty() {
                     acting.push(id);
                 }
@@ -136,6 +146,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         })
     }
 
+    /// The orders in which all nodes start, without those that lead only to the same worlds as earlier orders.
     fn distinct_orders(&self) -> &[Vec<NodeId>] {
         self.first_start.orders.get_or_init(|| {
             let mut orders = whole_orders(self.scope().replicas, self.acting());
@@ -156,7 +167,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         })
     }
 
-    /// Starts a node for the first time.
+    /// Starts a node for the first time, and records the step for the test of determinism. `writes` says when its writes
+    /// become durable.
     fn boot(&self, id: NodeId, writes: node::Writes) -> Arc<Transition<M>> {
         let blank = node::blank(self.scope(), id, &self.first_inputs);
         let node = Shared::new(blank.clone());
@@ -170,9 +182,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         booted
     }
 
-    /// The world in which the nodes of `order` have started, and nothing else has happened.
+    /// The world in which the nodes of `order` have started, and nothing else has happened. `left` holds its budgets.
     fn started(&self, left: RemainingBudgets, order: &[NodeId]) -> World<M, G> {
         let scope = self.scope();
+        // `past` gives the ghost history with which every run begins.
         let mut ghost = (scope.past)();
         let mut network = Network::default();
         let mut clocks = Clocks::default();
@@ -188,6 +201,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 "{}: `.after_start()` allows no choice at the first start",
                 scope.name
             );
+            // Records effects that the scope does not model. The 0 is the number of requests sent so far.
             self.out_of_scope.note(scope, id, &booted, 0);
             for seen in &booted.seen {
                 ghost.observe(id, seen);
@@ -207,6 +221,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 network.enqueue(scope, id, &booted);
             }
 
+            // `clocks` tracks which timers are blocked: they wait for shorter ones, as `scope.outlasts` declares.
             // The nodes start together, so an initial timer can be blocked only by other timers of the same node.
             let is_running = |owner: NodeId, kind| {
                 owner != id || booted.node.driver().is_some_and(|driver| driver.armed().contains(&kind))
@@ -233,11 +248,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 }
 
+/// The nodes that are not among `acting`.
 fn others(replicas: u16, acting: &[NodeId]) -> Vec<NodeId> {
     (0..replicas).map(NodeId).filter(|id| !acting.contains(id)).collect()
 }
 
-/// The orders in which `nodes` start, beginning with the given one.
+/// The orders in which `nodes` start, beginning with the given one: all permutations, or only the rotations if there
+/// are more than `MAX_PERMUTED` nodes.
 fn orders(nodes: &[NodeId]) -> Vec<Vec<NodeId>> {
     if nodes.is_empty() {
         return vec![Vec::new()];

@@ -6,6 +6,9 @@
 //!
 //! Nothing is merged outside a search. The engine replays each finding there, and searches again with a higher threshold
 //! if the replay fails.
+//!
+//! A *retry* is the firing of an *endless* timer, one without a budget. The copies beyond the threshold are *merged*, and
+//! form a *pile*. An event that takes one names the *remainder* that it leaves: `Nothing`, or `More` copies.
 
 use super::{
     Checkable, Envelope, Event, Ghost, Network, NetworkKind, Shared, World, WorldModel, digest,
@@ -41,6 +44,7 @@ impl Merging {
         Some(self.threshold.load(Relaxed)).filter(|copies| *copies > 0)
     }
 
+    /// Whether the search must restart without merging, because user code may have counted merged copies.
     pub(super) fn is_void(&self) -> bool {
         self.threshold().is_some() && self.was_read.load(Relaxed)
     }
@@ -51,6 +55,7 @@ impl Merging {
         self.attempt.fetch_update(Relaxed, Relaxed, next).is_ok()
     }
 
+    /// Turns merging off. Notes in `remarks` the threshold, or why merging was given up, and whether to search again.
     pub(super) fn end(&self, remarks: &mut Remarks) {
         remarks.again |= self.is_void();
         if let Some(threshold) = self.threshold() {
@@ -65,6 +70,7 @@ impl Merging {
 }
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+    /// Sets the threshold for a new search, unless the scope merges nothing or user code reads the network.
     pub(super) fn begin_merging(&self) {
         self.merging.threshold.store(0, Relaxed);
         if !self.scope().merges_messages() || self.merging.was_read.load(Relaxed) {
@@ -79,6 +85,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Estimates how many equal messages the code sends on purpose. Its receiver may count them, so merging them could
     /// make the search endless. The estimate covers every initial state, which is therefore exact.
+    ///
+    /// Raises `copies` to the most seen in a short breadth-first search without retries and faults. It is updated in
+    /// place, so that the estimate so far survives a panic.
     fn count_copies_without_retries(&self, copies: &mut usize) {
         let mut pending = VecDeque::from(self.initial_worlds());
         for world in &pending {
@@ -132,6 +141,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let mut network = Network::clone(&world.network);
         network.order.single_out((sent.from, sent.to), sent, remainder);
         if remainder == Remainder::More {
+            // The event will remove one entry, so another must stand for the rest. `Lossy` only makes `add` keep copies.
             let stored = network.messages().iter().find(|stored| *stored == sent)?.clone();
             network.add(stored, NetworkKind::Lossy { drops: 0, duplicates: 0 });
         }
@@ -151,12 +161,15 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if self.merging.threshold().is_none() {
             return;
         }
+
+        // Delivering any merged copy, even the last, counts as delivering one of several.
         if let Event::Deliver(sent) = event
             && sent.remainder().is_some()
         {
             events.push(Event::Deliver(sent.leaving(Remainder::More)));
         }
 
+        // A send refills a pile only if it joins it: on a FIFO link, nothing may lie between them.
         let Some(step) = self.transition(world, event) else { return };
         for sent in &step.sends {
             if self.is_merged(&world.network, sent) && world.network.order.is_one_pile((sent.from, sent.to)) {

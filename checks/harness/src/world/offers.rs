@@ -1,5 +1,9 @@
 //! Lists the enabled events of a world. Also translates an event from another run to the equivalent event in
 //! this world.
+//!
+//! A *monotone* network keeps every message for redelivery; a *lossy* one removes what it delivers. `world.left` holds the
+//! remaining budgets. A world is *starting* until every node has had its first start, which is a `Restart` event.
+//! A *crash point* interrupts a step after `outputs` outputs, and keeps `keep` unsynced writes.
 
 use super::{
     Checkable, Event, Ghost, Links, NetworkKind, Partition, Shared, World, WorldModel,
@@ -128,6 +132,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
         }
 
+        // `is_asked`: nodes of this role take requests.
         if self.scope().role_of(id).is_asked {
             let (number, requests) = &*self.cached_requests(world);
             for request in requests {
@@ -162,6 +167,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             last = Some(envelope);
 
+            // A merged entry stands for one or more copies, so an event may take the last one or leave more.
             if self.is_merged(&world.network, envelope) {
                 self.push_fates(world, &envelope.leaving(Remainder::Nothing), events);
                 self.push_fates(world, &envelope.leaving(Remainder::More), events);
@@ -178,6 +184,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         envelope: &Shared<Envelope<M::Message>>,
         events: &mut Vec<Event<M>>,
     ) {
+        // A message across a partition or a failed link can only be lost.
         if world.is_cut(envelope.from, envelope.to) {
             return events.push(Event::Drop(envelope.clone()));
         }
@@ -186,6 +193,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if world.left.duplicates > 0 && !self.hides_duplicate(world, envelope) {
             events.push(Event::Duplicate(envelope.clone()));
         }
+        // A FIFO link whose connection is already broken loses messages without using the budget.
         if world.left.drops > 0 || world.network.order.is_broken((envelope.from, envelope.to)) {
             events.push(Event::Drop(envelope.clone()));
         }
@@ -231,6 +239,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         for id in self.ids() {
             let node = world.node(id);
             if node.driver().is_some() && may_crash(id) && !world.is_starting() {
+                // `crash_takes` is what a crash may destroy: the memory (`Crash`), the disk (`Wipe`), or either.
                 if self.scope().crash_takes != CrashLoss::Disk {
                     for keep in 0..=node.unsynced().len() {
                         events.push(Event::Crash { node: id, keep });

@@ -10,6 +10,10 @@
 //! * A receiver that crashes loses all messages in flight to it. A gap begins, because its peers keep writing to the
 //!   dead connections until they notice.
 //! * A sender that crashes may lose any suffix of its messages in flight.
+//!
+//! To keep a search finite, a *merged* entry of a queue stands for one or more copies of its message. Adjacent merged
+//! entries form a *pile*, whose messages arrive in any order. A crash of the sender ends a pile; the last entry before
+//! the crash is marked `precedes_crash`.
 
 use super::shared::Remainder;
 use quorate_machine::NodeId;
@@ -101,6 +105,7 @@ impl<T> Order<T> {
     pub(super) fn lose(&mut self, ends: Ends, is_blocked: bool, cuts: &mut u8) -> Option<Vec<T>> {
         let link = self.0.get_mut(&ends).filter(|link| !link.queue.is_empty())?;
 
+        // The loss is free on a blocked link, and within a gap that has already begun.
         let mut count = 1;
         if !is_blocked && link.gap.is_none() {
             if *cuts > 0 {
@@ -142,12 +147,14 @@ impl<T> Order<T> {
     {
         let mut absorbed = Vec::new();
         for Link { queue, .. } in self.0.values_mut() {
+            // The queue is rebuilt from its oldest entry on. The pile at its end absorbs any message that it already has.
             for mut queued in std::mem::take(queue) {
                 let mut pile =
                     queue.iter().rev().take_while(|older| older.is_merged && !older.precedes_crash);
                 if pile.any(|older| older.message == queued.message)
                     && let Some(newest) = queue.back_mut()
                 {
+                    // The mark of a crash must outlive the absorbed entry.
                     newest.precedes_crash = queued.precedes_crash;
                     absorbed.push(queued.message);
                     continue;
@@ -179,6 +186,7 @@ impl<T> Order<T> {
     }
 
     /// Takes one copy of `message` out of the pile at the head of a link, and makes it the oldest message.
+    /// `remainder` says whether further copies stay in the pile. Does nothing if the pile lacks the message.
     pub(super) fn single_out(&mut self, ends: Ends, message: &T, remainder: Remainder)
     where
         T: Clone + PartialEq,
@@ -191,6 +199,7 @@ impl<T> Order<T> {
             is_merged: false,
         });
 
+        // The push has shifted the merged entry to `index + 1`. If it goes, its predecessor takes over its crash mark.
         if remainder == Remainder::Nothing
             && let Some(merged) = queue.remove(index + 1)
         {

@@ -1,4 +1,11 @@
 //! Applies an event to a world: the step of a replica, and what its outputs do to the network and the history.
+//!
+//! * The *ghost* is the history that claims read. It is updated from a step's observations, `seen`.
+//! * The *reduction* drops *dead* messages, whose delivery can never have an effect again.
+//! * A *monotone* network keeps one copy of every message for redelivery. A *stream* is an ordered connection.
+//! * The *interner* lets equal parts of worlds share an allocation, which `same` compares and a *serial* number
+//!   identifies. It also caches operations on parts, under a key of such numbers.
+//! * A *stutter* is a step that changes nothing. It is recognised by its unchanged allocations.
 
 use super::{
     Checkable, Connections, Envelope, Event, Ghost, Links, Network, NetworkKind, Observation, Partition,
@@ -26,11 +33,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         reduction: Option<Arc<Reducer<M>>>,
     ) -> Option<World<M, G>> {
         let Outcome { mut next, step, mut dropped } = self.outcome(world, event, reduction.as_deref())?;
+        // The bound does not apply to the first starts of the nodes.
         if self.scope().bound.is_some_and(|(_, within)| !within(&next)) && !world.is_starting() {
             self.excluded.note(self.kind(event));
             return None;
         }
 
+        // These notes let the result name requests that no run sends, and effects that the scope does not model.
         if next.left.next_request != world.left.next_request {
             self.sent_requests.note(next.left.next_request);
             if let Event::Request { request, .. } = event.uninterrupted() {
@@ -63,7 +72,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// The outcome of `event`, ignoring the custom bound.
+    /// The outcome of `event`, ignoring the custom bound; `None` if it is not enabled, or changes nothing.
     #[inline]
     pub(super) fn outcome(
         &self,
@@ -145,6 +154,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 uses_connections = true;
             }
 
+            // `clocks` tracks which timers wait for shorter ones. `blockers` are the nodes whose timers may delay those
+            // that this step sets.
             if let Some(clocks) = &world.clocks {
                 let is_running =
                     |id, kind| next.node(id).driver().is_some_and(|driver| driver.armed().contains(&kind));
@@ -205,6 +216,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if scope.is_fifo() {
             key = key.and(step.outputs.serial());
         }
+        // Copies of a message beyond the threshold become one entry, so that retries cannot pile up forever.
         let threshold = self.merging.threshold();
         if let Some(threshold) = threshold {
             key = key.and(threshold as u64);

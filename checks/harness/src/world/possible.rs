@@ -1,4 +1,9 @@
 //! Decides whether an event is enabled in a world, and consumes the budget and the message that it needs.
+//!
+//! A *stream* is an ordered connection between a client and a server. A *monotone* network keeps every other message for
+//! redelivery; a *lossy* one removes what it delivers. An *endless* timer has no budget. `world.left` holds the remaining
+//! budgets, `split` the partition, and `down` the failed links. The scope's `crash_takes` is what a crash may destroy.
+//! The *interner* lets equal parts of worlds share an allocation, and caches operations on them by *serial* number.
 
 use super::{
     Checkable, Event, Ghost, Network, NetworkKind, Shared, World, WorldModel,
@@ -17,6 +22,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let left = &mut spent.left;
         let share_network = |network| self.interner.share(Part::Network, network);
         let share_connections = |connections| self.interner.share(Part::Connections, connections);
+        // If one entry stands for several copies of the event's message, one copy is first split off.
         let singled_out = self.singled_out(world, event);
         let network = singled_out.as_ref().unwrap_or(&world.network);
 

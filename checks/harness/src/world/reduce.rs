@@ -1,4 +1,13 @@
 //! Applies the dead-message reduction during a search, and checks its assumptions.
+//!
+//! * A message is *dead* if its delivery can never have an effect again. The search drops it from the network.
+//! * A *local state* is the state of one replica, with the number of crashes that it may still suffer.
+//! * The *local graph* holds the local states of each replica and the steps between them. It is built before the
+//!   search, and tells which messages are dead. A scope may instead *state* that, with its `dead` predicate.
+//! * A *label* is a fixed-size record of the timer firings, crashes and requests that must precede a local state or a
+//!   message. The graph omits steps whose labels exceed the scope's budgets.
+//! * A step is *missing* if the search meets it but the graph lacks it. The search then restarts with a graph that has
+//!   *learned* the step. It also restarts if the `dead` predicate is *refuted*: a dropped message has an effect.
 
 use super::acting::step_of;
 use super::interner::Operation;
@@ -27,6 +36,7 @@ thread_local! {
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Sets up the reduction for a new search, which usually means building the local graph.
     pub(super) fn begin_reduction(&self) {
+        // Cached steps are marked as known to the previous graph, so the cache is emptied.
         self.forget();
         self.reducing.set(None);
         self.reducing.failures.lock().unwrap_or_else(PoisonError::into_inner).clear();
@@ -52,7 +62,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         });
     }
 
-    /// Turns the reduction off, and returns its statistics and failures as remarks.
+    /// Turns the reduction off, and returns its statistics and failures as remarks. After missing steps or a refuted
+    /// predicate, the remarks ask for another search (`again`), and the causes are saved for it.
     pub(super) fn end_reduction(&self) -> Remarks {
         let mut remarks = Remarks::default();
         let dropped = self.reducing.dropped.load(Relaxed);
@@ -108,6 +119,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let scope = self.scope();
         let learned = self.reducing.learned.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let requests = self.requests(&learned);
+        // A label needs room for every request id up to the highest.
         let mut request_count = 0;
         for (id, _) in &requests {
             request_count = request_count.max(id.0 as usize + 1);
@@ -116,20 +128,27 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let budgets = Budgets::of(scope, request_count)?;
         let worlds = self.init_states();
         let first = worlds.first()?;
+
+        // The graph also tries steps that no run takes, so a panic of the machine is no finding here: the step just
+        // gets no edge. If a run does take it, the search panics too, and reports that.
         let perform = |id, node: &_, step: &_, crashes, crash_point| {
             let transition = || self.local_transition(id, node, step, self.writes(crashes), crash_point);
             catch_unwind(AssertUnwindSafe(transition)).ok()
         };
+        // Prunes a step that breaks the scope's custom bound even as the only step of a run.
         let within = |id, transition: &_| self.is_within_alone(first, id, transition);
 
         let mut builder = Builder::new(budgets, scope.replicas, &perform, &within);
         builder.timers = scope.timer_totals();
         builder.requests = requests;
+        // Whether a crash may interrupt a step, and whether it destroys the memory, the disk, or either.
         builder.crash_within = scope.crash_within;
         builder.crash_takes = scope.crash_takes;
+        // Foretold crashes are assigned to replicas in advance. Otherwise all replicas draw on one budget.
         builder.shares_crashes = !scope.foretold;
         builder.max_steps = self.max_local_steps;
 
+        // The graph grows from the initial nodes and messages. A message to a node outside the scope never arrives.
         for world in &worlds {
             for (id, node) in self.ids().zip(world.nodes()) {
                 builder.root(id, node, world.left());
@@ -148,6 +167,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 builder.force(&MissingStep { crashes, ..missing.clone() });
             }
         }
+
+        // Closing explores everything that is reachable from these, up to the step limit.
         Some(builder.close())
     }
 
@@ -171,6 +192,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Whether the scope's custom bound allows this step if it is the only step of a run. That test suffices
     /// for a bound that forbids certain events. It serves only to keep the local graph small: if a search takes
     /// a pruned step anyway, it reports the step as missing.
+    ///
+    /// The bound is evaluated on the initial world `first`, with the step's node, messages and observations put in.
     fn is_within_alone(&self, first: &World<M, G>, id: NodeId, step: &Transition<M>) -> bool {
         let Some((_, within)) = self.scope().bound else { return true };
         let evaluate_bound = || {
@@ -190,11 +213,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
             within(&world)
         };
+        // No run may reach this artificial world, so the bound may panic on it. Keeping the step is always safe.
         catch_unwind(AssertUnwindSafe(evaluate_bound)).unwrap_or(true)
     }
 
     /// Checks a step of the search against the reduction. If the step is missing from the local graph, the
-    /// search is invalid and must restart.
+    /// search is invalid and must restart. With a `dead` predicate, the step is recorded, so that messages dropped before
+    /// it are also tested after it. `taken` is the replica's part of `event`.
     pub(super) fn check_step(
         &self,
         reducer: &Reducer<M>,
@@ -226,8 +251,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         let node = world.node(id);
         let crashes = world.left.crashes.of(id);
-        // Nothing is dropped in a local state whose successors are unknown, so a missing step is
-        // harmless there.
+        // `known` marks the steps that the graph has. A local state is closed if all its successors are known.
+        // Nothing is dropped in any other, so a missing step is harmless there.
         if taken.known.load(Relaxed) || !reduction.is_closed(id, node, crashes) {
             return;
         }
@@ -258,7 +283,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     /// Drops from `next` the messages that have become dead since `world`. If the local graph did not predict a
-    /// message, the search is invalid and must restart.
+    /// message, the search is invalid and must restart. The dead messages are appended to `dropped`.
     pub(super) fn drop_dead(
         &self,
         reducer: &Reducer<M>,
@@ -273,6 +298,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         };
 
         let first_dead = dropped.len();
+        // The resulting network is cached under the identities of this network and of the dead messages.
         let mut key = Operation::DropDead.on(&next.network);
         for sent in next.network.messages() {
             // A message that was alive stays alive until its receiver changes.
@@ -379,6 +405,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.own_claims().iter().find(differs).map(|claim| format!("claim {}", claim.id()))
     }
 
+    /// The world's claims, listed once and cached.
     pub(super) fn own_claims(&self) -> &[Claim<Self>] {
         self.own_claims.get_or_init(|| {
             let mut claims = Claims::default();

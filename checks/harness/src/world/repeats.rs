@@ -2,6 +2,8 @@
 //!
 //! A step that uses a hash order or a random generator gives another result sooner or later. A large search meets
 //! such code in many steps, and a small one in few. So the steps share one budget of repeats.
+//!
+//! A *local step* is one node's handling of one input. A machine is *impure* if the result depends on anything else.
 
 use super::node::{self, CrashPoint, Step, Transition, Writes};
 use super::{Checkable, Ghost, Node, Shared, WorldModel, wall_clock::TimestampFinder};
@@ -50,6 +52,7 @@ impl<M: Machine> Default for Repeats<M> {
 }
 
 impl<M: Machine> Repeats<M> {
+    /// Discards the steps of an earlier search, and starts recording unless the budget is 0.
     pub(super) fn begin(&self) {
         self.end();
         self.is_recording.store(self.total > 0, Relaxed);
@@ -68,6 +71,7 @@ impl<M: Machine> Repeats<M> {
         }
     }
 
+    /// Stops recording, and takes the recorded steps.
     pub(super) fn end(&self) -> BTreeMap<u128, Recorded<M>> {
         self.is_recording.store(false, Relaxed);
         std::mem::take(&mut self.steps.lock().unwrap_or_else(PoisonError::into_inner))
@@ -90,6 +94,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return None;
         }
 
+        // Hashing shows the finder the numbers in the results. If one resembles the current time, the repeats wait for
+        // a later second, so that a reading of the wall clock differs.
         let mut finder = TimestampFinder::new();
         for recorded in steps.values() {
             if let Some(result) = &recorded.result {
@@ -100,6 +106,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         let times = self.repeats.total.div_ceil(steps.len().max(MIN_SHARES));
         for recorded in steps.values() {
+            // The step did not panic in the search, so a panic is a different result too.
             if quietly(|| (0..times).all(|_| self.has_same_result(recorded))) != Ok(true) {
                 self.reducing.fail_determinism(&recorded.step);
                 return Some(ADVICE.to_owned());
@@ -108,6 +115,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         None
     }
 
+    /// Performs a recorded step again, bypassing the step cache, and compares the results.
     fn has_same_result(&self, recorded: &Recorded<M>) -> bool {
         let Recorded { id, node, step, writes, crash_point, result } = recorded;
         let stage =

@@ -2,6 +2,10 @@
 //!
 //! A machine is deterministic, so a step is a function of the replica's state and the input. A search meets the same
 //! pair in many global states, and computes it once. A sample of the hits is computed again.
+//!
+//! A delivery is *idle*, or *ignored*, if it has no effect. A *stage* is a performed step whose result is not yet packed
+//! into a transition. `repeats` collects steps that are run again after the search, as a further test of determinism.
+//! Crashes are *foretold* if the scope assigns them to replicas in advance.
 
 use super::{
     Checkable, Envelope, Event, Ghost, Persistence, Shared, World, WorldModel,

@@ -1,5 +1,8 @@
 //! Symmetry reduction for worlds. It permutes node ids, and identifies worlds that differ only by such a
 //! permutation.
+//!
+//! The *group* has all permutations of interchangeable nodes as its *members*. To *rename* a value is to apply one of
+//! them, `ids`, to every node id in it. A world's *class* is the set of its renamings.
 
 use super::{
     Checkable, Crashes, ExtendedWorld, Ghost, Network, RemainingBudgets, Renaming, Shared, Symmetric, World,

@@ -1,4 +1,10 @@
 //! Lists the outcomes of the choices in an event, and takes one of them.
+//!
+//! A machine *asks* for a *choice* among `n` *options*, and gets an *answer* in `0..n`. An *outcome* is the sequence of
+//! all answers in one step; variables named `choices` hold one. The *plain* world is the wrapped model. It reads the
+//! answers from the node, and takes 0 for any that is absent.
+//!
+//! A *crash point* `(outputs, keep)` interrupts a step after `outputs` outputs, and keeps `keep` unsynced writes.
 
 use super::{ExtendedEvent, ExtendedWorld};
 use crate::guard::quietly;
@@ -29,6 +35,7 @@ fn enumerate(asked: &dyn Fn(&[usize]) -> Vec<usize>) -> Vec<Vec<usize>> {
              configure the machine with a smaller range for checks"
         );
 
+        // Advance the last answer that has options left. Later answers are dropped, since their choices may depend on it.
         let Some(last) = (0..choices.len()).rfind(|index| choices[*index] + 1 < options[*index]) else {
             return outcomes;
         };
@@ -83,6 +90,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         }
     }
 
+    /// Whether the node that handles `event` may crash in the middle of it.
     fn may_interrupt(&self, world: &World<M, G>, event: &Event<M>) -> bool {
         let may_crash = |id| world.left.crashes.of(id) > 0 && self.scope().may_crash(id);
         let is_crash = matches!(event, Event::Crash { .. } | Event::Wipe { .. });
@@ -98,6 +106,8 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         events: &mut Vec<ExtendedEvent<M>>,
     ) {
         let crash_points = |choices: &[usize]| {
+            // The number of unsynced writes after 0, 1, 2, … outputs. A crash after 0 equals one before the event.
+            // A step that panics gets no crash points; the search reports the panic when it takes the whole step.
             let unsynced = quietly(|| self.plain.outputs(&self.answering(world, event, choices), event));
             let mut points = Vec::new();
             for (outputs, unsynced) in unsynced.unwrap_or_default().into_iter().enumerate().skip(1) {
@@ -118,6 +128,9 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         }
     }
 
+    /// Panics if a delivery has several outcomes, its message is never removed from the network, and the scope has idle
+    /// timers, which fire only when no delivery has an effect.
+    ///
     /// The plain world takes a delivery that asks for a choice to have an effect. If it has none, and its message
     /// stays in flight, it would block every idle timer.
     fn refuse_endless_delivery(&self, event: &Event<M>, outcomes: &[Vec<usize>]) {
@@ -151,6 +164,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
             return None;
         }
 
+        // The answers belong to this event alone, so they must not stay in the state.
         if let Some(id) = event.node().filter(|_| !choices.is_empty()) {
             // An unchanged node keeps its allocation, by which a stutter is recognised.
             next.nodes[usize::from(id.0)] = if next.node(id).same(before.node(id)) {

@@ -1,4 +1,7 @@
 //! The clocks that machines read, and the steps in which they advance.
+//!
+//! Such a step is a *tick*. Its *target* is the node whose clock advances, or `None` if all advance together. The *drift*
+//! is the number of ticks by which a clock may lead the slowest.
 
 use super::ExtendedWorld;
 use crate::plural::plural;
@@ -101,6 +104,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         !world.is_starting() && self.ticking(target).all(has_ticks) && self.is_within_drift(world, target)
     }
 
+    /// The world after a tick; `None` if the tick is not enabled, or breaks the scope's custom bound.
     pub(super) fn after_tick(&self, world: &World<M, G>, target: Option<NodeId>) -> Option<World<M, G>> {
         if !self.tick_targets().contains(&target) || !self.may_tick(world, target) {
             return None;
@@ -115,6 +119,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         next.ghost = self.plain.interner.share(Part::Ghost, ghost);
 
         if self.scope().bound.is_some_and(|(_, within)| !within(&next)) {
+            // The result lists the kinds of steps that the bound has excluded.
             self.plain.excluded.note(TICK);
             return None;
         }

@@ -1,4 +1,7 @@
 //! Implements `Spec` for an extended world. The plain world answers, except about ticks and choices.
+//!
+//! The *plain* world is the wrapped model. A *tick* advances one node's clock, or all clocks. An event's `choices` are
+//! the answers to what the machine asks in it; `answering` puts them into the node, where the plain world reads them.
 
 use super::{ExtendedEvent, ExtendedWorld, clock::TICK};
 use crate::world::{Checkable, Ghost, Observation, World, diagram::actor_id};
@@ -88,9 +91,11 @@ impl<M: Checkable, G: Ghost<M>> Spec for ExtendedWorld<M, G> {
         }
     }
 
+    /// The events that only a limit of the scope disables: the custom bound, or a used-up budget of timers or ticks.
     fn withheld(&self, world: &Self::State) -> Vec<Self::Action> {
         let mut events = Vec::new();
         if let Some((_, within)) = self.scope().bound {
+            // The plain world tries only the answer 0, so events with choices are tested against the bound here.
             self.push_outcomes(world, &mut events);
             events.retain(|event| {
                 let ExtendedEvent::Plain { event, choices } = event else { return false };

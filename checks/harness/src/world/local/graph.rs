@@ -1,5 +1,12 @@
 //! Builds the local graph: every state that a single replica can be in, and its steps for every input that it
 //! can receive.
+//!
+//! A *local state* is a replica's node with the number of crashes that it may still suffer. Its *inbox* lists every
+//! message that may be sent to the replica. `state` and `number` are the indices of a local state and of such a message.
+//!
+//! A *label* counts the timer firings, crashes and requests that must precede a state or a message. A step is pruned if
+//! its label exceeds the scope's budgets, unless it is *forced*: a search has met it. A state or message is *dirty*
+//! until its new labels have been *propagated* along its edges. An *idle* step has no effect.
 
 use super::super::{
     Checkable, Envelope, Node, Shared,
@@ -204,6 +211,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
             self.graph.add(state, edge);
         }
 
+        // A node that is down, or has yet to start, can only start.
         let Some(driver) = node.driver().filter(|_| !node.is_unstarted) else {
             self.explore_step(state, &Step::Restart, StepOptions::default());
             return;
@@ -227,6 +235,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
 
         if crashes > 0 {
             let options = StepOptions::using(Used { crash: true, ..Used::default() });
+            // `crash_takes` is what a crash may destroy: the memory and all but `keep` unsynced writes, or the disk.
             if self.crash_takes != CrashLoss::Disk {
                 for keep in 0..=node.unsynced().len() {
                     self.explore_step(state, &Step::Crash { keep }, options);

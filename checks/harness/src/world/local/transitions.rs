@@ -1,5 +1,12 @@
 //! The structure of a local graph: states and messages by index, the steps between them, and their labels
 //! (causal pasts). Nothing here depends on the machine's type, so it is compiled once.
+//!
+//! A *local state* is the state of one replica. A message's `number` is its index in its receiver's *inbox*, the list of
+//! all messages that may be sent to it. A *label* counts the timer firings, crashes and requests that must precede a state
+//! or a message. A delivery *joins* two labels, and a step *spends* from the budgets; either fails if it exceeds them.
+//!
+//! A state or message is *dirty* while it has labels to propagate. A message *acts* in a state if its delivery has an
+//! effect there, and is *alive* if it acts there or in a state reachable from there.
 
 use super::alive::{Acting, alive};
 use super::label::{Budgets, Dated, Label, Used};
@@ -225,6 +232,7 @@ impl LocalGraph {
             }
         };
 
+        // A search has met a forced step, so no label may rule it out.
         if edge.is_forced {
             take_edge(&self.budgets.empty_label());
         } else if let Some(number) = edge.message {

@@ -1,4 +1,11 @@
 //! Executes one step of a replica.
+//!
+//! * A *stage* is the replica's working state during the step; a *transition* is the finished result.
+//! * The *driver* runs the machine, and exists only while the replica is up. The *supply* gives it choices and the time.
+//! * `seen` lists the step's observations, and `set` the timers that it sets.
+//! * A *crash point* interrupts the step after some outputs. `unsynced_at[n]` counts the unsynced writes after `n` outputs.
+//! * *Atomic* writes are synced within their step. A send or reply is *early* if it precedes the sync of a write, in a
+//!   scope that never loses one.
 
 use super::{Checkable, CrashPoint, Node, Outputs, Step, Transition, Writes};
 use crate::world::{
@@ -350,6 +357,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             node,
             outputs,
             idle: is_same && is_silent,
+            // Set once the dead-message reduction has explored this step.
             known: AtomicBool::new(false),
             out_of_scope: AtomicBool::new(out_of_scope || is_early),
             is_early,
