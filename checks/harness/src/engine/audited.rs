@@ -2,6 +2,9 @@
 //!
 //! The store sits in front of the fingerprint table. It gives different states different fingerprints, even
 //! if their hashes are equal. Each disagreement between `Hash` and `Eq` is counted, with an example.
+//!
+//! `hash_broken` counts different states with one hash, and `alike` is such a pair. `eq_broken` counts equal
+//! states with different hashes, and `apart` is such a pair.
 
 use super::audit::Audit;
 use super::fingerprint::fingerprint;
@@ -72,6 +75,7 @@ where
         }
 
         alike.push(state.stored());
+        // A second state under one hash shows that `Hash` omits something that `Eq` compares.
         if let [first, .., last] = alike.as_slice() {
             let mut result = lock(&self.result);
             result.hash_broken += 1;

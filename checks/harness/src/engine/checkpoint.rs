@@ -3,6 +3,10 @@
 //! The file holds the whole search state between two levels: fingerprints, parent links, the frontier and the
 //! counts. It is written to a temporary file and renamed, so that a crash leaves the previous checkpoint
 //! intact. A checkpoint belongs to one model in one configuration; any other search rejects it.
+//!
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
+//! * *Flaws* are messages about unsoundness, such as a faulty `Hash`. They are saved with the search.
 
 use super::conclude::continue_search;
 use super::keep::Encoded;
@@ -68,6 +72,7 @@ where
     model.before_search();
     let preparation = stopwatch.elapsed();
 
+    // The callback cannot return an error, so the first one is kept until the search ends.
     let mut write_error = None;
     let mut last_write = Instant::now();
     let interval = Duration::from_secs_f64(checkpoint.every_seconds.max(0.0));

@@ -2,6 +2,15 @@
 //!
 //! A search may reveal that the model's state-space reduction was unsound. The model then declares the result
 //! *void* (invalid), and the search restarts.
+//!
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
+//! * The *table* maps the fingerprint of each state found to a numeric *id*.
+//! * A claim is *decided* once it is violated or, for a `sometimes` claim, reached.
+//! * `purity` collects evidence that the model is nondeterministic (`purity.rs`).
+//! * A claim's *triggers* count how often its premise held.
+//! * *Remarks* are the model's own account of a search. With `again` it asks for a restart.
+//! * `cycles` is the graph that was recorded for liveness claims, and a *lasso* is a counterexample in it.
 
 use super::audit::Audit;
 use super::clock;
@@ -162,11 +171,14 @@ where
         findings.push(Finding { claim: *claim, verdict, triggers });
     }
 
+    // The number of states that cannot reach a terminal state, which only a complete search knows.
     let endless = match &progress.reach {
         Some(reach) if ended.is_complete() => reach.endless(unique_states, table.next_id()),
         _ => None,
     };
+    // The evidence of nondeterminism, and the number of states that were tested for it.
     let (impure, looks) = if is_void { (Vec::new(), 0) } else { search.impurities(&progress.initial) };
+    // The evidence that a faulty `Hash` or canonical form identified states wrongly.
     let Flaws { audit: sample, merged, pair, note } = search.keep.take_flaws();
 
     let mut remarks = search.subject.after(search.model, ended.is_complete());
@@ -177,6 +189,7 @@ where
         remarks.lines.push(cycles.line());
     }
 
+    // `after` has turned the model's reductions and caches off, so a replay yields the real runs.
     if remarks.reductions.iter().any(|name| name.starts_with(MERGED)) && !remarks.again {
         let is_finding = |claim: &Claim<M>, run: &Run<M>| match claim.shape() {
             _ if claim.liveness().is_some() => replayer.is_lasso(claim, run),
@@ -184,6 +197,7 @@ where
             _ => shows(search.model, claim, run),
         };
         let is_confirmed = without_merging(search.model, &is_finding, &mut findings, &mut ended);
+        // Search again if a run was spurious and the model can make its reduction more precise.
         remarks.again = !is_confirmed && search.subject.sharpen(search.model);
     } else if !remarks.reductions.is_empty() && !remarks.again {
         remarks.failures.extend(without_reduction(search.model, &mut findings, &mut ended));
@@ -238,6 +252,7 @@ where
     for finding in findings {
         let claim = finding.claim;
         if claim.liveness().is_some() {
+            // A reduction may hide cycles, so the graph's verdict does not count.
             finding.verdict = unrecorded();
         }
 
@@ -279,6 +294,7 @@ fn without_merging<M: Model<State: Clone, Action: Clone>>(
     }
 
     if let Ended::Panicked { run, during, .. } = ended {
+        // `during` is the action that panicked. It may panic again or succeed, but must not be disabled.
         let can_continue = |real: &Run<M>| match during.clone() {
             Some(action) => quietly(|| model.next_state(real.last(), action).is_some()) != Ok(false),
             None => true,

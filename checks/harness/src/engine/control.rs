@@ -108,6 +108,7 @@ impl<'a> Control<'a> {
     /// Reports the states that a thread found and examined since its last report, and enforces the limits.
     pub(super) fn report(&self, found: u64, examined: u64) {
         let found = self.found.fetch_add(found, Relaxed) + found;
+        // `open` counts the unexamined states of the level, for the progress line.
         self.open.fetch_update(Relaxed, Relaxed, |open| Some(open.saturating_sub(examined))).ok();
 
         let limits = &self.options.limits;

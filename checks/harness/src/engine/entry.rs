@@ -37,6 +37,7 @@ where
 /// Like [`search`], but converts the report to the types of model `N`, using `to` for states and actions.
 /// `claims` are the claims of `N`, and must match those of `model`.
 pub(crate) fn search_as<M, N>(
+    // `watch` is called with each state that an audit reaches.
     (model, watch): (&M, Option<Watch<'_, M>>),
     options: &Options,
     to: Casts<M, N>,
@@ -138,6 +139,7 @@ fn reduced<M: Model>(mut report: Report<M>) -> Report<M> {
 
 /// Like [`search_symmetric`], but returns the report in the types of model `N`; see [`search_as`].
 pub(crate) fn search_symmetric_as<M, C, N>(
+    // `has_ties` says that permutations of one state may have different canonical forms.
     (model, symmetry, has_ties): (&M, &Symmetry<M, C>, bool),
     options: &Options,
     (state, action): Casts<M, N>,

@@ -3,6 +3,11 @@
 //!
 //! Dynamic dispatch happens once per state (`expand.rs`) and once per batch of successors. Individual states
 //! are boxed only for samples and for reported runs.
+//!
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
+//! * An *audit* compares every state by `Eq`. Other searches compare only a sample.
+//! * While an `Expansion` guard lives, the model may answer steps from its caches.
+//! * `typed()` downcasts an erased state, action, queue or buffer to the model's concrete type.
 
 use super::boxed::{Action, AnyState, State, States};
 use super::expand::{Lists, Notes, Rules, Visit};

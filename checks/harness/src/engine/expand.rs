@@ -2,6 +2,15 @@
 //!
 //! This file is the only part of the engine that is compiled for each model. The other parts see only
 //! fingerprints and type-erased queues of states (`erased.rs`).
+//!
+//! * The *table* maps the fingerprint of each state found to a numeric *id*.
+//! * A state's *link* packs its parent and the index of the action taken there into one number.
+//! * The *batch* holds a thread's successors until they are inserted into the table together.
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
+//! * A step's *label* holds what fairness depends on, such as the kind and the owner of its action.
+//! * A step is *withheld* if only a bound of the model disables it.
+//! * A `Visit` describes the state being expanded, and `Notes` are the records of one thread.
+//! * A *stutter* is a step that the model declares to change nothing.
 
 use super::frontier::link;
 use super::liveness::Recording;
@@ -82,14 +91,21 @@ impl Notes {
 
     /// Records a step, and adds its successor to the batch unless the successor is in the recent-state cache.
     /// Returns whether it was added.
+    /// `action` is the step's index among the state's actions, and `fingerprint` identifies the successor.
     #[inline(always)]
     fn admit(&mut self, visit: &Visit<'_>, action: u32, fingerprint: u128) -> bool {
+        // A thread's first successors are all compared by `Eq`, to detect a faulty `Hash`. Once this
+        // countdown reaches 0, only a sample is.
         self.early = self.early.saturating_sub(1);
         if visit.records_steps {
             self.steps.step(visit.at.id, fingerprint);
         }
 
+        // `visit.at.id` and `visit.from` both name the expanded state. With several threads ids depend on
+        // timing, so `from` is then the state's position in its level.
         let link = link(visit.from, action);
+        // With several threads the smallest link to a state must win. So the cache lets a known state through
+        // again if this link is smaller than the cached one.
         let is_admitted = !self.recent.check_and_insert(fingerprint, link);
         push_if(&mut self.batch, (fingerprint, link), is_admitted);
         is_admitted
@@ -169,6 +185,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
     ) -> bool {
         let is_violated = notes.tally.state(self.model, self.claims, state, visit.at);
         if is_violated && visit.stops_at_violation {
+            // Tell all threads to evaluate only the state claims in the rest of the level.
             visit.only_examine.store(true, Relaxed);
         }
         if !visit.expands || visit.only_examine.load(Relaxed) {
@@ -177,6 +194,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
 
         let is_terminal = self.expand(state, visit, notes, buffers, identify, is_same);
         if is_terminal {
+            // `at_end` claims are evaluated only in terminal states.
             notes.tally.end(self.model, self.claims, state, visit.at);
             if visit.records_steps {
                 notes.steps.end(visit.at.id);
@@ -249,6 +267,8 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             let Some(next) = model.next_state(state, action) else { continue };
             let is_stutter = subject.is_stutter(model, state, &next);
             if is_terminal && !is_fault && !is_stutter {
+                // A self-loop leaves the state terminal. Only `at_end` claims make that comparison worth its
+                // cost.
                 is_terminal = visit.has_end_claims && is_same(state, &next);
             }
             if !model.within_boundary(&next) {
@@ -281,6 +301,8 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             // Drop an already seen state at once, so that the allocator reuses its memory while it is still
             // hot.
             let is_admitted = notes.admit(visit, number, fingerprint);
+            // If the policy discards states, only the fingerprint and link are needed: the state is rebuilt
+            // later.
             push_if(batch, next, is_admitted & !notes.policy.discards);
         }
 

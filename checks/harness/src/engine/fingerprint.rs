@@ -103,6 +103,7 @@ impl Fingerprinter {
     #[inline(always)]
     fn pack(&mut self, part: Part, value: u64) {
         let bits = part.bits();
+        // `filled` counts the word's used bits. A value that does not fit begins a new word.
         if self.filled > 64 - bits {
             self.absorb(self.word, self.shape);
             self.word = value;
@@ -111,6 +112,7 @@ impl Fingerprinter {
         } else {
             self.word |= value.wrapping_shl(self.filled);
             self.filled += bits;
+            // Each type tag takes three bits.
             self.shape = self.shape << 3 | part as u32;
         }
     }

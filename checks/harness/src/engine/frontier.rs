@@ -1,5 +1,9 @@
 //! The states of one breadth-first level, stored in chunks. A thread takes one chunk at a time, and frees it
 //! after processing it.
+//!
+//! * The *table* maps the fingerprint of each state found to a numeric *id*.
+//! * A state's *link* packs its parent and the index of the action taken there into one number.
+//! * A state's *rank* is its place in the order in which a single thread would find its level.
 
 use super::table::Table;
 use std::collections::VecDeque;
@@ -93,6 +97,7 @@ impl<K: Queue> Frontier<K> {
     /// each state's parent link holds (parent's rank, action index). That pair does not depend on thread
     /// timing, so sorting by it gives deterministic ranks. Each link is then rewritten to its final form,
     /// (parent's id, action index).
+    /// `parents` holds the ids of the previous level, by rank.
     pub(super) fn ranked(mut chunks: Vec<Chunk<K>>, table: &Table, parents: &[u32], fresh: u32) -> Self {
         // A counting sort by parent. The states are almost sorted by parent already, so memory is read nearly
         // sequentially.

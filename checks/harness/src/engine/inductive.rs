@@ -2,6 +2,9 @@
 //! that satisfies it, reachable or not. Then it holds in every reachable state, in runs of any length.
 //!
 //! The states are enumerated, so the model's state type must be small: every type-correct state is tried.
+//!
+//! `typed` says whether a state is type-correct. `reached` tracks the initial states and successors, each of
+//! which must also occur in the enumeration; otherwise the result is `NotClosed`.
 
 use super::fingerprint;
 use super::sample::lock;
@@ -138,6 +141,7 @@ where
             lock(&panicked).get_or_insert(message);
         }
     };
+    // With `None`, the calling thread takes no share of the work.
     at_once(None, (0..threads.max(1)).map(|_| -> Work<'_> { Box::new(work) }).collect());
 
     if let Some(message) = lock(&panicked).take() {

@@ -1,4 +1,10 @@
 //! How states are identified, and in which form the frontier stores them.
+//!
+//! * The *batch* holds a thread's successors until they are inserted into the table together.
+//! * An *audit* compares every state by `Eq`. Other searches compare only a sample.
+//! * While an `Expansion` guard lives, the model may answer steps from its caches.
+//! * The *frontier* holds the states that wait to be expanded.
+//! * A strategy is *exact* if different states never share a fingerprint.
 
 use super::audit::Audit;
 use super::audited::Audited;
@@ -63,6 +69,7 @@ pub(super) trait Keep<M: Model>: Sync {
 
     /// Calls [`Ancestors::follow`](super::rebuild::Ancestors::follow), appends the state to the queue, and returns its
     /// fingerprint.
+    /// The default, for strategies that never rebuild states, returns `None`.
     fn follow(
         &self,
         _: &M,
@@ -102,6 +109,7 @@ pub(super) trait Keep<M: Model>: Sync {
             fingerprint
         };
 
+        // An exact search must see the real successors, so it bypasses the model's caches.
         let expansion = (!self.is_exact()).then(|| Expansion::of(&state));
         let is_reexamined = rules.visit(&state, visit, notes, buffers, identify, Self::is_same);
         drop(expansion);

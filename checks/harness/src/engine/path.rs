@@ -6,6 +6,8 @@
 //! The run is then replayed from that state. Each replayed state must have the id that the search recorded.
 //! If it does not, the model is nondeterministic; the run is then followed as far as possible, and the
 //! difference is reported.
+//!
+//! `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
 
 use super::frontier::unlink;
 use super::keep::Keep;
@@ -121,6 +123,7 @@ where
         difference: &mut Option<String>,
         describe: impl Fn() -> String,
     ) -> Option<(A, M::State)> {
+        // The fingerprint to which the recorded index leads this time, for the message.
         let mut fingerprint = None;
         if let Some((action, Some(state))) = alternatives.get(number as usize) {
             let found = self.keep.fingerprint(self.model, state);

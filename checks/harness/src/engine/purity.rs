@@ -4,6 +4,11 @@
 //! The first examination takes place during the search, the second after it. They compare the actions in their order,
 //! the successors, and the values of the claims. They differ if a step depends on the order of a `HashMap`, on a clock,
 //! or on how often it was taken.
+//!
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
+//! * A `Truth` is a claim's value in one state or step. `Silent` means that the claim was not triggered.
+//! * An *impurity* is one such difference; its field `says` describes it.
 
 use super::keep::Keep;
 use super::sample::lock;
@@ -79,6 +84,7 @@ where
         let mut actions = Vec::new();
         self.model.actions(state, &mut actions);
         let actions: Vec<StepResult> = actions.into_iter().map(|action| self.step(state, action)).collect();
+        // The state is terminal if each action is a fault, changes nothing, or is disabled.
         let is_end = actions.iter().all(|seen| seen.is_fault || (seen.to.is_none() && !seen.outside));
 
         // An `at_end` claim is silent as a state claim, and has a value only in a terminal state.
@@ -102,6 +108,7 @@ where
 
         let truth_of = |claim: &Claim<M>| claim.over_step(self.model, state, &action, &next);
         let truths = self.claims.iter().map(truth_of).collect();
+        // Like a fault, a step that changes nothing does not keep the state from being terminal.
         let is_fault =
             is_fault || self.subject.is_stutter(self.model, state, &next) || K::is_same(state, &next);
         StepResult { is_fault, to: Some(self.keep.fingerprint(self.model, &next)), truths, ..no_step }
@@ -248,6 +255,7 @@ where
         examiner: &Examiner<'_, M, K, S>,
     ) -> (Vec<Impurity<M>>, u64) {
         self.count.store(0, Relaxed);
+        // Begin with what other parts of the search have noted, such as a run that did not replay.
         let difference = std::mem::take(&mut *lock(&self.difference)).into_iter();
         let mut impurities: Vec<Impurity<M>> =
             difference.map(|says| Impurity { says, at: None, values: None }).collect();
@@ -317,6 +325,7 @@ impl Initial {
             }
             Ok(again) => {
                 let mut pairs = self.fingerprints.iter().zip(&again.fingerprints).enumerate();
+                // If all fingerprints agree, there is nothing to report.
                 let (number, (one, other)) = pairs.find(|(_, (one, other))| one != other)?;
                 format!("initial state {number} was {one:032x}, and then {other:032x}")
             }

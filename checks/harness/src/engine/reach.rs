@@ -3,6 +3,8 @@
 //! The search records every step. Once it is complete, a backward walk from the terminal states finds the
 //! states that can reach one. This is done only if there is an `at_end` claim, and costs eight bytes per
 //! step.
+//!
+//! The *table* maps the fingerprint of each state found to a numeric *id*.
 
 use super::table::Table;
 
@@ -69,6 +71,7 @@ impl Reach {
 
     /// The number of states that cannot reach a terminal state. `states` is the total number of states, and
     /// `ids` is an exclusive upper bound on their ids.
+    /// Returns `None` if there were too many steps to record.
     pub(super) fn endless(&self, states: u64, ids: u32) -> Option<u64> {
         if self.overflow {
             return None;

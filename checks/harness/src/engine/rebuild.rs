@@ -6,6 +6,9 @@
 //!
 //! Every rebuilt state must have the fingerprint that the table recorded. A search whose paths share too little goes
 //! back to storing its states.
+//!
+//! * A *level* is the set of states at one distance from the initial states.
+//! * A state's *link* packs its parent and the index of the action taken there into one number.
 
 use stateright::Model;
 
@@ -56,6 +59,7 @@ impl<S, A> Ancestors<S, A> {
 impl<S: Clone, A: Clone> Ancestors<S, A> {
     /// Keeps `depth` ancestors, and takes the actions with the indices in `path`, from the last index to the first. At
     /// depth 0 an index selects an initial state.
+    /// Returns the state at the end; `None` if `path` is empty or the model cannot take it.
     pub(super) fn follow(
         &mut self,
         model: &impl Model<State = S, Action = A>,

@@ -1,4 +1,9 @@
 //! Finds the path to a state that was not stored (`rebuild.rs`), and verifies the state at its end.
+//!
+//! * The *table* maps the fingerprint of each state found to a numeric *id*.
+//! * A state's *link* packs its parent and the index of the action taken there into one number.
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
+//! * A thread holds the *ancestors* of the state that it rebuilt last. `ids` names them, by depth.
 
 use super::expand::Buffers;
 use super::frontier::{Queue, unlink};
@@ -52,6 +57,7 @@ impl Rebuilder {
         queue: &mut K::Queue,
     ) -> bool {
         self.plan(table, id, depth);
+        // Replay `path` from the deepest ancestor held. This queues the resulting state, even a wrong one.
         let fingerprint = keep.follow(model, self.ids.len(), &self.path, buffers, queue);
         if fingerprint.and_then(|fingerprint| table.find(fingerprint)) == Some(id) {
             // `missing[0]` is the state itself. The others are the ancestors that this thread has

@@ -3,6 +3,9 @@
 //! Most successors were seen before, and most of those a moment ago: siblings reach the same states, and a step that
 //! changes nothing leads back to its origin. Each thread has a small direct-mapped cache, which fits into the cache of
 //! its core.
+//!
+//! * A state's *link* packs its parent and the index of the action taken there into one number.
+//! * `compare` is set when several threads share a level, so that the smallest link to a state must win.
 
 /// The base-2 logarithms of the minimum and maximum number of cache entries. 2^14 entries take 256 KiB.
 const MIN_BITS: u32 = 8;

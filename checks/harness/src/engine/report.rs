@@ -1,4 +1,8 @@
 //! The result of a search.
+//!
+//! * A claim is *triggered* where its premise holds. It is *vacuous* if nothing could have violated it.
+//! * A *green* verdict passes. An *open* state was found, but not expanded.
+//! * An *impurity* is evidence of nondeterminism, and an *asymmetry* is evidence of an unsound symmetry.
 
 use super::audit::Audit;
 use super::purity::Impurity;
@@ -146,6 +150,7 @@ impl<M: Model> Report<M> {
             }
         }
 
+        // Kinds of action that were declared but never taken, or the reverse.
         list.append(&mut uncovered(&self.coverage, self.declared));
         for impurity in &self.impure {
             list.push(format!("{IMPURE}: {}", impurity.says));

@@ -3,6 +3,9 @@
 //!
 //! The first states that each thread reaches are compared in full, later ones only if eight bits of their fingerprint
 //! are zero. States with equal fingerprints are therefore both in the sample or both outside it, in any order.
+//!
+//! `hash_broken` counts different states with one hash, and `alike` is such a pair. `eq_broken` counts equal
+//! states with different hashes, and `apart` is such a pair.
 
 use super::audit::Audit;
 use hashbrown::HashMap;

@@ -1,4 +1,18 @@
 //! The search loop: level by level, with more threads for larger levels.
+//!
+//! * A *level* is the set of states at one distance from the initial states.
+//! * A *chunk* is the part of a level that a thread takes at a time.
+//! * The *table* maps the fingerprint of each state found to a numeric *id*.
+//! * A state's *link* packs its parent and the index of the action taken there into one number.
+//! * A claim is *decided* once it is violated or, for a `sometimes` claim, reached.
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
+//! * `control` enforces the limits, and tells all threads when to halt.
+//! * `purity` collects evidence that the model is nondeterministic (`purity.rs`).
+//! * The *frontier* is what remains of the current level. `begun` is the next level as far as it has been
+//!   generated, until it becomes the frontier.
+//! * To *examine* a state is to evaluate its claims; to *expand* it is to generate its successors.
+//! * `reach` records steps for `at_end` claims, and `cycles` records the graph for liveness claims.
 
 use super::control::{Caught, Control};
 use super::frontier::{CHUNK, Chunk, Frontier, Queue, link};
@@ -46,6 +60,7 @@ pub(super) struct Progress<T> {
     pub(super) begun: Option<(Vec<Chunk<T>>, LinkRule)>,
     pub(super) total: Tally,
     pub(super) decisions: Vec<Option<Decision>>,
+    /// The number of states in each level so far, including the current one.
     pub(super) levels: Vec<u64>,
     /// All recorded steps, if steps are recorded.
     pub(super) reach: Option<Reach>,
@@ -122,6 +137,8 @@ where
             }
 
             let fingerprint = self.keep.fingerprint(self.model, &state);
+            // Two tests of the model: `initial` is compared with a second listing after the search, and a
+            // sample of states shows whether one fingerprint covers states that it should not.
             initial.note(fingerprint);
             if number < sample::EARLY as usize || sample::is_always_sampled(fingerprint) {
                 self.keep.compare_sampled(self.model, fingerprint, &state);
@@ -132,6 +149,7 @@ where
                 table.grow();
             }
 
+            // An initial state has no parent, so its link holds its index in the model's list.
             let link = link(ROOT, number as u32);
             if let Seen::New(id) = table.insert(fingerprint, link, &mut ids, LinkRule::First) {
                 if chunks.last().is_none_or(|chunk| chunk.len() == CHUNK) {
@@ -157,9 +175,12 @@ where
         let mut workers: Vec<Worker<M, K::Queue>> =
             (0..threads).map(|number| Worker::new(number, threads, tally.clone())).collect();
         let mut seconds = 0.0;
+        // Decides for each level whether its states are stored, or dropped and later rebuilt by replaying the
+        // actions that led to them (`rebuild.rs`).
         let mut policy = Policy::default();
 
         loop {
+            // A resumed search may have used up its frontier while the next level still waits in `begun`.
             if progress.frontier.len() == 0 && progress.begun.is_none() {
                 return (Ended::Complete, seconds);
             }
@@ -174,6 +195,7 @@ where
             }
 
             seconds += self.run_level(progress, control, &mut workers, expand);
+            // If replaying took too many steps, the policy goes back to storing states.
             let rebuild_steps =
                 workers.iter_mut().map(|worker| std::mem::take(&mut worker.rebuilder.steps)).sum();
             policy.end(size, progress.total.transitions - transitions_before, rebuild_steps);
@@ -194,10 +216,12 @@ where
         expand: bool,
     ) -> f64 {
         let size = progress.frontier.len();
+        // For the progress line: the current depth, and the number of states left to examine.
         control.level.store(progress.levels.len() as u32, Relaxed);
         control.open.store(size as u64, Relaxed);
 
         let useful_threads = workers.len().min(size.div_ceil(CHUNK * CHUNKS_PER_THREAD)).max(1);
+        // Searches that run side by side share a budget of threads, so fewer may be granted.
         let loan = ThreadBudget::lend(self.options.crew.as_deref(), useful_threads - 1);
         let mut thread_count = 1 + loan.threads;
 
@@ -224,6 +248,8 @@ where
             progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
         let mut replaced = Vec::new();
         for worker in &mut workers[..thread_count] {
+            // Collect the thread's counts, its records, its new states, and any states that a halt left
+            // unexamined.
             worker.hand_over(&mut progress.total);
             if let Some(reach) = &mut progress.reach {
                 reach.absorb(&mut worker.notes.steps, table);
@@ -315,6 +341,7 @@ where
 
         let mut winners = hashbrown::HashMap::new();
         for Replacement { id, link, state } in replaced {
+            // A state may have several candidates. Only the one whose link is still in the table counts.
             if table.link(id) == link {
                 winners.insert(id, state);
             }
@@ -346,6 +373,7 @@ where
 
         let level = progress.levels.len() as u32;
         let violated = self.decide(level, &mut progress.total, &mut progress.decisions);
+        // There is a reason only if the search was halted, as by a limit or an interrupt.
         if let Some(reason) = control.reason() {
             return Some(progress.cut(reason));
         }
@@ -361,6 +389,8 @@ where
         if progress.frontier.len() > 0 {
             progress.levels.push(progress.frontier.len() as u64);
         }
+        // A lasso is a counterexample to a liveness claim. Looking for one early pays only if it can stop the
+        // search.
         if self.options.stop != Stop::Exhausted
             && let Some(cycles) = &mut progress.cycles
         {
@@ -389,6 +419,8 @@ where
             progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
         advance_frontier(&mut progress.frontier, &mut progress.begun, table);
 
+        // Replay the links to the state `id`, with no further action. `difference` says where the replay
+        // departed from the search.
         let retracer = Retracer { model: self.model, keep: self.keep, table };
         let Retraced { run, difference, .. } = retracer.run(id, None);
         if let Some(difference) = difference {
@@ -406,6 +438,7 @@ where
     /// Updates `decisions` with the claims that this level violated or reached. Returns whether any claim has
     /// been violated so far.
     pub(super) fn decide(&self, level: u32, total: &mut Tally, decisions: &mut [Option<Decision>]) -> bool {
+        // For each claim: the first state or step of this level that decides it.
         let positions: Vec<Option<Position>> = total.positions.iter_mut().map(Option::take).collect();
 
         // A search that stops at the first violation must report a shortest counterexample. If a state of this

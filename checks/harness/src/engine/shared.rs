@@ -1,4 +1,6 @@
 //! The one instance of the search code that all models share. It is compiled for the type-erased model.
+//!
+//! An *audit* compares every state by `Eq`. Other searches compare only a sample.
 
 use super::audit::Audit;
 use super::boxed::{Action, AnyState, State, States};
@@ -74,6 +76,8 @@ impl<'m> Keep<Erased<'m>> for ByModel<'m> {
         self.0.take_flaws()
     }
 
+    /// Lets the typed model visit the next state of `queue`. It calls `compare` for each successor that is to
+    /// be compared by `Eq`.
     fn visit<S: Subject<Erased<'m>>>(
         &self,
         rules: &Rules<'_, Erased<'m>, S>,

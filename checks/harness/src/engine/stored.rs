@@ -1,4 +1,12 @@
 //! The file format of a checkpoint: little-endian words, length-prefixed lists, and a checksum at the end.
+//!
+//! * A *level* is the set of states at one distance from the initial states.
+//! * A *chunk* is the part of a level that a thread takes at a time.
+//! * The *table* maps the fingerprint of each state found to a numeric *id*.
+//! * A state's *link* packs its parent and the index of the action taken there into one number.
+//! * A state's *rank* is its place in the order in which a single thread would find its level.
+//! * The *identity* describes the model and its configuration, so that another search rejects the file.
+//! * *Flaws* are messages about unsoundness found so far, such as a faulty `Hash`.
 
 use super::coverage::Coverage;
 use super::frontier::{Chunk, Frontier};
@@ -60,6 +68,7 @@ pub(super) fn write(
     progress: &Progress<Bytes>,
 ) -> Result<(), CheckpointError> {
     let file_error = |source| CheckpointError::File { path: path.to_owned(), source };
+    // Renaming a complete file into place keeps the previous checkpoint intact after a crash.
     let temporary = path.with_extension("writing");
     let file = File::create(&temporary).map_err(file_error)?;
 
@@ -300,6 +309,7 @@ fn get_progress<R: Read>(input: &mut Decoder<R>, kinds: &[Kind]) -> io::Result<P
     let order = input.list(Decoder::number)?;
     let frontier = Frontier { in_order, order, chunks: input.list(get_chunk)? };
 
+    // A partly generated next level, if any. `fresh` is its first id, or `NONE` if one thread generated it.
     let begun = match input.word()? {
         0 => None,
         _ => {

@@ -13,6 +13,11 @@
 //! the first state of that class. The comparison covers the value of every claim, and the set of successor classes
 //! with the values of the step claims on the way there. The two states may still differ further ahead, so the
 //! sampled state must also be a permutation of the first: an image of it, an image of an image, and so on.
+//!
+//! * A `Truth` is a claim's value in one state or step. `Silent` means that the claim was not triggered.
+//! * A *move* is a step, reduced to what permutations preserve. A state's *facts* summarise its claims and
+//!   moves.
+//! * Two states are *merged* if they have the same canonical form.
 
 use super::expand::Buffers;
 use super::fingerprint::fingerprint;
@@ -188,6 +193,7 @@ where
             // Steps are compared only if the search merges the two states.
             let is_merged = self.canonical_hash(member) == hash;
             let mut differing_moves = is_merged.then(|| self.moves(member)).filter(|other| *other != moves);
+            // With `None`, only the successors' classes are compared, without the value of any claim.
             if let Some(other) = &differing_moves
                 && successors(other, None) != successors(&moves, None)
             {
@@ -245,6 +251,8 @@ where
 
         let state_facts = self.facts(state);
         if state_facts == *facts {
+            // The states agree for one step. Only a permutation between them ensures that they agree further
+            // on.
             match self.is_permutation(first, state) {
                 Some(true) => {}
                 Some(false) => {
@@ -267,6 +275,7 @@ where
         if state_facts.successors != facts.successors {
             self.note("the canonical form merges states that have different successors".to_owned());
         }
+        // Keep the first wrongly merged pair as the report's example.
         lock(&self.pair).get_or_insert_with(|| (first.clone(), state.clone()));
     }
 

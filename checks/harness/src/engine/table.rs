@@ -8,6 +8,11 @@
 //! The home bucket of a fingerprint is given by its high bits, scaled to the number of buckets. The order of
 //! fingerprints therefore stays the same when the table grows, so growing streams through memory and frees the old
 //! table while it fills the new one.
+//!
+//! * A state's *link* packs its parent and the index of the action taken there into one number.
+//! * A slot holds the `low` and `high` half of a fingerprint, and a *mark*: `EMPTY`, `BUSY` while a thread
+//!   fills it, or the state's id plus `BASE`.
+//! * A *piece* is one allocation of buckets or links.
 
 use std::hint::{select_unpredictable, spin_loop};
 use std::ops::Range;
@@ -208,6 +213,8 @@ impl Table {
         let mut index = self.home(fingerprint);
         loop {
             let bucket = self.bucket(index);
+            // `found` is the fingerprint's mark, if it is among the first `filled` slots, which are fully
+            // written.
             let (found, filled) = bucket.scan(low, high);
             if found != EMPTY {
                 return self.seen_again(found - BASE, link, link_rule);
@@ -340,6 +347,8 @@ impl Table {
         let mut index = self.home(u128::from(high) << 64 | u128::from(low));
         loop {
             let piece = &mut self.pieces[index / BUCKETS_PER_PIECE];
+            // While the table grows, a piece is allocated on first use, if possible from those already
+            // emptied.
             if piece.is_empty() {
                 *piece = self.spare.pop().unwrap_or_else(empty_piece);
             }

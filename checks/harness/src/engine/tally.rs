@@ -2,6 +2,8 @@
 //!
 //! A claim is *decided* where it is violated or, for a `sometimes` claim, where it holds. Only that
 //! [`Position`] is recorded here; `path.rs` rebuilds the run after the search.
+//!
+//! A `Truth` is a claim's value in one state or step. `Silent` means that the claim was not triggered.
 
 use super::coverage::Coverage;
 use quorate_spec::{Claim, Kind, Shape, Truth};

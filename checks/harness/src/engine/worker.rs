@@ -1,4 +1,17 @@
 //! One thread's part of a level: examines states, generates their successors, and stores the new ones.
+//!
+//! * A *level* is the set of states at one distance from the initial states.
+//! * A *chunk* is the part of a level that a thread takes at a time.
+//! * The *table* maps the fingerprint of each state found to a numeric *id*.
+//! * A state's *link* packs its parent and the index of the action taken there into one number.
+//! * A state's *rank* is its place in the order in which a single thread would find its level.
+//! * The *batch* holds a thread's successors until they are inserted into the table together.
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
+//! * `control` enforces the limits, and tells all threads when to halt.
+//! * `purity` collects evidence that the model is nondeterministic (`purity.rs`).
+//! * A thread holds its read lock on the table in an `Option`, so that it can release it while the table
+//!   grows.
 
 use super::control::{Caught, Control, POLL};
 use super::expand::{Buffers, Notes, Rules, Visit};
@@ -166,6 +179,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
         S: Subject<M>,
     {
         let mut table = Some(read(context.table));
+        // With several threads, the cache of recent states must let a smaller link to a known state through.
         self.notes.recent.prepare(context.control.found(), level.link_rule != LinkRule::First);
 
         while let Some(chunk) = level.take(self.number) {
@@ -191,6 +205,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
         S: Subject<M>,
     {
         let control = context.control;
+        // The number of states until the next report to `control`, which then checks the limits.
         let mut until_poll = POLL;
         // The state to blame if the final insertion panics.
         let mut last = Position { rank: 0, action: None, id: chunk.ids.first().copied().unwrap_or(0) };
@@ -260,6 +275,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
         self.notes.current_action = None;
         self.notes.tally.examined += 1;
 
+        // Only the ids of this level were stored. Replaying the links puts the state into `queue`.
         if self.notes.policy.rebuilds {
             let table: &Table = table.get_or_insert_with(|| read(context.table));
             let search = (context.model, context.keep, table);
@@ -284,9 +300,11 @@ impl<M: Model, T: Queue> Worker<M, T> {
             expands: level.expand,
             stops_at_violation: context.stop == Stop::FirstViolation,
             only_examine: &context.control.only_examine,
+            // The determinism test samples this thread's first states, and then one in 256.
             is_reexamined: self.early > 0 || at.id % 256 == 255,
         };
 
+        // The state is handed back only if it belongs to that sample.
         if let Some(state) = context.keep.visit(&rules, queue, &visit, &mut self.notes, &mut self.buffers) {
             self.early = self.early.saturating_sub(1);
             context.examine(&state);
@@ -307,6 +325,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
         K: Keep<M, Queue = T>,
         M::State: Clone,
     {
+        // `seen` gets the table's answer for each state of the batch. It stays empty if the table is full.
         self.seen.clear();
         if self.reserve(context, guard) {
             let table = guard.as_ref().expect("expected the table to be locked unless it is growing");
@@ -323,6 +342,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
         if context.records_graph
             && let Some(table) = guard
         {
+            // The successors have ids at this point, so the edges to them can be written.
             self.notes.graph.resolve(table);
         }
         // With symmetry reduction, a smaller parent link may lead to another member of the class,

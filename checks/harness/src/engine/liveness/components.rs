@@ -4,6 +4,14 @@
 //! and again. If a weak constraint is still unfulfilled then, no run inside the component is fair. If a strong constraint is, a
 //! fair run must avoid the states that enable it, so the rest of the component is searched again. A single state
 //! counts as a component, because a run may stop there if no constraint is enabled.
+//!
+//! * A liveness claim demands its *goal* of the runs in which its *premise* has held.
+//! * A *constraint* is one fairness assumption for one owner. A loop *neglects* it by never fulfilling it,
+//!   although all of its states (weak) or some (strong) enable it.
+//! * A step's *effect* lists the constraints that it *serves* (they include its action) or postpones.
+//! * A state is *pending* if a run can be in it while the claim applies and can still be violated.
+//! * A state's *mark* is its status: unvisited, its visit number, being judged, excluded, or fair.
+//! * An edge without a target is a step that a bound disables. It still enables its constraints.
 
 use super::constraints::Effect;
 use super::graph::{Edges, Graph};
@@ -51,6 +59,7 @@ impl Query<'_> {
             return is_pending;
         }
 
+        // Spread from the states in which the claim begins to apply, as far as it can still be violated.
         let mut stack = Vec::new();
         for first in self.graph.states().filter(|id| self.begins_at(*id)) {
             stack.push(first);
@@ -147,6 +156,8 @@ struct Finder<'g> {
 impl<'g> Finder<'g> {
     /// Judges each strongly connected component of the unvisited states. This is Tarjan's algorithm without recursion.
     fn split(&mut self, roots: impl Iterator<Item = u32>) {
+        // `path` replaces the call stack. `stack` holds the visited states whose component is not complete
+        // yet.
         let mut path: Vec<Frame<'g>> = Vec::new();
         let mut stack: Vec<u32> = Vec::new();
         for root in roots {
@@ -199,6 +210,7 @@ impl<'g> Finder<'g> {
             self.count(*id);
         }
 
+        // `touched` lists the constraints that this component enables or fulfils.
         if self.touched.iter().any(|constraint| self.neglects_weak(*constraint, component.len())) {
             self.mark(component, EXCLUDED);
         } else if self.touched.iter().any(|constraint| self.neglects_strong(*constraint)) {
@@ -211,6 +223,7 @@ impl<'g> Finder<'g> {
                 }
             }
         } else {
+            // The id of its first state identifies the component.
             self.mark(component, FAIR + component[0]);
             self.is_found = true;
         }
@@ -259,6 +272,7 @@ impl<'g> Finder<'g> {
             if changes_state {
                 for constraint in &effect.serves {
                     let tally = self.tally(*constraint);
+                    // A state counts once, however many of its steps serve the constraint.
                     if tally.last != Some(id) {
                         tally.last = Some(id);
                         tally.enabled += 1;

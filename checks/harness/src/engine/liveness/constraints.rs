@@ -1,4 +1,8 @@
 //! Splits fairness assumptions into constraints. A *fairness constraint* is one assumption for one owner: "node 2 keeps sending".
+//!
+//! * A step's *label* holds what fairness depends on, such as the kind and the owner of its action.
+//! * An action's *owner* is the party that takes it, such as a node. Its *class* is its kind, its owner, and
+//!   whether it is a fault.
 
 use hashbrown::HashMap;
 use quorate_spec::{Fairness, Kind};
@@ -64,6 +68,7 @@ impl Constraints {
     /// The constraints of a model with the assumptions `stated` and these kinds of action.
     pub(super) fn new(stated: Vec<Fairness>, kinds: &[Kind]) -> Constraints {
         let mut named = stated.iter().flat_map(Fairness::kinds);
+        // If the model declares no kinds, there is nothing to check the names against.
         let undeclared = named.find(|kind| !kinds.is_empty() && !kinds.contains(kind));
         let mistake = undeclared.map(|kind| {
             let all: Vec<&str> = kinds.iter().map(|kind| kind.0).collect();
@@ -122,6 +127,7 @@ impl Constraints {
         let Some(fairness) = self.assumptions.iter().find(is_for_all) else { return };
 
         let is_covered = |label: &&Label| fairness.covers(label.class.kind) && !label.class.is_fault;
+        // The message names the least kind, so that it does not depend on the order of the labels.
         let covered_kind = labels.clone().filter(is_covered).map(|label| label.class.kind).min();
         if let Some(kind) = covered_kind
             && labels.all(|label| label.class.owner.is_none())

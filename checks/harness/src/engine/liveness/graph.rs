@@ -3,6 +3,12 @@
 //! Each expanded state has one record of variable-length numbers: its flags (two bits per liveness claim), the number
 //! of its edges, and for each edge its label and the distance from the previous target. States that a breadth-first
 //! search finds together have nearby ids, so the distances are short.
+//!
+//! * A step's *label* holds what fairness depends on, such as the kind and the owner of its action.
+//! * A step is *withheld* if only a bound of the model disables it.
+//! * The *table* maps the fingerprint of each state found to a numeric *id*.
+//! * Each thread writes a `Recording`. A state is *pending* there until its successors have ids.
+//! * A *piece* is one allocation of records in the `Graph`.
 
 use super::constraints::{Class, Label};
 use crate::engine::table::Table;
@@ -91,6 +97,7 @@ impl Recording {
     /// Like [`Recording::index`], but usually without hashing. `kind` is a small number for the label's kind.
     #[inline]
     pub(in crate::engine) fn index_in_kind(&mut self, kind: usize, label: Label) -> u32 {
+        // `recent` caches the last label of each kind, but has no room for a list of postponed actions.
         if !label.postpones.is_empty() {
             return self.index(label);
         }
@@ -156,6 +163,7 @@ impl Recording {
         }
         std::hint::black_box(touched);
 
+        // The pending states own consecutive ranges of `steps` and `flags`.
         let mut first_step = 0;
         let mut first_flag = 0;
         for PendingState { id, steps_end, flags_end } in self.pending.drain(..) {

@@ -3,6 +3,15 @@
 //! A shortest fair loop is NP-hard to find. This one grows greedily: as long as it neglects a constraint, it goes to the
 //! nearest step or state that fulfils one. All choices follow the order of the model's actions, never the ids, so the
 //! result is the same with any number of threads.
+//!
+//! * A liveness claim demands its *goal* of the runs in which its *premise* has held.
+//! * A step's *label* holds what fairness depends on, such as the kind and the owner of its action.
+//! * A *constraint* is one fairness assumption for one owner. A loop *neglects* it by never fulfilling it,
+//!   although all of its states (weak) or some (strong) enable it.
+//! * A step's *effect* lists the constraints that it *serves* (they include its action) or postpones.
+//! * A claim *applies* to a run once its premise has held, for as long as the run can still violate it.
+//! * A *fair component* is a strongly connected set of states in which a fair run can violate the claim.
+//! * States, labels and constraints are given by number. `query` holds the graph and the claim.
 
 use super::components::{Components, Query};
 use hashbrown::HashSet;
@@ -53,6 +62,7 @@ impl Vertex {
 /// A counterexample: a shortest run from an initial state into one of the fair `components`,
 /// followed by a fair loop inside it.
 pub(super) fn build(query: Query<'_>, components: &Components) -> Option<Lasso> {
+    // The ids below `initial` are the initial states. No claim applies before a run starts, hence `false`.
     let starts: Vec<Vertex> =
         (0..query.graph.initial).filter_map(|id| Vertex::enter(query, id, false)).collect();
 
@@ -143,6 +153,7 @@ impl Loop<'_> {
             }
 
             let neglected = self.neglected(&closed);
+            // A loop whose states all satisfy the goal is no counterexample.
             let needs_miss = self.states(&closed).all(|id| query.is_goal(id));
             if neglected.is_empty() && !needs_miss {
                 return Some(closed);
@@ -168,8 +179,12 @@ impl Loop<'_> {
     }
 
     /// A shortest path inside the component whose last step satisfies `is_last`.
+    /// It starts in the state `from`, and has at least one step. The arguments of `is_last` are a step's
+    /// source state, its label and its target state.
     fn path(&self, from: u32, is_last: &dyn Fn(u32, u32, u32) -> bool) -> Option<Vec<Step>> {
         let component = self.components.of(self.entry);
+        // `shortest` tracks whether the claim applies. It does at the entry, and no state of the component
+        // ends that, so the flag is constant here.
         let start = Vertex { id: from, applies: true };
         let stay_inside = |_: Vertex, id: u32| {
             let is_inside = self.components.of(id) == component;

@@ -2,6 +2,14 @@
 //!
 //! A run stands for an infinite one if its last state occurred before: the steps in between repeat forever. It also
 //! stands for the run that stays in its last state. So a lasso needs no data besides its steps.
+//!
+//! * A liveness claim demands its *goal* of the runs in which its *premise* has held.
+//! * A step's *label* holds what fairness depends on, such as the kind and the owner of its action.
+//! * A *constraint* is one fairness assumption for one owner. A loop *neglects* it by never fulfilling it,
+//!   although all of its states (weak) or some (strong) enable it.
+//! * A step's *effect* lists the constraints that it *serves* (they include its action) or postpones.
+//! * A step is *withheld* if only a bound of the model disables it.
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
 
 use super::constraints::{Constraints, Label};
 use crate::engine::subject::{BySpec, Subject};
@@ -36,6 +44,7 @@ pub(super) fn loop_by<M: Model<Action: Clone>, S: Subject<M>>(
     fingerprint: &dyn Fn(&M::State) -> u128,
 ) -> Option<usize> {
     let form = claim.liveness()?;
+    // A liveness claim stores its goal in the shape of an invariant.
     let Shape::Always(goal) = claim.shape() else { return None };
 
     let last = fingerprint(steps.last().map_or(init, |(_, state)| state));
@@ -71,6 +80,7 @@ pub(super) fn loop_by<M: Model<Action: Clone>, S: Subject<M>>(
         visits.push(visit);
     }
 
+    // The empty list skips the test that the assumptions name only declared kinds.
     last_fair_loop(form, &visits, Constraints::new(subject.fairness(model), &[]))
 }
 

@@ -1,4 +1,14 @@
 //! Decides the liveness claims of a search from its graph.
+//!
+//! * A liveness claim demands its *goal* of the runs in which its *premise* has held.
+//! * A step's *label* holds what fairness depends on, such as the kind and the owner of its action.
+//! * A step's *effect* lists the constraints that it *serves* (they include its action) or postpones.
+//! * A step is *withheld* if only a bound of the model disables it.
+//! * The *table* maps the fingerprint of each state found to a numeric *id*.
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
+//! * A *lasso* is a counterexample: a run that ends in a fair loop.
+//! * A state is *pending* if a run can be in it while the claim applies and can still be violated.
 
 use super::components::{Components, Query};
 use super::constraints::{Constraints, Effect};
@@ -44,6 +54,7 @@ pub(in crate::engine) struct Cycles {
 
 impl Cycles {
     /// Returns `None` if none of `forms`, which has one entry for each claim, is a liveness form.
+    /// `initial` is the number of initial states.
     pub(in crate::engine) fn new(
         forms: &[Option<Liveness>],
         fairness: Vec<Fairness>,
@@ -99,10 +110,12 @@ impl Cycles {
     /// if the search is incomplete.
     pub(in crate::engine) fn find_lassos(&mut self) {
         let graph = &self.graph;
+        // Assuming fairness per owner is recorded as a mistake if no step has an owner.
         self.constraints.require_owners(graph.labels.iter().flatten());
 
         let effect = |label: &Option<_>| match label {
             Some(label) => self.constraints.effect(label),
+            // With several threads, some label indices are unused.
             None => Effect::default(),
         };
         let effects: Vec<Effect> = graph.labels.iter().map(effect).collect();
@@ -147,6 +160,8 @@ fn withheld(graph: &Graph, effects: &[Effect]) -> Vec<(u32, Kind)> {
     }
 
     let first_withheld = |id: u32| {
+        // An edge without a target was not taken, and it is fair if it serves a constraint. A deferred action
+        // has such an edge too, but no bound is to blame for it.
         let edges = graph
             .edges(id)
             .filter(|edge| edge.to.is_none() && !effects[edge.label as usize].serves.is_empty());
@@ -181,6 +196,7 @@ where
         cycles: &Cycles,
         plain: Verdict<M>,
     ) -> Verdict<M> {
+        // The fairness assumptions themselves are faulty: they name an unknown kind, or lack an owner.
         if let Some(why) = &cycles.constraints.mistake {
             return Verdict::Unsound { why: why.clone() };
         }
@@ -239,6 +255,7 @@ where
         for Step { label, to } in &lasso.steps {
             let state = run.last();
             let label = graph.labels[*label as usize].as_ref()?;
+            // The graph stores no actions, so find one with the recorded target and label.
             let step = steps::offers(model, state).into_iter().find_map(|action| {
                 let next = steps::take(model, state, action.clone()).filter(|next| has_id(next, *to))?;
                 (self.subject.label(model, state, &action) == *label).then_some((action, next))

@@ -4,6 +4,15 @@
 //! be new: from their paths, or from their parents if the paths share little (`share.rs`). After each level, all
 //! processes merge the same summaries (`summary.rs`). In the end the coordinator enters the paths to its findings into
 //! an ordinary table, so that they are replayed and reported as in one process.
+//!
+//! * Process 0 is the *coordinator*, which writes the report. The others are *workers*.
+//! * A *path* is the index of an initial state, followed by the index of each action taken.
+//! * The *table* maps the fingerprint of each state found to a numeric *id*.
+//! * A state's *link* packs its parent and the index of the action taken there into one number.
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
+//! * To *decline* is to give up distributing the search, with a reason.
+//! * `merged` is the sum of the summaries, and `flaws` is the evidence of unsoundness that workers found.
 
 mod replay;
 mod share;
@@ -136,6 +145,7 @@ where
         run.steps.push((action.clone(), model.next_state(run.last(), action)?));
     }
 
+    // Link each state to the one before it. `ROOT` stands for the parent of an initial state.
     let mut id = ROOT;
     let mut ids = Ids::default();
     for (state, number) in run.states().zip(path) {

@@ -1,4 +1,8 @@
 //! Repeats steps that another process has taken.
+//!
+//! * A *path* is the index of an initial state, followed by the index of each action taken.
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
+//! * While an `Expansion` guard lives, the model may answer steps from its caches.
 
 use crate::engine::keep::Keep;
 use crate::engine::purity::Examiner;
@@ -24,6 +28,7 @@ where
     let mut previous: &[u32] = &[];
 
     for path in paths {
+        // Reuse the ancestors that this path shares with the previous one. `follow` takes the rest reversed.
         let shared = path.iter().zip(previous).take_while(|(one, other)| one == other).count();
         let suffix: Vec<u32> = path[shared..].iter().rev().copied().collect();
         previous = &[];

@@ -1,4 +1,17 @@
 //! Rebuilds and examines the states that are assigned to this process.
+//!
+//! * A *level* is the set of states at one distance from the initial states.
+//! * Process 0 is the *coordinator*, which writes the report. The others are *workers*.
+//! * A *path* is the index of an initial state, followed by the index of each action taken.
+//! * A state's *link* packs its parent and the index of the action taken there into one number.
+//! * A claim is *decided* once it is violated or, for a `sometimes` claim, reached.
+//! * A search is *void* if the model has found its own reduction unsound.
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
+//! * While an `Expansion` guard lives, the model may answer steps from its caches.
+//! * `merged` is the sum of all processes' summaries of the finished levels.
+//! * *Evidence* is a state whose steps changed the model's own records, so the coordinator must repeat them.
+//! * A level has *diverged* if its states could not be rebuilt as they were found.
 
 use super::replay::repeat;
 use super::summary::{End, Flaws, Location, Merged, Summary};
@@ -143,6 +156,7 @@ where
             // The determinism test samples the first states, and then one in 256.
             let is_sampled = number < u64::from(purity::EARLY) || number % 256 == 255;
             let visit = Visit {
+                // A state's index in this process's part of the level stands in for its rank and its id.
                 at: Position { rank: index, action: None, id: index },
                 from: index,
                 has_step_claims,
@@ -201,6 +215,8 @@ where
             Stop::AllDecided => decisions.iter().all(Option::is_some),
         };
 
+        // `is_partial`: a violation cut the expansion short, so finding no new state does not mean
+        // completion.
         if stops && (*is_partial || found > 0) {
             Some(End::Stopped)
         } else if found == 0 {
@@ -225,6 +241,7 @@ where
             let _expansion = Expansion::of(&());
             subject.before(model);
             let progress = self.progress.insert(self.search.begin().ok()?);
+            // The states are rebuilt from their paths, so the stored ones are not needed.
             progress.frontier.chunks.clear();
             self.merged = Merged::new(progress.total.clone());
 
@@ -232,6 +249,7 @@ where
             let table = progress.table.get_mut().ok()?;
             let mut roots = Vec::new();
             for id in &progress.frontier.order {
+                // The link of an initial state holds its index in the model's list.
                 let (_, index) = unlink(table.link(*id));
                 roots.push((keep.fingerprint(model, &initial[index as usize]), index));
             }
@@ -274,6 +292,7 @@ where
     /// of the previous path.
     fn push_path(&mut self, shared: usize, path: &[u32]) {
         self.rebuild(1, |Share { search, suffix, buffers, queue, notes, .. }| {
+            // `follow` takes the indices from last to first.
             suffix.clear();
             for number in path[shared..].iter().rev() {
                 suffix.push(*number);
@@ -399,6 +418,8 @@ where
         }
 
         let Merged { total, levels, end, .. } = &self.merged;
+        // Resize the cache of recent states. One thread visits in order, so links need no comparing
+        // (`false`).
         self.notes.recent.prepare(total.found, false);
         self.control.level.store(levels.len() as u32, Relaxed);
         self.control.open.store(found, Relaxed);
@@ -459,6 +480,7 @@ where
         self.control.finish();
         let fresh = Share::new(model, keep, subject, options, self.process);
         *self = Share { attempts: self.attempts + 1, cpu_start: self.cpu_start, ..fresh };
+        // Discard the samples of the void attempt.
         keep.take_flaws();
 
         // A local search runs into the same unsound reduction, so that this process's model corrects it.

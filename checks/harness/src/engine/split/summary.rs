@@ -1,4 +1,9 @@
 //! What the processes tell each other after a level and after the search, and its sum.
+//!
+//! * A *level* is the set of states at one distance from the initial states.
+//! * A *path* is the index of an initial state, followed by the index of each action taken.
+//! * A claim is *decided* once it is violated or, for a `sometimes` claim, reached.
+//! * A search is *void* if the model has found its own reduction unsound.
 
 use crate::engine::search::Decision;
 use crate::engine::tally::{Position, Tally};
@@ -95,12 +100,14 @@ impl Merged {
 
     /// Adds the summary of the next process, except for the work that one thread would have skipped: everything after
     /// a panic, and all steps after a violation that stops the search.
+    /// `is_about_states` says whether the claim with an index is evaluated without expanding a state.
     pub(super) fn add(&mut self, process: u32, summary: Summary, is_about_states: &dyn Fn(usize) -> bool) {
         if self.end.is_some() {
             return;
         }
 
         let total = &mut self.total;
+        // False once an earlier process has met a violation that stops the search.
         let expands = !self.is_partial;
         for (claim, (triggers, location)) in summary.claims.into_iter().enumerate() {
             if !expands && !is_about_states(claim) {
@@ -111,6 +118,8 @@ impl Merged {
             if total.positions[claim].is_none()
                 && let Some(Location { path, action }) = location
             {
+                // Processes are added in order, so the first location wins. It has no table id, so `id`
+                // indexes `paths`.
                 total.positions[claim] =
                     Some(Position { rank: process, action, id: self.paths.len() as u32 });
                 self.paths.push(path);
