@@ -61,12 +61,13 @@ impl Worker {
             } => {
                 self.take_first(tasks);
             }
-            // A write has gone through the log.
+            // `Said` carries the result of a write. While `taking` names a task, that write is its deletion.
             Output::Reply { response: Response::Answer(Body::Said(_)), .. } => {
                 if let Some(task) = self.taking.take() {
                     self.finish(task);
                 }
             }
+            // This worker no longer holds the lock, so it competes for the next task.
             Output::Publish(Notice::Free) if !self.is_finished => self.request(Request::Acquire),
             _ => {}
         }

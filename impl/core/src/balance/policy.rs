@@ -4,6 +4,10 @@
 //! less loaded rival. Between hosts of different weights, the move has a probability that makes both directions
 //! equally frequent at equal latencies, as in the Metropolis algorithm. An unconditional move would give an idle
 //! host of weight 1 every request that finds a host of weight 99 busy.
+//!
+//! A host's *factor* is inversely proportional to its weight, so that multiplying by it replaces a division. Its
+//! *rank* is its cost, counting the new request, times its factor. `Scored` pairs an index into `hosts` with a cost
+//! or a rank; lower is better.
 
 use super::latency::Decay;
 use super::message::{HostId, Policy};

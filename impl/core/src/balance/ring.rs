@@ -8,6 +8,10 @@
 //! With different weights, a key belongs to the point whose distance from the key, divided by its host's weight,
 //! is least. So shares follow the weights, large weights need no more points, and a change of one weight moves
 //! keys only to or from that host.
+//!
+//! A point is a pair of a position and a host's index. The ring is divided into `parts` equal *buckets*. `slots`
+//! has the points in order, each at or after its bucket's index, so a lookup starts there. The slots from `used` on
+//! are padding.
 
 use super::message::HostId;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,8 @@
 //! Weighted random choice and the round-robin schedule. Both are precomputed once per snapshot.
+//!
+//! Each host owns an interval of positions as long as its weight, and `ends` has their exclusive ends. `parts` has
+//! the first host of each *bucket* of `2^shift` positions. A `Listed` schedule stores the host of each turn. A
+//! `Strided` one moves through the positions by a step that is coprime to their number.
 
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,4 +1,8 @@
 //! A snapshot of the hosts: everything that a pick needs, prepared once and never changed.
+//!
+//! `hosts` are the *eligible* hosts, which take new requests. A snapshot's `passed` lists the others, each with the
+//! reason. `near` is the preferred zone, and `far` a snapshot of the other zones. *Panic mode* applies when too few
+//! hosts are up. A comparison's `of` is the number of hosts that a pick compares.
 
 use super::error::{Refused, SkipReason};
 use super::latency::Decay;

@@ -1,4 +1,7 @@
 //! The configured hosts and their state.
+//!
+//! A host is *up* if it is healthy and not ejected. Its `ejected` is the number of ticks left of its ejection, and
+//! its `warmth` is its slow-start step, from 0 to `slow_start` inclusive.
 
 use super::message::{Config, HostId};
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,8 @@
 //! The effect of each change on the hosts.
+//!
+//! A host is *up* if it is healthy and not ejected. Its `ejected` is the number of ticks left of its ejection, and
+//! its `warmth` is its slow-start step, from 0 to `slow_start` inclusive. To *settle* is to readmit hosts if too
+//! many are ejected, or none is up.
 
 use super::error::Invalid;
 use super::message::{Change, Config, Host, HostId};

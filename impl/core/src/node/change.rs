@@ -1,4 +1,7 @@
 //! An operator's requests about the membership, their replies, and the membership that a change aims at.
+//!
+//! A *configuration* is one numbered membership. A member has a server `id`, which the operator chooses, and a
+//! `node` id, which is never reused. Its `disk` is the unique id of the disk with which it may vote.
 
 use super::membership::{Member, Membership, Server};
 use super::report::Progress;

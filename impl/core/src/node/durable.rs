@@ -2,6 +2,10 @@
 //!
 //! [`Write`] and [`Checkpoint`] are a stored format, and their encoding is positional. Never reorder or change a variant or a field:
 //! append a new variant.
+//!
+//! A *checkpoint* completes a snapshot of the slots before `upto`, and restates the rest of the disk. A *run* is a
+//! batch of consecutive slots with one ballot. `partial` collects a snapshot's chunks, and is whole once it has
+//! `of` of them.
 
 use super::{entry::Entry, membership::Membership, snapshot::Chunk};
 use crate::batch::Batch;

@@ -1,4 +1,8 @@
 //! Client connections: their handshakes, their leases, and their ends.
+//!
+//! A *lease* is the tick at which a connection is closed unless it is renewed. A handshake is *held* until the node
+//! is *ready*, that is, in contact with a quorum. `owners` maps each session to its connection on this node. A
+//! client's `seen` is the newest zxid that it has seen.
 
 use super::Node;
 use super::access::{Caller, Identity};

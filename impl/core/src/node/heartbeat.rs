@@ -7,6 +7,9 @@
 //!
 //! A confirmation takes effect only once this node has executed up to the leader's index. So a node that falls behind loses its clients
 //! like one that is cut off, and no read is older than its connection's lease.
+//!
+//! A *round* is one numbered heartbeat. `active` maps each session to the first round that reports its latest
+//! activity. `disk` and `start` identify one run of this node.
 
 use super::Node;
 use super::message::{Notice, Peer, RoundId};

@@ -2,6 +2,11 @@
 //!
 //! A leader takes these duties up when its first entry is executed. From then on no `Expire` of an earlier leader has an effect, and it
 //! gives every session its whole timeout anew.
+//!
+//! A `Term` is the state of one leadership, and is *active* once that first entry is executed. Its `sessions` are
+//! deadlines in ticks, and its `nodes` deadlines in milliseconds. To *reap* is to remove a container or TTL node. A
+//! *sweep* removes the next batch of an ended session's ephemeral nodes. `submit` returns whether the replica took
+//! the entry.
 
 use super::Node;
 use super::deadlines::Deadlines;

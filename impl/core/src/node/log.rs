@@ -1,4 +1,9 @@
 //! Drives the Paxos replica: executes what it chooses, takes snapshots, and passes its other effects on.
+//!
+//! `from_log` collects the Paxos replica's effects until the node handles them. `deferred` holds the node's effects
+//! until the end of the input. The log is *sealed* once a stop entry, which ends its configuration, is executed. A
+//! *capture* is a snapshot being written, of the slots before `upto`. `has_failed` means that a snapshot was
+//! unreadable.
 
 use super::durable::{Checkpoint, Write};
 use super::entry::{Entry, EntryKind};
@@ -96,6 +101,7 @@ impl Node {
             paxos::Notice::Chosen { .. } if self.is_sealed() => return,
             paxos::Notice::Chosen { values, .. } if !self.has_failed => {
                 self.execute_chosen(values, effects);
+                // A confirmed heartbeat may have been waiting for these slots.
                 self.finish_rounds(effects);
             }
             paxos::Notice::Installed { .. } => self.install(effects),
@@ -123,6 +129,7 @@ impl Node {
         let applied = self.state.execute(value, changes);
         self.unsnapshotted += paxos::Config::SLOT + value.weight();
 
+        // The connection that sent this command, if this node proposed it.
         let origin = self.settle_proposal();
         self.update_deadlines(&applied, changes);
         for (change, acl) in changes.drain(..) {

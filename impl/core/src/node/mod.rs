@@ -175,6 +175,7 @@ impl Machine for Node {
     /// Dispatches the input, executes what the replica has chosen, and then sends whatever has become due.
     fn handle(&mut self, input: Input<Node>, effects: &mut Effects<Node>) {
         match input {
+            // A node whose snapshot is unreadable reports that at the start, and ignores all other input.
             Input::Start if self.has_failed => effects.publish(Notice::UnreadableSnapshot),
             _ if self.has_failed => return,
             Input::Start => self.start(effects),

@@ -3,6 +3,10 @@
 //! Commands are numbered, and the state executes one only directly after its predecessor. So the proposer may forward everything that is
 //! not yet executed again at any time. It does so for each new leader, and when nothing has been executed for a while. The node learns each
 //! result by executing the entry itself, so no reply is stored or sent.
+//!
+//! `pending` has the commands not yet executed, and `first` is the sequence number of the oldest. The first
+//! `forwarded` of them were sent to the leader; `rewind` makes them count as unsent. `stalled` counts the ticks
+//! without progress.
 
 use super::entry::{Command, Proposal, ProposerId};
 use super::{Config, Node, message::Peer};

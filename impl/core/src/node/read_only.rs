@@ -1,6 +1,8 @@
 //! ZooKeeper's read-only mode: a node without a quorum serves its own state, however old, to the clients that ask for that.
 //!
 //! A read-only connection neither owns nor renews a session, so it holds no lock. It is closed when the node is ready again.
+//!
+//! A *held* handshake is one that waits for a quorum. Its `seen` is the newest zxid that the client has seen.
 
 use super::Node;
 use super::access::{Caller, Identity};

@@ -2,6 +2,9 @@
 //!
 //! A write is proposed as soon as it arrives, even behind unanswered requests. A read waits until the requests before it are answered, and
 //! is served before the next entry executes. Nothing is begun behind a sync, an authentication, a refusal or a close until that is answered.
+//!
+//! A request is first `held`, and then `begun` until it is answered. Its `xid` is the client's number for it, which
+//! the reply repeats.
 
 use super::Node;
 use super::client::{Body, ClientRequest};

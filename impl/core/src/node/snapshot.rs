@@ -1,6 +1,9 @@
 //! The state as chunks.
 //!
 //! [`Chunk`] is a stored format, and its encoding is positional. Never reorder or change a variant or a field: append a new variant.
+//!
+//! The chunks come in this order: the *head* (the small parts of the state), the tree, the paths of the nodes whose
+//! data is null, the catalog, and the membership. The last three may be absent.
 
 use super::membership::Membership;
 use super::state::{Head, State};

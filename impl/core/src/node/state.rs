@@ -1,4 +1,9 @@
 //! The replicated state, and how each entry changes it.
+//!
+//! A *proposer* is one run of a node, identified by node, disk and start count. A `connection` here numbers the
+//! connections of one session. An *ending* session has ended, but still has ephemeral nodes. A *sweep* removes the
+//! next batch of an ended session's ephemeral nodes. A *stop entry* changes the membership. `changes` collects the
+//! changes of nodes, which fire watches.
 
 use super::access::Caller;
 use super::client::Body;

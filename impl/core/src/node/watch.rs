@@ -1,4 +1,7 @@
 //! Sets, removes and fires the watches of connections.
+//!
+//! An `Interest` is the kind of a stored watch. `Birth` (a node's creation), `Data` and `Children` fire once.
+//! `Lasting` is ZooKeeper's persistent watch, and `Below` its recursive one.
 
 use super::Node;
 use super::client::{Body, Error, Read, WatchKind};

@@ -2,6 +2,10 @@
 //!
 //! Every promise, vote and `Reject` is sent behind a barrier, because it reveals a write: even a `Reject` reveals a
 //! promise. Chosen values, which the acceptor may send instead of a promise, need no barrier.
+//!
+//! `chosen` and `upto` are exclusive slot bounds: `self.chosen()` is this replica's first unchosen slot. A slot
+//! `from` or `first` is inclusive. A *weight* is an approximate size in bytes. A *barrier* holds later messages
+//! back until the earlier writes are on disk.
 
 use super::message::{
     Ballot, Chunk, Entry, Message, Notice, Payload, ReplicaRole, Response, Slot, TimerKind, Value,
@@ -26,6 +30,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             self.reject(ballot.node, effects);
             return;
         }
+        // A candidate that lags too far gets chosen values or a snapshot instead of a promise.
         if self.needs_catch_up(from) {
             self.send_catch_up(ballot.node, from, effects);
             return;

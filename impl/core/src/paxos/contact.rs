@@ -9,6 +9,10 @@
 //! A leader with a stalled disk still reaches its peers, but accepts no more commands once its window is full. So
 //! a leader also steps down if its own votes from before a period are not durable by the end of that period.
 //!
+//! In the leader's state, `floor..next` are the slots that it has proposed, and `peers` has each member's progress,
+//! including its own. `matched` and `due_on_disk` are exclusive slot bounds: what a member has, and what the
+//! leader's disk must have when the period ends.
+//!
 //! Source: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 6.2. Jensen, Howard and Mortier show
 //! that pre-votes need this check, in *Examining Raft's behaviour during partial network failures* (2021).
 

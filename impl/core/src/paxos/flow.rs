@@ -2,6 +2,11 @@
 //!
 //! A slow or absent member costs the leader one `Progress` record, plus one proposal and one `Commit` in each
 //! period of the resend timer. The member itself requests what it has missed.
+//!
+//! A leader has proposed the slots `floor..next` with its ballot. A `Progress` record has three exclusive slot
+//! bounds: `sent` for what was sent to the member, `matched` for what it has or was sent as catch-up, and `holds`
+//! for what it has reported on disk. `upto` is exclusive too. A *run* is a stored batch of consecutive slots, and
+//! the log's *offset* is its first slot that is not compacted.
 
 use super::acceptor::Proposal;
 use super::message::{Chunk, Entry, Message, Payload, Slot};

@@ -5,6 +5,9 @@
 //! the command appears in its own log. So a service on top of it can propose at any server, and a leader change
 //! delays responses but loses none.
 //!
+//! In the code, a `name` identifies one incarnation of a server, and a `stamp` is a command's id. `pending` has the
+//! unanswered commands by sequence number, and `sent` records what the current leader was already sent.
+//!
 //! ```text
 //!   service ── Propose ──► forwarder ── Forward ──► the leader's server ──► the log
 //!   service ◄── Done ───── forwarder ◄── its own server applies the entry ◄────┘
@@ -266,6 +269,7 @@ impl<A: Replicated> Forwarder<A> {
         effects: &mut Effects<Self>,
     ) -> bool {
         let pipeline = self.server.clients().limits().pipeline;
+        // `sent.commands` is one past the sequence number of the last command sent.
         let first = self.sent.commands.max(oldest);
         let next = self.pending.range(first..oldest + u64::from(pipeline)).next();
         let Some((number, Pending { command, .. })) = next else { return false };

@@ -1,4 +1,8 @@
 //! The proposer while it leads: phase 2, pipelined and batched.
+//!
+//! A leader has proposed the slots `floor..next` with its ballot. `chosen` and `upto` are exclusive slot bounds:
+//! `self.chosen()` is this replica's first unchosen slot. The *window* limits the slots in flight, and
+//! `free_slots()` is the room left in it. A *weight* is an approximate size in bytes.
 
 use super::acceptor::Proposal;
 use super::message::{Ballot, Chunk, Message, Payload, Response, Slot, TimerKind, Value};
@@ -196,6 +200,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let Some(acked) = leader.acked.get_mut(usize::from(from.0)) else { return };
 
         *acked = upto.max(*acked);
+        // `reached` is the exclusive end of the slots that a quorum has acknowledged, if that is beyond `chosen`.
         if let Some(reached) = reached_by(&leader.acked, quorum, chosen) {
             leader.forget_acknowledged(reached);
             self.choose(reached, effects);
@@ -205,6 +210,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// Runs after slots are chosen: proposes queued commands in the freed window space. The peers learn of
     /// the chosen slots from that proposal, or from a `Commit` if no command is queued.
+    ///
+    /// `first` is the first of the newly chosen slots.
     fn after_choosing(&mut self, first: Slot, effects: &mut Effects<Self>) {
         let has_queued_commands = self.leading().is_some_and(|leader| !leader.queue.is_empty());
         if has_queued_commands {
@@ -217,6 +224,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             self.push_to_observers(first, effects);
         }
 
+        // Reads, and a leadership transfer, may have been waiting for these slots.
         self.answer_reads(effects);
         self.hand_over(effects);
     }
@@ -241,6 +249,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
         effects.set_timer(TimerKind::Resend);
         self.send_probes(effects);
+        // With flow control, each peer's progress record decides what is sent again.
         if self.config.peer_window > 0 {
             self.resend_within_windows(effects);
             self.hand_over_again(effects);

@@ -1,4 +1,8 @@
 //! The learner: tracks the contiguous chosen prefix of the log, announces it in order, and catches up.
+//!
+//! `self.chosen()` is this replica's first unchosen slot, and so the exclusive end of its prefix. A parameter
+//! `chosen` is the same bound at the sender of a message. `upto` is exclusive too. `heard` is a ballot that was
+//! seen but not promised. A *barrier* holds later messages back until the earlier writes are on disk.
 
 use super::message::{Ballot, Chunk, Entry, Message, Notice, Payload, ReplicaRole, Slot};
 use super::state::{Replica, Write};
@@ -44,6 +48,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return;
         }
 
+        // The end of the unbroken run of votes at `ballot` that follows the local prefix.
         let upto = self.durable.voted_upto(ballot, self.chosen()).min(chosen);
         if upto > self.chosen() {
             self.choose(upto, effects);
@@ -122,6 +127,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.request_missing(from, chosen, effects);
 
         let is_caught_up = self.standing() == ReplicaRole::Follower && self.chosen() >= chosen;
+        // Only flow control (`peer_window`) and the log kept for snapshot receivers (`pin_bytes`) need the report.
         if is_caught_up && (self.config.peer_window > 0 || self.config.pin_bytes > 0) {
             // Learned slots are not acknowledged by votes. So report progress by requesting the next slot.
             effects.barrier();
@@ -130,11 +136,15 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     }
 
     /// Asks replica `from` for the slots before `chosen` that this replica lacks. `from` knows them to be chosen.
+    ///
+    /// The missing slots are `self.chosen()..chosen`: from the end of the local chosen prefix to the end of the
+    /// peer's.
     pub(super) fn request_missing(&mut self, from: NodeId, chosen: Slot, effects: &mut Effects<Self>) {
         if self.chosen() >= chosen {
             return;
         }
 
+        // If a peer's snapshot is partly received, ask for its next chunks instead of log entries.
         if self.receiving().is_some() {
             self.request_chunks(from, effects);
         } else {
@@ -142,6 +152,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             if self.config.peer_window > 0 {
                 effects.barrier();
             }
+            // The first `from` is the peer. The message's field `from` is a slot: the first one that is missing.
             effects.send(from, Message::CatchUp { from: self.chosen() });
         }
     }

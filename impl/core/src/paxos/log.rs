@@ -2,6 +2,9 @@
 //!
 //! Values arrive in batches that share one tag, and are stored as those batches. So writing or reading a thousand
 //! slots is one step. The batching is not observable: logs with the same contents compare, hash and print alike.
+//!
+//! A stored batch is a *run*, which covers the slots `first..end()`. In Paxos, its tag is the ballot of the votes.
+//! The *offset* is the first slot that is not truncated. `end` and `upto` are exclusive.
 
 use crate::batch::Batch;
 use serde::{Deserialize, Serialize};
@@ -89,6 +92,8 @@ impl<K: Copy, T> Log<K, T> {
     }
 
     /// The slow path of [`Log::tagged_upto`], for a slot before the newest run.
+    ///
+    /// Returns the first slot from `from` on that is empty or has another tag.
     fn tagged_among_older(&self, from: u64, tag: K) -> u64
     where
         K: PartialEq,

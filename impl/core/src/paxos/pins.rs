@@ -6,6 +6,9 @@
 //! chosen slots. If the pinned log outweighs `Config::pin_bytes`, the pin that keeps the most is released
 //! early; its member restarts the transfer and publishes `Notice::StartedAnew`. Pins do not survive a restart
 //! of the sender.
+//!
+//! `pin.from` is the first slot kept for the member, and a `cut` is the first slot that survives a truncation.
+//! `chosen` and `upto` are exclusive slot bounds: `self.chosen()` is this replica's first unchosen slot.
 
 use super::message::{Chunk, Payload, Slot};
 use super::state::{Pin, Replica, Snapshot, slot_weight};

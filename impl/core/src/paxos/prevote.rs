@@ -1,6 +1,9 @@
 //! Pre-votes: before a replica campaigns, it checks that a quorum has also lost contact with the leader. So a
 //! replica that returns from a partition does not depose a healthy leader. Pre-votes promise and write nothing.
 //!
+//! `suspects_leader` says that the election timer has fired since a leader was last heard from. `poll` is the
+//! pre-vote in progress. A slot `from` is the first unchosen slot of the replica that asks.
+//!
 //! Source: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 9.6; there a log must also be recent
 //! enough, which phase 1 does not need.
 
@@ -16,6 +19,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.standing() == ReplicaRole::Leader {
             self.end_period(effects);
         } else if !self.is_admitted() {
+            // This disk may not vote yet, so ask the peers again to record it.
             self.introduce(effects);
         } else if self.config.pre_vote {
             self.request_pre_votes(effects);

@@ -1,4 +1,9 @@
 //! The proposer as a candidate: phase 1, which covers all unchosen slots at once.
+//!
+//! A `Report` is one message of a promise: its sender's entries from slot `first` on, with `more` set if another
+//! part follows. `chosen` and `upto` are exclusive slot bounds: `self.chosen()` is this replica's first unchosen
+//! slot. `heard` is a ballot that was seen but not promised. A leader has proposed the slots `floor..next` with its
+//! ballot.
 
 use super::message::{Ballot, Chunk, Entry, Message, Notice, Payload, ReplicaRole, Slot, TimerKind, Value};
 use super::state::{Candidate, Leader, Reads, Replica, Role, Write};

@@ -6,6 +6,10 @@
 //! chosen prefix, or among the values that it proposed again at the end of phase 1. Waiting reads share a round,
 //! which must begin after each of them arrived.
 //!
+//! `reads.round` numbers the latest round of probes, and `reads.alive` has the replicas that have replied in it.
+//! `reads.floor` is the exclusive end of the slots proposed again after phase 1, and `chosen` that of the chosen
+//! prefix.
+//!
 //! Source: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 6.4.
 
 use super::message::{Ballot, Chunk, Message, Payload, ReplicaRole, Response, Slot};

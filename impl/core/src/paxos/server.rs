@@ -122,6 +122,8 @@ impl<A: Replicated> Machine for Server<A> {
         durable.apply(write);
     }
 
+    /// Panics if execution is ahead of the chosen prefix, a snapshot is ahead of execution, or a request or effect
+    /// was left behind.
     fn check_invariants(&self) {
         self.replica.check_invariants();
 
@@ -205,6 +207,7 @@ impl<A: Replicated> Server<A> {
             // The snapshot is unreadable, so the state is outdated. Send the client to another server.
             _ if self.is_blind() => effects.reply(id, Response::NotLeader { leader: None }),
             Request::Execute { stamp, command } => match self.known(&stamp) {
+                // The client table already decides this command id (`stamp`), so the log is not needed.
                 Some(response) => effects.reply(id, response),
                 None => self.submit(id, Command::Execute { stamp, command }, effects),
             },
@@ -248,6 +251,7 @@ impl<A: Replicated> Server<A> {
     fn capture(&mut self, effects: &mut Effects<Self>) {
         let Some(mut capture) = self.capture.take() else { return };
         let upto = capture.upto;
+        // The snapshot covers the slots before `upto`. `at` is a chunk's index, and `of` the number of chunks.
         let at = capture.at;
         let of = capture.chunks();
         let is_stored = self.replica.capture(upto, at, of, capture.next_chunk(), &mut self.effects);

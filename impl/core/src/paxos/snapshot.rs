@@ -3,6 +3,11 @@
 //!
 //! The receiver drives a transfer. It requests more chunks only when the previous ones are on its disk, and resumes
 //! after a restart. Votes and heartbeats continue during a transfer.
+//!
+//! A snapshot is identified by `upto`: it is the state after the slots before that one. `at` is a chunk's index,
+//! and `of` the number of chunks. The *partial* snapshot is the one whose chunks are still being stored, and
+//! `receiving()` returns it if it comes from a peer. A *pin* keeps a snapshot and the log after it for one
+//! receiver. `chosen()` is the first unchosen slot.
 
 use super::message::{Chunk, Message, Notice, Payload, ReplicaRole, Slot};
 use super::state::{Partial, Replica, Write, slot_weight};
@@ -112,6 +117,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return;
         }
 
+        // The index of the chunk that this replica needs next from that snapshot; `None` if it does not want the
+        // snapshot.
         let next = self.next_chunk(from, &piece);
         if next != Some(piece.at) {
             // This replica already has the first chunks of the offered snapshot, perhaps from before a restart.

@@ -83,6 +83,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// Dispatches a validated message to its handler.
     // Inlined, so that the large message is read in place and not copied.
+    /// Passes a plausible message to its handler. The parameter `from` is the sender; a message's field `from` is a
+    /// slot.
     #[inline(always)]
     pub(super) fn receive(&mut self, from: NodeId, message: Message<C, S>, effects: &mut Effects<Self>) {
         match message {
@@ -99,6 +101,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             Message::Accepted { ballot, upto } => self.accepted(from, ballot, upto, effects),
             Message::Commit { ballot, chosen } => self.commit(from, ballot, chosen, effects),
             Message::CatchUp { from: first } => {
+                // The request shows that the sender has the slots before `first`, so they need not be kept for it.
                 self.move_pin(from, first);
                 // Cap the reported progress: the sender may have learned more slots from an earlier leader
                 // than this replica knows to be chosen.

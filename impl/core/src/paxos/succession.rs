@@ -1,5 +1,8 @@
 //! Support for a layer above the log that changes the membership: it ends one instance of Paxos at a chosen slot, and begins another
 //! there. The instances share nothing but the chosen prefix.
+//!
+//! `upto` is an exclusive slot bound, and `admitted` says whether the disk may vote in the next instance. A *run*
+//! is a stored batch of consecutive slots, and the log's *offset* is its first slot that is not compacted.
 
 use super::log::Log;
 use super::message::{Ballot, Chunk, Message, Notice, Payload, ReplicaRole, Slot, TimerKind};

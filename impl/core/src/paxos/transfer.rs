@@ -78,6 +78,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let Role::Leader(Leader { next, queue, peers, transfer: Some(transfer), .. }) = &mut self.role else {
             return;
         };
+        // The slots `chosen..next` are proposed, but not yet chosen.
         if *next > self.chosen || !queue.is_empty() || transfer.is_timeout_now_sent {
             return;
         }

@@ -1,4 +1,8 @@
 //! Guard and effect of every step.
+//!
+//! The model has one session. A step returns `None` if it is not enabled, which is what a failed `require` causes.
+//! A `Watch` is one server's position in the log and its timer for the session. A *reign* is a leader's term.
+//! `is_open(n)`, `reigns(n)` and `writes(n)` look at the first `n` log entries.
 
 use super::Sessions;
 use super::action::Action;
@@ -69,13 +73,17 @@ impl Sessions {
 
     /// Appends `entry` to the log. The session opens once and writes only while it is open. An expiry must
     /// have been proposed.
+    ///
+    /// This step stands for consensus, which gives the entry its place in the log. Servers apply it in later steps.
     fn order(&self, state: &mut State, entry: Entry) -> Option<()> {
         let end = state.log.len() as u8;
         match entry {
             Entry::Open => require(!state.log.contains(&entry))?,
             Entry::Write => require(state.is_open(end))?,
+            // Any server may begin a term at any time.
             Entry::Lead(_) => {}
             Entry::Expire { .. } => {
+                // The expiry moves from the pending proposals into the log.
                 let index = state.proposed.iter().position(|other| *other == entry)?;
                 state.proposed.remove(index);
                 self.record_silence(state, entry);
@@ -87,9 +95,14 @@ impl Sessions {
     }
 
     /// If `entry` expires the session, records the leader's ticks since the session's last heartbeat.
+    ///
+    /// Call it before `entry` is appended. The count goes into `ended_after`, which shows whether the expiry came
+    /// too early.
     fn record_silence(&self, state: &mut State, entry: Entry) {
         let end = state.log.len() as u8;
+        // The leader of the newest term in the log.
         let leader = state.reigns(end).last();
+        // Try the entry on a copy: an expiry is void after a term or write that its proposer had not applied.
         let mut after = state.clone();
         after.log.push(entry);
         if state.is_open(end) && !after.is_open(end + 1) {

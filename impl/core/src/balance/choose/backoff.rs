@@ -1,4 +1,6 @@
 //! The duration of repeated ejections, which grows so that a dead host is tried less and less often.
+//!
+//! A member's `ejected` is the number of ticks left of its ejection, or 0 if it is not ejected.
 
 use crate::balance::message::HostId;
 use crate::balance::state::{Member, Members};

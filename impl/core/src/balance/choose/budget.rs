@@ -1,4 +1,7 @@
 //! The retry budget that all threads share.
+//!
+//! `left` is the unspent budget. The type parameter `D` selects the correct synchronisation, or a planted defect
+//! that the checks must find.
 
 use super::{Discipline, Sound};
 use crate::balance::message::Retries;

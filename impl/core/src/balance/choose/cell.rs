@@ -1,4 +1,6 @@
 //! A snapshot cell: one thread replaces the value while others read it.
+//!
+//! The type parameter `D` selects the correct synchronisation, or a planted defect that the checks must find.
 
 use super::Discipline;
 use crate::sync::{Arc, AtomicU64, Mutex, Ordering};

@@ -1,4 +1,8 @@
 //! Assigns a host to each attempt of a request, and acts on the attempt's result at once.
+//!
+//! A host is *eligible* if the current snapshot lets it take new requests, and *ready* if the caller's `is_ready`
+//! accepts it. It is *suspect* if it is down or removed, or has failed often enough to be ejected; otherwise it is
+//! *sound*.
 
 use super::load::LiveSnapshot;
 use super::{InFlight, PickRequest, Picker, Publisher, Sound};
@@ -145,6 +149,7 @@ impl Dispatcher {
         }
 
         match ending {
+            // An answer resets the host's count of consecutive failures.
             Ending::Answered => load.forgive(),
             // The host has answered no later attempt either, so it is probably hanging.
             Ending::TimedOut if newest < attempt.number => load.add_failures(SILENCE),
@@ -164,6 +169,7 @@ impl Dispatcher {
     pub fn is_full(&mut self, mut is_ready: impl FnMut(HostId) -> bool) -> bool {
         let limit = self.publisher.members().config().limit;
         let snapshot = self.picker.snapshot();
+        // A limit of 0 means no limit.
         let has_room = |(host, requests)| (limit == 0 || requests < u64::from(limit)) && is_ready(host);
         !snapshot.hosts.is_empty() && !eligible(snapshot).any(has_room)
     }
@@ -197,7 +203,11 @@ impl Dispatcher {
         Ok(found)
     }
 
-    /// A ready host that the request has not tried. Skips up to [`Policy::OTHERS`] suspect ones.
+    /// Assigns a ready host that is not among the request's `failed` attempts, and prefers a sound one.
+    ///
+    /// Suspect hosts are set aside while the search goes on, and the first of them is used if the hosts run out. To
+    /// bound the search, at most `Policy::OTHERS` (8) are set aside; the next ready host is then taken even if it
+    /// is suspect.
     fn untried(
         &mut self,
         request: PickRequest,
@@ -206,13 +216,16 @@ impl Dispatcher {
     ) -> Result<Assignment, Refused> {
         let mut excluded: Vec<HostId> = failed.iter().map(|(host, _)| *host).collect();
         let mut suspects = Vec::new();
+        // Whether a host was skipped for being unready. If none is found, `Refused::Full` then tells the caller to
+        // wait.
         let mut may_wait = false;
 
         loop {
+            // `redirect` picks a host outside `excluded`, without using the retry budget.
             let found = match self.picker.redirect(request, &excluded) {
                 Ok(pick) => self.assignment(pick.host(), pick.into_guard()),
                 Err(why) => {
-                    // No sound host is left, so a suspect one has to do.
+                    // No further host can be picked. A suspect one may still answer, which is better than a refusal.
                     let refusal = if may_wait { Refused::Full } else { why };
                     return suspects.into_iter().next().ok_or(refusal);
                 }

@@ -1,4 +1,6 @@
 //! The load counters of one host. They outlive the snapshots that refer to them, so a reconfiguration keeps them.
+//!
+//! The type parameter `D` selects the correct synchronisation, or a planted defect that the checks must find.
 
 use super::{Discipline, Sound};
 use crate::balance::latency::{Decay, Latency};

@@ -1,4 +1,8 @@
 //! A per-thread handle to the balancer, and the guard that tracks a request once its host is picked.
+//!
+//! `held` is this thread's current snapshot of the hosts. With a preferred zone, its `far` has the hosts of the
+//! other zones. `all` counts the requests in flight on all hosts. A first attempt *earns* retry budget.
+//! `load.begin()` counts a request for a host, and fails at that host's limit.
 
 use super::budget::RetryBudget;
 use super::cell::{Held, SnapshotCell};

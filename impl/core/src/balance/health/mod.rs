@@ -192,6 +192,7 @@ impl Health {
 
         let result = result.unwrap_or(Status::Critical);
         let has_failed = result == Status::Critical;
+        // `good` and `failed` count consecutive results.
         if has_failed {
             self.good = 0;
             self.failed = self.failed.saturating_add(1);
@@ -213,6 +214,8 @@ impl Health {
         }
 
         // The flap count is reset only after a whole period without failures.
+        // `falls` counts the changes to critical. `is_restless` means that the last period ended while the instance
+        // was failing.
         let counts_flaps = self.falls > 0 && self.config.falls > 0;
         if counts_flaps && (has_failed || self.is_restless) {
             self.is_restless = false;
@@ -226,6 +229,8 @@ impl Health {
         // An instance's own report takes effect at once.
         let threshold = |threshold: u8| if source == Source::Reports { 1 } else { threshold.max(1) };
 
+        // `failed` and `good` count consecutive results. `is_held` means that flap damping keeps the instance
+        // critical.
         if self.failed >= threshold(failures) {
             Status::Critical
         } else if self.failed >= threshold(warnings) && before == Status::Passing {

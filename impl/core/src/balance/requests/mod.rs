@@ -137,6 +137,7 @@ impl Attempts {
             self.config.tries = self.config.tries.max(1).saturating_add(1);
         }
 
+        // A non-idempotent request may already have taken effect, if it reached its host.
         let is_unsafe = self.client.is_some_and(|(_, repeat)| repeat == Repeat::Unsafe);
         if is_unsafe && failure != Failure::Unreached {
             self.give_up(Stop::Unsafe, effects);

@@ -5,6 +5,9 @@
 //! * The agent's clock counts only the ticks at which the node is ready. Clients can renew nothing without a quorum, so such time must
 //!   not expire their sessions and checks.
 //!
+//! `Host` is the agent's view of its node. The node is *ready* while it is in contact with a quorum. A request is
+//! *held* until the node is ready and has joined the catalog. A *monitor* runs the probes of one check.
+//!
 //! | file | what it holds |
 //! |---|---|
 //! | `message.rs`, `host.rs` | what the agent exchanges with clients, and with its node |

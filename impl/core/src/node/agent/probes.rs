@@ -1,4 +1,8 @@
 //! Runs the HTTP, TCP and gRPC checks of this node. A [`Health`] machine for each decides its status, and only changes reach the log.
+//!
+//! A *monitor* is that machine with its check. Its `awaited` is the probe in flight, and `reported` has the status
+//! and tick of its last proposed report. `Timer::Next` starts a probe, and `Timer::Calm` ends flap damping. `Host`
+//! is the agent's view of its node.
 
 use super::Agent;
 use super::host::{Host, UNANSWERED};

@@ -1,4 +1,7 @@
 //! Reads and writes. A write goes through the log. A read that must be fresh waits for a confirmed heartbeat, like ZooKeeper's sync.
+//!
+//! `Host` is the agent's view of its node. `host.index` is the index of the local state, `seen` the newest index
+//! that the client has seen, and `cached` the index of a result that the caller already has.
 
 use super::Agent;
 use super::host::Host;

@@ -1,6 +1,9 @@
 //! Waits for the catalog's timers: each agent for those of its own checks, and the leader's for sessions, lock-delays and servers.
 //!
 //! A wait begins when the agent executes the timer's start, or takes the timer over. So a timer may elapse late, but never early.
+//!
+//! A *countdown* is the catalog's record of a running timer. A timer's *owner* is the node whose agent waits for
+//! it; one without an owner is the leader's. `Host` is the agent's view of its node.
 
 use super::Agent;
 use super::host::{Host, UNANSWERED};

@@ -1,4 +1,7 @@
 //! Blocking queries. They are grouped by topic, so a change costs nothing for other watchers, and a result is computed once for a group.
+//!
+//! A *topic* names the part of the catalog that a query reads. `seen` is the index of the result that the client
+//! already has. `Host` is the agent's view of its node.
 
 use super::host::Host;
 use super::message::{CatalogReply, Consistency};

@@ -1,6 +1,10 @@
 //! Decides the next step of a change from the members' progress.
 //!
 //! Agreement depends on none of these rules. They keep the cluster available: a configuration without a quorum cannot be left.
+//!
+//! `current` is the membership in effect, and a *stop entry* is the log entry that replaces it. A `disk` is the
+//! unique id of a member's disk. `Step::Prepare` is an interim configuration, and `Step::Complete` the requested
+//! one.
 
 use crate::lock::Zxid;
 use crate::node::change::{Edit, Refusal};

@@ -2,6 +2,9 @@
 //!
 //! A node polls the members until its configuration is established, even if it was removed: it may be the only one to know that the stop
 //! entry is chosen.
+//!
+//! A *poll* sends this node's progress to a peer, and asks for the peer's. The *source* is the peer from which this
+//! node is catching up. `from_log` collects the Paxos replica's effects until the node handles them.
 
 use crate::node::Node;
 use crate::node::message::{Notice, Peer};

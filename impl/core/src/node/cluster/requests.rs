@@ -1,5 +1,8 @@
 //! Carries out an operator's requests, on any node. A change polls the members, proposes a stop entry like any other command, and waits
 //! until the new configuration is established. It does so twice if new voters must first catch up as observers.
+//!
+//! A *poll* asks a member for its progress. A *stop entry* ends the current configuration, and names the members of
+//! the next. `since` and `polled` are ticks of this node's clock.
 
 use super::Cluster;
 use super::plan::{Step, Survey};

@@ -1,4 +1,8 @@
 //! Validation of incoming messages.
+//!
+//! A message covers consecutive slots from `first` on. `upto` and `chosen` are exclusive bounds: the sender knows
+//! every slot before `chosen` to be chosen. `floor` is the first slot that a ballot proposes. A message's own field
+//! `from` is a slot, and is bound as `first` here, because the parameter `from` is the sender.
 
 use super::{Ballot, Entry, Message, Slot};
 use crate::paxos::quorum::Members;
@@ -22,6 +26,8 @@ impl<C, S> Message<C, S> {
                 both_vote && ballot.belongs_to(from) && in_range(*first)
             }
             Message::Promise { ballot, chosen, first, accepted, more } => {
+                // `more` announces a further part of the promise. After an empty part, the same one would be
+                // requested again.
                 let makes_progress = !more || !accepted.is_empty();
                 both_vote
                     && ballot.belongs_to(to)
@@ -56,6 +62,7 @@ impl<C, S> Message<C, S> {
                 members.contains(from) && !entries.is_empty() && in_range(*chosen) && upto <= *chosen
             }
             Message::Snapshot { upto, at, of, .. } => {
+                // `at` is the chunk's index, and `of` the number of chunks.
                 members.contains(from) && at < of && *upto > Slot(0) && in_range(*upto)
             }
             Message::Fetch { from: first, upto, .. } => {
@@ -66,7 +73,12 @@ impl<C, S> Message<C, S> {
 }
 
 /// Whether a promise has an entry for each slot that it reports as chosen, and no vote above its ballot.
+///
+/// `accepted[i]` is the sender's entry for slot `first + i`, or `None` if that slot is empty. The slots
+/// `first..chosen` (`chosen` excluded) are the ones reported as chosen; there are none if `chosen <= first`.
 fn is_valid_report<C>(ballot: Ballot, chosen: Slot, first: Slot, accepted: &[Option<Entry<C>>]) -> bool {
+    // One past the last reported slot. The addition saturates, so `end` is never below `first`, and
+    // `end.max(first)` is simply `end`.
     let end = first.after(accepted.len());
     let chosen_count = usize::try_from(chosen.since(first)).unwrap_or(usize::MAX);
 

@@ -113,6 +113,7 @@ impl<O: Plain> Table<O> {
         }
 
         let evicted = if self.open < self.limits.sessions { None } else { self.evict() };
+        // The ids below `residents` belong to the static clients, which need no `Open`.
         let client = ClientId(index.saturating_add(self.limits.residents.into()));
         self.insert(Client::new(client, index));
         Ok(Opened { client, evicted })

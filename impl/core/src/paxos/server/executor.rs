@@ -1,4 +1,7 @@
 //! The replicated state: the client table and the state machine, always at the same slot.
+//!
+//! `applied` is the next slot to execute. A `stamp` is the id by which the client table recognises a repeated
+//! command.
 
 use super::clients::{Client, CommandId, CommandStatus, Limits, Opened, Refusal, Table};
 use super::command::{Command, ServerChunk};
@@ -71,6 +74,7 @@ impl<A: Replicated> Executor<A> {
 
             match value {
                 Value::Command(Command::Execute { stamp, command }) => {
+                    // The table calls this only for a command's first execution.
                     let run = || state.apply_noting(slot.0, command, &mut changes);
                     match clients.execute(slot.0, stamp, run) {
                         Ok(output) => {

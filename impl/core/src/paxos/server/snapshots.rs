@@ -1,4 +1,7 @@
 //! When snapshots are taken: at a fixed interval of slots, and sooner if the commands are large.
+//!
+//! A snapshot covers the slots before `upto`. `at` is a chunk's index, and `of` the number of chunks. `partial` is
+//! the incomplete snapshot on disk.
 
 use super::{Capture, Notice, Server, TimerKind, ValueOf};
 use crate::paxos::{self, Slot};

@@ -1,4 +1,8 @@
 //! The contents of a disk, and the effect of each record of the write-ahead log.
+//!
+//! `chosen` and `upto` are exclusive slot bounds, and `cut` is the first slot that a truncation keeps. `at` is a
+//! chunk's index, and `of` the number of chunks. An *epoch* is the unique id of a disk, which is *admitted* once it
+//! may vote.
 
 use crate::batch::Batch;
 use crate::paxos::log::Log;

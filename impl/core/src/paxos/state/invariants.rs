@@ -1,4 +1,8 @@
 //! The invariants that hold between any two inputs.
+//!
+//! A leader has proposed the slots `floor..next` with its ballot. `chosen`, `acked` and a member's `holds` (on its
+//! disk), `matched` (held, or sent as catch-up) and `sent` are exclusive slot bounds. The log's *offset* is its
+//! first slot that is not truncated. A *pin* keeps the log for a member that receives a snapshot.
 
 use super::{Candidate, Leader, Progress, Replica, Role};
 use crate::paxos::message::{Ballot, Slot};
