@@ -79,6 +79,7 @@ fn latencies(policy: Policy) -> Result<Vec<u64>, Box<dyn Error>> {
     let mut pickers = [first.clone(), first.clone(), first.clone(), first];
     let mut rng = Rng(1);
     let mut now = 0.0;
+    // The time at which each host will have served all its requests, in microseconds like `now`.
     let mut free_at = [0.0_f64; HOSTS as usize];
     let mut latencies = Vec::new();
     // Ordered by the time of the answer. The request's number breaks ties.

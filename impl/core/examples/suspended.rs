@@ -113,6 +113,7 @@ fn main() {
     println!("\nThe client is silent for so long that the leader ends its session.");
     let tree = &demo.server.machine().log().state().tree;
     let (session, open) = tree.sessions().next().expect("expected the client to have a session");
+    // An expiry names the leader's term (`reign`), and the number of entries that the session has sent (`touches`).
     let expire = Command::Expire { session, reign: tree.reign(), touches: open.touches, at_ms: 0 };
     let request = FrontendRequest::Propose(Entry::Tree(expire));
     demo.server.request(RequestId(1), request, &mut demo.from_server);
