@@ -1,4 +1,7 @@
 //! Computes a scope's initial budgets, and finds the budget that each timer consumes.
+//!
+//! A *budget* is how often a timer or a fault may occur in one run. Crashes are *foretold* (a *prophecy*) if the initial
+//! state assigns them to replicas; otherwise all replicas draw on one budget.
 
 use super::remaining::{Crashes, MAX_PROPHECY_REPLICAS, MAX_TIMER_BUDGETS, RemainingBudgets};
 use super::{Links, NetworkKind, Scope};

@@ -1,4 +1,4 @@
-//! Ordering constraints between timers. A world has no clock, so these are its only notion of time.
+//! Ordering constraints between timers. Timers depend on no clock, so these are their only notion of time.
 
 use super::Renaming;
 use quorate_flat::Set;

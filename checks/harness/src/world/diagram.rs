@@ -1,4 +1,7 @@
 //! How the explorer draws the events of a world.
+//!
+//! Each node is an *actor*, with a *lane* in a sequence diagram. A *stream* is a connection between a client and a server.
+//! The *uninterrupted* form of a crash during an event is that event; any other event is its own.
 
 use super::{
     Checkable, Event, Ghost, Observation, Partition, Role, Shared, World, WorldModel, network::Envelope,
@@ -95,6 +98,7 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
         }
     }
 
+    // A node's first start is a `Restart` event, but is neither marked nor worded as one.
     if !before.is_starting() || model.is_fault(event) {
         diagram.fault = fault_label(event, after).map(str::to_owned);
     }

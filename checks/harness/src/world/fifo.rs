@@ -1,6 +1,9 @@
 //! A network with FIFO links: one ordered connection from each node to each other, which may break and reconnect.
 //!
 //! The network holds its messages as a sorted multiset in any case. These methods keep its [`Order`] in step with it.
+//!
+//! A link's *ends* are its sender and receiver. `cuts` is the remaining budget for breaking connections. A message on a
+//! *stream*, a connection between a client and a server, does not travel on these links.
 
 use super::{
     Checkable, Network, Observation, Renaming, Scope, Shared, Symmetric, network::Envelope, node::Transition,

@@ -1,4 +1,7 @@
 //! Bounded liveness: continues a world without further faults, for claims about what eventually happens.
+//!
+//! A world *settles* if it reaches the caller's goal. In each *round*, messages arrive and disks sync until the world is
+//! *quiescent*, with none of that left to do; then the timers fire. The `seldom` timer fires at only one replica a round.
 
 use super::{
     Checkable, Envelope, Event, Ghost, Links, Network, NetworkKind, Partition, RemainingBudgets, Shared,
@@ -67,6 +70,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             world.down = Links::NONE;
         }
 
+        // A restart is not enabled for a replica that is running, so this skips those.
         for id in self.ids() {
             self.try_step(&mut world, Event::Restart { node: id });
         }
@@ -150,6 +154,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let Some(outcome) = self.outcome(world, &event, None) else { return false };
         *world = outcome.next;
 
+        // A monotone network would keep the message for redelivery. The others have already removed it.
         if let Event::Deliver(envelope) = &event
             && self.scope().network == NetworkKind::Monotone
         {

@@ -6,6 +6,9 @@
 //! * a timer without a budget;
 //! * a message sent before a write is synced, if writes are atomic;
 //! * a timer that waits for a shorter one whose budget is used up.
+//!
+//! A send or reply before the sync is *early*. A timer waits for the shorter ones that the scope says it *outlasts*.
+//! `note_evidence` makes the coordinator of a distributed search repeat the current step, so that it records it too.
 
 use super::{
     Checkable, MAX_TIMER_BUDGETS, RemainingBudgets, Scope, clocks::Clocks, event::Observation,
@@ -162,6 +165,7 @@ impl<M: Checkable> OutOfScope<M> {
             }
         }
 
+        // With `omits_timers`, timers without a budget are listed only as a blind spot.
         if !scope.omits_timers
             && let Some(line) = self.unbudgeted_timers()
         {

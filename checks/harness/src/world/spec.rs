@@ -1,4 +1,8 @@
 //! Implements `Spec` for a world: its kinds of events, its claims, and its diagrams.
+//!
+//! A search may drop *dead* messages, which can have no more effect, and *merge* many copies of a message into one entry.
+//! It is *void* if either turns out to be unsound; `remarks.again` then asks for another search. The *monotone* network is
+//! the default one, which keeps every message and need never deliver it. The *script* is the scope's list of requests.
 
 use super::{
     Checkable, Event, Ghost, NetworkKind, Persistence, WorldModel, diagram,
@@ -27,6 +31,8 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         // A crash breaks FIFO links, which then lose messages.
         let can_break = scope.is_fifo() && scope.crashes > 0 && scope.replicas > 1;
 
+        // `crash_takes` is what a crash may destroy, `crash_within` lets it interrupt a step, and `comeback` says when the
+        // node restarts. A first start that is shown as a step is a restart too.
         let possible = [
             (scope.replicas > 1, "deliver"),
             (duplicates > 0, "duplicate"),
@@ -92,7 +98,8 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         self.begin_reduction();
     }
 
-    /// Ends the dead-message reduction, and reports it together with what the scope left unchecked.
+    /// Tests the machine for determinism by repeating steps. Ends the dead-message reduction and the merging, and reports
+    /// them together with what the scope left unchecked.
     fn after_search(&self, complete: bool) -> Remarks {
         let advice = self.repeat_steps(complete && !self.is_void());
         let mut remarks = self.end_reduction();

@@ -6,6 +6,9 @@
 //! local state that the search reaches from it, whether by earlier or later steps. If any such delivery has
 //! an effect, the result is void: the search restarts and keeps all messages of that variant.
 //!
+//! The predicate is then *refuted*. A *local state* is a replica's node with its remaining crashes; a *pair* is such a
+//! state and a dropped message, whose index is its `number`. An *idle* delivery has no effect.
+//!
 //! [`Scope::dead`]: super::super::Scope::dead
 
 use super::super::{Checkable, Envelope, Node, Shared};

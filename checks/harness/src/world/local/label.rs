@@ -4,6 +4,10 @@
 //! which replica received which request. A delivery joins the labels of the receiver and of the message. A
 //! label that exceeds the scope's budgets is impossible. Labels only prune: a smaller label allows more
 //! steps.
+//!
+//! A *local state* is the state of one replica. A label's one-byte *fields* are first the *counters*, then the *choices*,
+//! which are fixed for a run and 0 while unknown: the crashes *foretold* for each replica (assigned in advance, its
+//! *prophecy*), and the receiver of each request.
 
 use super::super::{MAX_TIMER_BUDGETS, RemainingBudgets, Scope};
 use quorate_machine::{Machine, NodeId};
