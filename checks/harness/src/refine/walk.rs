@@ -1,7 +1,8 @@
 //! [`Walk`]: executes the specification actions that correspond to one concrete step.
 //!
-//! A specification *offers* the actions that it lists as enabled. It is *guarded* if its `next_state` rejects all others,
-//! so that the list need not be consulted. An action's *actor* is the participant that performs it in a diagram.
+//! A specification *offers* the actions that it lists as enabled. It is *guarded* if its `next_state` rejects every action
+//! that it does not allow; the list is then not consulted.
+//! An action's *actor* is the participant that performs it in a diagram.
 
 use crate::guard::quietly;
 use crate::steps;
