@@ -57,6 +57,7 @@ impl<'m> Keep<Erased<'m>> for ByModel<'m> {
         !self.is_exact() && !model.0.runs_code() && model.0.has_rich_states()
     }
 
+    /// Rebuilds the state at the end of `path`, appends it to `queue`, and returns its fingerprint.
     fn follow(
         &self,
         model: &Erased<'m>,

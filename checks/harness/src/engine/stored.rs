@@ -287,6 +287,7 @@ fn put_chunks<W: Write>(out: &mut Encoder<W>, chunks: &[Chunk<Bytes>]) -> io::Re
 
 /// Reads what [`put`] wrote after the flaws. `kinds` are the model's declared kinds of action.
 fn get_progress<R: Read>(input: &mut Decoder<R>, kinds: &[Kind]) -> io::Result<Progress<Bytes>> {
+    // The size of each level, how often each claim applied, and the four totals of `Tally`.
     let levels = input.list(Decoder::word)?;
     let triggers = input.list(Decoder::word)?;
     let [transitions, outside, found, examined] = input.list(Decoder::word)?[..] else {
@@ -309,7 +310,8 @@ fn get_progress<R: Read>(input: &mut Decoder<R>, kinds: &[Kind]) -> io::Result<P
     let order = input.list(Decoder::number)?;
     let frontier = Frontier { in_order, order, chunks: input.list(get_chunk)? };
 
-    // A partly generated next level, if any. `fresh` is its first id, or `NONE` if one thread generated it.
+    // A partly generated next level, if any. One thread keeps the first link to each state, and stores `NONE`. Several
+    // threads keep the least link, for which they need `fresh`, the level's first id.
     let begun = match input.word()? {
         0 => None,
         _ => {

@@ -93,9 +93,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Like [`WorldModel::claim`], for a closure that captures variables.
     pub fn claim_with(mut self, claims: impl Fn(&mut Claims<Self>) + Send + Sync + 'static) -> Self {
         self.claims.push(AssertUnwindSafe(Box::new(claims)));
+
+        // These two caches are computed from the claims: their list, and whether the first start is a step.
         self.own_claims.take();
         self.first_start.is_shown.take();
 
+        // Dropping dead messages does not preserve fair cycles, so a liveness claim turns that reduction off.
         // A panic is ignored here; it occurs again when a check lists the claims, and is reported there.
         if self.scope.is_reduced() && quietly(|| stated::has_liveness(&self)) == Ok(true) {
             self.scope.reduced = false;

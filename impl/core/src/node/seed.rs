@@ -60,6 +60,7 @@ impl Seed {
     }
 
     /// Continues a tree whose last zxid is `last`. Each node comes with whether its data is null, and its children are counted here.
+    /// The new cluster's zxids begin `jump` above `last`.
     ///
     /// Ephemeral nodes are deleted. `/zookeeper/config` is emptied, because clients would follow it to the old servers.
     ///
@@ -76,7 +77,7 @@ impl Seed {
         let reserved = state.tree.nodes().map(|(path, node)| (path.clone(), node.clone(), false));
         let mut all: Vec<_> = all.into_iter().chain(reserved).collect();
 
-        // Parents come before their children, and the initial nodes only fill gaps.
+        // Parents sort before their children. The sort is stable, so an imported node replaces the initial one of its path.
         all.sort_by(|(path, ..), (other, ..)| path.cmp(other));
         all.dedup_by(|(path, ..), (other, ..)| path == other);
 
@@ -96,6 +97,7 @@ impl Seed {
                 }
             };
             if path.as_str() != "/" {
+                // The first closure finds the parent by comparing paths with its path.
                 let updated = nodes.update_at(|other: &Path| other.order(path.parent()), update_parent);
                 if updated.is_none() {
                     return Err(SeedError::Orphan(path));

@@ -77,13 +77,12 @@ impl<C, S> Message<C, S> {
 /// `accepted[i]` is the sender's entry for slot `first + i`, or `None` if that slot is empty. The slots
 /// `first..chosen` (`chosen` excluded) are the ones reported as chosen; there are none if `chosen <= first`.
 fn is_valid_report<C>(ballot: Ballot, chosen: Slot, first: Slot, accepted: &[Option<Entry<C>>]) -> bool {
-    // One past the last reported slot. The addition saturates, so `end` is never below `first`, and
-    // `end.max(first)` is simply `end`.
+    // One past the last reported slot.
     let end = first.after(accepted.len());
     let chosen_count = usize::try_from(chosen.since(first)).unwrap_or(usize::MAX);
 
     end <= Slot::LIMIT
-        && chosen <= end.max(first)
+        && chosen <= end
         && accepted.iter().take(chosen_count).all(Option::is_some)
         && accepted.iter().flatten().all(|entry| entry.ballot <= ballot)
 }

@@ -86,10 +86,12 @@ impl Config {
             return 0;
         }
 
-        // Two groups of size `n` share at least `2n - others` peers. This replica's disk is one of those lost, so a share
-        // of `tolerated_losses` peers includes one that has kept its disk.
+        // Two groups of size `n` have at least `2n - others` peers in common. This replica's disk is one of those lost, so
+        // at most `tolerated_losses - 1` of them have lost theirs. Hence `2n - others >= tolerated_losses` suffices.
         let tolerated_losses = self.replicas.saturating_sub(self.quorums.prepare.min(self.quorums.accept));
         let overlapping = (others + tolerated_losses).div_ceil(2);
+
+        // The groups must intersect even if the quorums tolerate no loss.
         let majority = others / 2 + 1;
         majority.max(overlapping).min(others)
     }
