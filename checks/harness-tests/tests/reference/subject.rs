@@ -121,7 +121,7 @@ pub(super) fn view(world: &World<Tabled, LastNotice>) -> View {
 }
 
 pub(super) fn subject(case: &Case) -> Subject {
-    scope(case).claim(if case.has(Flag::Liveness) { all_claims } else { safety_claims })
+    scope(case).claim(if case.has(Flag::Liveness) { all_claims } else { safety_claims }).repeats(0)
 }
 
 fn safety_claims(claims: &mut Claims<Subject>) {
