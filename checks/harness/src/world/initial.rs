@@ -13,7 +13,7 @@ use super::{
     Checkable, Clocks, Connections, Event, Ghost, Links, Network, Observation, Partition, RemainingBudgets,
     Shared, World, WorldModel, digest,
     node::{self, Step, Transition},
-    repeats::Recorded,
+    recorded_steps::Recorded,
 };
 use crate::guard::quietly;
 use quorate_machine::NodeId;
@@ -22,17 +22,6 @@ use std::sync::{Arc, OnceLock};
 
 /// Up to this many acting nodes start in every order. More of them start in each rotation of their ids.
 const MAX_PERMUTED: usize = 5;
-
-/// What a world knows about its first starts.
-#[derive(Default)]
-pub(super) struct FirstStart {
-    /// The nodes whose first start does more than set timers.
-    acting: OnceLock<Vec<NodeId>>,
-    /// One order of starts for each distinct result, beginning with the order of the ids.
-    orders: OnceLock<Vec<Vec<NodeId>>>,
-    /// Whether runs also begin before the starts.
-    pub(super) is_shown: OnceLock<bool>,
-}
 
 /// A predicate on a first start: the world before it, its event, and the world after it.
 pub(crate) type OfStart<'a, M, G> = &'a dyn Fn(&World<M, G>, &Event<M>, &World<M, G>) -> bool;

@@ -14,65 +14,19 @@ use super::{
     Checkable, Envelope, Event, Ghost, Network, NetworkKind, Shared, World, WorldModel, digest,
     shared::Remainder,
 };
-use crate::engine::MERGED;
 use crate::guard::quietly;
-use quorate_spec::{Remarks, Spec};
+use quorate_spec::Spec;
 use std::collections::{HashSet, VecDeque};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
-
-/// By how much each attempt at a search raises the first threshold.
-const RAISES: [usize; 4] = [0, 1, 2, 4];
+use std::sync::atomic::Ordering::Relaxed;
 
 /// The first threshold is estimated from this many states. The estimate stops once it reaches [`MAX_ESTIMATE`].
 const ESTIMATED_STATES: usize = 200;
 const MAX_ESTIMATE: usize = 4;
 
-#[derive(Default)]
-pub(super) struct Merging {
-    /// The number of copies that the running search counts exactly; 0 if nothing is merged.
-    threshold: AtomicUsize,
-    /// An index into [`RAISES`].
-    attempt: AtomicUsize,
-    /// Whether a claim, a bound or a client has read a network with merged messages. It may have counted them.
-    pub(super) was_read: Arc<AtomicBool>,
-}
-
-impl Merging {
-    #[inline]
-    pub(super) fn threshold(&self) -> Option<usize> {
-        Some(self.threshold.load(Relaxed)).filter(|copies| *copies > 0)
-    }
-
-    /// Whether the search must restart without merging, because user code may have counted merged copies.
-    pub(super) fn is_void(&self) -> bool {
-        self.threshold().is_some() && self.was_read.load(Relaxed)
-    }
-
-    /// Raises the threshold of the next search, unless it is at its maximum.
-    pub(super) fn sharpen(&self) -> bool {
-        let next = |attempt| Some(attempt + 1).filter(|next| *next < RAISES.len());
-        self.attempt.fetch_update(Relaxed, Relaxed, next).is_ok()
-    }
-
-    /// Turns merging off. Notes in `remarks` the threshold, or why merging was given up, and whether to search again.
-    pub(super) fn end(&self, remarks: &mut Remarks) {
-        remarks.again |= self.is_void();
-        if let Some(threshold) = self.threshold() {
-            remarks.reductions.push(format!("{MERGED} from {} copies on", threshold + 1));
-        } else if self.was_read.load(Relaxed) {
-            let line =
-                "retries may pile up without end, because a claim, a bound or a client reads the network";
-            remarks.lines.push(line.to_owned());
-        }
-        self.threshold.store(0, Relaxed);
-    }
-}
-
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Sets the threshold for a new search, unless the scope merges nothing or user code reads the network.
     pub(super) fn begin_merging(&self) {
-        self.merging.threshold.store(0, Relaxed);
+        self.merging.turn_off();
         if !self.scope().merges_messages() || self.merging.was_read.load(Relaxed) {
             return;
         }
@@ -80,7 +34,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         // A panic occurs again in the search, which reports it.
         let mut copies = 1;
         quietly(|| self.count_copies_without_retries(&mut copies)).ok();
-        self.merging.threshold.store(copies + RAISES[self.merging.attempt.load(Relaxed)], Relaxed);
+        self.merging.turn_on(copies);
     }
 
     /// Estimates how many equal messages the code sends on purpose. Its receiver may count them, so merging them could

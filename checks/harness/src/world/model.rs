@@ -2,9 +2,9 @@
 
 use super::{
     Checkable, Event, Ghost, Memo, Observation, Scope, Shared, World, excluded::ExcludedKinds,
-    initial::FirstStart, inputs::NodeInputs, interner::Interner, local::MAX_STEPS, merging::Merging,
-    network::Envelope, node::Transition, orbits::Orbits, out_of_scope::OutOfScope, reducing::Reducing,
-    repeats::Repeats, sent_requests::SentRequests, shared::next_serial, variants::SentVariants,
+    inputs::NodeInputs, interner::Interner, local::MAX_STEPS, merge_threshold::Merging, network::Envelope,
+    node::Transition, orbits::Orbits, out_of_scope::OutOfScope, recorded_steps::Repeats, reducing::Reducing,
+    sent_requests::SentRequests, shared::next_serial, variants::SentVariants,
 };
 use crate::{expansion::PerState, guard::quietly, stated};
 use quorate_machine::NodeId;
@@ -14,6 +14,17 @@ use std::{fmt, panic::AssertUnwindSafe, sync::OnceLock};
 
 /// A function that adds claims. It is pure, so a panic leaves nothing half changed.
 type AddClaims<W> = AssertUnwindSafe<Box<dyn Fn(&mut Claims<W>) + Send + Sync>>;
+
+/// What a world knows about its first starts. `initial.rs` fills it in.
+#[derive(Default)]
+pub(super) struct FirstStart {
+    /// The nodes whose first start does more than set timers.
+    pub(super) acting: OnceLock<Vec<NodeId>>,
+    /// One order of starts for each distinct result, beginning with the order of the ids.
+    pub(super) orders: OnceLock<Vec<Vec<NodeId>>>,
+    /// Whether runs also begin before the starts.
+    pub(super) is_shown: OnceLock<bool>,
+}
 
 /// The model of a world: machines of type `M` in a [`Scope`], with the ghost history `G`.
 #[must_use = "nothing is checked until the world is searched, as by `quorate::test::complete`"]

@@ -12,7 +12,7 @@ use super::{
     acting::step_of,
     digest, mix,
     node::{self, CrashPoint, Node, Step, Transition, Writes},
-    repeats::Recorded,
+    recorded_steps::Recorded,
 };
 use quorate_machine::NodeId;
 use std::sync::Arc;
