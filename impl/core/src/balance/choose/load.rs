@@ -234,7 +234,7 @@ impl<D: Discipline> InFlight<D> {
 }
 
 impl<D: Discipline> Drop for InFlight<D> {
-    /// Takes the request out of its host's count, and out of the total if the host has the flag [`IN_TOTAL`].
+    /// Takes the request out of its host's count, and out of the total if the host has the flag `IN_TOTAL`.
     #[inline]
     fn drop(&mut self) {
         let in_flight = &self.0.in_flight;
