@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 /// For each test: the number of calls of `handle` so far.
 static CALLS: [AtomicU64; 4] = [const { AtomicU64::new(0) }; 4];
 
-/// A machine that counts the firings of its two timers. In selected calls it publishes a global call counter,
+/// A machine that counts the firings of its two timers. In selected firings it publishes a global call counter,
 /// which makes it nondeterministic.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Impure {
@@ -43,7 +43,7 @@ impl Machine for Impure {
         }
         effects.set_timer(false);
         effects.set_timer(true);
-        if self.publishes.contains(&calls) {
+        if matches!(input, Input::Timer(_)) && self.publishes.contains(&calls) {
             effects.publish(calls % 7);
         }
     }
