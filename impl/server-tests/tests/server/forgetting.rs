@@ -14,7 +14,7 @@ use std::path::PathBuf;
 fn start(settings: &str) -> (Cluster, [usize; 3]) {
     let cluster = Cluster::start_with(3, settings);
     for server in &cluster.servers {
-        wait_for_metric(server, "quorate_format", 1);
+        wait_for_metric(server, "quorate_format", 2);
         rest(server).put("kv/common", "kept");
     }
 

@@ -10,8 +10,9 @@ use std::sync::Arc;
 
 /// The setting by which a release shows that it can read the log entries of the catalog.
 const CATALOG: &str = "catalog";
-/// Likewise for format 1 of entries, records and messages. Each format needs a name of its own, because values must be equal.
+/// Likewise for the formats of entries, records and messages. Each format needs a name of its own, because values must be equal.
 const FORMAT_1: &str = "format.1";
+const FORMAT_2: &str = "format.2";
 
 /// Facts about one server, which travel among the settings and are not compared: that its log has never had an entry, and
 /// the [`Vote`] of an empty server.
@@ -117,7 +118,7 @@ impl Terms {
 
     /// The newest format that the release can read.
     pub(super) fn format(&self) -> u32 {
-        self.settings.iter().any(|(name, _)| name == FORMAT_1).into()
+        self.settings.iter().filter(|(name, _)| name == FORMAT_1 || name == FORMAT_2).count() as u32
     }
 
     pub(super) fn has_catalog(&self) -> bool {
@@ -241,6 +242,7 @@ fn shared_settings(config: &node::Config) -> Vec<(&'static str, u32)> {
         ("limits.ephemerals", tree.ephemerals),
         ("limits.answer_bytes", tree.answer_bytes),
         (FORMAT_1, 1),
+        (FORMAT_2, 1),
         (CATALOG, 1),
     ]
 }

@@ -42,7 +42,7 @@ pub(super) struct Audit {
     /// The configuration, the vote and the fault in this node's last statements. A change is announced at once.
     announced: (u64, bool, Option<Fault>),
     /// The configuration and the ballot in which this node has proposed an `Upgrade`.
-    upgrade: Option<(u64, Ballot)>,
+    upgrade: Option<(u64, Ballot, u32)>,
 }
 
 /// What a node knows about one peer.

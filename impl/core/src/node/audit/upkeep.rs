@@ -16,12 +16,12 @@ impl Node {
             return;
         }
 
+        let mut newer_formats = self.state.format() + 1..=FORMAT;
+        let Some(format) = newer_formats.rfind(|format| self.all_members_read(*format)) else { return };
+
         let ballot = self.replica.promised();
-        let term = Some((self.cluster.configuration(), ballot));
-        if self.audit.upgrade != term
-            && self.all_members_read(FORMAT)
-            && self.submit(EntryKind::Upgrade { ballot, format: FORMAT })
-        {
+        let term = Some((self.cluster.configuration(), ballot, format));
+        if self.audit.upgrade != term && self.submit(EntryKind::Upgrade { ballot, format }) {
             self.audit.upgrade = term;
             self.drain_log(effects);
         }
