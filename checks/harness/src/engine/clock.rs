@@ -75,6 +75,16 @@ pub(crate) fn full(limits: &Limits, initial_bytes: u64) -> Option<String> {
     None
 }
 
+/// Whether memory is scarce: a quarter of what the search or the process may use is taken, or the use is unknown. The next level can be
+/// several times as large as this one.
+pub(super) fn is_memory_scarce(limits: &Limits, initial_bytes: u64) -> bool {
+    let limits = limits.or(Limits { process: quorate_memory::limit(), ..Limits::default() });
+    let quarter = |limit: Option<u64>| limit.map(|bytes| bytes / 4);
+    let early = Limits { bytes: quarter(limits.bytes), process: quarter(limits.process), ..limits };
+
+    resident_bytes().is_none() || full(&early, initial_bytes).is_some()
+}
+
 /// The progress line on stderr, which may be disabled.
 pub(super) struct Meter {
     bar: Option<ProgressBar>,

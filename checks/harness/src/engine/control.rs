@@ -135,6 +135,10 @@ impl<'a> Control<'a> {
         self.meter.show(found, self.level.load(Relaxed), self.open.load(Relaxed), self.seconds());
     }
 
+    pub(super) fn is_memory_scarce(&self) -> bool {
+        clock::is_memory_scarce(&self.options.limits, self.initial_bytes)
+    }
+
     /// Clears the progress line.
     pub(super) fn finish(&self) {
         self.meter.finish();

@@ -3,7 +3,7 @@
 //! * Counterexamples are shortest runs, and the same run with any number of threads: the first shortest run in the
 //!   order in which the model lists its actions.
 //! * An expanded state costs about 40 bytes: a 128-bit fingerprint and a link to its parent. Whole states are
-//!   stored only in the frontier, and a large frontier of a model is rebuilt from the links instead.
+//!   stored only in the frontier. When memory is scarce, a large frontier of a model is rebuilt from the links instead.
 //! * The search counts how often each claim was triggered. A claim that was never triggered is
 //!   [`Verdict::Vacuous`].
 //! * If the model has liveness claims, the search also records its steps, and looks for fair loops among them.

@@ -1,4 +1,5 @@
 //! Rebuilds the states of a large level from their parent links, so that the frontier need not store them.
+//! That costs time, so a search does it only when memory is scarce.
 //!
 //! A level is ordered by the paths that lead to its states, so neighbours share most of their ancestors. A thread keeps
 //! the ancestors of the last state, and reaches the next one in two or three steps. Those steps work in the processor's
@@ -12,7 +13,7 @@
 
 use stateright::Model;
 
-/// The successors of a level are not stored if it has at least this many states.
+/// The successors of a level are always stored if it has fewer states.
 const MIN_LEVEL: usize = 1 << 15;
 
 /// Rebuilding a level may take this many steps per state, plus as many as its expansion.
@@ -29,10 +30,10 @@ pub(super) struct Policy {
 }
 
 impl Policy {
-    /// Begins a level of `size` states.
-    pub(super) fn begin(&mut self, size: usize, can_rebuild: bool) {
+    /// Begins a level of `size` states. Rebuilding frees memory, so once it has begun, `should_rebuild` is not asked again.
+    pub(super) fn begin(&mut self, size: usize, should_rebuild: impl FnOnce() -> bool) {
         self.rebuilds = self.discards;
-        self.discards = can_rebuild && size >= MIN_LEVEL && !self.is_too_slow;
+        self.discards = size >= MIN_LEVEL && !self.is_too_slow && (self.rebuilds || should_rebuild());
     }
 
     /// Ends a level whose rebuilding took `steps` steps.

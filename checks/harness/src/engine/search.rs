@@ -189,7 +189,7 @@ where
             let expand = self.options.limits.depth.is_none_or(|max| depth <= max);
             let size = progress.frontier.len();
             let transitions_before = progress.total.transitions;
-            policy.begin(size, self.keep.can_rebuild(self.model));
+            policy.begin(size, || self.keep.can_rebuild(self.model) && control.is_memory_scarce());
             for worker in workers.iter_mut() {
                 worker.notes.policy = policy;
             }
