@@ -108,6 +108,17 @@ impl Catalog {
         self.rows.weight() + self.topics.weight()
     }
 
+    /// The size that a quota counts: the rows, with the memory that each needs beyond its text. Tombstones have a limit of their own.
+    pub(crate) fn stored_bytes(&self) -> u64 {
+        const ROW_BYTES: u64 = 192;
+        self.rows.weight() + self.rows.len() as u64 * ROW_BYTES
+    }
+
+    /// The stored record that a write of this one would replace.
+    pub(crate) fn replaced_by(&self, record: &Record) -> Option<&Record> {
+        self.record(&record.target().key())
+    }
+
     /// The check with this id on this node.
     pub fn check(&self, node: &str, id: &str) -> Option<&Arc<Check>> {
         self.record(&Table::Check.key(&[node, id]))?.as_check()

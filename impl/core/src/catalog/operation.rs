@@ -156,6 +156,8 @@ pub enum Refusal {
     Unexpected,
     /// The host's agent has reached its limit of instances and checks.
     HostFull,
+    /// The operation adds data, and the cluster has reached its quota of this many bytes.
+    Quota(u64),
 }
 
 impl Member {

@@ -4,7 +4,7 @@ mod access;
 mod answer;
 mod operation;
 
-pub(super) use access::acl_weight;
+pub(crate) use access::acl_weight;
 pub use access::{Acl, Grant, Holder, Permissions};
 pub use answer::{Answer, Change, Outcome, Output, Query, ReadRequest, Stat};
 pub use operation::{Create, Data, Lifetime, Operation};

@@ -76,6 +76,7 @@ mod write;
 
 pub(crate) use access::{Authority, expand_acl, permit};
 pub use error::Error;
+pub(crate) use message::acl_weight;
 pub use message::{
     Acl, Answer, Caller, Change, Command, Create, Data, Grant, Holder, Lifetime, Limits, Operation,
     Operations, Outcome, Output, Password, Permissions, Query, ReadRequest, SessionId, Stat, Zxid,

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// The settings of a node. Start from [`Config::new`], and assign to the fields that differ.
 ///
-/// Only [`Config::limits`] affects how entries execute, and it does so through the log. Every node of a cluster needs the same `log` and
+/// A setting that affects how entries execute does so through the log. Every node of a cluster needs the same `log` and
 /// `tick_ms`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -14,6 +14,18 @@ pub struct Config {
     pub log: paxos::Config,
     /// The limits that this node puts in force when it becomes leader.
     pub limits: Limits,
+    /// The [quota](super::State::quota) that this node puts in force when it leads; 0 for no limit. `None` leaves it as it is.
+    #[serde(default)]
+    pub quota_bytes: Option<u64>,
+    /// The quota of a new cluster, for as long as no leader has had `quota_bytes`.
+    #[serde(default)]
+    pub default_quota_bytes: Option<u64>,
+    /// Whether the cluster is known to have been founded by a release with format 2. No other takes the default quota.
+    #[serde(default)]
+    pub is_new_cluster: bool,
+    /// Whether this node, when it leads, shows the members of configuration 0 in `/zookeeper/config`.
+    #[serde(default)]
+    pub lists_members: bool,
     /// The period of [`Timer::Tick`](super::Timer::Tick), in milliseconds.
     pub tick_ms: u32,
     /// The shortest session timeout, in milliseconds. A client that asks for less gets this.
@@ -122,6 +134,10 @@ impl Config {
         Config {
             log,
             limits: Limits::default(),
+            quota_bytes: None,
+            default_quota_bytes: None,
+            is_new_cluster: false,
+            lists_members: false,
             tick_ms: 100,
             min_session_ms: 4_000,
             max_session_ms: 40_000,

@@ -3,7 +3,7 @@
 //! These types are a stored format, and their encoding is positional. Never reorder or change a variant or a field, or the way in which
 //! an entry executes: append a new variant.
 
-use super::{access::Caller, config::Limits, membership::Membership, operation::Operation};
+use super::{access::Caller, config::Limits, membership::Membership, operation::Operation, policy::Setting};
 use crate::catalog::Transaction;
 use crate::lock::{Password, SessionId};
 use crate::paxos::Ballot;
@@ -38,6 +38,10 @@ pub(super) enum EntryKind {
     Reap { path: String, at_ms: u64 },
     /// Every member can read this format. The first such entry begins the running hash, which the leader's ballot seeds.
     Upgrade { ballot: Ballot, format: u32 },
+    /// Replaces a setting of the cluster. Needs format 2.
+    Set(Setting),
+    /// Shows the members of configuration 0 in `/zookeeper/config`. It has no effect in any other configuration. Needs format 2.
+    ListMembers { text: String, at_ms: u64 },
 }
 
 /// A command with its position among those of its proposer.
@@ -110,7 +114,9 @@ impl Weigh for Entry {
         match &self.0 {
             EntryKind::Client { proposal, .. } => proposal.command.weight(),
             EntryKind::Reap { path, .. } => FIXED + path.weight(),
+            EntryKind::ListMembers { text, .. } => FIXED + text.weight(),
             EntryKind::Lead { .. }
+            | EntryKind::Set(_)
             | EntryKind::Expire { .. }
             | EntryKind::Sweep { .. }
             | EntryKind::Upgrade { .. } => FIXED,

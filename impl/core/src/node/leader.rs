@@ -25,6 +25,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct Term {
     ballot: Ballot,
     phase: Phase,
+    #[serde(default)]
+    pub(super) has_proposed_policy: bool,
     /// The tick at which each session expires. A session whose expiry is proposed has none.
     sessions: Deadlines<SessionId>,
     /// The time of day at which each childless container or TTL node is removed.
@@ -53,6 +55,7 @@ impl Term {
         Term {
             ballot,
             phase: Phase::Elected,
+            has_proposed_policy: false,
             sessions: Deadlines::default(),
             nodes: Deadlines::default(),
             unswept: BTreeSet::new(),

@@ -123,6 +123,19 @@ impl Membership {
         lines.join("\n")
     }
 
+    /// The text of configuration 0, whose addresses come from one server's settings; `None` if one is unknown. That server may list
+    /// itself under a wildcard. Clients must not follow it there, so the text then has no client addresses.
+    pub(super) fn initial_text(&self) -> Option<String> {
+        let mut shown = self.clone();
+        for Member { server, .. } in &mut shown.members {
+            let (host, _) = server.peer_addr.rsplit_once(':')?;
+            if matches!(host, "0.0.0.0" | "[::]") {
+                server.client_addr = None;
+            }
+        }
+        Some(shown.text())
+    }
+
     /// Whether a cluster can run with these members. Checked for every membership from a disk or a peer.
     pub(super) fn is_valid(&self) -> bool {
         let is_unique = |(index, member): (usize, &Member)| {

@@ -30,6 +30,7 @@
 //! | `config.rs`, `message.rs`, `client.rs`, `operation.rs` | settings, and what the node exchanges with its program, peers and clients |
 //! | `entry.rs`, `durable.rs`, `snapshot.rs` | the stored formats: log entries, disk records, snapshot chunks |
 //! | `state.rs`, `read.rs`, `access.rs` | the replicated state: executing entries, answering reads, access control |
+//! | `policy.rs`, `quota.rs` | the settings that go through the log; the quota on stored bytes |
 //! | `seed.rs` | the first state of a restored or imported cluster |
 //! | `log.rs` | drives the Paxos replica, executes what it chooses, and takes snapshots |
 //! | `proposer.rs` | gets this node's commands into the log in order |
@@ -63,7 +64,9 @@ mod log;
 mod membership;
 mod message;
 mod operation;
+mod policy;
 mod proposer;
+mod quota;
 mod read;
 mod read_only;
 mod report;
@@ -232,6 +235,7 @@ impl Machine for Node {
 
         // Any input can unblock work in any part of the node.
         self.propose_upgrade(effects);
+        self.propose_policy(effects);
         self.advance_requests(effects);
         self.advance_agent(effects);
         self.send_heartbeat_if_wanted(effects);

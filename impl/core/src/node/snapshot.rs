@@ -3,10 +3,11 @@
 //! [`Chunk`] is a stored format, and its encoding is positional. Never reorder or change a variant or a field: append a new variant.
 //!
 //! The chunks come in this order: the *head* (the small parts of the state), the tree, the paths of the nodes whose
-//! data is null, the catalog, the history, and the membership. The last four may be absent.
+//! data is null, the catalog, the history, the policy, and the membership. The last five may be absent.
 
 use super::history::History;
 use super::membership::Membership;
+use super::policy::Policy;
 use super::state::{Head, State};
 use crate::catalog::{self, Catalog};
 use crate::lock::{self, Path, Tree};
@@ -30,6 +31,7 @@ enum ChunkKind {
     /// The last chunk, in every configuration but 0.
     Membership(Arc<Membership>),
     History(Arc<History>),
+    Policy(Arc<Policy>),
 }
 
 impl Chunk {
@@ -43,13 +45,16 @@ impl Chunk {
 }
 
 impl State {
-    /// The number of chunks. Their order is: the head, the tree, the paths with null data, the catalog, the history, the membership.
     pub(super) fn chunks(&self) -> u32 {
         self.chunks_before_membership() + u32::from(self.membership.is_some())
     }
 
-    /// Format 0 has no chunk for the history.
     fn chunks_before_membership(&self) -> u32 {
+        self.chunks_before_policy() + u32::from(!self.policy.is_empty())
+    }
+
+    /// Format 0 has no chunk for the history.
+    fn chunks_before_policy(&self) -> u32 {
         self.chunks_before_history() + u32::from(self.format() > 0)
     }
 
@@ -82,6 +87,8 @@ impl State {
             && index == self.chunks_before_membership()
         {
             ChunkKind::Membership(Arc::clone(membership))
+        } else if index == self.chunks_before_policy() {
+            ChunkKind::Policy(Arc::new(self.policy.clone()))
         } else if index == self.chunks_before_history() {
             ChunkKind::History(Arc::new(self.history.clone()))
         } else {
@@ -98,6 +105,7 @@ impl State {
         let mut null_data = Vec::new();
         let mut catalog = Vec::new();
         let mut history = History::default();
+        let mut policy = Policy::default();
         for Chunk(chunk) in rest {
             match chunk {
                 ChunkKind::Head(_) => return None,
@@ -105,6 +113,7 @@ impl State {
                 ChunkKind::NullData(page) => null_data.push(page.clone()),
                 ChunkKind::Catalog(chunk) => catalog.push(chunk.clone()),
                 ChunkKind::History(stored) => history = History::clone(stored),
+                ChunkKind::Policy(stored) => policy = Policy::clone(stored),
                 // Read below, from the last chunk.
                 ChunkKind::Membership(_) => {}
             }
@@ -117,6 +126,7 @@ impl State {
             catalog: if catalog.is_empty() { Catalog::default() } else { Catalog::restore(&catalog)? },
             membership: Chunk::membership(&snapshot.chunks).cloned(),
             history,
+            policy,
         };
 
         let configuration = state.membership.as_ref().map_or(0, |membership| membership.number);

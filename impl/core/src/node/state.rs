@@ -12,6 +12,7 @@ use super::entry::{Command, Entry, EntryKind, Proposal, ProposerId};
 use super::history::History;
 use super::membership::Membership;
 use super::operation::{CONFIG, Operation, RESERVED};
+use super::policy::Policy;
 use crate::catalog::{self, Catalog};
 use crate::lock::{
     self, Change, Grant, Holder, Moment, Noted, Outcome, Output, Password, Path, Permissions, SessionId,
@@ -38,6 +39,8 @@ pub struct State {
     pub(super) membership: Option<Arc<Membership>>,
     #[serde(default)]
     pub(super) history: History,
+    #[serde(default)]
+    pub(super) policy: Policy,
 }
 
 /// The small parts of the state. Stored as the first chunk of a snapshot.
@@ -106,6 +109,7 @@ impl Default for State {
             catalog: Catalog::default(),
             membership: None,
             history: History::default(),
+            policy: Policy::default(),
         }
     }
 }
@@ -243,6 +247,16 @@ impl State {
                 self.forget_deleted(changes);
                 Applied::Nothing
             }
+            EntryKind::Set(setting) => {
+                self.policy.set(*setting);
+                Applied::Nothing
+            }
+            EntryKind::ListMembers { text, at_ms } => {
+                if self.head.configuration == 0 {
+                    self.list_members(text.clone(), Moment { zxid: self.zxid(), ms: *at_ms }, changes);
+                }
+                Applied::Nothing
+            }
             // It concerns only the history.
             EntryKind::Upgrade { .. } => Applied::Nothing,
             // Later events have made the entry obsolete.
@@ -259,6 +273,10 @@ impl State {
 
         let next_sequence = sequence.saturating_add(1);
         self.head.proposers.insert((proposer.node, proposer.disk), (proposer.start, next_sequence));
+
+        if let Some(refusal) = self.quota_refusal(command) {
+            return refusal;
+        }
 
         let now = Moment { zxid: self.zxid(), ms: at_ms };
         self.execute_command(command, now, changes).unwrap_or_else(|error| Applied::Answered(error.into()))
@@ -345,10 +363,7 @@ impl State {
         // The new configuration has no leader yet, and its ballots begin anew.
         self.head.ballot = Ballot::ZERO;
 
-        let operation = Operation::set(CONFIG.to_owned(), Some(next.text().into_bytes().into()), None);
-        if let Ok(outcome) = self.tree.perform(now, &Caller::server(), &operation.inner, changes) {
-            self.update_null_data(&operation, &outcome);
-        }
+        self.list_members(next.text(), now, changes);
 
         let mut departures = Vec::new();
         for node in (0..next.next_node).map(NodeId).filter(|node| next.has_removed(*node)) {
@@ -359,8 +374,16 @@ impl State {
         Applied::Catalog(Ok(Vec::new()), departures)
     }
 
+    /// Writes `/zookeeper/config`.
+    fn list_members(&mut self, text: String, now: Moment, changes: &mut Vec<Noted>) {
+        let operation = Operation::set(CONFIG.to_owned(), Some(text.into_bytes().into()), None);
+        if let Ok(outcome) = self.tree.perform(now, &Caller::server(), &operation.inner, changes) {
+            self.update_null_data(&operation, &outcome);
+        }
+    }
+
     /// Fails unless the session is open, and this is its newest connection.
-    fn check_connection(&self, session: SessionId, connection: u32) -> Result<(), lock::Error> {
+    pub(super) fn check_connection(&self, session: SessionId, connection: u32) -> Result<(), lock::Error> {
         let session = self.session(session).ok_or(lock::Error::SessionExpired)?;
         if session.connection == connection { Ok(()) } else { Err(lock::Error::SessionMoved) }
     }

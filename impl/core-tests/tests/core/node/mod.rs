@@ -11,6 +11,7 @@ mod leases;
 mod lock_client;
 mod members;
 mod order;
+mod policy;
 mod read_only;
 mod refusals;
 mod seed;

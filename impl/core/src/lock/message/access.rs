@@ -70,7 +70,7 @@ impl Weigh for Grant {
 }
 
 /// The approximate size of an access list in bytes.
-pub(in crate::lock) fn acl_weight(acl: &Acl) -> u64 {
+pub(crate) fn acl_weight(acl: &Acl) -> u64 {
     acl.iter().map(Weigh::weight).sum()
 }
 

@@ -50,7 +50,7 @@ impl Cluster {
     }
 
     /// The present configuration, with the ids and addresses of its members.
-    pub(super) fn current_membership(&self) -> Option<&Arc<Membership>> {
+    pub(in crate::node) fn current_membership(&self) -> Option<&Arc<Membership>> {
         self.membership.as_ref().or(self.initial.as_ref())
     }
 

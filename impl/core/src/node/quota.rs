@@ -1,0 +1,104 @@
+//! The quota on stored bytes. A command that does not fit is refused if any of its operations adds data.
+//!
+//! These rules decide how entries execute. So they are part of the stored format, and so are the weights of the state and of commands.
+
+use super::client::Body;
+use super::entry::Command;
+use super::state::{Applied, State};
+use crate::catalog::{self, Record, Refusal};
+use crate::lock::{self, Create, acl_weight};
+use quorate_machine::Weigh;
+use std::sync::Arc;
+
+/// A check's output of up to this length can always be stored, so that health stays current.
+const FREE_OUTPUT_BYTES: usize = 8192;
+
+impl State {
+    /// The size that the quota counts: paths, keys and data, and a fixed amount for each node, record and session.
+    pub fn stored_bytes(&self) -> u64 {
+        self.tree.weight() + self.null_data.weight() + self.catalog.stored_bytes()
+    }
+
+    /// The limit on [`State::stored_bytes`], if the cluster has one.
+    pub fn quota(&self) -> Option<u64> {
+        self.policy.quota().map(|quota| quota.bytes).filter(|bytes| *bytes > 0)
+    }
+
+    /// The reply to a command that the quota refuses.
+    pub(super) fn quota_refusal(&self, command: &Command) -> Option<Applied> {
+        let quota = self.quota()?;
+        if self.stored_bytes() + command.weight() <= quota {
+            return None;
+        }
+
+        let error = lock::Error::QuotaExceeded;
+        match command {
+            Command::Write { caller, operation } => {
+                // The loss of its session matters more to a client.
+                self.check_connection(caller.session, caller.connection).ok()?;
+                self.grows_tree(&operation.inner).then(|| Applied::Answered(error.into()))
+            }
+            Command::Multi { caller, operations } => {
+                self.check_connection(caller.session, caller.connection).ok()?;
+                let index = operations.iter().position(|operation| self.grows_tree(&operation.inner))?;
+                Some(Applied::Answered(Body::MultiFailed(index as u32, error.into())))
+            }
+            Command::Catalog(transaction) => {
+                let index =
+                    transaction.operations.iter().position(|operation| self.grows_catalog(operation))?;
+                Some(Applied::Catalog(Err(vec![(index as u32, Refusal::Quota(quota))]), Vec::new()))
+            }
+            Command::Open { .. } | Command::Attach { .. } | Command::Close { .. } | Command::Stop(_) => None,
+        }
+    }
+
+    /// Whether the operation adds a node, or makes one larger than it is before the command.
+    fn grows_tree(&self, operation: &lock::Operation) -> bool {
+        let grows_data =
+            |path, data: &lock::Data| self.tree.node(path).is_some_and(|old| data.len() > old.data.len());
+        let grows_acl =
+            |path, acl| self.tree.node(path).is_some_and(|old| acl_weight(acl) > acl_weight(&old.acl));
+
+        match operation {
+            // Recipes create their parents blindly, and rely on the error that says that they exist.
+            lock::Operation::Create(Create { path, data, acl, sequential, .. }) => {
+                *sequential
+                    || self.tree.node(path).is_none()
+                    || grows_data(path, data)
+                    || grows_acl(path, acl)
+            }
+            lock::Operation::Set { path, data, .. } => grows_data(path, data),
+            lock::Operation::SetAcl { path, acl, .. } => grows_acl(path, acl),
+            lock::Operation::Delete { .. } | lock::Operation::Check { .. } => false,
+        }
+    }
+
+    /// Like [`State::grows_tree`]. Sessions, servers and the results of checks do not count.
+    fn grows_catalog(&self, operation: &catalog::Operation) -> bool {
+        let record = match operation {
+            catalog::Operation::Put(Record::Session(_), _) => return false,
+            catalog::Operation::Put(record, _) => record.clone(),
+            catalog::Operation::Acquire(entry, _) | catalog::Operation::Release(entry, _) => {
+                Record::Entry(Arc::clone(entry))
+            }
+            catalog::Operation::Define(check) => Record::Check(Arc::clone(check)),
+            // A known host reports its health in this way, and its inventory has a limit of its own.
+            catalog::Operation::SyncHost(inventory, _) => {
+                return self.catalog.replaced_by(&Record::Node(Arc::clone(&inventory.node))).is_none();
+            }
+            _ => return false,
+        };
+
+        self.catalog.replaced_by(&record).is_none_or(|old| counted_weight(&record) > counted_weight(old))
+    }
+}
+
+/// The weight of a record without its lock holder and its check's output.
+fn counted_weight(record: &Record) -> u64 {
+    let free_bytes = match record {
+        Record::Check(check) => check.output.len().min(FREE_OUTPUT_BYTES),
+        Record::Entry(entry) => entry.session.len(),
+        _ => 0,
+    };
+    record.weight() - free_bytes as u64
+}
