@@ -37,7 +37,8 @@ pub(super) enum Command {
     Check(CheckArgs),
     /// List the protocols, their checks and the expected results
     List {
-        /// List only these protocols [default: all]
+        /// List only these protocols or models [default: all]
+        #[arg(value_name = "NAME")]
         protocols: Vec<String>,
         /// Describe one property: where it is defined and checked, and which production code it depends on.
         /// Takes the property's id or words from its description
@@ -68,11 +69,17 @@ pub(super) enum Command {
     Linearize(LinearizeArgs),
     /// Take part in one `check --hosts` that another machine runs, then exit
     Worker(WorkerArgs),
+    /// Print a script that completes this program's arguments in a shell
+    Completions {
+        /// The shell
+        shell: clap_complete::Shell,
+    },
 }
 
 #[derive(Args, Debug)]
 pub(super) struct CheckArgs {
-    /// Check only these protocols [default: all]
+    /// Check only these protocols or models [default: all]
+    #[arg(value_name = "NAME")]
     pub(super) protocols: Vec<String>,
     /// Check only the property with this id; `list` shows the ids
     #[arg(long, value_name = "ID")]
@@ -95,8 +102,8 @@ pub(super) struct CheckArgs {
     /// Also run the deep tier: larger scopes, whose searches may stop at a limit
     #[arg(long)]
     pub(super) deep: bool,
-    /// Memory limit for the process; a check that would exceed it is cut short
-    #[arg(long, value_name = "GB", default_value_t = 8.0, value_parser = gigabytes)]
+    /// Memory limit for the process, in GB or with a unit such as 512MiB; a check that would exceed it is cut short
+    #[arg(long, value_name = "SIZE", default_value_t = 8.0, value_parser = gigabytes)]
     pub(super) memory: f64,
     /// Total number of worker threads [default: all cores]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
@@ -233,14 +240,25 @@ pub(super) struct LinearizeArgs {
     pub(super) traces: PathBuf,
 }
 
+/// Parses a number of gigabytes, or a size with a unit.
 fn gigabytes(text: &str) -> Result<f64, String> {
-    let number = text.parse().ok().filter(|number: &f64| number.is_finite() && *number > 0.0);
-    number.ok_or_else(|| "expected a number above 0, such as 8 or 0.5".to_owned())
+    let with_unit = parse_size::parse_size(text).map(|bytes| bytes as f64 / 1e9);
+    match text.parse().or(with_unit) {
+        Ok(number) if number.is_finite() && number > 0.0 => Ok(number),
+        _ => Err("expected a number above 0, such as 8, 0.5 or 512MiB".to_owned()),
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::seeds;
+    use super::{gigabytes, seeds};
+
+    #[test]
+    fn memory_is_in_gigabytes_unless_it_has_a_unit() {
+        assert_eq!(gigabytes("8"), Ok(8.0));
+        assert_eq!(gigabytes("500MB"), Ok(0.5));
+        assert!(gigabytes("0MiB").is_err());
+    }
 
     #[test]
     fn an_invalid_seed_range_is_rejected_with_the_reason() {

@@ -130,8 +130,9 @@ fn run_and_print(
 /// Returns the selected checks, grouped by protocol, and the checks that are skipped only because of their
 /// tier. The error for an unknown name suggests known names.
 fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check>, Vec<&'a Check>), Failure> {
-    super::known_protocols(registry, &args.protocols)?;
-    let named: Vec<&Check> = registry.checks().iter().filter(|check| named(check, args)).collect();
+    super::known_names(registry, &args.protocols)?;
+    let named: Vec<&Check> =
+        registry.checks().iter().filter(|check| super::is_named(registry, check, &args.protocols)).collect();
     let named = in_scope(registry, named, args)?;
     let has = |check: &&&Check| match &args.property {
         Some(property) => check.selectable().any(|p| p.id.eq_ignore_ascii_case(property)),
@@ -200,10 +201,6 @@ fn unselected(registry: &Registry, what: &str, has: impl Fn(&Check) -> bool) -> 
     let protocols = Vec::from_iter(protocols).join(", ");
     (!protocols.is_empty())
         .then(|| fail(format!("no selected check has {what}; other checks of {protocols} have it")))
-}
-
-fn named(check: &Check, args: &CheckArgs) -> bool {
-    args.protocols.is_empty() || args.protocols.contains(&check.identity().protocol)
 }
 
 fn json_sink(args: &CheckArgs) -> Result<Option<Box<dyn Write>>, Failure> {

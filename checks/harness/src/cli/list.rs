@@ -13,13 +13,17 @@ pub(super) fn list(
     out: &mut Out<'_>,
     paint: Paint,
 ) -> Result<u8, Failure> {
-    super::known_protocols(registry, protocols)?;
+    super::known_names(registry, protocols)?;
     for protocol in registry.protocols() {
-        if !protocols.is_empty() && !protocols.contains(&protocol.name) {
+        let mut checks: Vec<&Check> = registry.checks().iter().collect();
+        checks.retain(|check| {
+            check.identity().protocol == protocol.name && super::is_named(registry, check, protocols)
+        });
+        if checks.is_empty() && !protocols.is_empty() && !protocols.contains(&protocol.name) {
             continue;
         }
         out.line(format!("{}  {}", paint.strong(&protocol.name), protocol.says));
-        for check in registry.checks().iter().filter(|check| check.identity().protocol == protocol.name) {
+        for check in checks {
             describe(check, out, paint);
         }
     }

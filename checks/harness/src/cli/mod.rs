@@ -116,12 +116,24 @@ pub fn run(
     painted(registry, arguments.into_iter().map(Into::into).collect(), stdout, paint)
 }
 
-fn painted(registry: &Registry, arguments: Vec<OsString>, stdout: &mut dyn Write, paint: Paint) -> u8 {
+/// The program's name without its folder.
+fn program_name(registry: &Registry) -> &'static str {
     let program = registry.program();
-    let name = std::path::Path::new(program).file_stem().and_then(|stem| stem.to_str()).unwrap_or(program);
-    let command = Cli::command().name(name).bin_name(program).about(registry.about());
-    let command = command.version(registry.version).after_help(args::after_help(program));
-    let parsed = command.try_get_matches_from(arguments).and_then(|matches| Cli::from_arg_matches(&matches));
+    std::path::Path::new(program).file_stem().and_then(|stem| stem.to_str()).unwrap_or(program)
+}
+
+fn parser(registry: &Registry) -> clap::Command {
+    Cli::command()
+        .name(program_name(registry))
+        .bin_name(registry.program())
+        .about(registry.about())
+        .version(registry.version)
+        .after_help(args::after_help(registry.program()))
+}
+
+fn painted(registry: &Registry, arguments: Vec<OsString>, stdout: &mut dyn Write, paint: Paint) -> u8 {
+    let matches = parser(registry).try_get_matches_from(arguments);
+    let parsed = matches.and_then(|matches| Cli::from_arg_matches(&matches));
     let cli = match parsed {
         Ok(cli) => cli,
         Err(error) => {
@@ -166,6 +178,14 @@ fn execute(
             trace::minimise(registry, trace, output, *states, out)
         }
         Command::Defects(args) => defects::defects(registry, args, crate::engine::on_ctrl_c(), out, paint),
+        Command::Completions { shell } => {
+            let mut script = Vec::new();
+            clap_complete::generate(*shell, &mut parser(registry), program_name(registry), &mut script);
+            for line in String::from_utf8_lossy(&script).lines() {
+                out.line(line);
+            }
+            Ok(0)
+        }
         Command::Explore(args) => explore::explore(registry, args, out),
         Command::Worker(args) => distributed::worker(registry, args),
         Command::Linearize(args) => linearize::linearize(registry.program(), args, out, paint),
@@ -184,13 +204,33 @@ fn unknown_property<'c>(checks: impl IntoIterator<Item = &'c Check>, id: &str) -
     })
 }
 
-/// Fails unless every named protocol is registered.
-fn known_protocols(registry: &Registry, named: &[String]) -> Result<(), Failure> {
-    let known: Vec<&str> = registry.protocols().iter().map(|protocol| protocol.name.as_str()).collect();
-    match named.iter().find(|name| !known.contains(&name.as_str())) {
-        Some(unknown) => {
-            Err(fail(format!("unknown protocol {unknown}; {}", names::suggestions(unknown, known))))
+/// Whether one of `names` is the check's protocol or its model. The name of a protocol never selects a model of another one, and an empty
+/// list selects every check.
+fn is_named(registry: &Registry, check: &Check, names: &[String]) -> bool {
+    let identity = check.identity();
+    let selects = |name: &String| {
+        let is_protocol = registry.protocols().iter().any(|protocol| protocol.name == *name);
+        if is_protocol {
+            identity.protocol == *name
+        } else {
+            registry.model_names(identity).any(|model| model == name)
         }
-        None => Ok(()),
+    };
+    names.is_empty() || names.iter().any(selects)
+}
+
+/// Fails unless each name is that of a protocol or a model.
+fn known_names(registry: &Registry, names: &[String]) -> Result<(), Failure> {
+    let protocols: Vec<&str> = registry.protocols().iter().map(|protocol| protocol.name.as_str()).collect();
+    let checks = registry.checks().iter();
+    let models: Vec<&str> = checks.flat_map(|check| registry.model_names(check.identity())).collect();
+
+    for name in names.iter().map(String::as_str) {
+        if !protocols.contains(&name) && !models.contains(&name) {
+            let protocols = names::suggestions(name, protocols);
+            let models = names::suggestions(name, models);
+            return Err(fail(format!("unknown protocol {name}; {protocols}. As a model: {models}")));
+        }
     }
+    Ok(())
 }

@@ -41,8 +41,8 @@ pub(super) fn list_property(
     out: &mut Out<'_>,
     paint: Paint,
 ) -> Result<u8, Failure> {
-    super::known_protocols(registry, protocols)?;
-    let is_selected = |check: &&Check| protocols.is_empty() || protocols.contains(&check.identity().protocol);
+    super::known_names(registry, protocols)?;
+    let is_selected = |check: &&Check| super::is_named(registry, check, protocols);
     let checks: Vec<&Check> = registry.checks().iter().filter(is_selected).collect();
     let properties: Vec<(&Check, Property)> =
         checks.iter().flat_map(|check| properties(check).into_iter().map(|own| (*check, own))).collect();

@@ -106,6 +106,23 @@ fn an_error_about_a_name_is_short_and_gives_the_cause() {
 }
 
 #[test]
+fn the_name_of_a_model_selects_its_checks() {
+    let folder = tempfile::tempdir().unwrap();
+    for arguments in
+        [&["list", "crate"][..], &["check", "crate", "--traces", folder.path().to_str().unwrap()]]
+    {
+        let text = run(arguments).unwrap();
+        assert!(text.contains("alone") && !text.contains("design"), "{text}");
+    }
+}
+
+#[test]
+fn completions_have_the_name_of_the_program() {
+    let script = run(&["completions", "fish"]).unwrap();
+    assert!(script.contains("complete -c toys") && script.contains("-l skip-quick"), "{script}");
+}
+
+#[test]
 fn help_is_a_command() {
     for arguments in [&["toys", "help"][..], &["toys", "help", "trace", "export"]] {
         assert_eq!(Cli::try_parse_from(arguments).unwrap_err().kind(), clap::error::ErrorKind::DisplayHelp);

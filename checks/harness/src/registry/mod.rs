@@ -242,10 +242,14 @@ impl Registry {
         self.scope_aliases.of(&own.protocol, &own.scope)
     }
 
+    /// The name of a check's model, then its earlier names.
+    pub(crate) fn model_names<'a>(&'a self, own: &'a Identity) -> impl Iterator<Item = &'a str> {
+        self.model_aliases.of(&own.protocol, &own.model)
+    }
+
     /// Every (model, scope) pair of names, current or earlier, that refers to the check.
     fn names<'a>(&'a self, own: &'a Identity) -> impl Iterator<Item = (&'a str, &'a str)> {
-        let models = self.model_aliases.of(&own.protocol, &own.model);
-        models.flat_map(|model| self.scope_names(own).map(move |scope| (model, scope)))
+        self.model_names(own).flat_map(|model| self.scope_names(own).map(move |scope| (model, scope)))
     }
 
     /// The recorded source mutants, in order.
