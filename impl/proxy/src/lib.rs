@@ -30,6 +30,6 @@ mod ui;
 mod upload;
 mod upstream;
 
-pub use process::{main, main_with_version};
+pub use process::{command, main, main_with_version};
 
 const UNPOISONED: &str = "no thread panics while it holds the lock";

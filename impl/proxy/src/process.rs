@@ -36,6 +36,12 @@ enum Failure {
     Other(anyhow::Error),
 }
 
+/// The proxy's flags, for the help and the completions of a program that includes it.
+#[doc(hidden)]
+pub fn command() -> clap::Command {
+    CommandLine::command()
+}
+
 /// Runs the proxy with these arguments. `program` is its name in usage messages.
 ///
 /// The exit code is 0 after SIGTERM or SIGINT, 2 for an invalid configuration, and 1 for any other failure.

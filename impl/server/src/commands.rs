@@ -6,7 +6,9 @@ use crate::config::{CommandLine, HostFlags};
 use crate::import::Import;
 use crate::lock;
 use crate::seeding::{self, Target};
+use crate::usage;
 use anyhow::Result;
+use clap::CommandFactory;
 use quorate_core::node::Seed;
 use std::io::{self, Write};
 use std::path::PathBuf;
@@ -20,13 +22,23 @@ use std::path::PathBuf;
     name = "quorated",
     version,
     args_conflicts_with_subcommands = true,
-    after_help = "`quorated proxy --help` describes the HTTP reverse proxy."
+    after_help = "`--help` lists all settings.",
+    after_long_help = "A SIZE is a number of bytes, or has a unit: kB, MB, GB, KiB, MiB or GiB."
 )]
 pub(crate) struct Arguments {
     #[command(subcommand)]
     pub(crate) command: Option<Command>,
+    /// Only verify the configuration and the files that it names
+    #[arg(long)]
+    pub(crate) check: bool,
     #[command(flatten)]
     pub(crate) server: CommandLine,
+}
+
+impl Arguments {
+    pub(crate) fn parser() -> clap::Command {
+        usage::complete(Arguments::command())
+    }
 }
 
 #[derive(clap::Subcommand, Debug)]
@@ -44,6 +56,11 @@ pub(crate) enum Command {
     Member(admin::members::Arguments),
     /// Show a running server's role; fails unless the server is ready
     Status(Remote),
+    /// Print a script that completes this program's arguments in a shell
+    Completions {
+        /// The shell
+        shell: clap_complete::Shell,
+    },
 }
 
 impl Command {
@@ -56,6 +73,7 @@ impl Command {
             Command::Lock(arguments) => std::process::exit(lock::run(&arguments).await),
             Command::Member(arguments) => admin::members::run(arguments).await?,
             Command::Status(remote) => admin::status::run(&remote).await?,
+            Command::Completions { shell } => usage::completions(Arguments::parser(), shell),
         };
 
         // The command has taken effect even if nobody reads this.

@@ -32,6 +32,7 @@ mod storage;
 mod text;
 mod tls;
 mod uplink;
+mod usage;
 mod zookeeper;
 
 use quorate_net::address;

@@ -7,7 +7,7 @@ use crate::listeners::Listeners;
 use crate::startup::{self, Opened};
 use crate::{admin, consul, dns, files::Files, founding, http, peers, probes, tls, zookeeper};
 use anyhow::{Result, bail};
-use clap::{CommandFactory, FromArgMatches};
+use clap::FromArgMatches;
 use quorate_core::catalog::Member;
 use std::io::{self, Write};
 use std::process::ExitCode;
@@ -31,8 +31,8 @@ pub fn main() -> ExitCode {
 
 /// Like [`main`], with the text that `--version` prints after the program's name.
 pub fn main_with_version(version: &'static str) -> ExitCode {
-    let matches = Arguments::command().version(version).get_matches();
-    let Arguments { command, server: command_line } =
+    let matches = Arguments::parser().version(version).get_matches();
+    let Arguments { command, check, server: command_line } =
         Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     tracing_subscriber::fmt()
         .with_max_level(command_line.log_level.parse().unwrap_or(Level::INFO))
@@ -46,6 +46,10 @@ pub fn main_with_version(version: &'static str) -> ExitCode {
     let result = match command {
         Some(command) => block_on(command.run()),
         None => match Config::load(command_line) {
+            Ok(_) if check => {
+                info!("the configuration is valid");
+                Ok(())
+            }
             Ok(config) => block_on(serve(config)),
             Err(error) => {
                 print_error(&error);

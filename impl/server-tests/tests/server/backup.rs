@@ -77,7 +77,11 @@ fn a_restore_forgets_changed_members_and_its_cluster_can_grow() {
     let mut new = Cluster::configure(2, 0, "cluster_id = 'named'");
     seed(&new.servers, &restore_of(&old[0], "backup"));
     new.start_all();
-    assert_eq!(Client::connect(new[1].zk_addr()).ok(get("/zookeeper/config")).data(), Some(&[][..]));
+    let mut reader = Client::connect(new[1].zk_addr());
+    wait_until("the new members", || {
+        let listed = reader.ok(get("/zookeeper/config"));
+        listed.data().unwrap().starts_with(format!("server.1={}:", new[0].peer_addr()).as_bytes())
+    });
     assert!(add(&mut new, 3, "cluster_id = 'named'").starts_with("configuration 2: voters [1, 2, 3]"));
     let read = Client::connect(new[2].zk_addr()).ok(get("/a"));
     assert!(read.data() == Some(b"kept") && read.header.zxid > 1 << 40, "{read:?}");

@@ -17,6 +17,7 @@ mod metrics;
 mod nginx;
 mod peers;
 mod proxy;
+mod quota;
 mod reference;
 mod replication;
 mod single;

@@ -6,6 +6,7 @@ mod members;
 mod options;
 mod properties;
 mod security;
+mod size;
 mod zoo_cfg;
 
 pub(crate) use host::HostFlags;
@@ -120,8 +121,20 @@ fn read_toml(path: &Path) -> Result<Options> {
         let start = error.span().map_or(0, |span| span.start);
         let line = 1 + text.bytes().take(start).filter(|byte| *byte == b'\n').count();
         let source = text.lines().nth(line - 1).unwrap_or_default().trim();
-        anyhow!("{}:{line}: in `{source}`: {}{hint}", path.display(), error.message())
+        anyhow!("{}:{line}: in `{source}`: {}{hint}", path.display(), with_suggestion(error.message()))
     })
+}
+
+/// Shortens serde's message for an unknown key, which lists every known one, to the nearest.
+fn with_suggestion(message: &str) -> String {
+    let mut quoted = message.split('`').skip(1).step_by(2);
+    if message.starts_with("unknown field")
+        && let Some(unknown) = quoted.next()
+        && let Some(nearest) = quoted.min_by_key(|known| strsim::osa_distance(known, unknown))
+    {
+        return format!("unknown field `{unknown}`; the nearest is `{nearest}`");
+    }
+    message.to_owned()
 }
 
 /// Fails if the directory holds ZooKeeper's data. Starting with an empty tree there would look like a loss of all data.
@@ -137,11 +150,21 @@ fn refuse_zookeeper_data(dir: &Path) -> Result<()> {
     Ok(())
 }
 
+/// The quota that suits this much memory. Snapshots and the log can each hold another copy of the data.
+fn default_quota(memory: u64) -> u64 {
+    const BUFFERS: u64 = 128 << 20;
+    (memory.saturating_sub(BUFFERS) / 4).max(memory / 16)
+}
+
 /// The configuration of the protocol core: its defaults, overridden by the options.
 fn node_config(options: &Options, peers: &peers::Settings) -> Result<node::Config> {
     let mut config = node::Config::new(peers.voters);
     config.log.observers = peers.members.len() as u16 - peers.voters;
     config.log.retain = options.retained_entries.unwrap_or(config.log.retain);
+    config.quota_bytes = options.quota_bytes;
+    config.default_quota_bytes = quorate_memory::limit().map(default_quota);
+    // As in ZooKeeper, a standalone server lists no members.
+    config.lists_members = peers.listen.is_some();
     config.read_only = !options.no_read_only;
     config.auto_replace = !options.no_auto_replace;
     config.snapshot_bytes = options.snapshot_bytes.unwrap_or(config.snapshot_bytes);

@@ -1,5 +1,6 @@
 //! The settings as the user gives them. Each is both a flag and a key of the TOML file.
 
+use super::size;
 use crate::address::Address;
 use crate::tls::PeerMode;
 use clap::Parser;
@@ -67,6 +68,12 @@ pub(super) struct Options {
     /// The name of the cluster, fixed at the first start [default: a partly random id]
     #[arg(long, value_name = "NAME")]
     pub(super) cluster_id: Option<String>,
+    /// The stored size at which the cluster refuses growth; 0 for no limit
+    ///
+    /// It takes effect when this server leads. [default for a new cluster: about a quarter of the leader's memory]
+    #[arg(long, value_name = "SIZE", value_parser = size::parse::<u64>)]
+    #[serde(default, deserialize_with = "size::deserialize")]
+    pub(super) quota_bytes: Option<u64>,
     /// The shortest session timeout [default: 4000]
     #[arg(long, value_name = "MS")]
     pub(super) min_session_timeout_ms: Option<u32>,
@@ -80,7 +87,8 @@ pub(super) struct Options {
     #[arg(long, value_name = "N")]
     pub(super) max_connections_per_ip: Option<u32>,
     /// The largest request of a client, like ZooKeeper's jute.maxbuffer [default: 1048575]
-    #[arg(long, value_name = "BYTES")]
+    #[arg(long, value_name = "SIZE", value_parser = size::parse::<u32>)]
+    #[serde(default, deserialize_with = "size::deserialize")]
     pub(super) max_frame_bytes: Option<u32>,
     /// The most unanswered requests of one client; then the server stops reading from it [default: 4096]
     #[arg(long, value_name = "N")]
@@ -88,14 +96,17 @@ pub(super) struct Options {
     /// The most unanswered requests of all clients; then each client gets one request at a time [default: 65536]
     #[arg(long, value_name = "N")]
     pub(super) max_total_outstanding: Option<u32>,
-    /// The most bytes of one client's unanswered requests and unsent replies; then the server stops reading from it [default: 8388608]
-    #[arg(long, value_name = "BYTES")]
+    /// The most bytes of one client's unanswered requests and unsent replies; then the server stops reading from it [default: 8MiB]
+    #[arg(long, value_name = "SIZE", value_parser = size::parse::<u64>)]
+    #[serde(default, deserialize_with = "size::deserialize")]
     pub(super) max_buffered_bytes: Option<u64>,
-    /// The most bytes of all clients' unanswered requests and unsent replies; then each client gets one request at a time [default: 268435456]
-    #[arg(long, value_name = "BYTES")]
+    /// The most bytes of all clients' unanswered requests and unsent replies; then each client gets one request at a time [default: 256MiB]
+    #[arg(long, value_name = "SIZE", value_parser = size::parse::<u64>)]
+    #[serde(default, deserialize_with = "size::deserialize")]
     pub(super) max_total_buffered_bytes: Option<u64>,
-    /// The most bytes of one client's unread watch events; then the client is disconnected [default: 67108864]
-    #[arg(long, value_name = "BYTES")]
+    /// The most bytes of one client's unread watch events; then the client is disconnected [default: 64MiB]
+    #[arg(long, value_name = "SIZE", value_parser = size::parse::<u64>)]
+    #[serde(default, deserialize_with = "size::deserialize")]
     pub(super) max_event_bytes: Option<u64>,
     /// The time in which a client must send its handshake, or finish a request that it has begun [default: 20000]
     #[arg(long, value_name = "MS")]
@@ -112,8 +123,9 @@ pub(super) struct Options {
     /// The time for which an emptied container node stays [default: 60000]
     #[arg(long, value_name = "MS")]
     pub(super) container_ms: Option<u32>,
-    /// The least growth of the log between two snapshots [default: 8388608]
-    #[arg(long, value_name = "BYTES")]
+    /// The least growth of the log between two snapshots [default: 8MiB]
+    #[arg(long, value_name = "SIZE", value_parser = size::parse::<u64>)]
+    #[serde(default, deserialize_with = "size::deserialize")]
     pub(super) snapshot_bytes: Option<u64>,
     /// The log entries kept behind a snapshot, so that a server that lags by fewer needs no snapshot [default: 8192]
     #[arg(long, value_name = "N")]
@@ -236,6 +248,7 @@ impl Options {
             no_read_only: self.no_read_only || file.no_read_only,
             no_auto_replace: self.no_auto_replace || file.no_auto_replace,
             cluster_id: self.cluster_id.or(file.cluster_id),
+            quota_bytes: self.quota_bytes.or(file.quota_bytes),
             min_session_timeout_ms: self.min_session_timeout_ms.or(file.min_session_timeout_ms),
             max_session_timeout_ms: self.max_session_timeout_ms.or(file.max_session_timeout_ms),
             max_connections: self.max_connections.or(file.max_connections),

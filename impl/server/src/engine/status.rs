@@ -64,6 +64,8 @@ pub(crate) struct Status {
     pub(crate) ephemerals: u64,
     /// The approximate size of the tree and the catalog.
     pub(crate) data_bytes: u64,
+    pub(crate) quota: Option<u64>,
+    pub(crate) stored_bytes: u64,
     /// The sessions of the whole cluster.
     pub(crate) sessions: u64,
     /// The client connections of this server.
@@ -99,7 +101,7 @@ pub(crate) struct Status {
 impl Status {
     /// The metrics without labels: name, value and meaning. A name that ends in `_total` is a counter, and any other a gauge.
     #[rustfmt::skip]
-    pub(crate) fn scalars(&self) -> [(&'static str, u64, &'static str); 25] {
+    pub(crate) fn scalars(&self) -> [(&'static str, u64, &'static str); 27] {
         let has_diverged = self.fault == Some(Fault::Diverged);
         let has_forgotten = self.fault.is_some() && !has_diverged;
         [
@@ -120,6 +122,8 @@ impl Status {
             ("nodes", self.nodes, "The nodes in the tree."),
             ("ephemeral_nodes", self.ephemerals, "The ephemeral nodes in the tree."),
             ("data_bytes", self.data_bytes, "The approximate size of the tree and the catalog."),
+            ("quota_bytes", self.quota.unwrap_or(0), "The cluster's quota; 0 without one."),
+            ("quota_used_bytes", self.stored_bytes, "The size that counts towards the quota."),
             ("sessions", self.sessions, "The sessions of the whole cluster."),
             ("expired_sessions_total", self.expired_sessions, "The sessions that this server expired as leader."),
             ("connections", self.connections, "The client connections of this server."),
@@ -173,6 +177,8 @@ impl Status {
         self.nodes = state.tree().node_count() as u64;
         self.ephemerals = state.tree().ephemeral_count() as u64;
         self.data_bytes = state.weight();
+        self.quota = state.quota();
+        self.stored_bytes = state.stored_bytes();
         self.sessions = state.tree().session_count() as u64;
         self.watches = node.watches() as u64;
 

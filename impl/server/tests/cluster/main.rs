@@ -4,3 +4,4 @@
 mod failover;
 mod lock;
 mod proxy;
+mod usage;

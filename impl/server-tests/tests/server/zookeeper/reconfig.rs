@@ -1,7 +1,7 @@
 //! ZooKeeper's `reconfig`.
 
 use quorate_server_fixtures::client::{Client, EPHEMERAL, create, expect_end, four_letters, get};
-use quorate_server_fixtures::cluster::{Cluster, Server};
+use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
 use quorate_wire::zookeeper::Operation;
 
 /// The super user's password is `test`.
@@ -13,18 +13,21 @@ fn reconfig<'a>(joining: &'a str, leaving: &'a str, members: &'a str, version: i
     Operation::Reconfig { joining, leaving, members, version }
 }
 
+fn server_line(server: &Server) -> String {
+    let peer_addr = server.peer_addr();
+    format!("server.{}={peer_addr}:{}:participant;{}", server.id, peer_addr.port(), server.zk_addr())
+}
+
 #[test]
 fn one_request_moves_a_cluster_to_three_other_servers() {
     let mut cluster = Cluster::start_with(3, ENABLED);
     let mut client = Client::connect(cluster[0].zk_addr());
     client.ok(LOGIN);
     client.ok(create("/lock", b"", EPHEMERAL));
+    wait_until("the first members", || listed_members(&mut client).matches("participant").count() == 3);
     client.ok(Operation::GetData { path: "/zookeeper/config", watch: true });
     (4..=6).for_each(|id| cluster.join(Server::new(id), ""));
-    let line = |it: &Server| {
-        format!("server.{}={}:{}:participant;{}", it.id, it.peer_addr(), it.peer_addr().port(), it.zk_addr())
-    };
-    let lines: Vec<String> = cluster.servers[3..].iter().map(line).collect();
+    let lines: Vec<String> = cluster.servers[3..].iter().map(server_line).collect();
     let answer = client.ok(reconfig("", "", &lines.join(","), 0));
     let text = format!("{}\nversion={:x}", lines.join("\n"), answer.stat().mzxid);
     assert_eq!(answer.data(), Some(text.as_bytes()));
@@ -60,4 +63,37 @@ fn a_refused_request_has_zookeepers_error_and_changes_nothing() {
         assert_eq!(client.call(request.clone()).error(), error, "{request:?}");
     }
     assert_eq!(cluster[0].metric("quorate_configuration"), Some(0));
+}
+
+fn listed_members(client: &mut Client) -> String {
+    String::from_utf8(client.ok(get("/zookeeper/config")).data().unwrap().to_vec()).unwrap()
+}
+
+#[test]
+fn a_single_member_is_listed_and_grows_unless_it_is_standalone() {
+    let mut servers = [Server::new(1), Server::new(2)];
+    let lines = servers.each_ref().map(server_line);
+    for (index, server) in servers.iter_mut().enumerate() {
+        let settings = [
+            "dataDir=data",
+            "standaloneEnabled=false",
+            "reconfigEnabled=true",
+            "DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=",
+        ];
+        server.write("zoo.cfg", format!("{}\n{}", settings.join("\n"), lines[..=index].join("\n")));
+        server.write("data/myid", server.id.to_string());
+        server.add_args(&["--zoo-cfg", "zoo.cfg"]);
+        server.start();
+    }
+
+    let mut client = Client::connect(servers[0].zk_addr());
+    assert_eq!(listed_members(&mut client), format!("{}\nversion=0", lines[0]));
+
+    client.ok(LOGIN);
+    client.ok(reconfig(&lines[1], "", "", 0));
+    let listed = listed_members(&mut Client::connect(servers[1].zk_addr()));
+    assert!(listed.starts_with(&lines.join("\n")), "{listed}");
+
+    let standalone = Cluster::start(1);
+    assert_eq!(listed_members(&mut Client::connect(standalone[0].zk_addr())), "");
 }

@@ -258,6 +258,7 @@ impl Step {
         };
 
         match (verb.as_str(), refusal) {
+            (_, Refusal::Quota(_)) => refusal::text(refusal),
             ("get", _) => format!("{subject} doesn't exist"),
             ("cas", Refusal::Index(_)) => format!("failed to set {subject}, index is stale"),
             ("delete-cas", _) => format!("failed to delete {subject}, index is stale"),
