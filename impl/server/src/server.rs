@@ -86,6 +86,9 @@ async fn serve(config: Config) -> Result<()> {
     if !config.security.credentials.is_empty() {
         services.spawn(tls::reloader(config.security.credentials.clone())?);
     }
+    if let consul::Access::Scoped(file) = config.consul.access.clone() {
+        services.spawn(file.reloader()?);
+    }
 
     let mut early_signals = None;
     if founding::is_needed(&config) {
@@ -157,7 +160,14 @@ fn spawn_front_ends(
     files: &Files,
 ) -> io::Result<()> {
     if let Some(sockets) = listeners.dns {
-        services.spawn(dns::serve(sockets, config.consul.datacenter.clone(), engine.clone(), files.clone()));
+        let consul::Settings { datacenter, access, .. } = &config.consul;
+        services.spawn(dns::serve(
+            sockets,
+            datacenter.clone(),
+            access.clone(),
+            engine.clone(),
+            files.clone(),
+        ));
     }
 
     let security = config.security;

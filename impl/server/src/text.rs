@@ -1,6 +1,6 @@
 //! Reads text files as editors save them.
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
@@ -57,9 +57,14 @@ pub(crate) fn read_trimmed(path: &Path) -> Result<Vec<u8>> {
 /// Reads a token for an HTTP header.
 pub(crate) fn read_token(path: &Path) -> Result<Vec<u8>> {
     let token = read_trimmed(path)?;
-    if token.len() < MIN_TOKEN_BYTES || !token.iter().all(u8::is_ascii_graphic) {
-        let path = path.display();
-        bail!("{path}: expected a token of at least {MIN_TOKEN_BYTES} ASCII characters, without spaces");
-    }
+    check_token(&token).with_context(|| path.display().to_string())?;
     Ok(token)
+}
+
+pub(crate) fn check_token(token: &[u8]) -> Result<()> {
+    ensure!(
+        token.len() >= MIN_TOKEN_BYTES && token.iter().all(u8::is_ascii_graphic),
+        "expected a token of at least {MIN_TOKEN_BYTES} ASCII characters, without spaces"
+    );
+    Ok(())
 }

@@ -206,6 +206,11 @@ impl Watch {
             return Err(format!("{}: {excerpt:?}", head.status).into());
         }
 
+        // `quorated` says so if a list is empty because the token may read none of it.
+        if let Some(reason) = head.headers.get("x-consul-reason") {
+            return Err(reason.to_str()?.into());
+        }
+
         let index = head.headers.get("x-consul-index").ok_or("expected the header X-Consul-Index")?;
         Ok(Listing { index: index.to_str()?.parse::<u64>()?.max(1), entries: serde_json::from_slice(&body)? })
     }

@@ -23,4 +23,5 @@ mod replication;
 mod single;
 mod storage;
 mod tls;
+mod tokens;
 mod zookeeper;

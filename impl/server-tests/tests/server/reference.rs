@@ -3,10 +3,11 @@
 use quorate_server_fixtures::cluster::{Port, Server, wait_until};
 use quorate_server_fixtures::rest::Rest;
 use serde_json::json;
+use std::net::SocketAddr;
 use std::process::Command;
 
 pub(crate) struct Consul {
-    _server: Server,
+    server: Server,
     _gossip: Port,
 }
 
@@ -29,8 +30,17 @@ pub(crate) fn version() -> Option<String> {
 impl Consul {
     /// Returns the server, once it has registered its node, and a client of it.
     pub(crate) fn start() -> (Consul, Rest) {
+        Consul::start_with_token(None)
+    }
+
+    pub(crate) fn http_addr(&self) -> SocketAddr {
+        self.server.http_addr()
+    }
+
+    /// With a token, access is denied by default, and that token has all rights.
+    pub(crate) fn start_with_token(token: Option<&str>) -> (Consul, Rest) {
         let (mut server, gossip) = (Server::new(1), Port::reserve());
-        let config = json!({
+        let mut config = json!({
             "server": true, "bootstrap": true, "node_name": "server-1", "data_dir": "data", "log_level": "err",
             "bind_addr": "127.0.0.1", "client_addr": "127.0.0.1", "disable_update_check": true, "disable_coordinates": true,
             "check_update_interval": "0s", "performance": {"raft_multiplier": 1},
@@ -39,15 +49,21 @@ impl Consul {
                 "dns": -1, "serf_wan": -1,
             },
         });
+        let mut client = Rest::new(server.http_addr());
+        if let Some(token) = token {
+            let tokens = json!({"master": token, "agent": token});
+            config["acl"] = json!({"enabled": true, "default_policy": "deny", "tokens": tokens});
+            client.headers = format!("X-Consul-Token: {token}\r\n");
+        }
+
         server.write("consul.json", config.to_string());
         server.add_args(&["agent", "-config-file", "consul.json"]);
         server.spawn_with(program());
-        let mut client = Rest::new(server.http_addr());
         wait_until("Consul to register its node", || {
             client
                 .try_call("GET", "health/service/consul?passing", "")
                 .is_ok_and(|it| it.body.contains("lan_ipv4"))
         });
-        (Consul { _server: server, _gossip: gossip }, client)
+        (Consul { server, _gossip: gossip }, client)
     }
 }

@@ -1,11 +1,11 @@
 //! The task that feeds the core's [`HostAgent`], and carries out its effects.
 
 use super::store::Store;
-use crate::consul::hosts::{AgentChannels, Declaration, Standing};
+use crate::consul::hosts::{AgentChannels, Declaration, Standing, TokenStanding};
 use crate::engine::{Command, Handle};
-use crate::uplink::Uplink;
+use crate::uplink::{Receipt, TokenRefused, Uplink};
 use anyhow::{Context, Result};
-use quorate_core::node::{CatalogReply, CatalogRequest, HostAgent, HostEffect, Message, Probe};
+use quorate_core::node::{CatalogReply, CatalogRequest, HostAgent, HostEffect, Message, Probe, SyncStatus};
 use quorate_machine::Connection;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,8 +28,11 @@ pub(super) struct Driver {
     standing: watch::Sender<Standing>,
     clients: BTreeMap<Connection, oneshot::Sender<Message>>,
     /// The call in flight, which returns its number.
-    call: JoinSet<(u64, Result<CatalogReply>)>,
+    call: JoinSet<(u64, Result<Receipt>)>,
     failure: String,
+    token: TokenStanding,
+    /// The digest of the scope under which the servers took the last inventory.
+    synced_scope: Option<String>,
 }
 
 impl Driver {
@@ -41,7 +44,11 @@ impl Driver {
     ) -> (Driver, AgentChannels) {
         let (requests, commands) = Handle::without_cluster();
         let (declare, declarations) = mpsc::channel(1);
-        let standing = watch::Sender::new(Standing { sync: agent.sync_status(), failure: String::new() });
+        let standing = watch::Sender::new(Standing {
+            sync: agent.sync_status(),
+            failure: String::new(),
+            token: TokenStanding::default(),
+        });
         let channels = AgentChannels { requests, declarations: declare, standing: standing.subscribe() };
 
         let driver = Driver {
@@ -55,6 +62,8 @@ impl Driver {
             clients: BTreeMap::new(),
             call: JoinSet::new(),
             failure: String::new(),
+            token: TokenStanding::default(),
+            synced_scope: None,
         };
         (driver, channels)
     }
@@ -118,7 +127,33 @@ impl Driver {
         }
     }
 
-    fn receive(&mut self, number: u64, reply: Result<CatalogReply>) {
+    /// Records what a server's answer says about the agent's token, and returns the reply for the agent.
+    fn open_receipt(&mut self, receipt: Result<Receipt>) -> Result<CatalogReply> {
+        if let Err(error) = &receipt
+            && let Some(refusal) = error.downcast_ref::<TokenRefused>()
+        {
+            self.token.refusal = Some(refusal.to_string());
+            self.token.is_unscoped = false;
+        }
+
+        let Receipt { mut reply, scope_digest, blocked } = receipt?;
+        self.token.was_accepted = true;
+        self.token.refusal = None;
+        self.token.is_unscoped = scope_digest.is_none();
+        match &mut reply {
+            CatalogReply::Executed(Ok(_)) => {
+                self.synced_scope = scope_digest;
+                self.token.blocked = blocked;
+            }
+            // Other rules may admit another part of the inventory, so it must be sent again.
+            CatalogReply::Host(Ok(status)) if scope_digest != self.synced_scope => status.is_intact = false,
+            _ => {}
+        }
+        Ok(reply)
+    }
+
+    fn receive(&mut self, number: u64, receipt: Result<Receipt>) {
+        let reply = self.open_receipt(receipt);
         self.failure = match &reply {
             Ok(CatalogReply::Interrupted) => {
                 "they have no quorum, or not all of them are upgraded".to_owned()
@@ -163,14 +198,20 @@ impl Driver {
 
     fn publish_standing(&self) {
         let failure = if self.failure.is_empty() { "no answer in time" } else { &self.failure };
-        let new = Standing { sync: self.agent.sync_status(), failure: failure.to_owned() };
+        let new = Standing {
+            sync: self.agent.sync_status(),
+            failure: failure.to_owned(),
+            token: self.token.clone(),
+        };
         if *self.standing.borrow() == new {
             return;
         }
 
         let old = self.standing.send_replace(new.clone());
+        let is_failing = !matches!(new.sync, SyncStatus::Current | SyncStatus::Pending);
+        let is_news = old.token != new.token || (is_failing && old.sync != new.sync);
         match new.problem() {
-            Some(problem) if old.sync != new.sync => warn!("{problem}"),
+            Some(problem) if is_news => warn!("{problem}"),
             None if old.problem().is_some() => info!("a server takes this agent"),
             _ => {}
         }

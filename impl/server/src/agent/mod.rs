@@ -11,7 +11,8 @@ mod store;
 
 use crate::admin::Remote;
 use crate::config::HostFlags;
-use crate::consul::hosts::HostApi;
+use crate::consul::hosts::{self, HostApi};
+use crate::consul::{Access, Settings};
 use crate::engine::{Command, Handle};
 use crate::files::Files;
 use crate::uplink::Uplink;
@@ -36,6 +37,10 @@ pub(crate) async fn run(flags: HostFlags) -> Result<()> {
     let settings = flags.api_settings(advertised)?;
     let token = flags.http_token_file.as_deref().map(text::read_token).transpose()?;
     let check_tls = probes::credentials(&flags.check_cert_file, &flags.check_key_file, &flags.check_ca_file)?;
+    if flags.check {
+        return check(&flags, settings).await;
+    }
+
     let datacenter = settings.datacenter.clone();
     let max_connections = settings.max_connections;
     let uplink =
@@ -83,7 +88,8 @@ pub(crate) async fn run(flags: HostFlags) -> Result<()> {
 
     let (catalog, reads) = Handle::without_cluster();
     services.spawn(relay_reads(reads, uplink));
-    services.spawn(dns::serve(sockets, datacenter, catalog, files.clone()));
+    // The servers apply the scope of the agent's token to these reads.
+    services.spawn(dns::serve(sockets, datacenter, Access::Open, catalog, files.clone()));
     services.spawn(http::serve(listener, tls::Acceptor::Plain, api.routes(), max_connections, files));
 
     tokio::select! {
@@ -93,6 +99,19 @@ pub(crate) async fn run(flags: HostFlags) -> Result<()> {
         _ = interrupt.recv() => {}
     }
     info!("stopped");
+    Ok(())
+}
+
+/// Applies the definition files to a copy of the stored registrations. It opens no port, and writes nothing.
+async fn check(flags: &HostFlags, settings: Settings) -> Result<()> {
+    let data_dir = format!("the data directory {}", flags.data_dir.display());
+    let (seed, stored) = Store::read(&flags.data_dir, &settings.node).context(data_dir.clone())?;
+    let member = settings.member(seed);
+    let config = HostConfig::new((*member.node).clone(), 1);
+    let agent = HostAgent::new(&config, stored).map_err(|why| anyhow!("{data_dir} is damaged: {why:?}"))?;
+
+    hosts::check_definitions(settings, member, agent, &flags.config_dir).await?;
+    info!("the configuration is valid");
     Ok(())
 }
 

@@ -34,10 +34,16 @@ impl Store {
         fs::create_dir_all(dir)?;
         let directory = File::open(dir)?;
         directory.try_lock().context("cannot lock it; does another agent use it?")?;
+
+        let (seed, registrations) = Store::read(dir, node)?;
+        Ok((Store { path: dir.join(FILE), directory, node: node.to_owned(), seed }, registrations))
+    }
+
+    /// The seed and the registrations in a directory, which may be missing or in use.
+    pub(super) fn read(dir: &Path, node: &str) -> Result<([u8; 16], Registrations)> {
         ensure!(!dir.join("manifest").exists(), "it belongs to a server");
 
-        let path = dir.join(FILE);
-        let contents = match fs::read(&path) {
+        let contents = match fs::read(dir.join(FILE)) {
             Ok(bytes) => serde_json::from_slice(&bytes)
                 .with_context(|| format!("{FILE} is damaged; delete it to start without registrations"))?,
             Err(error) if error.kind() == ErrorKind::NotFound => {
@@ -59,7 +65,7 @@ impl Store {
             owner == node,
             "it belongs to the node {owner}, not {node}: pass --node-name {owner}, or empty it"
         );
-        Ok((Store { path, directory, node: owner, seed }, registrations))
+        Ok((seed, registrations))
     }
 
     /// A crash leaves the old file or the new one.

@@ -2,7 +2,7 @@
 
 use super::options::Options;
 use crate::address::Address;
-use crate::consul::{Access, Settings};
+use crate::consul::{Access, AclFile, Browsers, Settings};
 use crate::{peers, text};
 use anyhow::{Context, Result, ensure};
 use std::time::Duration;
@@ -37,6 +37,7 @@ pub(super) fn settings(
         node,
         datacenter,
         access,
+        browsers: browsers(options, http),
         max_connections,
         server_timeout_ms,
         min_session_ttl_ms: options.min_session_ttl_ms.unwrap_or(10_000).into(),
@@ -75,9 +76,14 @@ fn check_dns_name(setting: &str, name: &str, punctuation: &str) -> Result<()> {
 
 /// Without a token, the API is open only if every port that accepts anonymous clients is on loopback.
 fn access(options: &Options, http: Option<&Address>) -> Result<Access> {
-    if let Some(path) = &options.http_token_file {
-        let token = text::read_token(path).context("http_token_file")?;
-        return Ok(Access::Token(blake3::hash(&token)));
+    let token =
+        options.http_token_file.as_deref().map(text::read_token).transpose().context("http_token_file")?;
+    let unrestricted = token.as_deref().map(blake3::hash);
+    if let Some(path) = &options.acl_file {
+        return Ok(Access::Scoped(AclFile::load(path, unrestricted).context("acl_file")?.into()));
+    }
+    if let Some(hash) = unrestricted {
+        return Ok(Access::Token(hash));
     }
 
     let is_http_safe = http.is_none_or(Address::is_loopback);
@@ -87,5 +93,16 @@ fn access(options: &Options, http: Option<&Address>) -> Result<Access> {
         Ok(Access::Open)
     } else {
         Ok(Access::Closed)
+    }
+}
+
+fn browsers(options: &Options, http: Option<&Address>) -> Browsers {
+    if options.insecure_http {
+        Browsers::Any
+    } else if http.is_some_and(Address::is_loopback) {
+        let has_public_https = options.https_addr.as_ref().is_some_and(|address| !address.is_loopback());
+        Browsers::Loopback { has_public_https }
+    } else {
+        Browsers::SameOrigin
     }
 }

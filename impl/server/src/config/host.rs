@@ -13,6 +13,9 @@ pub(crate) struct HostFlags {
     /// The servers' HTTP ports, each as HOST:PORT or https://HOST:PORT
     #[arg(long, value_name = "HOST:PORT,...", required = true, value_delimiter = ',')]
     servers: Vec<String>,
+    /// Verify the flags and the files that they name, and exit
+    #[arg(long)]
+    pub(crate) check: bool,
     /// This host's name in the catalog [default: its host name]
     #[arg(long, value_name = "NAME")]
     node_name: Option<String>,
@@ -40,7 +43,7 @@ pub(crate) struct HostFlags {
     /// The least DeregisterCriticalServiceAfter [default: 60000]
     #[arg(long, value_name = "MS")]
     min_deregister_ms: Option<u32>,
-    /// A file with the servers' token, which this agent's clients need too
+    /// A file with this agent's token. Its clients need the same, or one from the servers' --acl-file
     #[arg(long, value_name = "FILE")]
     pub(crate) http_token_file: Option<PathBuf>,
     /// Serve the API beyond loopback without a token

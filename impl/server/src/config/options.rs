@@ -136,6 +136,9 @@ pub(super) struct Options {
     /// A file with the token that Consul's clients must send; required unless --http-addr is on loopback
     #[arg(long, value_name = "FILE")]
     pub(super) http_token_file: Option<PathBuf>,
+    /// A TOML file of tokens with scopes for Consul's API; reloaded when it changes
+    #[arg(long, value_name = "FILE")]
+    pub(super) acl_file: Option<PathBuf>,
     /// Serve Consul's API on other addresses than loopback without a token
     #[arg(long)]
     #[serde(default)]
@@ -268,6 +271,7 @@ impl Options {
             retained_entries: self.retained_entries.or(file.retained_entries),
             dns_addr: self.dns_addr.or(file.dns_addr),
             http_token_file: self.http_token_file.or(file.http_token_file),
+            acl_file: self.acl_file.or(file.acl_file),
             insecure_http: self.insecure_http || file.insecure_http,
             max_http_connections: self.max_http_connections.or(file.max_http_connections),
             node_name: self.node_name.or(file.node_name),

@@ -86,6 +86,7 @@ fn admin_access(options: &Options) -> Result<admin::Access> {
         }
         // A backup holds everything that this token protects.
         None if options.http_token_file.is_some() => Ok(admin::Access::Closed("--http-token-file is set")),
+        None if options.acl_file.is_some() => Ok(admin::Access::Closed("--acl-file is set")),
         None => Ok(admin::Access::Loopback),
     }
 }

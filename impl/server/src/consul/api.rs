@@ -1,12 +1,13 @@
-//! What endpoints ask of the node: transactions, reads and blocking queries.
+//! What endpoints ask of the node: transactions, reads and blocking queries. Each passes through its caller's scope.
 
+use super::access::{Owners, Rejection, Scope, View};
 use super::cache::{Cache, Fetched};
 use super::call::{Blocking, Call};
-use super::reply::{Answer, CONSISTENCY, CONTENT_HASH, INDEX, KNOWN_LEADER, LAST_CONTACT, Reply};
+use super::reply::{Answer, CONSISTENCY, CONTENT_HASH, INDEX, KNOWN_LEADER, LAST_CONTACT, REASON, Reply};
 use super::settings::Settings;
 use crate::engine::Handle;
 use axum::http::HeaderValue;
-use quorate_core::catalog::{Found, Member, Operation, Outcome, Query, Record, Refusal};
+use quorate_core::catalog::{Found, Member, Operation, Query, Record, Refusal, Transaction};
 use quorate_core::node::{BlockingRead, CatalogReply, CatalogRequest, Consistency, Server};
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 /// How long a request waits for a quorum, as in Consul.
-const QUORUM_TIMEOUT: Duration = Duration::from_secs(7);
+pub(super) const QUORUM_TIMEOUT: Duration = Duration::from_secs(7);
 /// The most bytes of all request bodies in progress.
 const BODY_BYTES: usize = 256 << 20;
 /// A larger or filtered result is encoded on one of `ENCODERS` other threads, so that it does not delay the engine.
@@ -24,6 +25,10 @@ const ENCODERS: usize = 2;
 
 /// Encodes a result. It may depend only on the result and on [`Call::cache_key`].
 pub(super) type Render = fn(&Call, &Found) -> Answer;
+
+/// The records of a transaction, or else why it was not executed. Each comes with the position of its operation.
+type Outcome = Result<Vec<(u32, Record)>, Rejections>;
+pub(super) type Rejections = Vec<(u32, Rejection)>;
 
 pub(super) struct Api {
     pub(super) settings: Arc<Settings>,
@@ -38,6 +43,7 @@ pub(super) struct Api {
 struct Read<'r> {
     api: &'r Api,
     call: &'r Call,
+    view: View,
     render: Render,
 }
 
@@ -48,7 +54,7 @@ impl Api {
         Api { settings: settings.into(), member, engine, body_bytes, cache: Cache::default(), encoders }
     }
 
-    /// Sends a request to the node, and waits for its reply; `None` after the timeout.
+    /// Sends a request to the node, and waits for its reply; `None` after the timeout. It checks no access.
     pub(super) async fn request(&self, request: CatalogRequest) -> Option<CatalogReply> {
         self.engine.call(request, Instant::now() + QUORUM_TIMEOUT).await
     }
@@ -84,14 +90,63 @@ impl Api {
         Reply::text(500, text)
     }
 
+    /// The readable part of the current result of a query.
+    pub(super) async fn fetch(
+        &self,
+        scope: &Scope,
+        query: Query,
+        consistency: Consistency,
+    ) -> Result<Arc<Found>, Reply> {
+        match self.request(CatalogRequest::Read { query, consistency, seen: 0, cached: 0 }).await {
+            Some(CatalogReply::Found(_, found)) => Ok(scope.visible(found, View::Catalog)),
+            other => Err(self.failure(other, "")),
+        }
+    }
+
+    /// Reads the records that a transaction names, and lets the scope decide. The outer error means that the cluster
+    /// did not answer.
+    pub(super) async fn check_access(
+        &self,
+        scope: &Scope,
+        operations: &mut [Operation],
+        mut consistency: Consistency,
+    ) -> Result<Result<(), Rejections>, Reply> {
+        if scope.is_unrestricted() {
+            return Ok(Ok(()));
+        }
+
+        let mut owners = Owners::default();
+        for query in Owners::queries(operations) {
+            let found = self.fetch(&Scope::all(), query, consistency).await?;
+            owners.add(&found);
+            // The first read has brought this server up to date.
+            consistency = Consistency::Stale;
+        }
+        Ok(scope.check_transaction(operations, owners))
+    }
+
     /// Executes the operations as one transaction. An error means that the cluster gave no outcome.
     pub(super) async fn execute(
         &self,
-        operations: Vec<Operation>,
+        call: &Call,
+        mut transaction: Transaction,
         consistency: Consistency,
     ) -> Result<Outcome, Reply> {
-        match self.request(self.request_for(operations, consistency)).await {
-            Some(CatalogReply::Executed(outcome)) => Ok(outcome),
+        // A caller must not get a write decided on old owners by asking for `stale`.
+        let lookup = if transaction.is_read_only() { consistency } else { Consistency::Default };
+        if let Err(rejections) = self.check_access(&call.scope, &mut transaction.operations, lookup).await? {
+            return Ok(Err(rejections));
+        }
+
+        match self.request(self.request_for(transaction.operations, consistency)).await {
+            Some(CatalogReply::Executed(Ok(mut records))) => {
+                records.retain(|(_, record)| call.scope.reads_record(record));
+                Ok(Ok(records))
+            }
+            Some(CatalogReply::Executed(Err(refusals))) => {
+                let rejection = |(position, refusal)| (position, Rejection::Refused(refusal));
+                Ok(Err(refusals.into_iter().map(rejection).collect()))
+            }
             other => Err(self.failure(other, ". A write may still take effect")),
         }
     }
@@ -110,32 +165,39 @@ impl Api {
 
     /// Executes a transaction, and returns its last record or its first refusal.
     ///
-    /// The outer error means that the cluster did not answer.
+    /// The outer error means that the cluster did not answer, or that the caller lacks a right.
     pub(super) async fn write(
         &self,
+        call: &Call,
         operations: Vec<Operation>,
     ) -> Result<Result<Option<Record>, Refusal>, Reply> {
-        match self.execute(operations, Consistency::Default).await? {
+        match self.execute(call, operations.into(), Consistency::Default).await? {
             Ok(mut records) => {
                 let last_record = records.pop().map(|(_, record)| record);
                 Ok(Ok(last_record))
             }
-            Err(mut refusals) => {
-                let (_, first_refusal) = refusals.swap_remove(0);
-                Ok(Err(first_refusal))
-            }
+            Err(mut rejections) => match rejections.swap_remove(0) {
+                (_, Rejection::Refused(refusal)) => Ok(Err(refusal)),
+                (_, Rejection::Denied(denial)) => Err(denial.into()),
+            },
         }
     }
 
     /// Answers a read, which blocks if it has the parameter `index`.
-    pub(super) async fn read(&self, call: &Call, query: Query, render: Render) -> Answer {
+    pub(super) async fn read(&self, call: &Call, mut query: Query, render: Render) -> Answer {
         let consistency = call.consistency()?;
         let Blocking { seen, wait } = call.blocking()?;
+        call.scope.check_query(&query, View::Catalog)?;
+        let concealed = call.scope.conceal(&mut query);
 
-        let read = Read { api: self, call, render };
+        let read = Read { api: self, call, view: View::Catalog, render };
         let fetched = read.run(BlockingRead::new(query, consistency, seen), wait).await?;
 
-        let reply = self.with_leader(fetched.reply, consistency).with(INDEX, fetched.index);
+        let mut reply = self.with_leader(fetched.reply, consistency).with(INDEX, fetched.index);
+        if let Some(denial) = concealed {
+            reply = reply.with(REASON, denial.to_string());
+        }
+
         // Consul does not report the consistency mode on these endpoints.
         if call.path.starts_with("/v1/kv/") || call.path.starts_with("/v1/session/") {
             return Ok(reply);
@@ -152,7 +214,13 @@ impl Api {
     /// Answers a read of an agent endpoint from this server's own state. Such a read has no index:
     /// it blocks while the content hash of its result equals the parameter `hash`.
     pub(super) async fn read_agent(&self, call: &Call, query: Query, render: Render) -> Answer {
-        let read = Read { api: self, call, render };
+        call.scope.check_query(&query, View::Agent)?;
+        if matches!(query, Query::Instance(..)) && !call.scope.is_unrestricted() {
+            let found = self.fetch(&Scope::all(), query.clone(), Consistency::Stale).await?;
+            call.scope.check_instances(&found)?;
+        }
+
+        let read = Read { api: self, call, view: View::Agent, render };
         let after = |seen| BlockingRead::new(query.clone(), Consistency::Stale, seen);
 
         let mut fetched = read.run(after(0), Duration::ZERO).await?;
@@ -234,13 +302,13 @@ impl Read<'_> {
     /// Encodes a result. A large or filtered one goes to another thread, so that it does not delay
     /// the engine.
     async fn render_reply(&self, found: Arc<Found>) -> Reply {
-        let render = self.render;
+        let Read { render, view, .. } = *self;
         let answer = if is_small(&found) && !self.call.has("filter") {
-            render(self.call, &found)
+            render(self.call, &self.call.scope.visible(found, view))
         } else {
             let call = self.call.clone();
             // The box keeps the future of a waiting query small.
-            Box::pin(self.api.in_background(move || render(&call, &found))).await
+            Box::pin(self.api.in_background(move || render(&call, &call.scope.visible(found, view)))).await
         };
 
         // An error, such as a missing key, is cached and watched like any other result.

@@ -16,6 +16,8 @@ const ENTRY_BYTES: usize = 512;
 pub(super) struct CacheKey {
     pub(super) path: String,
     pub(super) parameters: Pairs,
+    /// The digest of the caller's scope.
+    pub(super) scope: u64,
 }
 
 impl CacheKey {

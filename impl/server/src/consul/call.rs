@@ -1,10 +1,11 @@
 //! An authorised request, with its parameters.
 
+use super::access::{Access, Level, Resource, Scope};
 use super::cache::CacheKey;
 use super::duration;
 use super::input::{NO_PEERING, require_default_tenant};
 use super::reply::{Answer, Reply, ensure};
-use super::settings::{Access, CLOSED, Settings};
+use super::settings::Settings;
 use axum::http::{Method, Uri, request::Parts};
 use quorate_core::catalog::{Instance, Name, Node};
 use quorate_core::node::Consistency;
@@ -19,6 +20,9 @@ const MAX_WAIT: Duration = Duration::from_secs(600);
 #[derive(Clone)]
 pub(super) struct Call {
     pub(super) settings: Arc<Settings>,
+    pub(super) token: Option<Name>,
+    /// What the caller may read and write.
+    pub(super) scope: Arc<Scope>,
     pub(super) method: Method,
     /// The path and the query, as they were sent.
     pub(super) uri: Uri,
@@ -59,6 +63,13 @@ fn accepted_format(head: &Parts) -> Option<&'static str> {
 impl Call {
     /// Parses the head of a request, and checks its token. The name and the body are left empty.
     pub(super) fn authorize(head: &Parts, settings: &Arc<Settings>) -> Result<Call, Reply> {
+        let call = Call::parse(head, settings)?;
+        let scope = settings.access.scope_of(call.token.as_deref())?;
+        call.admit(head, scope)
+    }
+
+    /// Parses the head of a request. It has no rights until it is [admitted](Self::admit).
+    pub(super) fn parse(head: &Parts, settings: &Arc<Settings>) -> Result<Call, Reply> {
         let path = percent_encoding::percent_decode_str(head.uri.path()).decode_utf8();
         let path = path.map_err(|_| Reply::text(400, "The path is not UTF-8"))?.into_owned();
 
@@ -72,6 +83,8 @@ impl Call {
 
         let call = Call {
             settings: Arc::clone(settings),
+            token: None,
+            scope: Scope::none(),
             method: head.method.clone(),
             uri: head.uri.clone(),
             path,
@@ -79,19 +92,27 @@ impl Call {
             parameters,
             body: Vec::new(),
         };
-        match settings.access {
-            Access::Open => {}
-            Access::Closed => return Err(Reply::text(403, CLOSED)),
-            Access::Token(expected) => call.check_token(head, expected)?,
+        let tokens = [call.value("token"), header(head, "x-consul-token"), bearer_token(head)];
+        let token = tokens.into_iter().flatten().find(|token| !token.is_empty()).map(Name::from);
+        Ok(Call { token, ..call })
+    }
+
+    /// Gives the request the scope of its token.
+    pub(super) fn admit(self, head: &Parts, scope: Arc<Scope>) -> Result<Call, Reply> {
+        // An open server accepts any token, so there a token says nothing about its sender.
+        if self.token.is_none() || matches!(self.settings.access, Access::Open) {
+            self.settings.browsers.check(&head.headers)?;
         }
-        call.deny_other_tenants(head)?;
-        Ok(call)
+        self.deny_other_tenants(head)?;
+        Ok(Call { scope, ..self })
     }
 
     /// A request of the program itself.
     pub(super) fn put(settings: &Arc<Settings>, path: &'static str, body: Vec<u8>) -> Call {
         Call {
             settings: Arc::clone(settings),
+            token: None,
+            scope: Scope::all(),
             method: Method::PUT,
             uri: Uri::from_static(path),
             path: path.to_owned(),
@@ -125,12 +146,18 @@ impl Call {
         Ok(())
     }
 
-    fn check_token(&self, head: &Parts, expected: blake3::Hash) -> Result<(), Reply> {
-        let Some(token) = self.value("token").or(header(head, "x-consul-token")).or(bearer_token(head))
-        else {
-            return Err(Reply::text(403, "Permission denied: send the token in X-Consul-Token"));
-        };
-        ensure(blake3::hash(token.as_bytes()) == expected, 403, "ACL not found: the token is wrong")
+    /// Requires a right to this server or agent itself.
+    pub(super) fn require_agent(&self, level: Level) -> Result<(), Reply> {
+        Ok(self.scope.require(Resource::Agent, &self.settings.node, level)?)
+    }
+
+    pub(super) fn may_block(&self) -> bool {
+        self.method == Method::GET && (self.has("index") || self.has("hash"))
+    }
+
+    /// Turns a blocking query into a plain read.
+    pub(super) fn stop_blocking(&mut self) {
+        self.parameters.retain(|(name, _)| name != "index" && name != "hash");
     }
 
     /// Every value of a parameter.
@@ -235,7 +262,7 @@ impl Call {
         let affects_body =
             |name: &str| !matches!(name, "index" | "hash" | "wait" | "stale" | "consistent" | "token");
         let parameters = self.parameters.iter().filter(|(name, _)| affects_body(name)).cloned().collect();
-        CacheKey { path: self.path.clone(), parameters }
+        CacheKey { path: self.path.clone(), parameters, scope: self.scope.digest() }
     }
 
     /// Whether the node has every `node-meta`.

@@ -4,6 +4,7 @@
 //! | file | what it holds |
 //! |---|---|
 //! | `settings.rs`, `call.rs`, `reply.rs`, `refusal.rs` | the settings; a request with its parameters; a response; errors |
+//! | `access/` | tokens, and what they may read and write |
 //! | `input.rs`, `duration.rs`, `definitions.rs` | reading JSON bodies into the catalog's records |
 //! | `extras.rs` | the fields that are stored as metadata |
 //! | `object.rs`, `render.rs`, `selectors.rs` | writing records as JSON, and filtering them |
@@ -12,6 +13,7 @@
 //! | `hosts/` | the API on an application host |
 //! | `ui/` | the page, and its data |
 
+mod access;
 mod api;
 mod cache;
 mod call;
@@ -29,7 +31,8 @@ mod selectors;
 mod settings;
 mod ui;
 
-pub(crate) use settings::{Access, Settings};
+pub(crate) use access::{Access, AclFile, Browsers};
+pub(crate) use settings::Settings;
 
 use crate::engine::Handle;
 use api::Api;
@@ -52,14 +55,16 @@ const MAX_DRAINED_BYTES: u64 = 32 * MAX_BODY_BYTES;
 /// The routes of the API and of the page. `member` is this server's entry in the catalog.
 pub(crate) fn routes(settings: Settings, member: Member, engine: Handle) -> Router {
     if let Access::Closed = settings.access {
-        tracing::warn!("{}", settings::CLOSED);
+        tracing::warn!("{}", access::Denial::Closed);
     }
     let api = Arc::new(Api::new(settings, member, engine));
+    tracing::trace!(routes = ?endpoints::paths(), "serving Consul's API");
 
     Router::new()
         .route("/v1/{*path}", any(serve))
         .route("/ui/state", get(ui::state))
         .route(crate::uplink::PATH, put(hosts::gateway::serve))
+        .route(crate::uplink::SCOPE_PATH, get(hosts::gateway::scope))
         .with_state(api)
         .merge(ui::routes())
 }
@@ -71,7 +76,29 @@ async fn serve(State(api): State<Arc<Api>>, request: Request) -> Answer {
 
     // The permit is held until the request is answered.
     let _memory = read_body_in_time(&api, &mut body, &mut call).await?;
+
+    if let Access::Scoped(file) = &api.settings.access {
+        if call.may_block() {
+            let change = file.wait_for_change(call.token.as_deref(), &call.scope);
+            // The box keeps the futures of other requests small.
+            if let Some(answer) = Box::pin(dispatch_until(&api, &call, change)).await {
+                return answer;
+            }
+            call.stop_blocking();
+        }
+        // The file may also have changed while the body arrived.
+        call.scope = api.settings.access.scope_of(call.token.as_deref())?;
+    }
     endpoints::dispatch(&api, call).await
+}
+
+/// Answers a blocking query; `None` if its scope changes first.
+async fn dispatch_until(api: &Api, call: &Call, scope_change: impl Future<Output = ()>) -> Option<Answer> {
+    tokio::select! {
+        biased;
+        () = scope_change => None,
+        answer = endpoints::dispatch(api, call.clone()) => Some(answer),
+    }
 }
 
 async fn read_body_in_time<'a>(

@@ -1,5 +1,6 @@
 //! The settings of the API, and this server's entry in the catalog.
 
+use super::access::{Access, Browsers};
 use crate::address::Address;
 use crate::peers;
 use quorate_core::catalog::{Member, Name, Node, Service};
@@ -11,14 +12,12 @@ pub(super) const VERSION: &str = "1.7.3";
 /// The service that every server registers.
 pub(super) const SERVER_SERVICE: &str = "consul";
 
-pub(super) const CLOSED: &str = "Consul's API and /ui are off, because --https-addr or --http-addr is not on loopback. Give the server a token with \
-                                 --http-token-file, or pass --insecure-http on a trusted network";
-
 #[derive(Debug)]
 pub(crate) struct Settings {
     pub(crate) node: String,
     pub(crate) datacenter: String,
     pub(crate) access: Access,
+    pub(crate) browsers: Browsers,
     pub(crate) max_connections: u32,
     pub(crate) server_timeout_ms: u32,
     pub(crate) min_session_ttl_ms: u64,
@@ -26,15 +25,6 @@ pub(crate) struct Settings {
     pub(crate) body_timeout: Duration,
     /// The members. This server has its advertised address.
     pub(crate) peers: peers::Settings,
-}
-
-/// The access control of the API.
-#[derive(Debug)]
-pub(crate) enum Access {
-    Open,
-    Closed,
-    /// Clients whose token has this hash. Hashes are compared in constant time.
-    Token(blake3::Hash),
 }
 
 impl Settings {

@@ -6,7 +6,7 @@ mod resolver;
 mod response;
 mod zone;
 
-use crate::{address::Address, engine::Handle, files::Files};
+use crate::{address::Address, consul::Access, engine::Handle, files::Files};
 use resolver::{QUERY_BYTES, Resolver};
 use std::collections::VecDeque;
 use std::io;
@@ -51,8 +51,18 @@ impl Sockets {
     }
 }
 
-pub(crate) async fn serve(sockets: Sockets, datacenter: String, engine: Handle, files: Files) {
-    let resolver = Arc::new(Resolver::new(datacenter, engine));
+pub(crate) async fn serve(
+    sockets: Sockets,
+    datacenter: String,
+    access: Access,
+    engine: Handle,
+    files: Files,
+) {
+    if !access.dns_scope().reads_any_node() {
+        tracing::warn!("DNS finds no names until --acl-file lets [dns] read services and nodes");
+    }
+
+    let resolver = Arc::new(Resolver::new(datacenter, access, engine));
     tokio::join!(serve_udp(sockets.udp.into(), &resolver), serve_tcp(sockets.tcp, &resolver, files));
 }
 

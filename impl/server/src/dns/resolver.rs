@@ -4,6 +4,7 @@ use super::lookup::{DOMAIN, parse_reverse};
 use super::records::{record, soa};
 use super::response::{Limit, encode, encode_addresses, encode_empty, encode_name_servers, encode_services};
 use super::zone::{Matches, Zone};
+use crate::consul::Access;
 use crate::engine::Handle;
 use simple_dns::rdata::{CNAME, OPT, PTR, RData};
 use simple_dns::{Name, OPCODE, Packet, PacketFlag, QTYPE, Question, RCODE, TYPE, header_buffer};
@@ -17,8 +18,8 @@ pub(super) struct Resolver {
 }
 
 impl Resolver {
-    pub(super) fn new(datacenter: String, engine: Handle) -> Resolver {
-        Resolver { zone: Zone::new(datacenter, engine) }
+    pub(super) fn new(datacenter: String, access: Access, engine: Handle) -> Resolver {
+        Resolver { zone: Zone::new(datacenter, access, engine) }
     }
 
     /// The encoded response to a query; `None` for bytes that must get none, such as another

@@ -2,9 +2,10 @@
 
 use super::lookup::{DOMAIN, Lookup};
 use super::records::{Endpoint, Host};
+use crate::consul::Access;
 use crate::engine::Handle;
 use quorate_core::catalog::{Found, Name, Query};
-use quorate_core::node::{CatalogReply, CatalogRequest, Consistency};
+use quorate_core::node::CatalogReply;
 use simple_dns::RCODE;
 use std::collections::{BTreeSet, HashMap};
 use std::net::IpAddr;
@@ -23,10 +24,10 @@ const MAX_CACHED: usize = 16_384;
 
 type Endpoints = Arc<[Endpoint]>;
 
-/// The sorted endpoints of a query, and the index at which they were read.
+/// The sorted endpoints of a query, and the version at which they were read.
 #[derive(Clone, Default)]
 struct Cached {
-    index: u64,
+    version: u64,
     endpoints: Endpoints,
 }
 
@@ -58,14 +59,15 @@ impl Matches {
 
 pub(super) struct Zone {
     datacenter: String,
+    access: Access,
     engine: Handle,
     /// The node says for each use whether an entry is current.
     cache: Mutex<HashMap<Query, Cached>>,
 }
 
 impl Zone {
-    pub(super) fn new(datacenter: String, engine: Handle) -> Zone {
-        Zone { datacenter, engine, cache: Mutex::default() }
+    pub(super) fn new(datacenter: String, access: Access, engine: Handle) -> Zone {
+        Zone { datacenter, access, engine, cache: Mutex::default() }
     }
 
     /// The endpoints of a name in lower case. A name that only has names below it has none.
@@ -172,14 +174,10 @@ impl Zone {
     /// The current endpoints of a query; SERVFAIL if the node does not answer.
     async fn endpoints(&self, query: Query) -> Result<Endpoints, RCODE> {
         let cached = self.cache().get(&query).cloned().unwrap_or_default();
-        let read = CatalogRequest::Read {
-            query: query.clone(),
-            consistency: Consistency::Stale,
-            seen: 0,
-            cached: cached.index,
-        };
-        let (index, found) = match self.engine.call(read, Instant::now() + TIMEOUT).await {
-            Some(CatalogReply::Found(index, found)) => (index, found),
+        let scope = self.access.dns_scope();
+        let read = scope.read_for_dns(&self.engine, query.clone(), cached.version, Instant::now() + TIMEOUT);
+        let (version, found) = match read.await {
+            Some(CatalogReply::Found(version, found)) => (version, found),
             Some(CatalogReply::Unchanged) => return Ok(cached.endpoints),
             _ => return Err(RCODE::ServerFailure),
         };
@@ -189,7 +187,7 @@ impl Zone {
         if cache.len() == MAX_CACHED {
             cache.clear();
         }
-        cache.insert(query, Cached { index, endpoints: Arc::clone(&endpoints) });
+        cache.insert(query, Cached { version, endpoints: Arc::clone(&endpoints) });
         Ok(endpoints)
     }
 

@@ -39,6 +39,7 @@ pub(crate) async fn serve(
     limit: u32,
     files: Files,
 ) {
+    tracing::trace!(?routes, "serving HTTP");
     let mut tasks = JoinSet::new();
     // The ids ascend, so the oldest connection comes first.
     let mut open = BTreeMap::<u64, Connection>::new();

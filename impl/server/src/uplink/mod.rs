@@ -4,7 +4,7 @@ mod pool;
 
 use crate::admin::Remote;
 use anyhow::{Context, Result, anyhow, bail};
-use axum::http::{HeaderValue, Request, Response, StatusCode, header};
+use axum::http::{HeaderName, HeaderValue, Request, Response, StatusCode, header};
 use bytes::Bytes;
 use pool::Pool;
 use quorate_core::node::{CatalogReply, CatalogRequest};
@@ -14,6 +14,13 @@ use tokio::time::Instant;
 
 /// Where a server takes an agent's own requests, in postcard's encoding.
 pub(crate) const PATH: &str = "/agents/v1/call";
+/// Where a server returns the scope of a token.
+pub(crate) const SCOPE_PATH: &str = "/agents/v1/scope";
+
+pub(crate) const TOKEN: HeaderName = HeaderName::from_static("x-consul-token");
+/// The headers of a [`Receipt`].
+pub(crate) const SCOPE_DIGEST: HeaderName = HeaderName::from_static("x-quorate-scope");
+pub(crate) const BLOCKED: HeaderName = HeaderName::from_static("x-quorate-blocked");
 
 /// A server answers within 7 s even without a quorum. One that takes this long is taken for dead.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -27,7 +34,21 @@ pub(crate) struct Uplink {
     preferred: watch::Sender<usize>,
 }
 
-/// A request for any server.
+/// A server's answer to a request of the agent itself.
+pub(crate) struct Receipt {
+    pub(crate) reply: CatalogReply,
+    /// Identifies the rules of the agent's token; `None` if the server has no scopes.
+    pub(crate) scope_digest: Option<String>,
+    /// The services of an inventory that this token may not write.
+    pub(crate) blocked: Option<String>,
+}
+
+/// A server's refusal of the agent's own token.
+#[derive(Debug, thiserror::Error)]
+#[error("{0:.300}")]
+pub(crate) struct TokenRefused(String);
+
+/// A request for any server. It carries its own token.
 pub(crate) struct Forward<'f> {
     /// Builds it from what is left of the wait.
     pub(crate) request: &'f (dyn Fn(Duration) -> Result<Request<Bytes>> + Sync),
@@ -43,6 +64,11 @@ impl Uplink {
         fastrand::shuffle(&mut servers);
         let servers = servers.into_iter().map(Pool::new).collect();
         Uplink { servers, token, datacenter, preferred: watch::Sender::new(0) }
+    }
+
+    /// The agent's own token.
+    pub(crate) fn token(&self) -> Option<&str> {
+        self.token.as_ref()?.to_str().ok()
     }
 
     pub(crate) fn servers(&self) -> usize {
@@ -62,11 +88,15 @@ impl Uplink {
     }
 
     /// Sends a request of the agent itself to one server.
-    pub(crate) async fn call(&self, server: usize, request: &CatalogRequest) -> Result<CatalogReply> {
+    pub(crate) async fn call(&self, server: usize, request: &CatalogRequest) -> Result<Receipt> {
         let pool = &self.servers[server];
-        let request = self.with_headers(self.encode(request)?, pool)?;
+        let request = with_host(self.encode(request)?, pool)?;
         let response = pool.send(pool.take().await?, request).await?;
-        decode(&response).with_context(|| pool.remote.address().to_string())
+        let reply = decode(&response).with_context(|| pool.remote.address().to_string())?;
+
+        let text =
+            |name| Some(String::from_utf8_lossy(response.headers().get(name)?.as_bytes()).into_owned());
+        Ok(Receipt { reply, scope_digest: text(SCOPE_DIGEST), blocked: text(BLOCKED) })
     }
 
     /// Sends a read of the catalog to any server.
@@ -118,7 +148,7 @@ impl Uplink {
         is_sent: &mut bool,
     ) -> Result<Response<Bytes>> {
         let pool = &self.servers[server];
-        let request = self.with_headers(request, pool)?;
+        let request = with_host(request, pool)?;
         let connection = pool.take().await?;
 
         *is_sent = true;
@@ -129,17 +159,17 @@ impl Uplink {
     }
 
     fn encode(&self, request: &CatalogRequest) -> Result<Request<Bytes>> {
-        Ok(Request::put(format!("{PATH}?dc={}", self.datacenter))
-            .body(postcard::to_stdvec(request)?.into())?)
-    }
-
-    fn with_headers(&self, mut request: Request<Bytes>, pool: &Pool) -> Result<Request<Bytes>> {
-        request.headers_mut().insert(header::HOST, pool.remote.address().to_string().try_into()?);
+        let mut head = Request::put(format!("{PATH}?dc={}", self.datacenter));
         if let Some(token) = &self.token {
-            request.headers_mut().insert("x-consul-token", token.clone());
+            head = head.header(TOKEN, token);
         }
-        Ok(request)
+        Ok(head.body(postcard::to_stdvec(request)?.into())?)
     }
+}
+
+fn with_host(mut request: Request<Bytes>, pool: &Pool) -> Result<Request<Bytes>> {
+    request.headers_mut().insert(header::HOST, pool.remote.address().to_string().try_into()?);
+    Ok(request)
 }
 
 /// Whether the server is stopping or cut off, so that another may have an answer.
@@ -152,6 +182,7 @@ fn is_unavailable(response: &Response<Bytes>) -> bool {
 fn decode(response: &Response<Bytes>) -> Result<CatalogReply> {
     match response.status() {
         StatusCode::OK => postcard::from_bytes(response.body()).context("the response is not from quorated"),
+        StatusCode::FORBIDDEN => Err(TokenRefused(String::from_utf8_lossy(response.body()).into()).into()),
         StatusCode::NOT_FOUND => bail!("it serves no agents; is it an older release, or itself an agent?"),
         status => bail!("{status}: {:.300}", String::from_utf8_lossy(response.body())),
     }

@@ -65,10 +65,12 @@ fn definition_files_are_applied_and_reloaded_as_a_whole() {
         ("service { name = \"x\" prot = 1 }", "prot"),
         ("service { name = \"Web\" }", "defined twice"),
         ("check { name = \"c\" ttl = \"1s\" service_id = \"none\" }", "unknown service \"none\""),
+        ("services = [\n{ name = \"x\" },\n{ port = 1 }]", "c.hcl: line 3: Missing service name"),
     ] {
         agent.write("conf/c.hcl", text);
         let response = client.call("PUT", "agent/reload", "");
         assert!(response.status == 500 && response.body.contains(error), "{error}: {response:?}");
+        assert!(response.body.contains("c.hcl: line "), "{response:?}");
     }
     assert_eq!(ids(&mut client, "agent/checks"), ["alive", "probe"]);
 

@@ -13,7 +13,7 @@ const REGISTER: &str = "agent/service/register";
 const SHORT_TIMEOUT: &str = "--host-timeout-ms 3000";
 
 /// The agent `host-ID` of these servers, not yet started. Its definition files are in `conf`.
-fn agent_of(servers: &str, id: u64, flags: &str) -> Server {
+pub(crate) fn agent_of(servers: &str, id: u64, flags: &str) -> Server {
     let mut agent = Server::new(id);
     let http = agent.http_addr();
     let line = format!(
@@ -24,13 +24,13 @@ fn agent_of(servers: &str, id: u64, flags: &str) -> Server {
     agent
 }
 
-fn addresses(cluster: &Cluster) -> String {
+pub(crate) fn addresses(cluster: &Cluster) -> String {
     let all: Vec<String> = cluster.servers.iter().map(|server| server.http_addr().to_string()).collect();
     all.join(",")
 }
 
 /// A ready agent, and a client of it.
-fn start_agent(cluster: &Cluster, id: u64, flags: &str) -> (Server, Rest) {
+pub(crate) fn start_agent(cluster: &Cluster, id: u64, flags: &str) -> (Server, Rest) {
     let mut agent = agent_of(&addresses(cluster), id, flags);
     agent.start();
     agent.wait_until_ready();

@@ -68,3 +68,25 @@ fn a_wrong_set_up_is_explained() {
     first.write("quorated-agent/agent.json", "{");
     assert_fails(run("--node-name host-1"), "agent.json is damaged");
 }
+
+#[test]
+fn a_check_reads_the_files_but_opens_no_port_and_writes_nothing() {
+    let server = Port::reserve();
+    let mut agent = agent_of(&server.addr().to_string(), 1, "--check --http-token-file token");
+    let _taken = std::net::TcpListener::bind(agent.http_addr()).unwrap();
+
+    for (token, definition, is_valid, text) in [
+        ("short", "", false, "at least 16"),
+        (TOKEN, "\nservice { port = 1 }", false, "a.hcl: line 2: Missing service name"),
+        (TOKEN, r#"check { name = "c" ttl = "1s" service_id = "none" }"#, false, "unknown service"),
+        (TOKEN, r#"service { name = "web" }"#, true, "the configuration is valid"),
+    ] {
+        agent.write("token", token);
+        agent.write("conf/a.hcl", definition);
+        agent.spawn();
+
+        assert_eq!(agent.wait_for_exit().success(), is_valid, "{text}");
+        assert!(agent.log().contains(text), "{text}");
+        assert!(!agent.dir().join("quorated-agent").exists());
+    }
+}

@@ -40,19 +40,19 @@ pub(super) fn service(call: &Call, found: &Found) -> Answer {
 pub(super) async fn deregister_service(api: &Api, call: &Call) -> Answer {
     ensure(!call.name.is_empty(), 500, "ServiceID missing")?;
     let is_reserved = call.name.eq_ignore_ascii_case(SERVER_SERVICE);
-    deregister(api, Target::Service(call.node(), call.name.clone()), is_reserved).await
+    deregister(api, call, Target::Service(call.node(), call.name.clone()), is_reserved).await
 }
 
 pub(super) async fn deregister_check(api: &Api, call: &Call) -> Answer {
     ensure(!call.name.is_empty(), 500, "CheckID missing")?;
     let is_reserved = call.name.eq_ignore_ascii_case(SERVER_CHECK);
-    deregister(api, Target::Check(call.node(), call.name.clone()), is_reserved).await
+    deregister(api, call, Target::Check(call.node(), call.name.clone()), is_reserved).await
 }
 
 /// The agent does not list the server's own service and check, and treats them as absent.
-async fn deregister(api: &Api, target: Target, is_reserved: bool) -> Answer {
+async fn deregister(api: &Api, call: &Call, target: Target, is_reserved: bool) -> Answer {
     if !is_reserved {
-        api.write(vec![Operation::Delete(target, None)]).await??;
+        api.write(call, vec![Operation::Delete(target, None)]).await??;
     }
     Ok(Reply::done())
 }
@@ -73,17 +73,17 @@ pub(super) async fn report(api: &Api, call: &Call, status: Status, output: Optio
     let report =
         Operation::Report { node: call.node(), check: call.name.clone(), defined: None, status, output };
 
-    if api.write(vec![report]).await?.is_ok() {
+    if api.write(call, vec![report]).await?.is_ok() {
         return Ok(Reply::done());
     }
 
     // Clients take 404 as the signal to register again.
     let id = &call.name;
-    let (status, text) = match api.write(vec![Operation::Get(Target::Check(call.node(), id.clone()))]).await?
-    {
-        Ok(_) => (500, format!("CheckID {id:?} does not have associated TTL")),
-        Err(_) => (404, format!("Unknown check ID {id:?}")),
-    };
+    let (status, text) =
+        match api.write(call, vec![Operation::Get(Target::Check(call.node(), id.clone()))]).await? {
+            Ok(_) => (500, format!("CheckID {id:?} does not have associated TTL")),
+            Err(_) => (404, format!("Unknown check ID {id:?}")),
+        };
     Err(Reply::text(status, text))
 }
 
@@ -115,7 +115,7 @@ pub(super) async fn maintenance(api: &Api, call: &Call, service: &str) -> Answer
     };
 
     // The read makes the transaction fail if the owner does not exist.
-    match api.write(vec![Operation::Get(owner), change]).await? {
+    match api.write(call, vec![Operation::Get(owner), change]).await? {
         Ok(_) => Ok(Reply::done()),
         Err(_) => Err(Reply::text(404, format!("No service registered with ID {service:?}"))),
     }

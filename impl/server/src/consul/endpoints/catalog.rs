@@ -51,7 +51,7 @@ pub(super) async fn read_node(api: &Api, call: &Call, render: Render) -> Answer 
         return api.read(call, Query::Node(name), render).await;
     }
 
-    let found = reads::fetch(api, Query::Nodes, call.consistency()?).await?;
+    let found = api.fetch(&call.scope, Query::Nodes, call.consistency()?).await?;
     let by_name = found.nodes.iter().find(|node| node.name.eq_ignore_ascii_case(&name));
     let by_id = found.nodes.iter().find(|node| node.id.eq_ignore_ascii_case(&name));
     let name = by_name.or(by_id).map_or(name, |node| node.name.clone());
@@ -118,7 +118,7 @@ pub(super) async fn register(api: &Api, call: &Call) -> Answer {
         operations.push(Operation::put(check));
     }
 
-    api.write(operations).await?.map_err(|refusal| match refusal {
+    api.write(call, operations).await?.map_err(|refusal| match refusal {
         Refusal::Missing(_) => {
             Reply::text(500, format!("failed inserting check: Missing service registration on node {name:?}"))
         }
@@ -146,6 +146,6 @@ pub(super) async fn deregister(api: &Api, call: &Call) -> Answer {
     } else {
         Target::Node(node)
     };
-    api.write(vec![Operation::Delete(target, None)]).await??;
+    api.write(call, vec![Operation::Delete(target, None)]).await??;
     call.json(true)
 }

@@ -19,7 +19,7 @@ fn query(call: &Call) -> Result<Query, Reply> {
 /// Redirects a path such as `kv//a`, unless a key is stored under exactly that name.
 async fn require_canonical(api: &Api, call: &Call) -> Result<(), Reply> {
     let Some(redirect) = redirect::to_canonical(call) else { return Ok(()) };
-    let found = reads::fetch(api, query(call)?, call.consistency()?).await?;
+    let found = api.fetch(&call.scope, query(call)?, call.consistency()?).await?;
     if found.entries.is_empty() { Err(redirect) } else { Ok(()) }
 }
 
@@ -94,7 +94,7 @@ pub(super) async fn delete(api: &Api, call: &Call) -> Answer {
 
 /// Executes a write. A failed compare-and-set or lock is no error, but the answer `false`.
 async fn write(api: &Api, call: &Call, operation: Operation) -> Answer {
-    match api.write(vec![operation]).await? {
+    match api.write(call, vec![operation]).await? {
         Ok(_) => call.json(true),
         Err(Refusal::Index(_) | Refusal::Holder(_) | Refusal::Delayed) => call.json(false),
         Err(other) => Err(other.into()),

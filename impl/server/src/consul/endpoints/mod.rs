@@ -98,6 +98,11 @@ static ENDPOINTS: &[Endpoint] = endpoints! { |api, call|
     GET "status/peers" => status::peers(api, call),
 };
 
+/// The method and the path of each endpoint.
+pub(super) fn paths() -> Vec<String> {
+    ENDPOINTS.iter().map(|endpoint| format!("{} /v1/{}", endpoint.method, endpoint.path)).collect()
+}
+
 /// Finds the endpoint by path and method, puts the rest of the path into `call.name`, and runs its
 /// handler.
 pub(super) async fn dispatch(api: &Api, mut call: Call) -> Answer {

@@ -1,18 +1,6 @@
-//! Reads that prepare a response, and the version by which a summary wakes blocking queries.
+//! The version by which a summary wakes blocking queries.
 
-use crate::consul::api::Api;
 use crate::consul::reply::{CONTENT_HASH, Reply};
-use quorate_core::catalog::{Found, Query};
-use quorate_core::node::{CatalogReply, CatalogRequest, Consistency};
-use std::sync::Arc;
-
-/// The current result of a query.
-pub(super) async fn fetch(api: &Api, query: Query, consistency: Consistency) -> Result<Arc<Found>, Reply> {
-    match api.request(CatalogRequest::Read { query, consistency, seen: 0, cached: 0 }).await {
-        Some(CatalogReply::Found(_, found)) => Ok(found),
-        other => Err(api.failure(other, "")),
-    }
-}
 
 /// Makes a list of names change with the records behind it, whose modify indexes are given. Clients watch such a list
 /// to learn when to read the records again.

@@ -39,7 +39,7 @@ pub(super) async fn service(api: &Api, call: &Call) -> Answer {
         operations.push(Operation::RetainChecks { node, service: service_id, checks: check_ids });
     }
 
-    api.write(operations).await??;
+    api.write(call, operations).await??;
     Ok(Reply::done())
 }
 
@@ -102,7 +102,7 @@ pub(super) async fn check(api: &Api, call: &Call) -> Answer {
     let mut check = runnable_check(call, input, &id, &input.text("ServiceID")?, "Bad check status")?;
     check.name = name;
 
-    api.write(vec![Operation::Define(check.into())]).await?.map_err(|refusal| match refusal {
+    api.write(call, vec![Operation::Define(check.into())]).await?.map_err(|refusal| match refusal {
         Refusal::Missing(Target::Service(_, id)) => {
             Reply::text(500, format!("ServiceID {id:?} does not exist"))
         }

@@ -50,7 +50,7 @@ pub(super) async fn create(api: &Api, call: &Call) -> Answer {
     session.ttl_ms = ttl_ms(&session.ttl, call.settings.min_session_ttl_ms)?;
 
     let id = session.id.clone();
-    api.write(vec![Operation::put(session)]).await??;
+    api.write(call, vec![Operation::put(session)]).await??;
     call.json(object().with("ID", id))
 }
 
@@ -99,13 +99,13 @@ fn ttl_ms(text: &str, min_ms: u64) -> Result<u64, Reply> {
 }
 
 pub(super) async fn renew(api: &Api, call: &Call) -> Answer {
-    match api.write(vec![Operation::Renew(id(call)?)]).await? {
+    match api.write(call, vec![Operation::Renew(id(call)?)]).await? {
         Ok(Some(Record::Session(session))) => call.json([render::session(&session)]),
         _ => Err(Reply::text(404, format!("Session id '{}' not found", call.name))),
     }
 }
 
 pub(super) async fn destroy(api: &Api, call: &Call) -> Answer {
-    api.write(vec![Operation::Delete(Target::Session(id(call)?), None)]).await??;
+    api.write(call, vec![Operation::Delete(Target::Session(id(call)?), None)]).await??;
     call.json(true)
 }

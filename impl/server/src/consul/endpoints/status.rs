@@ -1,6 +1,6 @@
 //! `/v1/status`, and the endpoints of `/v1/agent` that describe the servers.
 
-use super::reads;
+use crate::consul::access::{Level, Scope};
 use crate::consul::reply::{Answer, Reply, ensure};
 use crate::consul::selectors::{Filter, MEMBER};
 use crate::consul::settings::{SERVER_SERVICE, VERSION};
@@ -61,8 +61,9 @@ pub(super) async fn members(api: &Api, call: &Call) -> Answer {
         "Network segments are not supported, but segment is set",
     )?;
 
-    let servers = reads::fetch(api, Query::Service(SERVER_SERVICE.into()), Consistency::Stale).await?;
-    let all = reads::fetch(api, Query::Checks, Consistency::Stale).await?;
+    // The right to a node includes its role.
+    let servers = api.fetch(&Scope::all(), Query::Service(SERVER_SERVICE.into()), Consistency::Stale).await?;
+    let all = api.fetch(&call.scope, Query::Checks, Consistency::Stale).await?;
 
     let mut rows = Vec::new();
     for (node, check) in all.checks.iter().filter(|(_, check)| check.id == SERVER_CHECK) {
@@ -82,6 +83,8 @@ pub(super) async fn members(api: &Api, call: &Call) -> Answer {
 /// `GET /v1/agent/self`: describes this server in the shape of a Consul agent, with constants for
 /// what it lacks.
 pub(super) fn agent_self(api: &Api, call: &Call) -> Answer {
+    call.require_agent(Level::Read)?;
+
     let node = &api.member.node;
     let status = api.engine.status();
     call.json(json!({
@@ -111,6 +114,8 @@ pub(super) fn agent_self(api: &Api, call: &Call) -> Answer {
 }
 
 pub(super) fn metrics(api: &Api, call: &Call) -> Answer {
+    call.require_agent(Level::Read)?;
+
     if call.get("format") == Some("prometheus") {
         let mut page = Page::new("quorate");
         for (name, value, help) in api.engine.status().scalars() {

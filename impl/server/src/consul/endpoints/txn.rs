@@ -1,9 +1,11 @@
 //! `/v1/txn`
 
+use crate::consul::access::Rejection;
+use crate::consul::api::{Api, Rejections};
 use crate::consul::input::{self, Input};
 use crate::consul::object::{List, object};
 use crate::consul::reply::{Answer, Reply, ensure};
-use crate::consul::{api::Api, call::Call, definitions, refusal, render};
+use crate::consul::{call::Call, definitions, refusal, render};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use quorate_core::catalog::{
     Condition, Entry, Name, Operation, Record, Refusal, Requirement, Target, Transaction,
@@ -51,7 +53,7 @@ pub(super) async fn execute(api: &Api, call: &Call) -> Answer {
 
     let errors = validate_steps(&steps);
     let reply = if errors.is_empty() {
-        match api.execute(transaction.operations, consistency).await? {
+        match api.execute(call, transaction, consistency).await? {
             Ok(records) if records.len() <= MAX_OPERATIONS => render_results(call, &steps, &records)?,
             // `get-tree` can return any number of records.
             Ok(records) => {
@@ -100,17 +102,20 @@ fn validate_steps(steps: &[Step]) -> Vec<StepError> {
 }
 
 /// Puts each refusal, which comes with the position of its step, into Consul's words.
-fn explain_refusals(steps: &[Step], mut refusals: Vec<(u32, Refusal)>) -> Vec<StepError> {
+fn explain_refusals(steps: &[Step], mut refusals: Rejections) -> Vec<StepError> {
     // Consul tests the lock-delay before it executes anything.
-    if refusals.iter().any(|(_, refusal)| *refusal == Refusal::Delayed) {
-        refusals.retain(|(_, refusal)| *refusal == Refusal::Delayed);
+    if refusals.iter().any(|(_, refusal)| *refusal == Rejection::Refused(Refusal::Delayed)) {
+        refusals.retain(|(_, refusal)| *refusal == Rejection::Refused(Refusal::Delayed));
     }
 
     refusals
         .into_iter()
         .map(|(position, refusal)| StepError {
             position,
-            message: steps[position as usize].explain(&refusal),
+            message: match refusal {
+                Rejection::Denied(denial) => denial.to_string(),
+                Rejection::Refused(refusal) => steps[position as usize].explain(&refusal),
+            },
         })
         .collect()
 }

@@ -1,43 +1,71 @@
 //! Consul's service definition files. Each definition is read like the body of its endpoint, so both have the same rules.
 
-use super::hcl::{self, into_items};
+use super::hcl::{self, Block, into_items};
+use super::{REGISTER_CHECK, REGISTER_SERVICE};
 use crate::consul::api::Api;
 use crate::consul::call::Call;
-use crate::consul::endpoints;
 use crate::consul::input::is_named;
+use crate::consul::{Settings, endpoints, refusal};
 use crate::engine::{Command, Handle};
 use crate::text;
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use quorate_core::catalog::{Operation, Record};
-use quorate_core::node::{CatalogReply, CatalogRequest, Message};
+use quorate_core::catalog::{Member, Name, Operation, Record, Refusal, Target};
+use quorate_core::node::{CatalogReply, CatalogRequest, HostAgent, Message};
 use serde_json::{Map, Value};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+pub(super) struct Definitions {
+    pub(super) operations: Vec<Operation>,
+    /// For each instance that a check names, the location of the first such check.
+    pub(super) references: BTreeMap<Name, String>,
+}
+
 /// The registrations of all `*.json` and `*.hcl` files in these directories.
-pub(super) async fn read(directories: &[PathBuf], api: &Api) -> Result<Vec<Operation>> {
+pub(super) async fn read(directories: &[PathBuf], api: &Api) -> Result<Definitions> {
     let mut operations = Vec::new();
+    let mut references = BTreeMap::new();
     let mut defined = BTreeSet::new();
 
-    for directory in directories {
-        for path in list(directory).with_context(|| format!("cannot read {}", directory.display()))? {
-            for operation in read_file(&path, api).await.with_context(|| path.display().to_string())? {
-                if let Some(name) = name_of(&operation) {
-                    ensure!(
-                        defined.insert(name.to_ascii_lowercase()),
-                        "{}: {name} is defined twice",
-                        path.display()
-                    );
-                }
-                operations.push(operation);
+    for (location, block) in read_blocks(directories)? {
+        for operation in registrations(block, api).await.with_context(|| location.clone())? {
+            if let Some(name) = name_of(&operation) {
+                ensure!(defined.insert(name.to_ascii_lowercase()), "{location}: {name} is defined twice");
             }
+            if let Operation::Define(check) = &operation {
+                references.entry(check.service.clone()).or_insert_with(|| location.clone());
+            }
+            operations.push(operation);
         }
     }
 
     // A check may name an instance from a later file.
     operations.sort_by_key(|operation| !matches!(operation, Operation::Put(..)));
-    Ok(operations)
+    Ok(Definitions { operations, references })
+}
+
+/// Fails if this agent would refuse the files in these directories.
+pub(crate) async fn check_definitions(
+    settings: Settings,
+    member: Member,
+    mut agent: HostAgent,
+    directories: &[PathBuf],
+) -> Result<()> {
+    let (unused, _) = Handle::without_cluster();
+    let Definitions { operations, references } =
+        read(directories, &Api::new(settings, member, unused)).await?;
+    agent.declare(operations).map_err(|refusal| explain(&refusal, &references))
+}
+
+/// Why an agent has refused the definitions.
+pub(super) fn explain(refusal: &Refusal, references: &BTreeMap<Name, String>) -> anyhow::Error {
+    match refusal {
+        Refusal::Missing(Target::Service(_, id)) if let Some(location) = references.get(id) => {
+            anyhow!("{location}: the check names the unknown service {id:?}")
+        }
+        other => anyhow!(refusal::text(other)),
+    }
 }
 
 fn name_of(operation: &Operation) -> Option<String> {
@@ -63,25 +91,44 @@ fn list(directory: &Path) -> Result<BTreeSet<PathBuf>> {
     Ok(paths)
 }
 
-async fn read_file(path: &Path, api: &Api) -> Result<Vec<Operation>> {
-    let text = text::read(path)?;
-    let is_json = has_extension(path, "json") || text.trim_start().starts_with('{');
-    let fields: Map<String, Value> = if is_json { serde_json::from_str(&text)? } else { hcl::parse(&text)? };
-
-    let mut operations = Vec::new();
-    for (key, value) in fields {
-        for definition in into_items(value) {
-            let (endpoint, body) = match key.to_ascii_lowercase().as_str() {
-                "service" | "services" => ("/v1/agent/service/register", service_body(definition)),
-                "check" | "checks" => ("/v1/agent/check/register", definition),
-                _ => bail!(
-                    "expected service, services, check or checks, got {key:?}; a definition goes inside one of those, and the agent's settings are flags"
-                ),
-            };
-            operations.extend(dry_run(api, endpoint, &body).await?);
+/// The blocks of all files, each with its location for errors.
+fn read_blocks(directories: &[PathBuf]) -> Result<Vec<(String, Block)>> {
+    let mut blocks = Vec::new();
+    for directory in directories {
+        for path in list(directory).with_context(|| format!("cannot read {}", directory.display()))? {
+            for block in read_file(&path).with_context(|| path.display().to_string())? {
+                let line = block.line.map(|line| format!(": line {line}")).unwrap_or_default();
+                blocks.push((format!("{}{line}", path.display()), block));
+            }
         }
     }
-    Ok(operations)
+    Ok(blocks)
+}
+
+fn read_file(path: &Path) -> Result<Vec<Block>> {
+    let text = text::read(path)?;
+    let is_json = has_extension(path, "json") || text.trim_start().starts_with('{');
+    if !is_json {
+        return hcl::parse(&text);
+    }
+
+    let mut blocks = Vec::new();
+    for (key, items) in serde_json::from_str::<Map<String, Value>>(&text)? {
+        for value in into_items(items) {
+            blocks.push(Block { key: key.clone(), value, line: None });
+        }
+    }
+    Ok(blocks)
+}
+
+async fn registrations(Block { key, value, .. }: Block, api: &Api) -> Result<Vec<Operation>> {
+    match key.to_ascii_lowercase().as_str() {
+        "service" | "services" => dry_run(api, REGISTER_SERVICE, &service_body(value)).await,
+        "check" | "checks" => dry_run(api, REGISTER_CHECK, &value).await,
+        _ => bail!(
+            "expected service, services, check or checks, got {key:?}; a definition goes inside one of those, and the agent's settings are flags"
+        ),
+    }
 }
 
 /// In a file, `check` and `checks` may each be one block or several, and the id of such a check is `id`.

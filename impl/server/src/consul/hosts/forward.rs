@@ -3,7 +3,7 @@
 use crate::consul::call::Call;
 use crate::consul::input::{self, Input};
 use crate::consul::reply::Reply;
-use crate::uplink::{Forward, Uplink};
+use crate::uplink::{Forward, TOKEN, Uplink};
 use axum::body::Body;
 use axum::http::{Method, Request, header, request::Parts};
 use axum::response::Response;
@@ -34,10 +34,14 @@ pub(super) async fn forward(uplink: &Uplink, head: &Parts, call: &Call) -> Resul
         for (name, value) in &head.headers {
             if name == header::ACCEPT
                 || name == header::CACHE_CONTROL
-                || name.as_str().starts_with("x-consul-")
+                || (name.as_str().starts_with("x-consul-") && name != TOKEN)
             {
                 request = request.header(name, value);
             }
+        }
+        // The caller never gets the rights of the agent's own token.
+        if let Some(token) = &call.token {
+            request = request.header(TOKEN, token.as_str());
         }
         Ok(request.body(body.clone())?)
     };

@@ -1,13 +1,18 @@
-//! The route by which a server takes the heartbeats, inventories and DNS reads of hosts' agents.
+//! The routes by which a server takes the heartbeats, inventories and DNS reads of hosts' agents, and resolves the
+//! tokens of their callers.
 
-use crate::consul::api::Api;
+use crate::consul::access::{Access, Level, Rejection, Resource, Scope};
+use crate::consul::api::{Api, QUORUM_TIMEOUT};
 use crate::consul::call::Call;
 use crate::consul::reply::{Answer, Reply, ensure};
+use crate::uplink::{BLOCKED, SCOPE_DIGEST};
 use axum::body::HttpBody;
 use axum::extract::{Request, State};
-use quorate_core::catalog::Operation;
-use quorate_core::node::CatalogRequest;
+use axum::http::request::Parts;
+use quorate_core::catalog::{Operation, Transaction};
+use quorate_core::node::{CatalogReply, CatalogRequest, Consistency};
 use std::sync::Arc;
+use tokio::time::Instant;
 
 /// Room for the largest inventory, with the longest output for each check.
 const MAX_BYTES: u64 = 32 << 20;
@@ -31,22 +36,64 @@ pub(in crate::consul) async fn serve(State(api): State<Arc<Api>>, request: Reque
         400,
         format_args!("The agent needs --datacenter {datacenter}"),
     )?;
-    let request = postcard::from_bytes(&bytes).ok().filter(is_from_agent);
-    let request =
-        request.ok_or_else(|| Reply::text(400, "Not a request of an agent; upgrade the servers first"))?;
 
-    let reply = api.request(request).await.ok_or_else(|| api.failure(None, ""))?;
+    // The node trusts its other requests to come from its own program.
+    let reply = match postcard::from_bytes(&bytes) {
+        Ok(CatalogRequest::HostHeartbeat { node, id }) => {
+            call.scope.require(Resource::Node, &node, Level::Write)?;
+            encode(&api, api.request(CatalogRequest::HostHeartbeat { node, id }).await)?
+        }
+        Ok(CatalogRequest::Read { query, cached, .. }) => {
+            let deadline = Instant::now() + QUORUM_TIMEOUT;
+            encode(&api, call.scope.read_for_dns(&api.engine, query, cached, deadline).await)?
+        }
+        Ok(CatalogRequest::Execute(transaction, _)) => sync_host(&api, &call.scope, transaction).await?,
+        _ => return Err(unknown_request()),
+    };
+    Ok(if has_scopes(&api) { reply.with(SCOPE_DIGEST, call.scope.digest()) } else { reply })
+}
+
+/// Stores the part of an inventory that the agent's token may write.
+async fn sync_host(api: &Api, scope: &Scope, mut transaction: Transaction) -> Answer {
+    let [Operation::SyncHost(inventory, _)] = &mut transaction.operations[..] else {
+        return Err(unknown_request());
+    };
+    let blocked = scope.trim_inventory(Arc::make_mut(inventory));
+
+    if let Err(mut rejections) =
+        api.check_access(scope, &mut transaction.operations, Consistency::Default).await?
+    {
+        return Err(match rejections.swap_remove(0) {
+            (_, Rejection::Denied(denial)) => denial.into(),
+            (_, Rejection::Refused(refusal)) => refusal.into(),
+        });
+    }
+
+    let reply = encode(api, api.request(CatalogRequest::Execute(transaction, Consistency::Default)).await)?;
+    if blocked.is_empty() {
+        return Ok(reply);
+    }
+    let names: Vec<String> = blocked.iter().map(|name| format!("{name:?}")).collect();
+    Ok(reply.with(BLOCKED, format!("{:.300}", names.join(", "))))
+}
+
+fn encode(api: &Api, reply: Option<CatalogReply>) -> Answer {
+    let reply = reply.ok_or_else(|| api.failure(None, ""))?;
     let bytes = postcard::to_stdvec(&reply).map_err(|error| Reply::text(500, error.to_string()))?;
     Ok(Reply::text(200, bytes))
 }
 
-/// The node trusts its other requests to come from its own program.
-fn is_from_agent(request: &CatalogRequest) -> bool {
-    match request {
-        CatalogRequest::HostHeartbeat { .. } | CatalogRequest::Read { .. } => true,
-        CatalogRequest::Execute(transaction, _) => {
-            matches!(transaction.operations[..], [Operation::SyncHost(..)])
-        }
-        _ => false,
-    }
+fn unknown_request() -> Reply {
+    Reply::text(400, "Not a request of an agent; upgrade the servers first")
+}
+
+fn has_scopes(api: &Api) -> bool {
+    matches!(api.settings.access, Access::Scoped(_))
+}
+
+/// The scope of the request's own token. A server without scopes answers like a release without this route.
+pub(in crate::consul) async fn scope(State(api): State<Arc<Api>>, head: Parts) -> Answer {
+    ensure(has_scopes(&api), 404, "This server has no --acl-file")?;
+    let call = Call::authorize(&head, &api.settings)?;
+    call.json(&call.scope)
 }

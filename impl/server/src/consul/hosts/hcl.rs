@@ -6,19 +6,34 @@ use serde_json::{Map, Value};
 
 const MAX_DEPTH: usize = 32;
 
-pub(super) fn parse(text: &str) -> Result<Map<String, Value>> {
-    let mut parser = Parser { rest: text };
-    parser.fields(0).with_context(|| {
-        let read = &text[..text.len() - parser.rest.len()];
-        format!("line {}", 1 + read.matches('\n').count())
-    })
+/// A value at the top of a file, or one item of a list there.
+pub(super) struct Block {
+    pub(super) key: String,
+    pub(super) value: Value,
+    /// Where it begins; `None` in a JSON file.
+    pub(super) line: Option<usize>,
+}
+
+pub(super) fn parse(text: &str) -> Result<Vec<Block>> {
+    let mut parser = Parser { rest: text, uncounted: text, line_number: 1 };
+    parser.blocks().with_context(|| format!("line {}", parser.line_number()))
 }
 
 struct Parser<'t> {
     rest: &'t str,
+    /// An earlier value of `rest`, and the line on which that begins.
+    uncounted: &'t str,
+    line_number: usize,
 }
 
 impl<'t> Parser<'t> {
+    fn line_number(&mut self) -> usize {
+        let read = &self.uncounted[..self.uncounted.len() - self.rest.len()];
+        self.line_number += read.matches('\n').count();
+        self.uncounted = self.rest;
+        self.line_number
+    }
+
     /// Skips white space and comments, and returns the next character.
     fn peek(&mut self) -> Option<char> {
         loop {
@@ -67,17 +82,35 @@ impl<'t> Parser<'t> {
         Ok(text)
     }
 
-    /// The fields up to the closing brace, or at depth 0 up to the end.
+    fn blocks(&mut self) -> Result<Vec<Block>> {
+        let mut blocks = Vec::new();
+        while self.peek().is_some() {
+            let line = self.line_number();
+            let key = self.key()?;
+            let items = if self.accept("[") { self.list(1)? } else { vec![(line, self.value(1)?)] };
+            self.accept(",");
+
+            for (line, value) in items {
+                if !value.is_null() {
+                    blocks.push(Block { key: key.clone(), value, line: Some(line) });
+                }
+            }
+        }
+        Ok(blocks)
+    }
+
+    /// A key, with the `=` that may follow it.
+    fn key(&mut self) -> Result<String> {
+        let key = if self.peek() == Some('"') { self.string()? } else { self.word("a key")?.to_owned() };
+        ensure!(self.accept("=") || self.peek() == Some('{'), "expected = or {{ after {key:?}");
+        Ok(key)
+    }
+
+    /// The fields up to the closing brace.
     fn fields(&mut self, depth: usize) -> Result<Map<String, Value>> {
         let mut fields = Map::new();
-        loop {
-            let is_end = if depth == 0 { self.peek().is_none() } else { self.accept("}") };
-            if is_end {
-                return Ok(fields);
-            }
-
-            let key = if self.peek() == Some('"') { self.string()? } else { self.word("a key")?.to_owned() };
-            ensure!(self.accept("=") || self.peek() == Some('{'), "expected = or {{ after {key:?}");
+        while !self.accept("}") {
+            let key = self.key()?;
             let mut value = self.value(depth + 1)?;
             self.accept(",");
 
@@ -88,6 +121,7 @@ impl<'t> Parser<'t> {
             }
             fields.insert(key, value);
         }
+        Ok(fields)
     }
 
     fn value(&mut self, depth: usize) -> Result<Value> {
@@ -96,7 +130,7 @@ impl<'t> Parser<'t> {
         if self.accept("{") {
             Ok(self.fields(depth)?.into())
         } else if self.accept("[") {
-            self.list(depth)
+            Ok(self.list(depth)?.into_iter().map(|(_, item)| item).collect())
         } else if self.accept("<<") {
             Ok(self.heredoc()?.into())
         } else if self.peek() == Some('"') {
@@ -107,13 +141,14 @@ impl<'t> Parser<'t> {
         }
     }
 
-    fn list(&mut self, depth: usize) -> Result<Value> {
+    /// The items up to the closing bracket, each with its line.
+    fn list(&mut self, depth: usize) -> Result<Vec<(usize, Value)>> {
         let mut items = Vec::new();
         while !self.accept("]") {
-            items.push(self.value(depth + 1)?);
+            items.push((self.line_number(), self.value(depth + 1)?));
             ensure!(self.accept(",") || self.peek() == Some(']'), "expected , or ] in a list");
         }
-        Ok(items.into())
+        Ok(items)
     }
 
     /// With `<<-`, the lines lose the indentation of the closing marker.

@@ -1,0 +1,73 @@
+//! The token of a host's agent, and those of its callers.
+
+use super::{REGISTER, WEB, assert_denied, begin_get, client, reload, start, start_agent, token};
+use crate::consul::dns::{dig, has_dig};
+use quorate_server_fixtures::cluster::{Cluster, wait_until};
+use serde_json::json;
+
+const HOST: &str = "node.host-1 = 'write'\nservice.web = 'write'";
+
+#[test]
+fn an_agent_whose_token_is_refused_takes_no_registration() {
+    let mut unscoped = Cluster::configure(1, 0, "http_token_file = 'token'");
+    unscoped[0].write("token", "another-token-0123456789");
+    unscoped.start_all();
+    let without_node = start(&token("host", "service.web = 'write'"), "");
+
+    for (cluster, reason) in
+        [(unscoped, "ACL not found"), (without_node, "Permission denied: the token lacks node:write")]
+    {
+        let agent = start_agent(&cluster, "host");
+        let mut caller = client(agent.http_addr(), "host");
+        let reason = format!("the servers refuse this agent's --http-token-file: {reason}");
+
+        assert_denied(&mut caller, "PUT", REGISTER, json!({"Name": "web"}), &reason);
+        assert_eq!(caller.get("agent/services"), json!({}));
+        agent.wait_until_unready_with(&reason);
+        agent.wait_for_log(&reason);
+    }
+}
+
+#[test]
+fn an_agent_publishes_only_the_services_that_its_token_may_write() {
+    let cluster = start(&token("host", HOST), "");
+    let agent = start_agent(&cluster, "host");
+    let mut root = client(agent.http_addr(), "root");
+    agent.wait_until_ready();
+    assert_denied(&mut root, "PUT", REGISTER, json!({"Name": "db"}), "this agent's --http-token-file");
+
+    agent.write("conf/a.json", json!({"services": [{"name": "web"}, {"name": "db"}]}).to_string());
+    root.put("agent/reload", "");
+    agent.wait_until_unready_with("lacks service:write for \"db\"");
+    assert_eq!(root.get("catalog/services"), json!({"consul": [], "web": []}));
+    if has_dig() {
+        assert_eq!(dig(&agent, "+short web.service.consul"), ["127.0.0.1"]);
+        assert!(dig(&agent, "+short consul.service.consul").is_empty());
+    }
+
+    reload(&cluster[0], &token("host", "node.host-1 = 'write'\nservice.db = 'write'"));
+    wait_until("the new rules", || root.get("catalog/services") == json!({"consul": [], "db": []}));
+}
+
+#[test]
+fn an_agent_follows_revocations_and_keeps_known_scopes_during_an_outage() {
+    let lasting = token("host", HOST) + &token("web", "service.web = 'write'");
+    let mut cluster = start(&(token("old", WEB) + &lasting), "");
+    let agent = start_agent(&cluster, "host");
+    let mut web = client(agent.http_addr(), "web");
+    let mut old = client(agent.http_addr(), "old");
+    web.put(REGISTER, json!({"Name": "web", "Check": {"TTL": "1h"}}));
+
+    let hash = old.get("agent/service/web")["ContentHash"].as_str().unwrap().to_owned();
+    begin_get(&mut old, &format!("agent/service/web?hash={hash}"));
+    reload(&cluster[0], &lasting);
+    assert_eq!(old.receive().unwrap().status, 403);
+
+    cluster[0].kill();
+    agent.wait_until_unready_with("no server takes this agent");
+    let report = web.call("PUT", "agent/check/pass/service:web", "");
+    assert!(report.header("X-Consul-Reason").unwrap().contains("not yet in the catalog"));
+    assert_eq!(web.get("agent/health/service/id/web?format=text"), "passing");
+    assert_denied(&mut web, "PUT", "agent/maintenance?enable=true", "", "lacks node:");
+    assert_denied(&mut old, "GET", "agent/services", "", "ACL not found");
+}
