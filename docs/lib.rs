@@ -6,7 +6,8 @@
 #[cfg(doctest)]
 use {
     http as _, http_body_util as _, hyper as _, hyper_util as _, quorate as _, quorate_core as _,
-    quorate_distributed as _, quorate_machine as _, quorate_tower as _, serde as _, tokio as _, tower as _,
+    quorate_distributed as _, quorate_machine as _, quorate_tower as _, serde as _, tempfile as _,
+    tokio as _, tower as _, tracing as _, tracing_subscriber as _,
 };
 
 #[cfg(doctest)]
@@ -65,6 +66,10 @@ struct TimeAndChance;
 #[doc = include_str!("tutorial.md")]
 struct Tutorial;
 
+#[cfg(doctest)]
+#[doc = include_str!("validation.md")]
+struct Validation;
+
 #[cfg(test)]
 mod tests {
     use std::{fs, path::Path};
@@ -87,6 +92,11 @@ mod tests {
         let page = include_str!("time-and-chance.md");
         assert!(page.contains(include_str!("../checks/harness/snippets/election.rs")));
         assert!(page.contains(include_str!("../checks/harness/snippets/timed_lease.rs")));
+    }
+
+    #[test]
+    fn the_manual_shows_the_example_of_validation() {
+        assert!(include_str!("validation.md").contains(include_str!("../checks/examples/lease.rs")));
     }
 
     /// The tutorial prints this code once, and its later steps include the file.

@@ -14,4 +14,5 @@ mod reference;
 mod refine;
 mod runs;
 mod semantics;
+mod validate;
 mod world;

@@ -7,6 +7,8 @@
 //! 3. Map the code to the model. [`refine`] checks that the model allows each step of the code, and [`lockstep`]
 //!    checks that the code can take the steps of the model.
 //!
+//! [`validate`] checks the log of any running program against a model.
+//!
 //! The `examples` folder has a program for each starting point: `counter.rs` checks a model, `lock.rs` checks a
 //! machine at every level, and `foreign.rs` checks third-party code. [`prelude`] exports the common names, which come
 //! from this crate, [`machine`], [`spec`] and [`stateright`]. [`adapter`] checks a stateright model as it is.
@@ -89,6 +91,7 @@ pub mod steps;
 pub mod test;
 mod threads;
 pub mod trace;
+pub mod validate;
 pub mod verdict;
 pub mod world;
 pub mod wrapper;

@@ -24,6 +24,7 @@ use crate::refine::{OnWorld, Refinement, Refines};
 use crate::registry::{Check, Conclusion, Context, Judgement, Outcome, PropertyResult};
 use crate::stated::titled;
 use crate::trace::{CheckInfo, Form, Recorder, Trace, ending, explain_growth, loop_heading, step_changes};
+use crate::validate::{Validation, Validator};
 use crate::verdict::{Run, Verdict};
 use crate::world::WorldModel;
 use quorate_spec::{Spec, Tier};
@@ -302,6 +303,29 @@ fn bad_runs<M: Spec>(report: &Report<M>) -> Vec<(&'static str, &Run<M>, Option<S
         runs.push(("no-panic", run, Some(message.clone())));
     }
     runs
+}
+
+/// Validates the run that is recorded in `files`, one for each process.
+///
+/// # Panics
+/// Unless the run is accepted. The message has the report, and the path of a page that shows the run.
+#[track_caller]
+pub fn validates(validator: &Validator, files: impl IntoIterator<Item: AsRef<Path>>) -> Validation {
+    let validation = match validator.validate(files) {
+        Ok(validation) => validation,
+        Err(error) => panic!("{}", visible(&error.to_string())),
+    };
+    let Some(trace) = &validation.trace else {
+        caveats::show(&validation.lines);
+        return validation;
+    };
+
+    let name = test_name().unwrap_or_else(|| validator.name().to_owned());
+    let file = folder().join(file_name(&["validate", &name]) + ".itf.json");
+    match trace.save(&file) {
+        Ok(()) => panic!("{validation}{}", look(trace, &file)),
+        Err(error) => panic!("{validation}\n  its trace was not written: {error}"),
+    }
 }
 
 fn about<M: Spec>() -> CheckInfo {

@@ -64,6 +64,8 @@ pub(super) enum Command {
     Defects(DefectsArgs),
     /// Browse traces and step through models in a web browser
     Explore(ExploreArgs),
+    /// Check whether a recorded run of a real system is a run of a model
+    Validate(super::validate::ValidateArgs),
     /// Check whether a recorded history of client operations is linearizable
     #[command(visible_alias = "linearise", after_help = LINEARIZE_HELP)]
     Linearize(LinearizeArgs),

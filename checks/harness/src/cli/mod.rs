@@ -1,4 +1,4 @@
-//! The command line for a [`Registry`]: `check`, `list`, `replay`, `trace`, `defects`, `explore` and `linearize`.
+//! The command line for a [`Registry`]: `check`, `list`, `replay`, `trace`, `defects`, `explore`, `validate` and `linearize`.
 //!
 //! ```no_run
 //! use quorate::prelude::*;
@@ -41,6 +41,7 @@ mod schedule;
 mod tests;
 mod text;
 mod trace;
+mod validate;
 
 pub use rerun::run_check;
 
@@ -187,6 +188,7 @@ fn execute(
             Ok(0)
         }
         Command::Explore(args) => explore::explore(registry, args, out),
+        Command::Validate(args) => validate::validate(registry, args, out, paint),
         Command::Worker(args) => distributed::worker(registry, args),
         Command::Linearize(args) => linearize::linearize(registry.program(), args, out, paint),
     }

@@ -34,6 +34,10 @@ pub(super) fn replay(
             out.line(paint.warn("Printed but not replayed: a recorded history has no model."));
             return Ok(0);
         }
+        Err(_) if kind == Some(crate::validate::TRACE_KIND) => {
+            out.line(paint.warn("Printed but not replayed: `validate` checks the recorded files again."));
+            return Ok(0);
+        }
         Err(_) if kind == Some(crate::test::KIND) => {
             out.line(paint.warn(
                 "Printed but not replayed: a test wrote this trace, and only that test has the model.",

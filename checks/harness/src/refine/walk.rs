@@ -49,6 +49,23 @@ where
     /// Takes one action. If the specification refuses it, or the step breaks a step claim, the walk ends and ignores
     /// further actions.
     pub fn take(&mut self, action: S::Action) {
+        self.step(action, !self.model.is_guarded());
+    }
+
+    /// Like [`Walk::take`], for an action that the specification is known to offer.
+    pub(crate) fn take_offered(&mut self, action: S::Action) {
+        self.step(action, false);
+    }
+
+    /// The last state, or the reason why an action was refused.
+    pub(crate) fn finish(self) -> Result<S::State, String> {
+        match self.refused {
+            Some((_, reason)) => Err(reason),
+            None => Ok(self.state.into_owned()),
+        }
+    }
+
+    fn step(&mut self, action: S::Action, checks_offer: bool) {
         if self.refused.is_some() {
             return;
         }
@@ -57,7 +74,7 @@ where
             self.refused = Some((action, format!("its guard does not hold in {}", name::<S>())));
             return;
         };
-        if !self.model.is_guarded() && !self.is_offered(&action) {
+        if checks_offer && !self.is_offered(&action) {
             self.refused = Some((action, format!("{} does not offer it", name::<S>())));
             return;
         }

@@ -14,6 +14,7 @@ use crate::trace::export::{ExportError, RustModel, to_rust, to_rust_by_place};
 use crate::trace::{
     CheckInfo, Divergence, Form, Recorder, Trace, Verified, is_named_by_value, replay, verify,
 };
+use crate::validate::Validator;
 use crate::verdict::Run;
 use quorate_spec::{Shape, Spec};
 use std::net::SocketAddr;
@@ -196,6 +197,12 @@ impl LiveModel for AnyLive {
 
     fn falsify(&self, claims: &[&str], steps: u64) -> Vec<String> {
         falsify(&self.model, claims, steps)
+    }
+
+    fn validator(&self) -> Option<Validator> {
+        let Identity { protocol, model, scope, .. } = &self.identity;
+        let name = format!("{protocol}/{model}/{scope}");
+        Some(Validator::with_form(self.model.clone(), self.form).named(name.trim_end_matches('/')))
     }
 
     fn take_panics(&self) -> Vec<String> {

@@ -6,6 +6,7 @@ use super::small_search::{self, Goal, Graph};
 use crate::stated;
 use crate::trace::export::{ExportError, RustModel, to_rust};
 use crate::trace::{Divergence, Trace, Verified, shape_name};
+use crate::validate::Validator;
 use quorate_spec::Spec;
 use std::net::SocketAddr;
 
@@ -120,6 +121,11 @@ pub trait LiveModel: Send + Sync {
     /// claim can fail: an id that is absent from the result need not hold.
     fn falsify(&self, _claims: &[&str], _steps: u64) -> Vec<String> {
         Vec::new()
+    }
+
+    /// A validator of recorded runs against this model, if it supports that.
+    fn validator(&self) -> Option<Validator> {
+        None
     }
 
     /// Returns and clears the messages of panics that occurred while traces were recorded, for example in an

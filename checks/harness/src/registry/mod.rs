@@ -90,6 +90,7 @@ pub use untraced::Untraced;
 
 use crate::escape::file_name;
 use crate::trace::{CheckInfo, digest};
+use crate::validate::Validator;
 use aliases::Aliases;
 use std::sync::Arc;
 
@@ -121,6 +122,7 @@ pub struct Registry {
     scope_aliases: Aliases,
     descriptions: Vec<Description>,
     omitted: Vec<String>,
+    pub(crate) validators: Vec<Validator>,
     launcher: Option<&'static dyn launcher::Launcher>,
 }
 
@@ -138,6 +140,7 @@ impl Registry {
             scope_aliases: Aliases::default(),
             descriptions: Vec::new(),
             omitted: Vec::new(),
+            validators: Vec::new(),
             launcher: None,
         }
     }
@@ -204,6 +207,12 @@ impl Registry {
             self.protocols.push(Protocol { name: protocol.clone(), says: String::new() });
         }
         self.checks.push(check);
+        self
+    }
+
+    /// Offers `validator` as `validate --model NAME`. The model of a check is offered without this.
+    pub fn validator(&mut self, name: &str, validator: Validator) -> &mut Self {
+        self.validators.push(validator.named(name));
         self
     }
 

@@ -119,6 +119,7 @@ trait Object: Send + Sync {
     fn before_search(&self);
     fn after_search(&self, complete: bool) -> Remarks;
     fn forget(&self);
+    fn refusal(&self, state: &State, action: &Action) -> Option<String>;
     fn hindsight(&self, claim: &str, states: &[&State], action: &Action) -> Option<String>;
     fn actors(&self, init: &State) -> Vec<Actor>;
     fn initial_messages(&self, init: &State) -> Vec<DiagramMessage>;
@@ -283,6 +284,10 @@ where
 
     fn forget(&self) {
         self.model.forget();
+    }
+
+    fn refusal(&self, state: &State, action: &Action) -> Option<String> {
+        self.model.refusal(state.typed(), action.typed())
     }
 
     fn actors(&self, init: &State) -> Vec<Actor> {

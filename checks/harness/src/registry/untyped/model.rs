@@ -99,6 +99,10 @@ impl Spec for Untyped {
         self.0.hindsight(claim, states, action)
     }
 
+    fn refusal(&self, state: &State, action: &Action) -> Option<String> {
+        self.0.refusal(state, action)
+    }
+
     fn actors(&self, init: &State) -> Vec<Actor> {
         self.0.actors(init)
     }

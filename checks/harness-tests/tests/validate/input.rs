@@ -1,0 +1,53 @@
+//! Malformed and unusual files.
+
+use super::*;
+
+#[test]
+fn bad_input_names_the_file_the_line_and_the_cause() {
+    let cases = [
+        ("{\"action\": \n", "p1:2: expected a JSON object on one line: EOF"),
+        ("{]", "p1:2: expected a JSON object on one line: key must be a string at column 2"),
+        ("[1]", "p1:2: expected a JSON object, found [1]"),
+        (r#"{"action": 1}"#, "p1:2: expected a string as `action`, found 1"),
+        (r#"{"action": "lock"}"#, "p1:2: the model has no action \"lock\"; it has Lock, Unlock and Tick"),
+        (r#"{"send": true}"#, "p1:2: expected a string, a number or a list of them as `send`"),
+        (r#"{"receive": "m"}"#, "p1:2: the message \"m\" is received, but no file sends it"),
+        (r#"{"receive": "m", "send": "m"}"#, "p1:2 cannot come first: the events form a cycle"),
+    ];
+
+    for (line, expected) in cases {
+        let error = try_validate(&mutex(), &[&[LOCK_0], &[UNLOCK_0, line]]).unwrap_err().to_string();
+        assert!(error.contains(expected), "{error}");
+    }
+}
+
+#[test]
+fn a_run_without_events_is_not_accepted() {
+    for line in ["", r#"{"event": "Lock"}"#, r#"{"send": 1}"#] {
+        let error = try_validate(&mutex(), &[&[line]]).unwrap_err().to_string();
+        assert!(error.contains("found none"), "{error}");
+    }
+}
+
+#[test]
+fn a_last_line_may_be_torn_at_any_byte() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let last = r#"{"action": "Lock", "note": "é\u00e9", "more": [-1.5e3, true, null]}"#.as_bytes();
+
+    for length in 1..last.len() {
+        std::fs::write(&file, [LOCK_0.as_bytes(), b"\n", &last[..length]].concat()).unwrap();
+        let validation = mutex().validate([&file]).unwrap();
+        assert_eq!(validation.verdict, Verdict::Accepted);
+        assert!(validation.to_string().contains(":2, an unfinished last line"), "{validation}");
+    }
+}
+
+#[test]
+fn the_json_of_tracing_is_read_and_other_lines_are_counted() {
+    let other = "\u{feff}{\"level\": \"INFO\", \"fields\": {\"message\": \"listening\"}}\r";
+    let event = r#"{"level": "INFO", "fields": {"action": "Lock", "client": 1}}"#;
+
+    let validation = accepted(&mutex(), &[&[other, event, UNLOCK_1]]);
+    assert!(validation.to_string().contains("Skipped 1 line of"), "{validation}");
+    assert_eq!(rejected(&mutex(), &[&[other, event, UNLOCK_0]]).line, 3);
+}

@@ -1,0 +1,134 @@
+//! Trace validation: checks that a recorded run of a real system is a run of its model.
+//!
+//! ```
+//! use quorate::prelude::*;
+//! use quorate::validate::Validator;
+//!
+#![doc = include_str!("../../snippets/count.rs")]
+//!
+//! let file = tempfile::NamedTempFile::new().unwrap();
+//! std::fs::write(&file, r#"{"state": 3}"#).unwrap();
+//!
+//! // Three steps that were not logged explain the observed state.
+//! let kinds = Count.kinds().into_iter().map(|kind| kind.0);
+//! quorate::test::validates(&Validator::new(Count).unlogged(kinds), [&file]);
+//! ```
+//!
+//! Each process writes one file, with a JSON object on each line. In the repository, `docs/validation.md` describes them.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `recording.rs` | reads the files, and orders their events by cause |
+//! | `pattern.rs` | compares an event with an action and a state |
+//! | `rules.rs` | one step of a model, with its claims |
+//! | `search.rs`, `nearest.rs` | the search for a run that explains all events; why an event does not fit |
+//! | `mapping.rs` | validation without a search, by code that names each event's actions |
+//! | `outcome.rs`, `report.rs`, `trace.rs` | the result; its text; its trace for the explorer |
+
+mod mapping;
+mod nearest;
+mod outcome;
+mod pattern;
+mod recording;
+mod report;
+mod rules;
+mod search;
+mod trace;
+
+pub use mapping::EventMapping;
+pub use recording::InputError;
+pub use report::{Unexplained, Validation, Verdict};
+pub use rules::{Objection, Rules, Taken};
+pub(crate) use trace::TRACE_KIND;
+
+use crate::trace::Form;
+use outcome::Outcome;
+use quorate_spec::Spec;
+use recording::Recording;
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The default budget is this many states, and [`STATES_PER_EVENT`] more for each event.
+const BASE_BUDGET: u64 = 1_000_000;
+const STATES_PER_EVENT: u64 = 100;
+
+/// Validates a recording, given the unlogged kinds of action and the budget.
+type Method = dyn Fn(&Recording, &[String], u64) -> Result<Outcome, InputError> + Send + Sync;
+
+/// A model, and the settings with which runs are validated against it.
+#[derive(Clone)]
+#[must_use]
+pub struct Validator {
+    name: String,
+    method: Arc<Method>,
+    unlogged: Vec<String>,
+    budget: Option<u64>,
+}
+
+impl Validator {
+    /// Matches each event with the actions that `model` lists, by their kind and by the fields that `Debug` shows.
+    pub fn new<M>(model: M) -> Self
+    where
+        M: Spec<State: Clone + Hash + Debug, Action: Clone + Debug> + Send + Sync + 'static,
+    {
+        Validator::with_form(model, Form::debug())
+    }
+
+    pub(crate) fn with_form<M>(model: M, form: Form<M>) -> Self
+    where
+        M: Spec<State: Clone + Hash, Action: Clone + Debug> + Send + Sync + 'static,
+    {
+        let rules = Rules::new(model);
+        Validator::of::<M>(Arc::new(move |recording, unlogged, budget| {
+            search::validate(&rules, &form, recording, unlogged, budget)
+        }))
+    }
+
+    /// Lets a mapping name the actions of each event. It begins as its `Default`.
+    pub fn mapped<M: EventMapping + 'static>() -> Self {
+        Validator::of::<M>(Arc::new(mapping::validate::<M>))
+    }
+
+    /// A validator that is named after the type `T`.
+    fn of<T>(method: Arc<Method>) -> Self {
+        let path = std::any::type_name::<T>().split('<').next().unwrap_or_default();
+        let name = path.rsplit("::").next().unwrap_or_default().to_owned();
+        Validator { name, method, unlogged: Vec::new(), budget: None }
+    }
+
+    pub(crate) fn named(mut self, name: &str) -> Self {
+        self.name = name.to_owned();
+        self
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Allows any number of steps of these kinds before each event.
+    pub fn unlogged(mut self, kinds: impl IntoIterator<Item: Into<String>>) -> Self {
+        self.unlogged.extend(kinds.into_iter().map(Into::into));
+        self
+    }
+
+    /// Ends with [`Verdict::Unknown`] after so many states. The default is a million, plus 100 for each event.
+    pub fn budget(mut self, states: u64) -> Self {
+        self.budget = Some(states);
+        self
+    }
+
+    /// Validates the run that is recorded in `files`, one for each process.
+    ///
+    /// # Errors
+    /// If a file is unreadable or malformed, if the files hold no event, or if an unlogged kind is unknown.
+    pub fn validate(&self, files: impl IntoIterator<Item: AsRef<Path>>) -> Result<Validation, InputError> {
+        let files: Vec<_> = files.into_iter().map(|file| file.as_ref().to_owned()).collect();
+        let recording = Recording::read(&files)?;
+
+        let default_budget = BASE_BUDGET + STATES_PER_EVENT * recording.order.len() as u64;
+        let outcome = (self.method)(&recording, &self.unlogged, self.budget.unwrap_or(default_budget))?;
+        Ok(Validation::new(&self.name, &recording, outcome))
+    }
+}

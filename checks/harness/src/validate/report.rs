@@ -1,0 +1,150 @@
+//! The result of a validation, and its text.
+
+use super::outcome::{Outcome, Stop};
+use super::recording::{Recording, shortened};
+use super::trace::to_trace;
+use crate::escape::visible;
+use crate::plural::plural;
+use crate::stated::not_evaluated;
+use crate::trace::{Trace, show};
+use indicatif::HumanCount;
+use quorate_spec::Kind;
+use quorate_spec::words::list;
+use std::fmt;
+use std::path::PathBuf;
+
+/// Whether a recorded run is a run of the model.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Verdict {
+    /// A run of the model explains every event.
+    Accepted,
+    /// None does.
+    Rejected(Unexplained),
+    /// The budget ran out.
+    Unknown,
+}
+
+/// The first event that no action explains.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Unexplained {
+    /// The event's file.
+    pub file: PathBuf,
+    /// Its line, from 1.
+    pub line: usize,
+    /// The action that comes closest, if there is one.
+    pub nearest: Option<String>,
+    /// Why that does not fit.
+    pub reason: String,
+}
+
+/// The result of a validation. `Display` prints the report.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Validation {
+    /// The verdict.
+    pub verdict: Verdict,
+    /// The number of events in all files.
+    pub events: usize,
+    /// The number of model states that were visited.
+    pub states: u64,
+    /// The kinds of action that the explaining run never took.
+    pub never_taken: Vec<Kind>,
+    /// Unless the run is accepted: its last explained steps and the next event, for the explorer.
+    pub trace: Option<Trace>,
+    /// The report. Its first line is the verdict.
+    pub(crate) lines: Vec<String>,
+}
+
+impl Validation {
+    pub(super) fn new(model: &str, recording: &Recording, outcome: Outcome) -> Validation {
+        let Outcome { kinds: mut never_taken, taken, states, uncompared, stop } = outcome;
+        never_taken.retain(|kind| !taken.kinds.contains(kind));
+
+        let events = recording.order.len();
+        let mut validation = Validation {
+            verdict: Verdict::Accepted,
+            events,
+            states,
+            never_taken,
+            trace: None,
+            lines: Vec::new(),
+        };
+        match &stop {
+            None => validation.accept(model),
+            Some(stop) if stop.is_cut => validation.give_up(recording, stop),
+            Some(stop) => validation.reject(recording, stop),
+        }
+
+        let lines = &mut validation.lines;
+        lines.push(format!(
+            "Explained {} of {} in {}, and visited {}.",
+            HumanCount(stop.as_ref().map_or(events, |stop| stop.explained) as u64),
+            plural(HumanCount(events as u64), "event"),
+            plural(recording.processes.len(), "file"),
+            plural(HumanCount(states), "state"),
+        ));
+        lines.extend_from_slice(&recording.notes);
+
+        let uncompared: Vec<&str> = uncompared.iter().map(String::as_str).collect();
+        lines.extend(not_evaluated(&uncompared, "logged, but the action has no such field"));
+        lines.extend(not_evaluated(&Vec::from_iter(taken.unevaluated), "only a search decides these claims"));
+
+        validation.trace = stop.map(|stop| to_trace(model, recording, &stop, &validation.lines[0]));
+        validation
+    }
+
+    fn accept(&mut self, model: &str) {
+        self.lines.push(format!("Accepted: a run of {model} explains every event."));
+        self.lines.push(match self.never_taken.as_slice() {
+            [] => "Every kind of action was taken.".to_owned(),
+            kinds => format!("Never taken: {}.", list(kinds)),
+        });
+    }
+
+    fn give_up(&mut self, recording: &Recording, stop: &Stop) {
+        let event = stop.misfit.event;
+        self.verdict = Verdict::Unknown;
+        self.lines
+            .push(format!("Unknown: the budget ran out before {} was explained.", recording.location(event)));
+        self.lines.push(format!("  event    {}", recording.event(event).summary()));
+        self.lines.push("Log more fields, steps or messages, or raise the budget.".to_owned());
+    }
+
+    fn reject(&mut self, recording: &Recording, stop: &Stop) {
+        let misfit = &stop.misfit;
+        let event = recording.event(misfit.event);
+        self.verdict = Verdict::Rejected(Unexplained {
+            file: recording.processes[misfit.event.process].file.clone(),
+            line: event.line,
+            nearest: misfit.nearest.clone(),
+            reason: misfit.reason.clone(),
+        });
+
+        self.lines.push(format!("Rejected: no action explains {}.", recording.location(misfit.event)));
+        self.lines.push(format!("  event    {}", event.summary()));
+        if let Some(nearest) = &misfit.nearest {
+            self.lines.push(format!("  nearest  {nearest}"));
+        }
+        self.lines.push(format!("  why not  {}", misfit.reason));
+        if let Some(last) = stop.steps.last() {
+            self.lines.push(format!("  state    {}", shortened(&show(&last.state.clone().into()), 200)));
+        }
+
+        for other in &stop.concurrent {
+            let summary = recording.event(*other).summary();
+            self.lines.push(format!(
+                "The concurrent event {} does not fit either: {summary}",
+                recording.location(*other)
+            ));
+        }
+    }
+}
+
+impl fmt::Display for Validation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let lines: Vec<_> = self.lines.iter().map(|line| visible(line)).collect();
+        f.write_str(&lines.join("\n"))
+    }
+}

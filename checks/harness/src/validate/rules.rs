@@ -1,0 +1,115 @@
+//! One step of a model: its guard, its step claims, and the invariants of the state that it reaches.
+
+use crate::refine::Walk;
+use crate::stated::{self, titled};
+use quorate_spec::{Claim, Kind, Shape, Spec, Truth};
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::fmt::Debug;
+
+/// Why an event is not accepted.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Objection {
+    /// The model does not explain the event, so the run is rejected.
+    Unexplained {
+        /// The action that comes closest, if there is one.
+        nearest: Option<String>,
+        /// Why it does not fit.
+        reason: String,
+    },
+    /// The recording is unusable for this reason, so there is no verdict.
+    Invalid(String),
+}
+
+impl Objection {
+    /// The event is unexplained, and the `nearest` action does not fit for this `reason`.
+    pub fn new(nearest: &dyn Debug, reason: impl Into<String>) -> Objection {
+        Objection::Unexplained { nearest: Some(format!("{nearest:?}")), reason: reason.into() }
+    }
+}
+
+/// Counts the actions of a run, for the report.
+#[derive(Debug, Default)]
+pub struct Taken {
+    pub(super) kinds: BTreeSet<Kind>,
+    pub(super) count: u64,
+    /// The claims that one unfinished run cannot decide.
+    pub(super) unevaluated: BTreeSet<&'static str>,
+    /// The actions as text, while a trace is recorded.
+    pub(super) texts: Option<Vec<String>>,
+}
+
+/// A model with its claims. An [`EventMapping`](super::EventMapping) takes its actions through this.
+pub struct Rules<M: Spec> {
+    pub(super) model: M,
+    claims: Vec<Claim<M>>,
+    pub(super) unevaluated: Vec<&'static str>,
+}
+
+impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
+    /// Collects the invariants and step claims of `model`.
+    pub fn new(model: M) -> Self {
+        let mut claims = Vec::new();
+        let mut unevaluated = Vec::new();
+        for claim in stated::claims(&model).as_slice() {
+            match (claim.shape(), claim.liveness()) {
+                (Shape::Always(_) | Shape::AlwaysStep(_), None) => claims.push(Claim::clone(claim)),
+                _ => unevaluated.push(claim.id()),
+            }
+        }
+        Rules { model, claims, unevaluated }
+    }
+
+    /// Takes `action` in `state`, as [`Walk::take`] does, and checks the invariants.
+    ///
+    /// # Errors
+    /// If the model does not allow the action, or a claim is violated. `state` is then unchanged.
+    pub fn take(&self, state: &mut M::State, action: M::Action, taken: &mut Taken) -> Result<(), Objection> {
+        let mut walk = Walk::new(&self.model, &self.claims, Cow::Borrowed(&*state));
+        walk.take(action.clone());
+        let next = self.finish(walk);
+        *state = next.map_err(|reason| Objection::new(&action, self.explain(state, &action, reason)))?;
+
+        taken.count += 1;
+        if taken.kinds.insert(self.model.kind(&action)) {
+            taken.unevaluated.extend(&self.unevaluated);
+        }
+        if let Some(texts) = &mut taken.texts {
+            texts.push(format!("{action:?}"));
+        }
+        Ok(())
+    }
+
+    /// The state after an action that the model lists in `state`.
+    pub(super) fn after(&self, state: &M::State, action: &M::Action) -> Result<M::State, String> {
+        let mut walk = Walk::new(&self.model, &self.claims, Cow::Borrowed(state));
+        walk.take_offered(action.clone());
+        self.finish(walk)
+    }
+
+    /// The model's own words if its guard refuses the action, and otherwise `reason`.
+    pub(super) fn explain(&self, state: &M::State, action: &M::Action, reason: String) -> String {
+        match self.model.next_state(state, action.clone()) {
+            Some(_) => reason,
+            None => self.model.refusal(state, action).unwrap_or_else(|| "its guard does not hold".to_owned()),
+        }
+    }
+
+    fn finish(&self, walk: Walk<'_, M>) -> Result<M::State, String> {
+        let next = walk.finish()?;
+        match self.broken_invariant(&next) {
+            Some(broken) => Err(format!("the step breaks {broken}")),
+            None => Ok(next),
+        }
+    }
+
+    /// The first invariant that `state` violates, with its reason.
+    pub(super) fn broken_invariant(&self, state: &M::State) -> Option<String> {
+        let claim = self.claims.iter().find(|claim| claim.at_state(&self.model, state) == Truth::Broken)?;
+        Some(match claim.why(&self.model, state) {
+            Some(why) if !why.text.is_empty() => format!("{}: {}", claim.id(), why.text),
+            _ => titled(claim.id(), claim.text()),
+        })
+    }
+}

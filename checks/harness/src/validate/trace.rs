@@ -1,0 +1,179 @@
+//! The trace of a run that is not accepted. Each file is a lane, and the last step is the unexplained event.
+
+use super::outcome::{Shown, Stop};
+use super::recording::{EventId, Recording, shortened};
+use crate::trace::states::States;
+use crate::trace::{
+    ACTION_TAKEN, CheckInfo, Delivery, Harness, Lane, Message, PICKS, PropertyRow, SCHEMA, Step, Trace,
+    signature,
+};
+use serde_json::{Map, Value};
+use std::collections::BTreeMap;
+use std::path::Path;
+
+/// The kind of check in the trace of a validation.
+pub(crate) const TRACE_KIND: &str = "validation";
+
+const PROPERTY: &str = "conforms";
+const TEXT: &str = "the model explains every recorded event";
+
+pub(super) fn to_trace(model: &str, recording: &Recording, stop: &Stop, summary: &str) -> Trace {
+    let mut builder = Builder::default();
+    for shown in &stop.steps {
+        builder.add(recording, shown);
+    }
+    let Builder { states, mut steps, messages, .. } = builder;
+
+    let last = steps.len() - 1;
+    steps[last].refines = None;
+    let at = (!stop.is_cut).then_some(last);
+
+    let events = stop.steps[1..].iter().filter(|step| step.event.is_some()).count();
+    let check = CheckInfo {
+        kind: TRACE_KIND.to_owned(),
+        model: model.to_owned(),
+        says: format!("this trace shows the last {events} of the first {} events", stop.explained + 1),
+        engine: "quorate validate".to_owned(),
+        property: PROPERTY.to_owned(),
+        text: TEXT.to_owned(),
+        expect: "holds".to_owned(),
+        verdict: if stop.is_cut { "unknown" } else { "violated" }.to_owned(),
+        at,
+        ..CheckInfo::default()
+    };
+
+    let actors = lanes(recording);
+    let row = PropertyRow {
+        name: PROPERTY.to_owned(),
+        text: TEXT.to_owned(),
+        kind: "always".to_owned(),
+        values: "T".repeat(last) + if stop.is_cut { "?" } else { "F" },
+        why: BTreeMap::from_iter(at.map(|at| (at, reason(recording, stop, &actors)))),
+    };
+
+    let schema = SCHEMA.to_owned();
+    let mut harness =
+        Harness { schema, check, actors, messages, steps, properties: vec![row], ..Harness::default() };
+    harness.check.signature = signature(&harness);
+
+    let variables = stop.steps[0].state.keys().map(String::as_str);
+    Trace {
+        source: model.to_owned(),
+        status: if stop.is_cut { "example" } else { "violation" }.to_owned(),
+        description: summary.to_owned(),
+        vars: variables.chain([ACTION_TAKEN, PICKS]).map(str::to_owned).collect(),
+        states,
+        harness: Some(harness),
+        ..Trace::default()
+    }
+}
+
+fn reason(recording: &Recording, stop: &Stop, lanes: &[Lane]) -> String {
+    let event = stop.misfit.event;
+    let line = recording.event(event).line;
+    let mut text =
+        format!("no action explains line {line} of {}: {}", lanes[event.process].name, stop.misfit.reason);
+
+    if let Some(nearest) = &stop.misfit.nearest {
+        text.push_str(&format!(". The nearest action is {nearest}"));
+    }
+    text
+}
+
+fn lane_id(process: usize) -> String {
+    format!("p{process}")
+}
+
+/// A lane for each file, named by its path below the folder that all files share.
+fn lanes(recording: &Recording) -> Vec<Lane> {
+    let files: Vec<&Path> = recording.processes.iter().map(|process| &*process.file).collect();
+    let is_shared = |folder: &&Path| files.iter().all(|file| file.starts_with(folder));
+    let shared = files[0].ancestors().skip(1).find(is_shared).unwrap_or(Path::new(""));
+
+    let mut lanes = Vec::new();
+    for (process, file) in files.iter().enumerate() {
+        let name = file.strip_prefix(shared).unwrap_or(file).display().to_string();
+        lanes.push(Lane { id: lane_id(process), name, role: "process".to_owned() });
+    }
+    lanes
+}
+
+#[derive(Default)]
+struct Builder {
+    states: States,
+    steps: Vec<Step>,
+    messages: Vec<Message>,
+    /// The latest step of each process.
+    latest: BTreeMap<usize, usize>,
+    /// The latest step that has sent each message, with the message's label.
+    sent: BTreeMap<usize, (usize, String)>,
+}
+
+impl Builder {
+    fn add(&mut self, recording: &Recording, shown: &Shown) {
+        let index = self.steps.len();
+        let actions = shortened(&shown.actions.join(", "), 500);
+        let token = format!("step-{index}");
+
+        let step = match shown.event {
+            _ if index == 0 => Step { token: "init".to_owned(), kind: "init".to_owned(), ..Step::default() },
+            None => Step {
+                token,
+                kind: "unlogged".to_owned(),
+                label: format!("{actions} (unlogged)"),
+                ..Step::default()
+            },
+            Some(id) => {
+                let refines = Some(if actions.is_empty() { "stutter".to_owned() } else { actions });
+                Step { token, refines, ..self.step_of(recording, id) }
+            }
+        };
+
+        let mut state = shown.state.clone();
+        state.insert(ACTION_TAKEN.to_owned(), step.kind.as_str().into());
+        state.insert(PICKS.to_owned(), Map::new().into());
+        self.states.push(state.into());
+        self.steps.push(step);
+    }
+
+    /// The step of an event. A message is drawn if both its send and its receipt are shown.
+    fn step_of(&mut self, recording: &Recording, id: EventId) -> Step {
+        let index = self.steps.len();
+        let event = recording.event(id);
+        let fields = event.fields();
+        let text = |name: &str| fields.get(name).and_then(Value::as_str);
+
+        let mut step = Step {
+            kind: text("action").unwrap_or("event").to_owned(),
+            label: format!("{} (line {})", shortened(&event.summary(), 80), event.line),
+            action: event.summary(),
+            actor: Some(lane_id(id.process)),
+            causes: Vec::from_iter(self.latest.insert(id.process, index)),
+            ..Step::default()
+        };
+
+        for (sent, label) in event.receives.iter().filter_map(|message| self.sent.get(message)) {
+            let message = Message {
+                id: format!("m{}", self.messages.len()),
+                kind: label.clone(),
+                label: label.clone(),
+                src: self.steps[*sent].actor.clone().unwrap_or_default(),
+                dst: lane_id(id.process),
+                sent: *sent,
+                recv: Some(index),
+                fate: Delivery::Delivered,
+            };
+
+            self.steps[*sent].sends.push(message.id.clone());
+            step.recv = Some(message.id.clone());
+            step.causes.push(*sent);
+            self.messages.push(message);
+        }
+
+        for message in &event.sends {
+            let label = text("message").or(text("action")).unwrap_or("message");
+            self.sent.insert(*message, (index, shortened(label, 30)));
+        }
+        step
+    }
+}
