@@ -12,4 +12,5 @@ pub mod log;
 pub mod operator;
 pub mod proxy;
 pub mod rest;
+pub mod slow_disk;
 pub mod wire;
