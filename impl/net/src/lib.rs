@@ -4,6 +4,7 @@
 #[cfg(feature = "probe")]
 pub mod address;
 pub mod client;
+pub mod log;
 #[cfg(feature = "metrics")]
 pub mod metrics;
 #[cfg(feature = "probe")]

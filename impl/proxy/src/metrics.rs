@@ -51,6 +51,8 @@ pub(crate) fn render(proxy: &Proxy) -> String {
         .add(&[], proxy.unrouted.load(Relaxed));
     page.scalars("log_dropped_total", "Lines that are missing from the access log.")
         .add(&[], proxy.log.dropped.load(Relaxed));
+    page.scalars("stderr_dropped_lines_total", "Lines that standard error did not take.")
+        .add(&[], quorate_net::log::dropped_lines());
     page.encode()
 }
 

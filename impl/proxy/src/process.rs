@@ -11,10 +11,10 @@ use crate::{
 };
 use anyhow::{Result, ensure};
 use clap::{CommandFactory, FromArgMatches};
+use quorate_net::log;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::{
     ffi::OsString,
-    io::{self, Write},
     process::ExitCode,
     sync::{Arc, atomic::Ordering::Relaxed},
     time::Duration,
@@ -59,19 +59,24 @@ pub fn main_with_version(
     let matches = CommandLine::command().version(version).get_matches_from(arguments);
     let command_line = CommandLine::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
 
+    log::start();
     tracing_subscriber::fmt()
         .with_target(false)
         .with_ansi(false)
-        .with_writer(io::stderr)
+        .with_writer(|| log::Stderr)
         .log_internal_errors(false)
         .init();
 
     let (exit_code, error) = match run(&command_line) {
-        Ok(()) => return ExitCode::SUCCESS,
-        Err(Failure::Other(error)) => (1, error),
-        Err(Failure::BadConfig(error)) => (2, error),
+        Ok(()) => (0, None),
+        Err(Failure::Other(error)) => (1, Some(error)),
+        Err(Failure::BadConfig(error)) => (2, Some(error)),
     };
-    let _ = writeln!(io::stderr(), "error: {error:#}");
+    if let Some(error) = error {
+        log::write_line(&format!("error: {error:#}"));
+    }
+
+    log::flush();
     ExitCode::from(exit_code)
 }
 
