@@ -68,6 +68,9 @@ pub struct Config {
     /// [`Request::PeerFormat`](super::Request::PeerFormat).
     #[serde(default)]
     pub audit_nonce: Option<u64>,
+    /// Whether clients get [`Message::EventZxid`](super::Message::EventZxid).
+    #[serde(default)]
+    pub event_zxids: bool,
     /// With `audit_nonce`: the most ticks after its start for which a voter waits for the other voters before it takes part in an election.
     #[serde(default)]
     pub peer_wait_ticks: u32,
@@ -156,6 +159,7 @@ impl Config {
             has_joined: false,
             read_only: false,
             audit_nonce: None,
+            event_zxids: false,
             peer_wait_ticks: 20,
             auto_replace: true,
         }

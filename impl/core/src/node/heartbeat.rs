@@ -38,7 +38,7 @@ pub(super) struct Heartbeats {
     /// The tick at which the node stops being ready; `None` while it is not.
     ready_until: Option<u64>,
     /// The connections that wait for a sync, each with the first heartbeat that was sent after its request.
-    syncs: VecDeque<(u64, Connection)>,
+    pub(super) syncs: VecDeque<(u64, Connection)>,
 }
 
 /// A heartbeat that was sent.

@@ -28,7 +28,7 @@ pub(super) struct Term {
     #[serde(default)]
     pub(super) has_proposed_policy: bool,
     /// The tick at which each session expires. A session whose expiry is proposed has none.
-    sessions: Deadlines<SessionId>,
+    pub(super) sessions: Deadlines<SessionId>,
     /// The time of day at which each childless container or TTL node is removed.
     nodes: Deadlines<String>,
     /// The ending sessions for which no `Sweep` is in flight.

@@ -62,6 +62,9 @@ pub enum Message {
     MembershipCall(Connection, Box<MembershipRequest>),
     /// To that operator: the reply, which ends the connection.
     MembershipReply(Connection, Box<MembershipReply>),
+    /// To a client, with [`Config::event_zxids`](super::Config::event_zxids): the entry that has caused the next
+    /// [`Message::Event`]. An event that the client missed while it was disconnected has none.
+    EventZxid(Connection, Zxid),
 }
 
 impl Message {
@@ -74,6 +77,7 @@ impl Message {
             | Message::Call { on: connection, .. }
             | Message::Reply { on: connection, .. }
             | Message::Event(connection, _)
+            | Message::EventZxid(connection, _)
             | Message::CatalogCall(connection, _)
             | Message::CatalogReply(connection, _)
             | Message::MembershipCall(connection, _)

@@ -40,6 +40,7 @@
 //! | `membership.rs`, `change.rs`, `report.rs`, `cluster/` | the members, and how a stop entry changes them |
 //! | `history.rs`, `statement.rs`, `audit/` | the hash of the executed entries, and how a disk that has forgotten is found out |
 //! | `lock_client/` | the other end of a connection: the lock client in the node's messages, and its lease |
+//! | `monitor.rs` | views of the connections, for scheduling and for operators |
 //! | `read_only.rs` | reads without a quorum |
 //! | `agent/` | the service for Consul's clients: reads, writes and blocking queries of the catalog, its timers, and health checks |
 
@@ -63,6 +64,7 @@ mod lock_client;
 mod log;
 mod membership;
 mod message;
+mod monitor;
 mod operation;
 mod policy;
 mod proposer;
@@ -397,6 +399,7 @@ impl Node {
             Message::Connected(..)
             | Message::Reply { .. }
             | Message::Event(..)
+            | Message::EventZxid(..)
             | Message::CatalogReply(..)
             | Message::MembershipReply(..) => {}
         }

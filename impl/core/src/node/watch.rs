@@ -119,6 +119,9 @@ impl Node {
     pub(super) fn fire_watches(&mut self, change: &Change, acl: &Acl, effects: &mut Effects<Node>) {
         for connection in self.frontend.watches.fire(change) {
             if self.may_read(connection, acl) {
+                if self.config.event_zxids {
+                    effects.send(connection.client, Message::EventZxid(connection, self.state.zxid()));
+                }
                 effects.send(connection.client, Message::Event(connection, change.clone()));
             }
         }
