@@ -4,7 +4,8 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// The file descriptors that they may not take, so that storage, peers and monitoring can still open theirs.
+/// The file descriptors that they may not take, so that others can still open theirs. A quarter is for HTTP,
+/// a quarter for handshakes on the peer port, and the rest for storage, listeners and peers.
 const RESERVED: u64 = 256;
 /// A higher limit is treated as this one, which a semaphore can count on every platform.
 const MAX_LIMIT: u64 = 1 << 28;
@@ -12,11 +13,24 @@ const MAX_LIMIT: u64 = 1 << 28;
 /// The right to open one socket, until it is dropped.
 pub(crate) type File = OwnedSemaphorePermit;
 
+fn limit() -> u64 {
+    getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).min(MAX_LIMIT)
+}
+
+fn reserved() -> u64 {
+    RESERVED.min(limit() / 2)
+}
+
+/// The most unfinished handshakes on the peer port.
+pub(crate) fn peer_handshakes() -> usize {
+    reserved() as usize / 4
+}
+
 #[derive(Clone)]
 pub(crate) struct Files {
     total: u32,
     shared: Arc<Semaphore>,
-    /// Half of the reserve.
+    /// A quarter of the reserve.
     http: Arc<Semaphore>,
 }
 
@@ -27,13 +41,11 @@ impl Files {
         // If this fails, the old limit is read below.
         let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
 
-        let limit = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).min(MAX_LIMIT);
-        let reserved = RESERVED.min(limit / 2);
-        let shared = limit - reserved;
+        let shared = limit() - reserved();
         Files {
             total: shared as u32,
             shared: Arc::new(Semaphore::new(shared as usize)),
-            http: Arc::new(Semaphore::new(reserved as usize / 2)),
+            http: Arc::new(Semaphore::new(reserved() as usize / 4)),
         }
     }
 

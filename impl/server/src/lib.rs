@@ -25,6 +25,7 @@ mod listeners;
 mod lock;
 mod peers;
 mod probes;
+mod replies;
 mod seeding;
 mod server;
 mod startup;

@@ -5,8 +5,15 @@ use crate::config::Config;
 use crate::dns;
 use anyhow::{Context, Result};
 use std::io::{self, Write};
+use std::net::IpAddr;
+use std::time::Duration;
 use tokio::net::TcpListener;
+use tokio::time::{Instant, sleep};
 use tracing::warn;
+
+/// The longest wait for a host name to lead to this machine. A container's name is often published after its start.
+const NAME_TIMEOUT: Duration = Duration::from_secs(60);
+const NAME_RETRY: Duration = Duration::from_millis(500);
 
 /// The listening sockets; `None` for a port that is not configured.
 pub(crate) struct Listeners {
@@ -47,6 +54,7 @@ impl Listeners {
         let dns = match &config.dns_addr {
             Some(address) => {
                 let context = || format!("cannot listen on {address} for DNS (--dns-addr)");
+                wait_for_name(address).await;
                 Some(dns::Sockets::open(address).await.with_context(context)?)
             }
             None => None,
@@ -77,6 +85,9 @@ impl Listeners {
         if let Some(sockets) = &self.dns {
             line += &format!(" dns={}", sockets.local_addr()?);
         }
+
+        // A supervisor that has read this line finds the messages of the start in the log.
+        quorate_net::log::flush();
         // The server is useful even if nobody reads this.
         let _ = writeln!(io::stdout(), "{line}");
         Ok(())
@@ -85,7 +96,26 @@ impl Listeners {
 
 async fn listen(address: Option<&Address>, purpose: &str) -> Result<Option<TcpListener>> {
     let Some(address) = address else { return Ok(None) };
+    wait_for_name(address).await;
+
     let listener =
         address.listen().await.with_context(|| format!("cannot listen on {address} for {purpose}"))?;
     Ok(Some(listener))
+}
+
+/// Waits until a host name has an address of this machine, or until [`NAME_TIMEOUT`].
+async fn wait_for_name(address: &Address) {
+    let host = &address.host;
+    if host.parse::<IpAddr>().is_ok() {
+        return;
+    }
+
+    let any_port = Address { host: host.clone(), port: 0 };
+    let Err(error) = any_port.listen().await else { return };
+    warn!("{host} does not resolve to this machine ({error}); retrying for {NAME_TIMEOUT:?}");
+
+    let deadline = Instant::now() + NAME_TIMEOUT;
+    while Instant::now() < deadline && any_port.listen().await.is_err() {
+        sleep(NAME_RETRY).await;
+    }
 }

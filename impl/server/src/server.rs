@@ -1,15 +1,17 @@
 //! The process: it reads the configuration, opens ports and storage, starts the tasks, and handles signals.
 
-use crate::commands::Arguments;
-use crate::config::Config;
+use crate::commands::{Arguments, Command};
+use crate::config::{CommandLine, Config};
 use crate::engine::{self, Engine, Handle};
 use crate::listeners::Listeners;
+use crate::replies::Budget;
 use crate::startup::{self, Opened};
 use crate::{admin, consul, dns, files::Files, founding, http, peers, probes, tls, zookeeper};
 use anyhow::{Result, bail};
 use clap::FromArgMatches;
 use quorate_core::catalog::Member;
-use std::io::{self, Write};
+use quorate_net::log;
+use std::io;
 use std::process::ExitCode;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::mpsc;
@@ -39,10 +41,21 @@ pub fn main_with_version(version: &'static str) -> ExitCode {
         .with_target(false)
         // Another package of the same build may have enabled colours, which would end up in log files.
         .with_ansi(false)
-        .with_writer(io::stderr)
+        .with_writer(|| log::Stderr)
         .log_internal_errors(false)
         .init();
 
+    // The other commands serve nobody, and mix log lines with output of their own.
+    if matches!(command, None | Some(Command::Agent(_))) {
+        log::start();
+    }
+
+    let exit_code = run(command, command_line);
+    log::flush();
+    exit_code
+}
+
+fn run(command: Option<Command>, command_line: CommandLine) -> ExitCode {
     let result = match command {
         Some(command) => block_on(command.run()),
         None => match Config::load(command_line) {
@@ -66,8 +79,7 @@ pub fn main_with_version(version: &'static str) -> ExitCode {
 }
 
 fn print_error(error: &anyhow::Error) {
-    // `eprintln!` would panic if standard error is closed.
-    let _ = writeln!(io::stderr(), "error: {error:#}");
+    log::write_line(&format!("error: {error:#}"));
 }
 
 fn block_on(task: impl Future<Output = Result<()>>) -> Result<()> {
@@ -80,6 +92,9 @@ fn block_on(task: impl Future<Output = Result<()>>) -> Result<()> {
 
 /// Runs the server until it is stopped or fails.
 async fn serve(config: Config) -> Result<()> {
+    // SIGHUP asks for a reload, and must not end a server that has nothing to reload.
+    let _hangup = signal(SignalKind::hangup())?;
+
     let mut identity = startup::identify(&config).await?;
     let mut listeners = Listeners::open(&config).await?;
     let mut services = JoinSet::new();
@@ -106,11 +121,13 @@ async fn serve(config: Config) -> Result<()> {
     let member = config.consul.member(storage.identity().cluster);
     let (event_sender, event_receiver) = mpsc::channel(PEER_EVENTS);
     let (probe_sender, probe_receiver) = mpsc::unbounded_channel();
+    let replies = Budget::new(config.zookeeper.reply_budget());
     let engine = Engine::start(engine::Parts {
         config: node,
         storage,
         durable,
         links: links.clone(),
+        reads: engine::Reads::new(replies.clone(), config.zookeeper.max_buffered_bytes),
         events: event_receiver,
         member: member.clone(),
         probes: probe_sender,
@@ -133,7 +150,7 @@ async fn serve(config: Config) -> Result<()> {
         files.clone(),
         config.security.checks.clone(),
     ));
-    spawn_front_ends(&mut services, listeners, config, member, &handle, &files)?;
+    spawn_front_ends(&mut services, listeners, config, member, &handle, &files, replies)?;
 
     // As a task, the engine queues up behind the tasks that have input for it, and waking it takes no system call.
     let engine = tokio::spawn(engine.run());
@@ -158,6 +175,7 @@ fn spawn_front_ends(
     member: Member,
     engine: &Handle,
     files: &Files,
+    zookeeper_replies: Budget,
 ) -> io::Result<()> {
     if let Some(sockets) = listeners.dns {
         let consul::Settings { datacenter, access, .. } = &config.consul;
@@ -171,18 +189,26 @@ fn spawn_front_ends(
     }
 
     let security = config.security;
-    let clients = zookeeper::Table::default();
+    let clients = zookeeper::Table::new(zookeeper_replies);
+    let http_replies = Budget::new(config.zookeeper.reply_budget());
     let ports = [(listeners.zookeeper, security.zk), (listeners.zookeeper_tls, security.zk_tls)];
     services.spawn(zookeeper::serve(ports, config.zookeeper, engine.clone(), clients.clone(), files.clone()));
 
     let max_connections = config.consul.max_connections;
-    let monitoring = http::monitoring(engine.clone(), clients, security.credentials);
+    let monitoring = http::monitoring(engine.clone(), clients, http_replies.clone(), security.credentials);
     let shared_routes = monitoring.merge(consul::routes(config.consul, member, engine.clone()));
     for (listener, acceptor) in [(listeners.http, tls::Acceptor::Plain), (listeners.https, security.https)] {
         let Some(listener) = listener else { continue };
         let admin_routes = admin::routes(security.admin, listener.local_addr()?, engine.clone());
         let routes = admin_routes.merge(shared_routes.clone());
-        services.spawn(http::serve(listener, acceptor, routes, max_connections, files.clone()));
+        services.spawn(http::serve(
+            listener,
+            acceptor,
+            routes,
+            max_connections,
+            files.clone(),
+            http_replies.clone(),
+        ));
     }
     Ok(())
 }

@@ -22,6 +22,7 @@ mod reference;
 mod replication;
 mod single;
 mod storage;
+mod stress;
 mod tls;
 mod tokens;
 mod zookeeper;

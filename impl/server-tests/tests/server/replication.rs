@@ -193,5 +193,5 @@ fn a_pause_breaks_the_connections_of_peers_and_expires_no_session() {
     client.ok(Operation::Ping);
     client.ok(create("/after", b"", PERSISTENT));
     assert_eq!(count(&cluster[1]), 2);
-    assert!(cluster[0].log().contains("the server was paused"));
+    cluster[0].wait_for_log("the server was paused");
 }

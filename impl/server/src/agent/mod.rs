@@ -15,6 +15,7 @@ use crate::consul::hosts::{self, HostApi};
 use crate::consul::{Access, Settings};
 use crate::engine::{Command, Handle};
 use crate::files::Files;
+use crate::replies::Budget;
 use crate::uplink::Uplink;
 use crate::{dns, http, probes, text, tls};
 use anyhow::{Context, Result, anyhow, bail};
@@ -90,7 +91,14 @@ pub(crate) async fn run(flags: HostFlags) -> Result<()> {
     services.spawn(relay_reads(reads, uplink));
     // The servers apply the scope of the agent's token to these reads.
     services.spawn(dns::serve(sockets, datacenter, Access::Open, catalog, files.clone()));
-    services.spawn(http::serve(listener, tls::Acceptor::Plain, api.routes(), max_connections, files));
+    services.spawn(http::serve(
+        listener,
+        tls::Acceptor::Plain,
+        api.routes(),
+        max_connections,
+        files,
+        Budget::default(),
+    ));
 
     tokio::select! {
         failure = driver => failure??,

@@ -246,7 +246,10 @@ fn zookeeper_settings(
         shown,
         reconfig: options.reconfig.then(|| peers.clone()),
         super_digest: options.super_digest.clone(),
-        four_letter_words: options.four_letter_words.clone().unwrap_or(default.four_letter_words),
+        four_letter_words: zookeeper::Settings::allowed_words(
+            options.four_letter_words.clone(),
+            !options.no_read_only,
+        ),
     })
 }
 

@@ -129,7 +129,7 @@ fn the_limits_and_addresses_of_a_zoo_cfg_are_taken_over() {
         (port.max_connections_per_ip, port.max_connections, port.max_frame_bytes),
         (11, 12, 0x9f_ffff)
     );
-    assert_eq!(port.four_letter_words, ["ruok", "mntr", "srvr"]);
+    assert_eq!(port.four_letter_words, ["ruok", "mntr", "srvr", "isro"]);
     assert_eq!(port.super_digest.as_deref(), Some("super:abc="));
 }
 

@@ -1,6 +1,6 @@
 //! The task that owns the [`Node`]: it feeds the node inputs in batches, and moves its outputs.
 //!
-//! A batch is everything that is queued: finished commits, messages of peers and of clients, and then the timers that are due. The
+//! A batch is the finished commits, the messages of peers, a bounded amount of work for clients, and the timers that are due. The
 //! tasks that write to sockets run after the batch, and the storage thread gets its writes at the end of it. So under load, one system
 //! call carries many messages, and one sync many writes.
 
@@ -9,13 +9,16 @@ mod faults;
 mod handle;
 mod notices;
 mod outputs;
+mod reads;
 mod report;
 mod shutdown;
 mod status;
 mod timers;
+mod work;
 
 pub(crate) use faults::{describe_fault, describe_peer};
 pub(crate) use handle::{Command, Handle};
+pub(crate) use reads::Reads;
 pub(crate) use status::{Histogram, Role, Status};
 
 use crate::peers::{Event, Links};
@@ -34,9 +37,10 @@ use timers::{ELECTION, Timers};
 use tokio::sync::mpsc::{Receiver, UnboundedReceiver, UnboundedSender};
 use tokio::time::{Instant, sleep_until};
 use tracing::{info, warn};
+use work::Work;
 
-/// The most commands in one batch, so that timers and sockets get their turn.
-const BATCH_COMMANDS: usize = 4096;
+/// The assumed size of a reply of the catalog.
+const CATALOG_REPLY_BYTES: u64 = 4096;
 /// How often a server that is stopping checks whether it is done.
 const STOP_POLL: Duration = Duration::from_millis(5);
 
@@ -75,6 +79,7 @@ pub(crate) struct Parts {
     /// The state that `storage` has recovered.
     pub(crate) durable: Durable,
     pub(crate) links: Links,
+    pub(crate) reads: Reads,
     /// The events of the peer transport.
     pub(crate) events: Receiver<Event>,
     /// This server's entry in the catalog.
@@ -88,6 +93,9 @@ pub(crate) struct Engine {
     outputs: Outputs,
     handle: Handle,
     commands: UnboundedReceiver<Command>,
+    reads: Reads,
+    /// The work for clients in the current part of the batch.
+    work: Work,
     commits: Commits,
     events: Receiver<Event>,
     report: Report,
@@ -104,8 +112,9 @@ pub(crate) struct Engine {
 impl Engine {
     /// Recovers the node, and replays its log.
     pub(crate) fn start(parts: Parts) -> Result<Engine, EngineError> {
-        let Parts { mut config, storage, durable, links, events, member, probes } = parts;
+        let Parts { mut config, storage, durable, links, reads, events, member, probes } = parts;
         config.audit_nonce = Some(getrandom::u64().map_err(EngineError::Random)?);
+        config.event_zxids = true;
         let initial = MembershipRequest::Start(links.settings().initial(storage.identity()).into());
         let (disk, commits) = Disk::spawn(storage)?;
         let (handle, commands) = Handle::new(links.clone());
@@ -138,6 +147,8 @@ impl Engine {
             outputs,
             handle,
             commands,
+            reads,
+            work: Work::begin(),
             commits,
             events,
             report: Report::default(),
@@ -188,6 +199,7 @@ impl Engine {
                 commit = self.commits.recv() => Some(Input::Commit(commit.ok_or(EngineError::StorageCrashed)?)),
                 Some(event) = self.events.recv(), if self.outputs.disk.has_room() => Some(Input::Peer(event)),
                 Some(command) = self.commands.recv() => Some(Input::Command(command)),
+                () = self.reads.ready() => None,
                 () = &mut sleep => None,
             };
 
@@ -200,9 +212,8 @@ impl Engine {
             }
 
             self.run_batch(first)?;
-            // More commands wait, so the loop would never sleep. The sockets' tasks need their
-            // turn.
-            if !self.commands.is_empty() {
+            // The loop might not sleep, but the sockets' tasks need their turn. They also charge the replies to large reads.
+            if !self.commands.is_empty() || self.work.has_begun() {
                 tokio::task::yield_now().await;
             }
         }
@@ -215,7 +226,7 @@ impl Engine {
         }
     }
 
-    /// Handles the input that woke the engine, then all queued inputs, then the timers that are due.
+    /// Handles the input that woke the engine, then the queued inputs, then the timers that are due.
     fn run_batch(&mut self, first: Option<Input>) -> Result<(), EngineError> {
         self.outputs.now = Instant::now();
         if let Some(stall) = self.outputs.timers.absorb_stall(self.outputs.now)
@@ -241,15 +252,28 @@ impl Engine {
             self.handle_input(Input::Peer(event))?;
         }
 
-        for _ in 0..BATCH_COMMANDS {
-            let Ok(command) = self.commands.try_recv() else { break };
-            self.handle_input(Input::Command(command))?;
-        }
+        self.serve_clients();
 
         while let Some(timer) = self.outputs.timers.pop_due(self.outputs.now) {
             self.fire(timer);
         }
         self.finish_batch()
+    }
+
+    /// Handles commands, and then large reads. Each kind has its own bound, so neither starves the other.
+    fn serve_clients(&mut self) {
+        self.work = Work::begin();
+        while !self.work.is_exhausted()
+            && let Ok(command) = self.commands.try_recv()
+        {
+            self.work.add_input();
+            self.handle_command(command);
+        }
+
+        self.work = Work::begin();
+        while let Some((connection, message)) = self.reads.next(self.driver.machine(), &mut self.work) {
+            self.driver.message(connection.client, message, &mut self.outputs);
+        }
     }
 
     fn handle_input(&mut self, input: Input) -> Result<(), EngineError> {
@@ -299,12 +323,15 @@ impl Engine {
         match command {
             Command::Open(connection, messages) => self.outputs.open(connection, messages),
             Command::Client(message, since) => {
-                if let Some(client) = self.outputs.track_client_message(&message, since) {
+                if let Some(client) = self.outputs.track_client_message(&message, since)
+                    && let Some(message) = self.reads.admit(message, self.driver.machine(), &mut self.work)
+                {
                     self.driver.message(client, message, &mut self.outputs);
                 }
             }
             Command::Call(connection, request, caller) => {
                 if let Some(caller) = caller {
+                    self.work.add_bytes(CATALOG_REPLY_BYTES);
                     self.outputs.calls.insert(connection, caller);
                 }
                 self.driver.message(connection.client, request, &mut self.outputs);

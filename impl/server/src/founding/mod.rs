@@ -11,6 +11,7 @@ use crate::config::Config;
 use crate::files::Files;
 use crate::listeners::Listeners;
 use crate::peers::Survey;
+use crate::replies::Budget;
 use crate::storage::{Identity, Storage};
 use crate::tls::Acceptor;
 use crate::{http, startup, zookeeper};
@@ -101,7 +102,14 @@ async fn explain(
         let Some(listener) = listener else { continue };
         let routes = http::waiting::routes(config, reason.clone());
         let limit = config.consul.max_connections;
-        ports.spawn(http::serve(duplicate(listener)?, acceptor.clone(), routes, limit, files.clone()));
+        ports.spawn(http::serve(
+            duplicate(listener)?,
+            acceptor.clone(),
+            routes,
+            limit,
+            files.clone(),
+            Budget::default(),
+        ));
     }
     for (listener, acceptor) in
         [(&listeners.zookeeper, &security.zk), (&listeners.zookeeper_tls, &security.zk_tls)]

@@ -1,13 +1,17 @@
 //! Accepts HTTP connections. At the limit an old one is closed, so that idle and slow clients lock nobody out.
 
+use super::bounded::{self, Metered};
 use crate::files::{File, Files};
+use crate::replies::{Account, Budget};
 use crate::tls::Acceptor;
-use axum::Router;
+use axum::{Router, body::Body, http::Request};
+use hyper::body::Incoming;
 use hyper::server::conn::http1;
-use hyper::service::{Service, service_fn};
+use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
@@ -38,6 +42,7 @@ pub(crate) async fn serve(
     routes: Router,
     limit: u32,
     files: Files,
+    replies: Budget,
 ) {
     tracing::trace!(?routes, "serving HTTP");
     let mut tasks = JoinSet::new();
@@ -63,7 +68,8 @@ pub(crate) async fn serve(
 
                 let user = Arc::new(());
                 let users = Arc::downgrade(&user);
-                let task = tasks.spawn(serve_connection(id, stream, acceptor.clone(), routes.clone(), user));
+                let account = replies.open_account();
+                let task = tasks.spawn(serve_connection(id, stream, acceptor.clone(), routes.clone(), user, account));
                 open.insert(id, Connection { task, users, file });
             }
         }
@@ -89,6 +95,7 @@ async fn serve_connection(
     acceptor: Acceptor,
     routes: Router,
     user: Arc<()>,
+    account: Account,
 ) -> u64 {
     let stream = match acceptor.accept(stream).await {
         Ok(stream) => stream,
@@ -99,13 +106,13 @@ async fn serve_connection(
     };
 
     let routes = TowerToHyperService::new(routes);
-    let service = service_fn(|request| {
-        let response = routes.call(request);
+    let service = service_fn(|request: Request<Incoming>| {
+        let response = Box::pin(bounded::respond(&routes, request.map(Body::new), &account));
         let user = Arc::clone(&user);
         async move {
             // This reference marks the connection as busy until the response is ready.
             let _user = user;
-            response.await
+            Ok::<_, Infallible>(response.await)
         }
     });
 
@@ -115,6 +122,11 @@ async fn serve_connection(
         .header_read_timeout(HEAD_TIMEOUT)
         .max_buf_size(HEAD_BYTES)
         .title_case_headers(true);
-    let _ = http.serve_connection(TokioIo::new(stream), service).await;
+
+    let stream = TokioIo::new(Metered { stream, account: account.clone() });
+    tokio::select! {
+        _ = http.serve_connection(stream, service) => {}
+        () = account.evicted() => {}
+    }
     id
 }

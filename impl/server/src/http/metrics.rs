@@ -2,6 +2,7 @@
 
 use crate::engine::{Histogram, Role, Status};
 use crate::peers::PeerStatus;
+use crate::replies::Budget;
 use crate::tls::Credentials;
 use crate::zookeeper::Table;
 use quorate_net::metrics::Page;
@@ -46,12 +47,21 @@ const PEER_METRICS: [PeerMetric; 6] = [
     },
 ];
 
-pub(super) fn render(status: &Status, peers: &[PeerStatus], clients: &Table, tls: &[Credentials]) -> String {
+pub(super) fn render(
+    status: &Status,
+    peers: &[PeerStatus],
+    clients: &Table,
+    http_replies: &Budget,
+    tls: &[Credentials],
+) -> String {
     let mut page = Page::new("quorate");
     add_status(&mut page, status);
     add_requests(&mut page, status);
     add_commits(&mut page, &status.commits);
     add_clients(&mut page, clients);
+    add_replies(&mut page, [("zookeeper", &clients.replies), ("http", http_replies)]);
+    page.scalars("stderr_dropped_lines_total", "The log lines that standard error did not take.")
+        .add(&[], quorate_net::log::dropped_lines());
     add_peers(&mut page, peers);
     add_certificates(&mut page, tls);
     page.encode()
@@ -117,6 +127,20 @@ fn add_clients(page: &mut Page, clients: &Table) {
         page.scalars("client_faults_total", "The connections and requests that were refused, by reason.");
     for (reason, count) in clients.faults() {
         faults.add(&[("reason", reason)], count);
+    }
+}
+
+fn add_replies(page: &mut Page, budgets: [(&str, &Budget); 2]) {
+    let mut pending =
+        page.scalars("pending_reply_bytes", "The bytes of large replies that are not yet sent.");
+    for (protocol, budget) in budgets {
+        pending.add(&[("protocol", protocol)], budget.used());
+    }
+
+    let mut closed =
+        page.scalars("stalled_connections_total", "The connections that were closed for not reading.");
+    for (protocol, budget) in budgets {
+        closed.add(&[("protocol", protocol)], budget.closed_connections());
     }
 }
 

@@ -1,5 +1,6 @@
 //! The HTTP port, and its endpoints for monitoring: `/metrics`, `/healthz` and `/readyz`.
 
+mod bounded;
 mod connections;
 mod metrics;
 pub(crate) mod waiting;
@@ -7,6 +8,7 @@ pub(crate) mod waiting;
 pub(crate) use connections::serve;
 
 use crate::engine::Handle;
+use crate::replies::Budget;
 use crate::tls::Credentials;
 use crate::zookeeper::Table;
 use axum::extract::State;
@@ -14,17 +16,22 @@ use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::{Router, routing::get};
 
-pub(crate) fn monitoring(engine: Handle, clients: Table, tls: Vec<Credentials>) -> Router {
+pub(crate) fn monitoring(engine: Handle, clients: Table, replies: Budget, tls: Vec<Credentials>) -> Router {
     Router::new()
-        .route("/metrics", get(move |engine| metrics(engine, clients, tls)))
+        .route("/metrics", get(move |engine| metrics(engine, clients, replies, tls)))
         // The engine runs on this thread, and the process ends with it. So any answer shows that it lives.
         .route("/healthz", get(async || "ok\n"))
         .route("/readyz", get(readiness))
         .with_state(engine)
 }
 
-async fn metrics(State(engine): State<Handle>, clients: Table, tls: Vec<Credentials>) -> impl IntoResponse {
-    let page = metrics::render(&engine.status(), &engine.peers(), &clients, &tls);
+async fn metrics(
+    State(engine): State<Handle>,
+    clients: Table,
+    replies: Budget,
+    tls: Vec<Credentials>,
+) -> impl IntoResponse {
+    let page = metrics::render(&engine.status(), &engine.peers(), &clients, &replies, &tls);
     ([(header::CONTENT_TYPE, quorate_net::metrics::CONTENT_TYPE)], page)
 }
 

@@ -4,6 +4,7 @@ use super::metrics;
 use crate::config::Config;
 use crate::engine::{Role, Status};
 use crate::peers::{Links, Terms};
+use crate::replies::Budget;
 use crate::zookeeper::Table;
 use axum::Router;
 use axum::http::{StatusCode, Uri, header};
@@ -44,5 +45,11 @@ fn metrics_page(config: &Config) -> String {
     status.id = peers.own_id();
     // Without a vote it is no follower.
     status.role = Role::Observer;
-    metrics::render(&status, &unconnected.status(), &Table::default(), &security.credentials)
+    metrics::render(
+        &status,
+        &unconnected.status(),
+        &Table::default(),
+        &Budget::default(),
+        &security.credentials,
+    )
 }

@@ -6,6 +6,7 @@ use super::handshake;
 use super::hello::Lane;
 use super::links::{Event, Links};
 use super::throttle::Throttle;
+use crate::files::peer_handshakes;
 use crate::tls::Stream;
 use quorate_machine::NodeId;
 use std::collections::{BTreeMap, VecDeque};
@@ -19,8 +20,6 @@ use tokio::sync::mpsc::Sender;
 use tokio::task::{AbortHandle, JoinSet};
 use tracing::{debug, warn};
 
-/// Beyond this many unfinished handshakes the oldest is dropped, so that idle connections cannot lock a peer out.
-pub(super) const MAX_HANDSHAKES: usize = 128;
 /// The pause after a failure to accept, such as a lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
@@ -50,7 +49,11 @@ pub(super) async fn run(listener: TcpListener, links: Links, events: Sender<Even
     loop {
         tokio::select! {
             accepted = listener.accept() => match accepted {
-                Ok((stream, address)) => connections.start_handshake(stream, address.ip(), links.clone()),
+                Ok((stream, address)) => {
+                    connections.start_handshake(stream, address.ip(), links.clone());
+                    // An aborted handshake closes its socket when it next runs.
+                    tokio::task::yield_now().await;
+                }
                 Err(error) => {
                     tokio::time::sleep(ACCEPT_PAUSE).await;
                     connections.warn(&format!("cannot accept the connection of a peer: {error}"));
@@ -66,14 +69,14 @@ pub(super) async fn run(listener: TcpListener, links: Links, events: Sender<Even
 }
 
 impl Connections {
-    /// Spawns a handshake. Beyond [`MAX_HANDSHAKES`] it aborts the oldest, so that idle connections
+    /// Spawns a handshake. Beyond [`peer_handshakes`] it aborts the oldest, so that idle connections
     /// cannot lock a peer out.
     fn start_handshake(&mut self, stream: TcpStream, ip: IpAddr, links: Links) {
         let handshake = self.handshakes.spawn(async move { (ip, admit(stream, links).await) });
         self.unfinished.retain(|earlier| !earlier.is_finished());
         self.unfinished.push_back(handshake);
 
-        if self.unfinished.len() > MAX_HANDSHAKES
+        if self.unfinished.len() > peer_handshakes()
             && let Some(oldest) = self.unfinished.pop_front()
         {
             oldest.abort();

@@ -1,6 +1,5 @@
 //! An empty server keeps asking the listed members for their cluster, and tells them its vote. Each exchange is one handshake.
 
-use super::accept::MAX_HANDSHAKES;
 use super::connection::LinkError;
 use super::hello::{Hello, Lane, Place, Terms};
 use super::settings::{Member, Settings};
@@ -8,6 +7,7 @@ use super::throttle::Throttle;
 use super::{dial, handshake, join};
 use crate::address::Address;
 use crate::config::Config;
+use crate::files::peer_handshakes;
 use crate::founding::{Answer, Vote};
 use crate::storage::CONFIGURED_ID_BYTES;
 use std::collections::{BTreeMap, VecDeque};
@@ -194,7 +194,7 @@ async fn keep_answering(mut listener: TcpListener, shared: Arc<Shared>) {
                 let shared = Arc::clone(&shared);
                 unfinished.retain(|handshake| !handshake.is_finished());
                 unfinished.push_back(handshakes.spawn(async move { (address.ip(), answer(stream, &shared).await) }));
-                if unfinished.len() > MAX_HANDSHAKES && let Some(oldest) = unfinished.pop_front() {
+                if unfinished.len() > peer_handshakes() && let Some(oldest) = unfinished.pop_front() {
                     oldest.abort();
                 }
             }

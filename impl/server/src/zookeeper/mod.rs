@@ -101,7 +101,11 @@ async fn accept(listener: Option<TcpListener>, acceptor: Acceptor, port: &Arc<Po
                 let port = Arc::clone(port);
                 let acceptor = acceptor.clone();
                 tokio::spawn(async move {
-                    connection::run(stream, acceptor, row, port).await;
+                    let account = row.account.clone();
+                    tokio::select! {
+                        () = connection::run(stream, acceptor, row, port) => {}
+                        () = account.evicted() => {}
+                    }
                     drop(file);
                 });
             }

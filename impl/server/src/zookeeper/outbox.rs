@@ -5,6 +5,7 @@
 use super::reply;
 use super::request::{Call, Echo};
 use super::table::{Activity, LastReply, Load};
+use crate::replies::{Account, Charge};
 use quorate_core::lock::{Change, Password, Zxid};
 use quorate_core::node::{Body, ClientRequest, ConnectResponse, Message, Read};
 use quorate_machine::Weigh;
@@ -40,23 +41,22 @@ struct Unanswered {
 }
 
 enum Unsent {
-    Reply(Zxid, Body),
+    Reply(Zxid, Body, Option<Charge>),
     Ping(Zxid),
-    Event(Change),
+    Event(Option<Zxid>, Change),
 }
 
 impl Unsent {
     fn bytes(&self) -> u64 {
         let owned = match self {
-            Unsent::Reply(_, body) => body.weight(),
+            Unsent::Reply(_, body, _) => body.weight(),
             Unsent::Ping(_) => 0,
-            Unsent::Event(change) => change.path().len() as u64,
+            Unsent::Event(_, change) => change.path().len() as u64,
         };
         size_of::<Unsent>() as u64 + owned
     }
 }
 
-#[derive(Default)]
 pub(super) struct Outbox {
     /// The password for the reply to the handshake.
     password: Password,
@@ -67,6 +67,11 @@ pub(super) struct Outbox {
     /// The requests and pings whose replies are not encoded, and the bytes of `unanswered` and `unsent`.
     load: Load,
     event_bytes: u64,
+    /// The entry that has caused the next event.
+    event_zxid: Option<Zxid>,
+    account: Account,
+    /// The charges for the large replies in `encoded`.
+    charges: Vec<Charge>,
     encoded: Vec<u8>,
     /// The bytes of `encoded` that the socket has taken.
     written: usize,
@@ -74,8 +79,21 @@ pub(super) struct Outbox {
 }
 
 impl Outbox {
-    pub(super) fn new(password: Password, has_read_only_flag: bool) -> Outbox {
-        let mut outbox = Outbox { password, has_read_only_flag, ..Outbox::default() };
+    pub(super) fn new(password: Password, has_read_only_flag: bool, account: Account) -> Outbox {
+        let mut outbox = Outbox {
+            password,
+            has_read_only_flag,
+            unanswered: VecDeque::new(),
+            unsent: VecDeque::new(),
+            load: Load::default(),
+            event_bytes: 0,
+            event_zxid: None,
+            account,
+            charges: Vec::new(),
+            encoded: Vec::new(),
+            written: 0,
+            activity: Activity::default(),
+        };
         // The handshake was the first frame.
         outbox.activity.traffic.received = 1;
         outbox
@@ -110,16 +128,23 @@ impl Outbox {
                 self.connect(response);
                 return;
             }
-            Message::Reply { xid: xid::ORDERED, zxid, body, .. } => Unsent::Reply(zxid, body),
+            Message::Reply { on, xid: xid::ORDERED, zxid, body, .. } => {
+                let charge = self.account.charge_reply(on, body.weight());
+                Unsent::Reply(zxid, body, charge)
+            }
             Message::Reply { xid: xid::PING, zxid, .. } => Unsent::Ping(zxid),
-            Message::Event(_, change) => Unsent::Event(change),
+            Message::EventZxid(_, zxid) => {
+                self.event_zxid = Some(zxid);
+                return;
+            }
+            Message::Event(_, change) => Unsent::Event(self.event_zxid.take(), change),
             // This includes the reply to a keep-alive ping, which the client has not sent.
             _ => return,
         };
 
         let bytes = unsent.bytes();
         self.load.bytes += bytes;
-        if matches!(unsent, Unsent::Event(_)) {
+        if matches!(unsent, Unsent::Event(..)) {
             self.event_bytes += bytes;
         }
         self.unsent.push_back(unsent);
@@ -146,15 +171,18 @@ impl Outbox {
             self.activity.traffic.sent += 1;
 
             match unsent {
-                Unsent::Reply(zxid, body) => self.answer(zxid, &body, now),
+                Unsent::Reply(zxid, body, charge) => {
+                    self.answer(zxid, &body, now);
+                    self.charges.extend(charge);
+                }
                 Unsent::Ping(zxid) => {
                     self.load.requests -= 1;
                     let header = Header { xid: xid::PING, code: opcode::PING };
                     reply::reply(header, &Echo::Nothing, zxid, &Body::Done, &mut self.encoded);
                 }
-                Unsent::Event(change) => {
+                Unsent::Event(zxid, change) => {
                     self.event_bytes -= bytes;
-                    reply::event(change, &mut self.encoded);
+                    reply::event(zxid, change, &mut self.encoded);
                 }
             }
         }
@@ -182,6 +210,7 @@ impl Outbox {
     /// Marks `count` bytes as written. Once the connection is idle, its buffers give back the
     /// memory of a burst.
     pub(super) fn advance(&mut self, count: usize) {
+        self.account.note_written(count);
         self.written += count;
         if self.written < self.encoded.len() {
             return;
@@ -189,6 +218,11 @@ impl Outbox {
 
         self.written = 0;
         self.encoded.clear();
+        if !self.charges.is_empty() {
+            self.charges.clear();
+            self.encoded = Vec::new();
+        }
+
         if self.unsent.is_empty() && self.unanswered.is_empty() {
             self.encoded.shrink_to(WRITE_BYTES);
             self.unsent.shrink_to(IDLE_CAPACITY);

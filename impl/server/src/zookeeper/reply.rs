@@ -42,7 +42,7 @@ pub(super) fn connected(
 }
 
 /// Appends a watch event. The kinds are the numbers of ZooKeeper's `EventType`.
-pub(super) fn event(change: Change, out: &mut Vec<u8>) {
+pub(super) fn event(zxid: Option<Zxid>, change: Change, out: &mut Vec<u8>) {
     let (kind, path) = match change {
         Change::Created(path) => (1, path),
         Change::Deleted(path) => (2, path),
@@ -50,7 +50,7 @@ pub(super) fn event(change: Change, out: &mut Vec<u8>) {
         Change::Children(path) => (4, path),
     };
 
-    let header = Reply { xid: EVENT_XID, zxid: -1, error: 0 };
+    let header = Reply { xid: EVENT_XID, zxid: zxid.map_or(-1, |zxid| zxid.0 as i64), error: 0 };
     append_frame(&(header, Event { kind, state: CONNECTED, path }), out);
 }
 

@@ -189,14 +189,15 @@ impl Call {
         }
     }
 
-    /// Translates a multi, and keeps the opcodes for its reply. Within a multi, ZooKeeper 3.8 takes
-    /// the kind of a creation from its mode, and reports a stat only for containers and TTL nodes.
+    /// Translates a multi, and keeps the opcodes for its reply. Within a multi, ZooKeeper 3.9 takes
+    /// the kind of a creation from its mode, and reports a stat only for `create2`, containers and TTL nodes.
     fn multi(&mut self, mut operations: Vec<Operation<'_>>) -> ClientRequest {
         for operation in &mut operations {
             if let Operation::Create { opcode: code, mode, .. } = operation {
                 *code = match (*code, *mode) {
                     (_, mode::CONTAINER) => opcode::CREATE_CONTAINER,
                     (opcode::CREATE_TTL, mode::TTL | mode::TTL_SEQUENTIAL) => opcode::CREATE_TTL,
+                    (opcode::CREATE2, _) => opcode::CREATE2,
                     _ => opcode::CREATE,
                 };
             }

@@ -64,7 +64,7 @@ pub(super) async fn serve(
         connection,
         phase: Phase::Open,
         inbox,
-        outbox: Outbox::new(handshake.request.password, handshake.has_read_only_flag),
+        outbox: Outbox::new(handshake.request.password, handshake.has_read_only_flag, row.account.clone()),
         other_load: Load::default(),
         waiting_since: None,
         is_at_end: false,

@@ -35,6 +35,22 @@ pub(crate) struct Settings {
     pub(crate) shown: Vec<(String, String)>,
 }
 
+impl Settings {
+    /// The configured or the default words. A read-only client asks `isro` to find a server that has a quorum.
+    pub(crate) fn allowed_words(configured: Option<Vec<String>>, has_read_only_mode: bool) -> Vec<String> {
+        let mut words = configured.unwrap_or_else(|| Settings::default().four_letter_words);
+        if has_read_only_mode {
+            words.push("isro".to_owned());
+        }
+        words
+    }
+
+    /// The bytes of large replies that the clients of one protocol may leave unread.
+    pub(crate) fn reply_budget(&self) -> u64 {
+        self.max_total_buffered_bytes.div_ceil(4)
+    }
+}
+
 impl Default for Settings {
     fn default() -> Settings {
         Settings {

@@ -1,6 +1,7 @@
 //! The open connections, with what the limits, the four-letter words and the metrics need to know of them.
 
 use super::settings::Settings;
+use crate::replies::{Account, Budget};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
@@ -116,7 +117,10 @@ pub(super) struct Entry {
 
 /// The table of connections. Clones share it.
 #[derive(Clone, Default)]
-pub(crate) struct Table(Arc<Mutex<Rows>>);
+pub(crate) struct Table {
+    rows: Arc<Mutex<Rows>>,
+    pub(crate) replies: Budget,
+}
 
 #[derive(Default)]
 struct Rows {
@@ -159,8 +163,12 @@ impl Rows {
 }
 
 impl Table {
+    pub(crate) fn new(replies: Budget) -> Table {
+        Table { rows: Arc::default(), replies }
+    }
+
     fn rows(&self) -> MutexGuard<'_, Rows> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.rows.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Enters a new connection, unless a limit is reached.
@@ -183,7 +191,7 @@ impl Table {
         rows.next += 1;
         *rows.per_ip.entry(peer.ip()).or_default() += 1;
         rows.open.insert(id, Entry { peer, established: SystemTime::now(), activity: Activity::default() });
-        Some(Row { table: self.clone(), id, peer })
+        Some(Row { table: self.clone(), id, peer, account: self.replies.open_account() })
     }
 
     /// Counts a fault, and logs it. A text of the client must be escaped.
@@ -233,6 +241,7 @@ pub(super) struct Row {
     table: Table,
     id: u64,
     pub(super) peer: SocketAddr,
+    pub(super) account: Account,
 }
 
 impl Row {

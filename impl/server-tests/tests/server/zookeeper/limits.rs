@@ -1,6 +1,7 @@
 //! Clients that send too much, too little or nonsense, or that do not read, beside a healthy one.
 
 use super::cases::start;
+use crate::stress::peak_memory;
 use quorate_server_fixtures::client::*;
 use quorate_server_fixtures::cluster::{Cluster, Server, program, wait_until};
 use quorate_wire::zookeeper::{Connect, Header, Operation, frame, opcode};
@@ -19,13 +20,6 @@ fn faults(server: &Server, reason: &str) -> u64 {
 #[track_caller]
 fn wait_for_metric(server: &Server, name: &str, value: u64) {
     wait_until(&format!("{name} to be {value}"), || server.metric(name) == Some(value));
-}
-
-/// The most memory that the process has had so far, in megabytes.
-fn peak_memory(server: &Server) -> u64 {
-    let status = std::fs::read_to_string(format!("/proc/{}/status", server.pid())).unwrap();
-    let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();
-    line.split_whitespace().next().unwrap().parse::<u64>().unwrap() / 1024
 }
 
 #[test]

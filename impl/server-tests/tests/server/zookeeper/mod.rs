@@ -7,4 +7,5 @@ mod limits;
 mod read_only;
 mod reconfig;
 mod stock;
+mod version_3_9;
 mod words;

@@ -69,7 +69,10 @@ impl Comparison {
         answers: Both<&Answer>,
     ) -> Result<(), String> {
         same("events", answers.map(Answer::event))?;
-        let Some(request) = request else { return same("the frames of an event", answers) };
+        let Some(request) = request else {
+            let [ours, theirs] = answers;
+            return same("the frames of an event", [&excuses::without_event_zxid(ours), theirs]);
+        };
         if excuses::is_sasl_refusal(request, answers) {
             return Ok(());
         }
@@ -89,6 +92,7 @@ impl Comparison {
         let [(ours, our_stats), (theirs, their_stats)] = answers.map(|answer| {
             let (mut response, mut stats) = (answer.response(), Vec::new());
             assert_eq!(frame(&response)[4..], answer.body, "the codec must account for every byte");
+            excuses::drop_create2_stats(request, &mut response);
             normalise(&mut response, &mut stats);
             (response, stats)
         });

@@ -63,6 +63,27 @@ pub(super) fn is_leftover(request: &Request, [ours, theirs]: [&Answer; 2]) -> bo
         && theirs.body == empty_list
 }
 
+/// An event has the zxid of its write, as in 3.9.
+pub(super) fn without_event_zxid(ours: &Answer) -> Answer {
+    let mut event = ours.clone();
+    event.header.zxid = -1;
+    event
+}
+
+/// Within a multi, `create2` is answered with a stat, as in 3.9. ZooKeeper 3.8.0 has one only for a container.
+pub(super) fn drop_create2_stats(request: &Request, response: &mut Response<'_>) {
+    let Some(Operation::Multi(operations)) = request.operation() else { return };
+    let Response::Multi(results) = response else { return };
+
+    for (operation, result) in operations.iter().zip(results) {
+        if let Operation::Create { opcode: opcode::CREATE2, mode: 0..=3, .. } = operation
+            && let Ok((opcode::CREATE2, Response::Created(path, _))) = *result
+        {
+            *result = Ok((opcode::CREATE, Response::Path(path)));
+        }
+    }
+}
+
 /// `setWatches` reports no missed change of a node that the client may not read.
 pub(super) fn drop_unreadable_events(theirs: &mut Vec<Answer>, unreadable: &[&String]) {
     theirs.retain(|answer| answer.event().is_none_or(|event| !unreadable.contains(&&event.path)));

@@ -1,0 +1,124 @@
+//! Many clients ask for large replies, and some never read them.
+
+use super::peak_memory;
+use quorate_server_fixtures::client::*;
+use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
+use quorate_server_fixtures::rest::{Rest, request};
+use quorate_wire::zookeeper::Operation;
+
+fn metric(server: &Server, name: &str, protocol: &str) -> u64 {
+    server.metric(&format!("quorate_{name}{{protocol=\"{protocol}\"}}")).unwrap()
+}
+
+#[track_caller]
+fn assert_growth_below(server: &Server, before: u64, megabytes: u64) {
+    let growth = peak_memory(server).saturating_sub(before);
+    println!("the server grew by {growth} MB");
+    assert!(growth < megabytes, "the server grew by {growth} MB");
+}
+
+/// Every client lists `/parent`, half of them behind a sync, and then `writer` writes. Returns whether a listing
+/// saw that write, for which the leader must have exchanged messages with a follower.
+fn write_overtakes_listings(leader: &Server, clients: &mut [Client], writer: &mut Client) -> bool {
+    // The server finds all requests at once.
+    leader.signal("STOP");
+    for client in clients.iter_mut().step_by(2) {
+        client.send(Operation::Sync("/"));
+    }
+    for client in clients.iter_mut() {
+        client.send(children("/parent"));
+        client.flush().unwrap();
+    }
+    writer.send(set("/", b""));
+    writer.flush().unwrap();
+    leader.signal("CONT");
+
+    for client in clients.iter_mut().step_by(2) {
+        client.receive().unwrap();
+    }
+    for client in clients.iter_mut() {
+        assert!(client.receive().unwrap().body.len() > 200_000);
+    }
+
+    let written = writer.receive().unwrap().header.zxid;
+    clients.iter().skip(1).step_by(2).any(|client| client.last_zxid >= written)
+}
+
+#[test]
+fn a_leader_replicates_while_500_clients_list_10_000_children() {
+    let cluster = Cluster::start(3);
+    let leader = &cluster[cluster.leader()];
+    let mut writer = Client::connect(leader.zk_addr());
+    writer.ok(create("/parent", b"", PERSISTENT));
+    let paths: Vec<String> = (0..10_000).map(|number| format!("/parent/child-{number:010}")).collect();
+    for chunk in paths.chunks(500) {
+        writer.ok(Operation::Multi(chunk.iter().map(|path| create(path, b"", PERSISTENT)).collect()));
+    }
+    let mut clients: Vec<Client> = (0..500).map(|_| Client::connect(leader.zk_addr())).collect();
+    let before = peak_memory(leader);
+
+    // On a loaded machine, the followers may miss a round.
+    wait_until("a write among the listings", || write_overtakes_listings(leader, &mut clients, &mut writer));
+
+    // Replies that the kernel's buffers do not take may use half of the budget.
+    assert_growth_below(leader, before, 40);
+}
+
+#[test]
+fn thirty_http_clients_that_never_read_hold_bounded_memory_and_starve_nobody() {
+    let cluster = Cluster::start(1);
+    let server = &cluster[0];
+    let mut writer = Rest::new(server.http_addr());
+    for number in 0..20 {
+        writer.put(&format!("kv/large/{number}"), "x".repeat(500_000));
+    }
+    let before = peak_memory(server);
+
+    let mut stalled = Vec::new();
+    for round in 0..30 {
+        writer.put("kv/large/changing", round);
+        let mut client = Rest::new(server.http_addr());
+        client.send(&request("GET", "kv/large?recurse", "", "")).unwrap();
+        stalled.push(client);
+    }
+
+    let (status, body) = server.get("/v1/kv/large?recurse&stale").unwrap();
+    assert_eq!(status, 200);
+    assert!(body.len() > 13_000_000 && body.trim_end().ends_with(']'));
+    assert!(metric(server, "pending_reply_bytes", "http") <= 64 << 20);
+    assert!(metric(server, "stalled_connections_total", "http") > 0);
+    assert_growth_below(server, before, 150);
+
+    drop(stalled);
+    wait_until("the memory to be released", || metric(server, "pending_reply_bytes", "http") == 0);
+}
+
+#[test]
+fn zookeeper_clients_that_never_read_hold_bounded_memory_and_starve_nobody() {
+    let cluster = Cluster::start(1);
+    let server = &cluster[0];
+    let mut reader = Client::connect(server.zk_addr());
+    reader.ok(create("/large", &vec![7; 1_000_000], PERSISTENT));
+    let large_read = || Operation::MultiRead(vec![get("/large"); 10]);
+    let before = peak_memory(server);
+
+    let mut stalled: Vec<Client> = (0..12).map(|_| Client::connect(server.zk_addr())).collect();
+    for client in &mut stalled {
+        client.send(large_read());
+        client.flush().unwrap();
+    }
+    wait_until("the budget to be used", || metric(server, "pending_reply_bytes", "zookeeper") > 32 << 20);
+
+    // The write stays behind the read that waits.
+    reader.send(large_read());
+    reader.send(set("/large", b""));
+    assert!(reader.receive().unwrap().body.len() > 10_000_000);
+    assert_eq!(reader.receive().unwrap().error(), 0);
+
+    assert!(metric(server, "stalled_connections_total", "zookeeper") > 0);
+    assert_eq!(server.metric("quorate_sessions"), Some(13));
+    assert_growth_below(server, before, 100);
+
+    drop(stalled);
+    wait_until("the memory to be released", || metric(server, "pending_reply_bytes", "zookeeper") == 0);
+}

@@ -1,0 +1,135 @@
+//! Schedules the large reads of ZooKeeper clients, so that they delay neither timers nor other clients.
+//!
+//! A large read waits here, with the later requests of its connection behind it. Connections take turns. To the node,
+//! this is only a delay in the network.
+
+use super::work::Work;
+use crate::replies::{Budget, SMALL_BYTES};
+use quorate_core::node::{ClientRequest, Message, Node};
+use quorate_machine::Connection;
+use std::collections::{BTreeMap, VecDeque};
+use tokio::time::Instant;
+
+pub(crate) struct Reads {
+    budget: Budget,
+    /// The bytes of unread replies at which a connection's next large read waits.
+    connection_bytes: u64,
+    queues: BTreeMap<Connection, VecDeque<Message>>,
+    /// The connections that have a queue, in the order of their turns.
+    turns: VecDeque<Connection>,
+    /// Whether the last batch ended before every connection had had its turn.
+    has_more: bool,
+}
+
+fn weight(node: &Node, message: &Message) -> u64 {
+    match message {
+        Message::Call { on, request, .. } => node.read_weight(*on, request),
+        _ => 0,
+    }
+}
+
+impl Reads {
+    pub(crate) fn new(budget: Budget, connection_bytes: u64) -> Reads {
+        Reads { budget, connection_bytes, queues: BTreeMap::new(), turns: VecDeque::new(), has_more: false }
+    }
+
+    /// Returns a client's message if the node may get it at once, and queues it otherwise.
+    pub(super) fn admit(&mut self, message: Message, node: &Node, work: &mut Work) -> Option<Message> {
+        let connection = match message {
+            Message::Call { request: ClientRequest::Ping, .. } => return Some(message),
+            Message::Call { on, .. } | Message::Closed(on) => on,
+            _ => return Some(message),
+        };
+
+        if let Some(queue) = self.queues.get_mut(&connection) {
+            // The writes of a closed connection are still carried out, but nobody wants its reads.
+            if let Message::Closed(_) = message {
+                queue.retain(|queued| !is_read(queued));
+            }
+            queue.push_back(message);
+            return None;
+        }
+
+        let bytes = weight(node, &message);
+        if bytes <= SMALL_BYTES {
+            work.add_bytes(bytes);
+            return Some(message);
+        }
+
+        self.queues.insert(connection, VecDeque::from([message]));
+        self.schedule(connection, bytes);
+        None
+    }
+
+    /// Gives a connection a turn. It goes first if its request is small, or fits into memory that others cannot use.
+    fn schedule(&mut self, connection: Connection, bytes: u64) {
+        if bytes <= SMALL_BYTES || (!self.budget.has_room() && self.budget.fits(bytes)) {
+            self.turns.push_front(connection);
+        } else {
+            self.turns.push_back(connection);
+        }
+    }
+
+    /// Takes the next message that the node may get in this batch.
+    pub(super) fn next(&mut self, node: &Node, work: &mut Work) -> Option<(Connection, Message)> {
+        self.has_more = !self.turns.is_empty() && work.is_exhausted();
+        if self.has_more {
+            return None;
+        }
+
+        for _ in 0..self.turns.len() {
+            let connection = self.turns[0];
+            let bytes = weight(node, &self.queues[&connection][0]);
+
+            if bytes > SMALL_BYTES {
+                if self.waits_for_itself(connection, node) {
+                    self.turns.rotate_left(1);
+                    continue;
+                }
+                if !self.budget.has_room() && !self.budget.fits(bytes) {
+                    self.budget.make_room(Instant::now());
+                    return None;
+                }
+            }
+
+            work.add_input();
+            work.add_bytes(bytes);
+            return self.pop(node);
+        }
+        None
+    }
+
+    /// Whether a large read must wait for its own connection. The node serves the reads that it has queued all in
+    /// one step, so it gets only one that it answers at once.
+    fn waits_for_itself(&self, connection: Connection, node: &Node) -> bool {
+        let unread = self.budget.used_by(connection);
+        let has_its_share = unread >= self.connection_bytes || (unread > 0 && !self.budget.has_room());
+        has_its_share || node.would_queue_read(connection)
+    }
+
+    fn pop(&mut self, node: &Node) -> Option<(Connection, Message)> {
+        let connection = self.turns.pop_front()?;
+        let mut queue = self.queues.remove(&connection)?;
+        let message = queue.pop_front()?;
+
+        if let Some(next) = queue.front() {
+            self.schedule(connection, weight(node, next));
+            self.queues.insert(connection, queue);
+        }
+        Some((connection, message))
+    }
+
+    /// Returns when a waiting read may be possible without another input.
+    pub(super) async fn ready(&self) {
+        if self.turns.is_empty() {
+            std::future::pending::<()>().await;
+        }
+        if !self.has_more {
+            self.budget.released().await;
+        }
+    }
+}
+
+fn is_read(message: &Message) -> bool {
+    matches!(message, Message::Call { request: ClientRequest::Read { .. } | ClientRequest::MultiRead(_), .. })
+}
