@@ -4,7 +4,7 @@ use super::file::Tokens;
 use super::{Level, Owners, Resource, Scope};
 use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
-use proptest::sample::select;
+use proptest::sample::{Index, select};
 use proptest::test_runner::{RngSeed, TestRunner};
 use quorate_core::catalog::{
     Catalog, Check, Condition, Entry, Found, Inventory, Name, Node, Operation, Query, Record, Requirement,
@@ -138,9 +138,13 @@ fn operations_on([host, id, name]: [&str; 3]) -> Vec<Operation> {
     operations
 }
 
+/// The operations of one transaction often name the same records, so that they depend on each other.
 fn transactions() -> impl Strategy<Value = Vec<Operation>> {
-    let names = proptest::array::uniform3(select(NAMES));
-    vec(names.prop_flat_map(|names| select(operations_on(names))), 1..4)
+    let names = vec(proptest::array::uniform3(select(NAMES)), 1..3);
+    (names, vec(any::<Index>(), 1..4)).prop_map(|(names, choices)| {
+        let candidates: Vec<Operation> = names.into_iter().flat_map(operations_on).collect();
+        choices.iter().map(|choice| choice.get(&candidates).clone()).collect()
+    })
 }
 
 /// No instance has the name of its service as its id.
@@ -287,20 +291,37 @@ fn a_transaction_returns_only_readable_records_and_changes_only_writable_ones() 
     });
 }
 
+/// An inventory is sent alone, and two other operations only after one that needs their instance.
+fn as_endpoints_send(operations: Vec<Operation>) -> Vec<Operation> {
+    let get = |node: &Name, id: &Name| Operation::Get(Target::Service(node.clone(), id.clone()));
+
+    let mut sent = Vec::new();
+    for operation in operations {
+        match &operation {
+            Operation::SyncHost(..) => return vec![operation],
+            Operation::RetainChecks { node, service, .. } => sent.push(get(node, service)),
+            Operation::Put(Record::Check(check), Condition::Missing) => {
+                sent.push(get(&check.node, &check.service))
+            }
+            _ => {}
+        }
+        sent.push(operation);
+    }
+    sent
+}
+
 #[test]
 fn rules_that_allow_everything_change_no_outcome() {
     let before = catalog();
     let scope =
         Model(RESOURCES.iter().map(|&resource| ((resource, "", false), Level::Write)).collect()).scope();
 
-    for_all(transactions(), |mut operations| {
-        // Clients send these only alone, or after the instance's registration.
-        operations.retain(|operation| {
-            !matches!(operation, Operation::SyncHost(..) | Operation::RetainChecks { .. })
-        });
-
-        let mut unchecked = before.clone();
-        let expected = unchecked.apply(1, &operations.clone().into()).ok().map(|_| contents(&unchecked));
-        assert_eq!(execute(&scope, &before, operations).map(|(after, _)| contents(&after)), expected);
+    for_all(vec(transactions(), 1..20), |transactions| {
+        for operations in transactions {
+            let operations = as_endpoints_send(operations);
+            let mut unchecked = before.clone();
+            let expected = unchecked.apply(1, &operations.clone().into()).ok().map(|_| contents(&unchecked));
+            assert_eq!(execute(&scope, &before, operations).map(|(after, _)| contents(&after)), expected);
+        }
     });
 }
