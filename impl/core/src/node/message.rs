@@ -5,7 +5,7 @@ use super::change::{MembershipReply, MembershipRequest};
 use super::client::{Body, ClientRequest, ConnectRequest, ConnectResponse};
 use super::entry::{Entry, Proposal};
 use super::membership::Membership;
-use super::report::Report;
+use super::report::{Report, Vitals};
 use super::snapshot::Chunk;
 use super::statement::{Fault, Statement};
 use crate::batch::Batch;
@@ -92,6 +92,11 @@ impl Message {
         matches!(self.paxos(), Some((_, paxos::Message::Snapshot { .. })))
     }
 
+    /// The sender's condition, if the message reports it.
+    pub fn vitals(&self) -> Option<&Vitals> {
+        if let Message::Peer(PeerMessage(Peer::Vitals(vitals))) = self { Some(vitals) } else { None }
+    }
+
     /// For a message between Paxos replicas: the sender's configuration, and the message.
     pub fn paxos(&self) -> Option<(u64, &paxos::Message<Entry, Chunk>)> {
         match self {
@@ -130,6 +135,14 @@ pub(super) enum Peer {
     Statement(Box<Statement>),
     /// To the leader, in format 1: the agent of the host with this name, in lower case, is alive.
     HostHeartbeat(crate::catalog::Name),
+    /// To the program around a node that reads format 2.
+    Vitals(Box<Vitals>),
+}
+
+impl From<Vitals> for Message {
+    fn from(vitals: Vitals) -> Message {
+        Peer::Vitals(Box::new(vitals)).into()
+    }
 }
 
 impl From<Peer> for Message {

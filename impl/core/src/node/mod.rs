@@ -97,7 +97,7 @@ pub use lock_client::lease::{LeaseState, LockLease};
 pub use membership::{Member, Membership, Server};
 pub use message::{Message, Notice, PeerMessage, Request, Timer};
 pub use operation::Operation;
-pub use report::Progress;
+pub use report::{Progress, Vitals};
 pub use seed::{Seed, SeedError};
 pub use snapshot::Chunk;
 pub use state::State;
@@ -413,6 +413,7 @@ impl Node {
             Peer::Paxos(configuration, message) => self.receive_paxos(from, configuration, *message, effects),
             Peer::Report(report) => self.receive_report(from, *report, effects),
             Peer::Statement(statement) => self.receive_statement(from, *statement, effects),
+            Peer::Vitals(_) => {}
             Peer::Started if is_from_self => self.heartbeats.start(),
             Peer::Capture(upto) if is_from_self => self.continue_capture(upto, effects),
 

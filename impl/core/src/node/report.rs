@@ -1,5 +1,6 @@
 //! What nodes tell each other about their progress, whatever configurations they are in.
 
+use super::statement::Fault;
 use crate::lock::Zxid;
 use serde::{Deserialize, Serialize};
 
@@ -35,4 +36,28 @@ pub(super) struct Report {
     /// The tick of the polling node at which it sent the poll.
     pub(super) polled: u64,
     pub(super) is_reply: bool,
+}
+
+/// What a server tells its peers about its own condition, for their operators. Nodes neither send nor use it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Vitals {
+    /// The number of its configuration.
+    pub configuration: u64,
+    /// The zxid of its last executed entry.
+    pub zxid: u64,
+    /// Whether its data directory has a vote.
+    pub votes: bool,
+    /// Whether it opens sessions.
+    pub is_ready: bool,
+    /// Whether it was asked to stop.
+    pub is_stopping: bool,
+    /// Whether a snapshot is on its way to it.
+    pub is_receiving: bool,
+    /// The reason why it is quarantined.
+    pub fault: Option<Fault>,
+    /// The recent duration of one sync of its disk.
+    pub sync_ms: u64,
+    /// The age of its unfinished sync; 0 without one.
+    pub pending_sync_ms: u64,
 }

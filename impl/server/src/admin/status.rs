@@ -19,6 +19,10 @@ struct Report {
     lacks_vote: bool,
     /// The reason why the server is not ready.
     problem: Option<String>,
+    /// A problem despite which it is ready.
+    warning: Option<String>,
+    /// The name of the cause of either.
+    cause: Option<String>,
 }
 
 pub(super) fn routes() -> Router<Handle> {
@@ -28,6 +32,9 @@ pub(super) fn routes() -> Router<Handle> {
 /// `GET /status`: this server's role and readiness.
 async fn report(State(engine): State<Handle>) -> Reply {
     let status = engine.status();
+    let health = engine.health();
+    let problem = health.problem.as_ref();
+
     json(&Report {
         id: status.id,
         version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -35,18 +42,24 @@ async fn report(State(engine): State<Handle>) -> Reply {
         leader: status.leader,
         zxid: status.zxid,
         lacks_vote: status.is_voter && !status.is_admitted,
-        problem: engine.not_ready_reason(),
+        problem: health.not_ready_reason().map(str::to_owned),
+        warning: problem.filter(|problem| problem.cause.is_warning()).map(|problem| problem.text.clone()),
+        cause: problem.map(|problem| problem.cause.name().to_owned()),
     })
 }
 
 /// Fetches and formats a server's status. Fails if the server is not ready.
 pub(crate) async fn run(remote: &Remote) -> Result<String> {
-    let Report { id, version, role, zxid, lacks_vote, problem, .. } =
+    let Report { id, version, role, zxid, lacks_vote, problem, warning, .. } =
         remote.call(Method::GET, "/status", None).await?;
     if let Some(problem) = problem {
         bail!("server {id} is not ready: {problem}");
     }
 
-    let warning = if lacks_vote { "warning: it does not vote; see `quorated member list`\n" } else { "" };
+    let warning = match warning {
+        Some(text) => format!("warning: {text}\n"),
+        None if lacks_vote => "warning: it does not vote; see `quorated member list`\n".to_owned(),
+        None => String::new(),
+    };
     Ok(format!("server {id} is ready: {role}, zxid {zxid:#x}, version {version}\n{warning}"))
 }

@@ -1,6 +1,6 @@
 //! The storage thread. Whatever is queued while it syncs goes into its next commit.
 
-use crate::storage::{Stats, Storage, StorageError};
+use crate::storage::{DiskClock, Stats, Storage, StorageError};
 use quorate_core::node::Write;
 use quorate_core::paxos;
 use quorate_machine::Weigh;
@@ -30,6 +30,7 @@ pub(super) struct Disk {
     queue: mpsc::Sender<Vec<Write>>,
     /// The weight of all writes that are not yet durable.
     backlog: u64,
+    pub(super) clock: DiskClock,
 }
 
 impl Disk {
@@ -37,10 +38,11 @@ impl Disk {
     pub(super) fn spawn(storage: Storage) -> io::Result<(Disk, Commits)> {
         let (queue, batches) = mpsc::channel();
         let (done, commits) = unbounded_channel();
+        let clock = storage.clock();
         thread::Builder::new()
             .name("storage".to_owned())
             .spawn(move || commit_all(storage, &batches, &done))?;
-        Ok((Disk { batch: Vec::new(), queue, backlog: 0 }, commits))
+        Ok((Disk { batch: Vec::new(), queue, backlog: 0, clock }, commits))
     }
 
     pub(super) fn push(&mut self, write: Write) {

@@ -1,11 +1,15 @@
 //! The engine as the other tasks see it.
 
+use super::health::Health;
 use super::status::Status;
+use super::vitals::VitalsExchange;
 use crate::peers::{Links, PeerStatus};
-use quorate_core::node::{CatalogReply, CatalogRequest, MembershipReply, MembershipRequest, Message, State};
+use quorate_core::node::{
+    CatalogReply, CatalogRequest, MembershipReply, MembershipRequest, Message, Progress, State,
+};
 use quorate_machine::{Connection, NodeId};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
@@ -47,6 +51,7 @@ pub(crate) struct Handle {
 struct Shared {
     connections: AtomicU64,
     status: Mutex<Status>,
+    vitals: Mutex<VitalsExchange>,
     /// `None` on an application host.
     links: Option<Links>,
 }
@@ -63,7 +68,12 @@ impl Handle {
 
     fn with_links(links: Option<Links>) -> (Handle, UnboundedReceiver<Command>) {
         let (commands, receiver) = mpsc::unbounded_channel();
-        let shared = Shared { connections: AtomicU64::new(0), status: Mutex::default(), links };
+        let shared = Shared {
+            connections: AtomicU64::new(0),
+            status: Mutex::default(),
+            vitals: Mutex::default(),
+            links,
+        };
         (Handle { commands, shared: Arc::new(shared) }, receiver)
     }
 
@@ -162,9 +172,25 @@ impl Handle {
         self.links().status()
     }
 
+    pub(super) fn vitals(&self) -> MutexGuard<'_, VitalsExchange> {
+        self.shared.vitals.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn health(&self) -> Health {
+        Health::judge(&self.status(), &self.peers(), |peer| self.vitals().report_of(peer.node))
+    }
+
+    /// Like [`Handle::health`], just after a poll of all members has brought these replies.
+    pub(crate) fn health_after_poll(&self, replies: &[(NodeId, Progress)]) -> Health {
+        Health::judge(&self.status(), &self.peers(), |peer| {
+            let reply = replies.iter().find(|(node, _)| *node == peer.node).map(|(_, progress)| progress);
+            self.vitals().report_of(peer.node).with_poll(reply)
+        })
+    }
+
     /// The reason why clients should not use this server now; `None` if there is none.
     pub(crate) fn not_ready_reason(&self) -> Option<String> {
         self.shared.links.as_ref()?;
-        self.status().not_ready_reason(|| self.peers())
+        self.health().not_ready_reason().map(str::to_owned)
     }
 }

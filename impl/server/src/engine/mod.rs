@@ -7,6 +7,7 @@
 mod disk;
 mod faults;
 mod handle;
+mod health;
 mod notices;
 mod outputs;
 mod reads;
@@ -14,10 +15,11 @@ mod report;
 mod shutdown;
 mod status;
 mod timers;
+mod vitals;
 mod work;
 
-pub(crate) use faults::{describe_fault, describe_peer};
 pub(crate) use handle::{Command, Handle};
+pub(crate) use health::{Cause, Health, MemberHealth, PeerReport, Tolerance};
 pub(crate) use reads::Reads;
 pub(crate) use status::{Histogram, Role, Status};
 
@@ -288,6 +290,7 @@ impl Engine {
     /// Passes a peer's messages and capabilities to the node. A new connection, or the loss of the
     /// leader's, may hasten an election.
     fn handle_peer_event(&mut self, event: Event) {
+        self.handle.vitals().note(&event, &self.outputs.links);
         match event {
             Event::Messages(from, messages) => self.receive(from, messages),
             Event::Connected { peer, has_catalog, format } => {
@@ -369,7 +372,6 @@ impl Engine {
     /// Delivers a peer's messages. If the node restarts its election timer, they came from a leader or a candidate.
     fn receive(&mut self, from: NodeId, messages: Vec<Message>) {
         self.outputs.has_armed_election = false;
-        self.report.note_messages(from, &messages, self.outputs.now);
         for message in messages {
             self.driver.message(from, message, &mut self.outputs);
         }
@@ -389,7 +391,8 @@ impl Engine {
             Timer::Tick => {
                 self.outputs.links.observe(self.driver.machine());
                 self.outputs.status.observe_members(&self.outputs.links);
-                self.report.tick(&mut self.outputs.status, &self.outputs.links, self.outputs.now);
+                self.outputs.status.observe_disk(&self.outputs.disk.clock);
+                self.report.tick(&self.outputs.status, &self.handle.health(), self.outputs.now);
             }
             _ => {}
         }
@@ -439,6 +442,9 @@ impl Engine {
 
         self.report.note_leader(&mut self.outputs.status);
         self.handle.publish(&self.outputs.status);
+
+        let Outputs { status, disk, links, now, .. } = &self.outputs;
+        self.handle.vitals().send_if_due(status.vitals(), disk.has_room(), links, *now);
         Ok(())
     }
 }

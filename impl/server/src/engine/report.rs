@@ -1,19 +1,14 @@
 //! Logs the server's role and the reason why it is not ready: at each change, and then once a minute.
 
-use super::faults::describe_peer;
+use super::health::{Cause, Health, MemberHealth, Problem};
 use super::status::{Role, Status};
-use crate::peers::{Links, PeerStatus};
-use quorate_core::{node::Message, paxos};
-use quorate_machine::NodeId;
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 use tokio::time::Instant;
 use tracing::{info, warn};
 
 /// A condition that ends within this time is not logged.
 const LOG_DELAY: Duration = Duration::from_millis(300);
 const REPEAT: Duration = Duration::from_secs(60);
-/// A voter asks for admission at every tick until it is admitted. It counts as admitted after this long without such a request.
-const ADMISSION_SILENCE: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 pub(super) struct Report {
@@ -25,8 +20,6 @@ pub(super) struct Report {
     not_ready_reason: Condition,
     refusal: Condition,
     faulty_peers: Condition,
-    /// The time of each peer's latest request for admission.
-    introduced: BTreeMap<NodeId, Instant>,
 }
 
 impl Report {
@@ -66,30 +59,14 @@ impl Report {
         self.leader = status.leader;
     }
 
-    /// Notes whether a peer asks for admission.
-    pub(super) fn note_messages(&mut self, from: NodeId, messages: &[Message], now: Instant) {
-        if messages.iter().any(|message| matches!(message, Message::Paxos(paxos::Message::Introduce { .. })))
-        {
-            self.introduced.insert(from, now);
-        }
-    }
-
-    /// Counts the peers that do not vote, and logs the conditions that last.
-    pub(super) fn tick(&mut self, status: &mut Status, links: &Links, now: Instant) {
-        self.introduced.retain(|_, requested_at| now - *requested_at < ADMISSION_SILENCE);
-        let peers = links.status();
-        let lacks_vote = |peer: &&PeerStatus| match peer.health {
-            Some(health) => peer.is_voter && (!health.votes || health.differs),
-            // An older release shows it only by asking for admission.
-            None => self.introduced.contains_key(&peer.node),
-        };
-        status.unadmitted_peers = peers.iter().filter(lacks_vote).count() as u64;
-
-        if let Some(faults) = self.faulty_peers.update(list_faults(&peers), now) {
+    /// Logs the conditions that last.
+    pub(super) fn tick(&mut self, status: &Status, health: &Health, now: Instant) {
+        if let Some(faults) = self.faulty_peers.update(list_faults(&health.peers), now) {
             warn!("{faults}");
         }
 
-        let reason = if status.is_stopping { None } else { status.not_ready_reason(|| peers) };
+        let is_logged = |problem: &&Problem| problem.cause != Cause::Stopping && !problem.cause.is_warning();
+        let reason = health.problem.as_ref().filter(is_logged).map(|problem| problem.text.clone());
         if let Some(reason) = self.not_ready_reason.update(reason, now) {
             warn!("not ready: {reason}");
         }
@@ -99,9 +76,13 @@ impl Report {
     }
 }
 
-/// The warning about the peers that are quarantined or have another history, if there are any.
-fn list_faults(peers: &[PeerStatus]) -> Option<String> {
-    let describe = |peer: &PeerStatus| Some(format!("server {}: {}", peer.id, describe_peer(peer)?));
+/// The warning about the peers with a faulty disk or another history, if there are any.
+fn list_faults(peers: &[MemberHealth]) -> Option<String> {
+    let describe = |peer: &MemberHealth| {
+        let Problem { cause, text } = peer.problem.as_ref()?;
+        let is_fault = matches!(cause, Cause::Forgotten | Cause::Diverged | Cause::HungDisk);
+        is_fault.then(|| format!("server {}: {text}", peer.id))
+    };
     let faults: Vec<String> = peers.iter().filter_map(describe).collect();
     (!faults.is_empty()).then(|| faults.join(". "))
 }

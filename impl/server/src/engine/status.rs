@@ -1,8 +1,8 @@
 //! What the engine shows to the rest of the process.
 
-use super::faults::{describe_peer, explain_fault};
-use crate::peers::{Links, PeerStatus};
-use quorate_core::node::{Fault, Node};
+use crate::peers::Links;
+use crate::storage::DiskClock;
+use quorate_core::node::{Fault, Node, Vitals};
 use quorate_core::paxos::ReplicaRole;
 use std::time::{Duration, Instant};
 
@@ -57,8 +57,6 @@ pub(crate) struct Status {
     pub(crate) is_ready: bool,
     /// Since when it does not.
     pub(super) unready_since: Option<Instant>,
-    /// The other voters that are connected, but do not vote.
-    pub(crate) unadmitted_peers: u64,
     pub(crate) zxid: u64,
     pub(crate) nodes: u64,
     pub(crate) ephemerals: u64,
@@ -81,6 +79,9 @@ pub(crate) struct Status {
     pub(crate) writes: Histogram,
     /// The durations of group commits.
     pub(crate) commits: Histogram,
+    /// The recent duration of one sync, and the age of an unfinished one.
+    pub(super) sync_time: Duration,
+    pub(super) pending_sync: Duration,
     pub(crate) fsyncs: u64,
     pub(crate) written_bytes: u64,
     /// The newest snapshot covers the log up to this slot.
@@ -143,6 +144,12 @@ impl Status {
         self.is_standalone = self.is_voter && membership.members().len() == 1;
     }
 
+    pub(super) fn observe_disk(&mut self, clock: &DiskClock) {
+        let now = Instant::now();
+        self.sync_time = clock.sync_time(now);
+        self.pending_sync = clock.pending(now);
+    }
+
     /// Copies the node's role, progress and sizes. It runs after every batch, and takes constant
     /// time.
     pub(super) fn observe(&mut self, node: &Node, links: &Links) {
@@ -194,64 +201,19 @@ impl Status {
         self.unready_since.map(|since| since.elapsed() + Duration::from_secs(2))
     }
 
-    /// The reason why clients should not use this server now; `None` if there is none.
-    pub(super) fn not_ready_reason(&self, peers: impl FnOnce() -> Vec<PeerStatus>) -> Option<String> {
-        if self.is_stopping {
-            return Some("the server is stopping".to_owned());
-        }
-        if let Some(fault) = self.fault {
-            return Some(explain_fault(fault, &peers()));
-        }
-        if self.is_removed {
-            let advice = if self.is_released {
-                "and may be stopped"
-            } else {
-                "and may be stopped if the members have a leader. To be added again, it needs an empty data directory"
-            };
-            return Some(format!("this server was removed from the cluster, {advice}"));
-        }
-        if self.receiving.is_some() {
-            return Some("catching up: receiving a snapshot from another server".to_owned());
-        }
-        if !self.is_ready {
-            return Some(self.explain_wait(&peers()));
-        }
-
-        let lacks_vote = self.is_voter && !self.is_admitted;
-        lacks_vote.then(|| {
-            "it does not vote with its new data directory yet; see `quorated member list`".to_owned()
-        })
-    }
-
-    /// Why this server has no leader, followed by the voters that it cannot reach.
-    fn explain_wait(&self, peers: &[PeerStatus]) -> String {
-        let others = peers.iter().filter(|peer| peer.is_voter);
-        let describe = |peer: &PeerStatus| {
-            let problem = peer.problem.as_deref().or(describe_peer(peer))?;
-            Some(format!("server {} ({problem})", peer.id))
-        };
-        let unreachable: Vec<String> = others.clone().filter_map(describe).collect();
-
-        let is_voter = self.is_voter;
-        let is_unadmitted = is_voter && !self.is_admitted;
-        let voters = others.count() + usize::from(is_voter);
-        let available = voters - unreachable.len() - usize::from(is_unadmitted);
-        let quorum = voters / 2 + 1;
-
-        let reason = if is_unadmitted && self.refused_by.is_none() && !self.awaits_replacement {
-            "waiting for the other voters to admit this new data directory: the first start needs every voter"
-                .to_owned()
-        } else if available < quorum {
-            format!("no quorum: {available} of {voters} voters are available, and {quorum} are needed")
-        } else {
-            "waiting for a leader, or catching up with its log".to_owned()
-        };
-
-        if unreachable.is_empty() {
-            reason
-        } else {
-            format!("{reason}; unreachable: {}", unreachable.join(", "))
-        }
+    /// The facts by which this server and its peers judge its health.
+    pub(super) fn vitals(&self) -> Vitals {
+        let mut vitals = Vitals::default();
+        vitals.configuration = self.configuration;
+        vitals.zxid = self.zxid;
+        vitals.votes = self.is_admitted;
+        vitals.is_ready = self.is_ready;
+        vitals.is_stopping = self.is_stopping;
+        vitals.is_receiving = self.receiving.is_some();
+        vitals.fault = self.fault;
+        vitals.sync_ms = self.sync_time.as_millis() as u64;
+        vitals.pending_sync_ms = self.pending_sync.as_millis() as u64;
+        vitals
     }
 }
 

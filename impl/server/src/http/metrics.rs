@@ -1,6 +1,7 @@
 //! The metrics, in Prometheus's text format.
 
-use crate::engine::{Histogram, Role, Status};
+use super::health::add_health;
+use crate::engine::{Health, Histogram, Role, Status};
 use crate::peers::PeerStatus;
 use crate::replies::Budget;
 use crate::tls::Credentials;
@@ -49,6 +50,7 @@ const PEER_METRICS: [PeerMetric; 6] = [
 
 pub(super) fn render(
     status: &Status,
+    health: &Health,
     peers: &[PeerStatus],
     clients: &Table,
     http_replies: &Budget,
@@ -63,6 +65,7 @@ pub(super) fn render(
     page.scalars("stderr_dropped_lines_total", "The log lines that standard error did not take.")
         .add(&[], quorate_net::log::dropped_lines());
     add_peers(&mut page, peers);
+    add_health(&mut page, health);
     add_certificates(&mut page, tls);
     page.encode()
 }

@@ -2,6 +2,7 @@
 
 mod bounded;
 mod connections;
+mod health;
 mod metrics;
 pub(crate) mod waiting;
 
@@ -31,7 +32,7 @@ async fn metrics(
     replies: Budget,
     tls: Vec<Credentials>,
 ) -> impl IntoResponse {
-    let page = metrics::render(&engine.status(), &engine.peers(), &clients, &replies, &tls);
+    let page = metrics::render(&engine.status(), &engine.health(), &engine.peers(), &clients, &replies, &tls);
     ([(header::CONTENT_TYPE, quorate_net::metrics::CONTENT_TYPE)], page)
 }
 

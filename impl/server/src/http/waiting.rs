@@ -2,7 +2,7 @@
 
 use super::metrics;
 use crate::config::Config;
-use crate::engine::{Role, Status};
+use crate::engine::{Health, PeerReport, Role, Status};
 use crate::peers::{Links, Terms};
 use crate::replies::Budget;
 use crate::zookeeper::Table;
@@ -45,11 +45,7 @@ fn metrics_page(config: &Config) -> String {
     status.id = peers.own_id();
     // Without a vote it is no follower.
     status.role = Role::Observer;
-    metrics::render(
-        &status,
-        &unconnected.status(),
-        &Table::default(),
-        &Budget::default(),
-        &security.credentials,
-    )
+    let peers = unconnected.status();
+    let health = Health::judge(&status, &peers, |_| PeerReport::Unknown);
+    metrics::render(&status, &health, &peers, &Table::default(), &Budget::default(), &security.credentials)
 }

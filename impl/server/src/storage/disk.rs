@@ -1,5 +1,6 @@
 //! Writes files of batches into a [`Directory`], counts the work, and names the file in each error.
 
+use super::clock::DiskClock;
 use super::directory::{Directory, File, Source, SystemDirectory};
 use super::error::{Problem, StorageError};
 use super::format::{self, BATCH_HEADER, BatchBuffer, CUT_PREFIX, Header, Name};
@@ -24,6 +25,7 @@ pub(super) struct Disk {
     path: PathBuf,
     directory: Box<dyn Directory>,
     stats: Stats,
+    pub(super) clock: DiskClock,
 }
 
 /// A file that takes batches.
@@ -58,7 +60,7 @@ impl Appender {
 
 impl Disk {
     pub(super) fn new(path: &Path, directory: Box<dyn Directory>) -> Disk {
-        Disk { path: path.to_owned(), directory, stats: Stats::default() }
+        Disk { path: path.to_owned(), directory, stats: Stats::default(), clock: DiskClock::default() }
     }
 
     /// Locks a directory of the operating system.
@@ -188,7 +190,7 @@ impl Disk {
         bytes: &[u8],
     ) -> Result<(), StorageError> {
         self.stats.bytes_written += bytes.len() as u64;
-        self.with_context(file.name, "write", file.file.write_at(offset, bytes))
+        self.with_context(file.name, "write", self.clock.time(|| file.file.write_at(offset, bytes)))
     }
 
     /// Writes the batch, and empties its buffer.
@@ -225,7 +227,7 @@ impl Disk {
 
     pub(super) fn sync(&mut self, file: &mut Appender) -> Result<(), StorageError> {
         self.stats.syncs += 1;
-        self.with_context(file.name, "sync", file.file.sync())?;
+        self.with_context(file.name, "sync", self.clock.time_sync(|| file.file.sync()))?;
         file.synced = file.end;
         Ok(())
     }
@@ -256,7 +258,8 @@ impl Disk {
 
     pub(super) fn sync_directory(&mut self) -> Result<(), StorageError> {
         self.stats.syncs += 1;
-        self.with_context("", "sync the directory", self.directory.sync())
+        let result = self.clock.time_sync(|| self.directory.sync());
+        self.with_context("", "sync the directory", result)
     }
 
     pub(super) fn remove(&mut self, name: Name) -> Result<(), StorageError> {

@@ -33,6 +33,7 @@
 //!
 //! Damage that reaches from a batch to the end of an unsealed log, and leaves no mark or later header, looks like a torn write and is cut too.
 
+mod clock;
 mod directory;
 mod disk;
 mod error;
@@ -44,6 +45,7 @@ mod seed;
 mod tests;
 mod upkeep;
 
+pub(crate) use clock::DiskClock;
 pub(crate) use disk::Stats;
 pub(crate) use error::StorageError;
 pub(crate) use format::CONFIGURED_ID_BYTES;
@@ -237,6 +239,10 @@ impl Storage {
     /// The identity that the directory stores.
     pub(crate) fn identity(&self) -> &Identity {
         &self.identity
+    }
+
+    pub(crate) fn clock(&self) -> DiskClock {
+        self.disk.clock.clone()
     }
 
     /// The work done since [`Storage::open`] was called.

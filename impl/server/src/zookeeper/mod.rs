@@ -20,6 +20,7 @@ mod auth;
 mod connection;
 mod inbox;
 mod outbox;
+mod problems;
 mod reconfig;
 mod reply;
 mod request;

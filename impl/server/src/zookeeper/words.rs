@@ -49,7 +49,7 @@ pub(super) fn answer(word: &str, port: &Port) -> String {
         return answer;
     }
 
-    match word {
+    let answer = match word {
         "srvr" => format!("Zookeeper version: {VERSION}\n{}", summary(port, &status)),
         "stat" => format!(
             "Zookeeper version: {VERSION}\nClients:\n{}{}",
@@ -60,7 +60,8 @@ pub(super) fn answer(word: &str, port: &Port) -> String {
         "conf" => configuration(port, &status),
         // Only `mntr` remains.
         _ => monitor(port, &status),
-    }
+    };
+    answer + &super::problems::lines(word, &port.engine.health())
 }
 
 fn mode(status: &Status) -> &'static str {
@@ -115,10 +116,8 @@ fn monitor(port: &Port, status: &Status) -> String {
     if mode(status) == Role::Leader.name() {
         let peers = port.engine.peers();
         let connected = peers.iter().filter(|peer| peer.problem.is_none());
-        numbers.push(("learners", connected.clone().count() as u64));
-        // A voter that still asks for admission does not vote, so it is not counted as synced.
-        let voters = connected.filter(|peer| peer.is_voter).count() as u64;
-        numbers.push(("synced_followers", voters.saturating_sub(status.unadmitted_peers)));
+        numbers.push(("learners", connected.count() as u64));
+        numbers.push(("synced_followers", port.engine.health().voting_peers() as u64));
     }
 
     let lines: String = numbers.iter().map(|(name, value)| format!("zk_{name}\t{value}\n")).collect();

@@ -3,11 +3,10 @@
 use super::{DEADLINE, PATH};
 use crate::admin::client::Remote;
 use crate::admin::reply::{ApiError, Reply, json};
-use crate::engine::{Handle, describe_fault, describe_peer};
-use crate::peers::PeerStatus;
+use crate::engine::{Handle, MemberHealth, Tolerance};
 use axum::extract::State;
 use axum::http::Method;
-use quorate_core::node::{MembershipReply, MembershipRequest, Progress, Server};
+use quorate_core::node::{MembershipReply, MembershipRequest, Server};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
@@ -35,48 +34,21 @@ struct Row {
     /// Whether it answers and votes; `None` if its release cannot say.
     votes: Option<bool>,
     problem: Option<String>,
+    /// The name of the problem's cause.
+    cause: Option<String>,
 }
 
 impl Row {
-    /// Describes one member. `progress` is its reply, if it gave one, and `peer` is this server's
-    /// link to it. A member that has not reached the membership numbered `configuration` is
-    /// catching up.
-    fn new(
-        server: &Server,
-        progress: Option<&Progress>,
-        peer: Option<&PeerStatus>,
-        configuration: u64,
-    ) -> Row {
-        let id = server.id;
-        // Version 1 of the peer protocol cannot report progress.
-        let is_outdated = peer.is_some_and(|peer| peer.version == Some(1));
-        let votes =
-            progress.is_some_and(|progress| progress.votes && progress.configuration >= configuration);
-
-        let problem = match progress {
-            None if is_outdated => Some("connected, with an older release".to_owned()),
-            None => {
-                let cause = peer.and_then(|peer| peer.problem.as_deref()).unwrap_or("no answer");
-                Some(format!("unreachable: {cause}"))
-            }
-            Some(progress) if progress.configuration < configuration => Some("catching up".to_owned()),
-            Some(progress) if !progress.is_established => {
-                Some("waiting for a leader, or catching up".to_owned())
-            }
-            Some(progress) if server.is_voter && !progress.votes => Some(format!(
-                "does not vote with its new data directory; if that lasts, run `quorated member replace {id}`"
-            )),
-            Some(_) => None,
-        };
-
+    fn new(server: &Server, health: &MemberHealth) -> Row {
         Row {
-            id,
+            id: server.id,
             voter: server.is_voter,
             peer_addr: server.peer_addr.clone(),
             zk_addr: server.client_addr.clone(),
-            zxid: progress.map(|progress| progress.zxid.0),
-            votes: if is_outdated { None } else { Some(votes) },
-            problem,
+            zxid: health.zxid,
+            votes: health.votes,
+            problem: health.problem.as_ref().map(|problem| problem.text.clone()),
+            cause: health.cause().map(|cause| cause.name().to_owned()),
         }
     }
 
@@ -100,36 +72,22 @@ impl Row {
     }
 }
 
-/// `GET /members`: lists each member with the progress that it reports.
+/// `GET /members`: polls the members, and lists each with its health.
 pub(super) async fn serve(State(engine): State<Handle>) -> Reply {
     let reply = engine.call_cluster(MembershipRequest::List, Instant::now() + DEADLINE).await;
-    let Some(MembershipReply::Listed(membership, replies)) = reply else {
+    let Some(MembershipReply::Listed(_, replies)) = reply else {
         return Err(ApiError::unavailable("the server is stopping"));
     };
 
-    let peers = engine.peers();
-    let configuration = membership.number();
-    let mut members = Vec::new();
-    for member in membership.members() {
-        let progress = replies.iter().find(|(node, _)| *node == member.node).map(|(_, progress)| progress);
-        let peer = peers.iter().find(|peer| peer.node == member.node);
-        let mut row = Row::new(&member.server, progress, peer, configuration);
-
-        let fault = if member.node == engine.links().node() {
-            engine.status().fault.map(describe_fault)
-        } else {
-            peer.and_then(describe_peer)
-        };
-        if let Some(fault) = fault {
-            row.problem = Some(fault.to_owned());
-        }
-        members.push(row);
-    }
+    let health = engine.health_after_poll(&replies);
+    let membership = engine.links().membership();
+    let servers = membership.members().iter().map(|member| &member.server);
+    let members = servers.filter_map(|server| Some(Row::new(server, health.member(server.id)?))).collect();
 
     json(&Listing {
-        configuration,
+        configuration: membership.number(),
         leader: engine.status().leader,
-        problem: engine.not_ready_reason(),
+        problem: health.not_ready_reason().map(str::to_owned),
         members,
     })
 }
@@ -171,12 +129,6 @@ fn describe_fault_tolerance(members: &[Row]) -> String {
         return "the membership cannot change until every server is upgraded".to_owned();
     }
 
-    let total = voters.len();
-    let quorum = total / 2 + 1;
     let voting = voters.iter().filter(|voter| voter.votes == Some(true)).count();
-    match voting.checked_sub(quorum) {
-        None => format!("{voting} of {total} voters vote, which is no quorum"),
-        Some(0) => format!("{voting} of {total} voters vote, so none may fail"),
-        Some(spare) => format!("{voting} of {total} voters vote, so {spare} may fail"),
-    }
+    Tolerance { voters: voters.len(), voting }.describe()
 }

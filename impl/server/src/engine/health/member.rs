@@ -1,0 +1,154 @@
+//! The health of one member. The same rules apply to this server's vitals and to those of a peer.
+
+use super::cause::{Cause, Problem};
+use crate::engine::faults::{describe_fault, describe_peer};
+use crate::peers::PeerStatus;
+use quorate_core::node::{Fault, Progress, Vitals};
+
+/// A disk is slow if a sync takes this long.
+const SLOW_SYNC_MS: u64 = 1_000;
+/// A disk is hung once a sync has taken twice its recent time, within these limits.
+const MIN_HUNG_MS: u64 = 4_000;
+const MAX_HUNG_MS: u64 = 20_000;
+
+pub(super) const UNREACHABLE: &str = "unreachable: ";
+
+/// The latest news of a connected peer.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) enum PeerReport {
+    /// It has just connected, or its release sends no vitals.
+    #[default]
+    Unknown,
+    /// Its release sends no vitals, and it asks for a vote.
+    Unadmitted,
+    /// Its vitals are overdue, or it has ignored a poll.
+    Silent,
+    Vitals(Vitals),
+}
+
+impl PeerReport {
+    /// Adds the result of a poll, which is newer, and which older releases answer too.
+    pub(crate) fn with_poll(self, reply: Option<&Progress>) -> PeerReport {
+        let known = if let PeerReport::Vitals(vitals) = self { Some(vitals) } else { None };
+        let Some(progress) = reply else {
+            // A server answers no polls while it is quarantined, or while too much waits for its disk.
+            let is_explained = known.is_some_and(|vitals| vitals.fault.is_some() || is_disk_slow(&vitals));
+            return if is_explained { self } else { PeerReport::Silent };
+        };
+
+        let mut vitals = known.unwrap_or_default();
+        vitals.configuration = progress.configuration;
+        vitals.zxid = progress.zxid.0;
+        vitals.votes = progress.votes;
+        vitals.is_ready = progress.is_established && known.is_none_or(|known| known.is_ready);
+        PeerReport::Vitals(vitals)
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct MemberHealth {
+    pub(crate) id: u64,
+    pub(crate) is_voter: bool,
+    /// Whether a quorum can count on it; `None` if its release cannot say.
+    pub(crate) votes: Option<bool>,
+    pub(crate) zxid: Option<u64>,
+    /// Its most serious problem.
+    pub(crate) problem: Option<Problem>,
+}
+
+impl MemberHealth {
+    /// Judges a member by its own account. `configuration` is the one that this server has reached.
+    pub(super) fn from_vitals(id: u64, is_voter: bool, vitals: &Vitals, configuration: u64) -> MemberHealth {
+        let is_behind = vitals.configuration < configuration;
+        let problem = if vitals.is_stopping {
+            Some(Problem::new(Cause::Stopping, "stopping"))
+        } else if let Some(fault) = vitals.fault {
+            Some(Problem::new(cause_of(fault), describe_fault(fault)))
+        } else if vitals.pending_sync_ms >= hung_after_ms(vitals) {
+            let seconds = hung_after_ms(vitals) / 1000;
+            Some(Problem::new(
+                Cause::HungDisk,
+                format!("hung disk: a sync has not finished within {seconds} s"),
+            ))
+        } else if vitals.is_receiving {
+            Some(Problem::new(Cause::CatchingUp, "catching up: receiving a snapshot from another server"))
+        } else if is_behind {
+            Some(Problem::new(Cause::CatchingUp, "catching up"))
+        } else if !vitals.is_ready {
+            Some(Problem::new(Cause::NoLeader, "waiting for a leader, or catching up"))
+        } else if is_voter && !vitals.votes {
+            Some(no_vote(id))
+        } else if is_disk_slow(vitals) {
+            let seconds = vitals.sync_ms.max(vitals.pending_sync_ms) as f64 / 1000.0;
+            Some(Problem::new(Cause::SlowDisk, format!("slow disk: a sync has taken {seconds:.1} s")))
+        } else {
+            None
+        };
+
+        let is_out = problem.as_ref().is_some_and(|problem| problem.cause.is_outage());
+        let votes = Some(vitals.votes && !is_behind && !is_out);
+        MemberHealth { id, is_voter, votes, zxid: Some(vitals.zxid), problem }
+    }
+
+    /// Judges a peer by its connection and its history, and then by its own account.
+    pub(super) fn of_peer(peer: &PeerStatus, report: PeerReport, configuration: u64) -> MemberHealth {
+        let PeerStatus { id, is_voter, health, .. } = *peer;
+        let without_vitals = |votes, problem| MemberHealth { id, is_voter, votes, zxid: None, problem };
+        let failed = |problem| without_vitals(Some(false), Some(problem));
+        let unreachable = |error| failed(Problem::new(Cause::Unreachable, format!("{UNREACHABLE}{error}")));
+
+        if let Some(error) = &peer.problem {
+            return unreachable(error.as_str());
+        }
+        if let Some(text) = describe_peer(peer) {
+            let cause = health.and_then(|health| health.fault).map_or(Cause::Diverged, cause_of);
+            return failed(Problem::new(cause, text));
+        }
+
+        let has_vote = health.map_or(report != PeerReport::Unadmitted, |health| health.votes);
+        match report {
+            // Version 1 of the peer protocol answers no polls.
+            _ if peer.version == Some(1) && has_vote => {
+                let problem = Problem::new(Cause::OlderRelease, "connected, with an older release");
+                without_vitals(None, Some(problem))
+            }
+            PeerReport::Vitals(vitals) => MemberHealth::from_vitals(id, is_voter, &vitals, configuration),
+            PeerReport::Silent => unreachable("no answer"),
+            _ if is_voter && !has_vote => failed(no_vote(id)),
+            _ => without_vitals(Some(is_voter), None),
+        }
+    }
+
+    pub(crate) fn cause(&self) -> Option<Cause> {
+        self.problem.as_ref().map(|problem| problem.cause)
+    }
+
+    /// Whether clients may use it.
+    pub(crate) fn is_healthy(&self) -> bool {
+        self.cause().is_none_or(Cause::is_warning)
+    }
+
+    /// Whether it is a voter that is not known to be missing from a quorum.
+    pub(super) fn is_voting(&self) -> bool {
+        self.is_voter && self.votes != Some(false)
+    }
+}
+
+fn hung_after_ms(vitals: &Vitals) -> u64 {
+    vitals.sync_ms.saturating_mul(2).clamp(MIN_HUNG_MS, MAX_HUNG_MS)
+}
+
+fn is_disk_slow(vitals: &Vitals) -> bool {
+    vitals.sync_ms.max(vitals.pending_sync_ms) >= SLOW_SYNC_MS
+}
+
+fn cause_of(fault: Fault) -> Cause {
+    if fault == Fault::Diverged { Cause::Diverged } else { Cause::Forgotten }
+}
+
+fn no_vote(id: u64) -> Problem {
+    let text = format!(
+        "does not vote with its new data directory; if that lasts, run `quorated member replace {id}`"
+    );
+    Problem::new(Cause::NoVote, text)
+}
