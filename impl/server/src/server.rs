@@ -50,12 +50,12 @@ pub fn main_with_version(version: &'static str) -> ExitCode {
         log::start();
     }
 
-    let exit_code = run(command, command_line);
+    let exit_code = run(command, check, command_line);
     log::flush();
     exit_code
 }
 
-fn run(command: Option<Command>, command_line: CommandLine) -> ExitCode {
+fn run(command: Option<Command>, check: bool, command_line: CommandLine) -> ExitCode {
     let result = match command {
         Some(command) => block_on(command.run()),
         None => match Config::load(command_line) {
