@@ -89,6 +89,8 @@ fn rows() -> Vec<Row> {
 }
 
 fn logged_routes(process: &Server) -> BTreeSet<String> {
+    process.wait_for_log("serving HTTP routes=");
+
     let mut routes = BTreeSet::new();
     for line in process.log().lines().filter(|line| line.contains(" routes=")) {
         // The fallbacks only answer 404.
