@@ -71,7 +71,7 @@ impl<'de> Deserializer<'de> for &mut Source {
     }
 
     serde::forward_to_deserialize_any! {
-        i8 i16 i64 i128 u128 f32 f64 char bytes byte_buf unit_struct identifier ignored_any
+        i8 i16 i64 i128 u128 f32 f64 char bytes unit_struct identifier ignored_any
     }
 
     fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, Error> {
@@ -84,6 +84,10 @@ impl<'de> Deserializer<'de> for &mut Source {
 
     fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         visitor.visit_bool(self.number() % 2 == 1)
+    }
+
+    fn deserialize_byte_buf<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        self.deserialize_seq(visitor)
     }
 
     fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {

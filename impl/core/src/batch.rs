@@ -70,6 +70,12 @@ impl<T> From<Vec<T>> for Batch<T> {
     }
 }
 
+impl From<&[u8]> for Batch<u8> {
+    fn from(bytes: &[u8]) -> Self {
+        Batch::whole(bytes.into())
+    }
+}
+
 impl<T> FromIterator<T> for Batch<T> {
     fn from_iter<I: IntoIterator<Item = T>>(values: I) -> Self {
         Batch::whole(values.into_iter().collect())

@@ -127,6 +127,8 @@
 pub mod balance;
 pub mod batch;
 #[cfg(not(feature = "loom"))]
+mod bytes;
+#[cfg(not(feature = "loom"))]
 pub mod catalog;
 pub mod channel;
 #[cfg(not(feature = "loom"))]

@@ -20,19 +20,18 @@
 //! assert_eq!(Pages::restore(pages), Some(yesterday));
 //! ```
 //!
-//! With a million nodes of the lock service, an entry takes 245 bytes beyond its text and data, and the first
-//! write after a clone takes less than half a millisecond (`docs/performance.md`).
-//!
 //! Page boundaries depend only on the writes. So replicas that applied the same commands have the same pages, even
 //! if one started from a snapshot. Two maps are equal if they hold the same entries, whatever their boundaries.
 
 mod first_keys;
 mod guess;
 mod key;
+mod overlay;
 mod page;
 
 pub(crate) use guess::guess_both;
 pub use key::{Key, head};
+pub(crate) use overlay::{OverlaidPages, TextKey};
 pub use page::Page;
 
 use first_keys::FirstKeys;

@@ -154,6 +154,7 @@ pub struct Entry {
     /// The key.
     pub key: Name,
     /// The value.
+    #[serde(with = "crate::bytes")]
     pub value: Arc<[u8]>,
     /// A number for the client's own use.
     pub flags: u64,

@@ -10,7 +10,7 @@ impl Tree {
     /// If the path is invalid.
     pub(crate) fn preinstall(&mut self, path: &str, acl: Acl, acl_version: i32) {
         let path = Path::try_from(path.to_owned()).expect("a preinstalled node has a valid path");
-        self.nodes.update_at(|other| other.order(path.parent()), |parent| parent.children += 1);
+        self.nodes.update(path.parent(), |parent| parent.children += 1);
         let node = Node::new(Vec::new().into(), acl, Kind::Persistent, Zxid(0), 0);
         self.nodes.insert(path, Node { acl_version, ..node });
     }

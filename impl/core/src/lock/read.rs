@@ -24,7 +24,7 @@ impl Tree {
             }
             Query::Children(path) => {
                 let stat = readable(path)?.stat();
-                let names = self.children(path).map(|(child, _)| child.name());
+                let names = self.child_names(path);
                 Answer::Children(self.collect_within_limit(names)?, stat)
             }
             Query::Acl(path) => {

@@ -4,11 +4,11 @@ use super::{
     message::{Limits, SessionId},
     state::{Held, Kind, Node, Path, Session, Tree},
 };
-use crate::pages::{Page, Pages};
+use crate::pages::{OverlaidPages, Page, Pages};
 use quorate_machine::NodeId;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
-/// A chunk of a snapshot. It shares a page with the tree, so nothing is copied.
+/// A chunk of a snapshot. It shares its data with the tree.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Chunk {
     /// The first chunk.
@@ -23,10 +23,29 @@ pub enum Chunk {
     /// A page of sessions.
     Sessions(Page<SessionId, Session>),
     /// A page of nodes.
-    Nodes(Page<Path, Node>),
+    Nodes(#[serde(deserialize_with = "decode_nodes")] Page<Path, Node>),
+}
+
+/// Decodes a page. Neighbours with equal access lists share one, as they do when they are created.
+fn decode_nodes<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Page<Path, Node>, D::Error> {
+    let mut page = Page::<Path, Node>::deserialize(deserializer)?;
+
+    let mut previous: Option<&Node> = None;
+    for node in page.values_mut() {
+        match previous {
+            Some(previous) if previous.acl == node.acl => node.acl = previous.acl.clone(),
+            _ => previous = Some(node),
+        }
+    }
+    Ok(page)
 }
 
 impl Tree {
+    /// Prepares for a snapshot, so that its chunks share all their pages with the tree.
+    pub(crate) fn flatten(&mut self) {
+        self.nodes.flatten();
+    }
+
     pub(super) fn chunk_count(&self) -> usize {
         1 + self.sessions.pages() + self.nodes.pages()
     }
@@ -62,7 +81,7 @@ impl Tree {
         }
 
         let sessions = Pages::restore(sessions)?;
-        let nodes: Pages<Path, Node> = Pages::restore(nodes)?;
+        let nodes = OverlaidPages::from(Pages::restore(nodes)?);
 
         let mut ephemerals = Pages::default();
         let mut reapable = Pages::default();

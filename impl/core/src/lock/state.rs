@@ -8,7 +8,7 @@ pub use path::Path;
 pub(super) use path::parent;
 
 use super::message::{Acl, Grant, Limits, Password, SessionId, Zxid};
-use crate::pages::{Key, Pages};
+use crate::pages::{Key, OverlaidPages, Pages};
 use crate::work;
 use quorate_machine::{NodeId, Weigh};
 use serde::{Deserialize, Serialize};
@@ -59,7 +59,7 @@ impl Weigh for Held {
 /// Clones and [`view`](quorate_machine::Replicated::view) share their pages with the original.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Tree {
-    pub(super) nodes: Pages<Path, Node>,
+    pub(super) nodes: OverlaidPages<Path, Node>,
     pub(super) sessions: Pages<SessionId, Session>,
     /// Every ephemeral node, by session.
     pub(super) ephemerals: Pages<Held, ()>,
@@ -80,7 +80,7 @@ impl Default for Tree {
         let mut nodes = Pages::default();
         nodes.insert(root, Node::new(Vec::new().into(), Grant::open(), Kind::Persistent, Zxid(0), 0));
         Tree {
-            nodes,
+            nodes: nodes.into(),
             sessions: Pages::default(),
             ephemerals: Pages::default(),
             reapable: Pages::default(),
@@ -100,7 +100,7 @@ impl Tree {
         if !path.starts_with('/') {
             return None;
         }
-        self.nodes.find(|other| other.order(path)).map(|(_, node)| node)
+        self.nodes.get(path)
     }
 
     /// Every node, by parent and then by name.
@@ -108,10 +108,24 @@ impl Tree {
         self.nodes.iter()
     }
 
+    /// Like [`Tree::nodes`], from the first node that is not before `path` in that order.
+    pub fn nodes_from<'t>(&'t self, path: &'t str) -> impl Iterator<Item = (&'t Path, &'t Node)> {
+        self.nodes.iter_from(|other| other.order(path))
+    }
+
     /// The children of a node, by name.
     pub fn children<'t>(&'t self, parent: &'t str) -> impl Iterator<Item = (&'t Path, &'t Node)> {
-        let after = self.nodes.from(|other| other.order_of_children(parent));
+        let after = self.nodes.iter_from(|other| other.order_of_children(parent));
         after.take_while(move |(path, _)| path.is_child_of(parent))
+    }
+
+    /// The names of a node's children, in order. Their number and their common prefix are known, so none is parsed.
+    pub(crate) fn child_names<'t>(&'t self, parent: &'t str) -> impl Iterator<Item = &'t str> {
+        let count = self.nodes.get(parent).map_or(0, |node| node.children as usize);
+        let name_start = path::prefix(parent).len() + 1;
+
+        let children = self.nodes.keys_from(|other| other.order_of_children(parent)).take(count);
+        children.map(move |child| &child.as_str()[name_start..])
     }
 
     /// Whether a lock name or a watched path is within `Limits::path_bytes`.

@@ -134,7 +134,7 @@ impl Tree {
         }
 
         if let Some((parent_path, saved)) = undo.parent_node {
-            self.nodes.update_at(|other| other.order(&parent_path), |parent| *parent = saved);
+            self.nodes.update(&parent_path, |parent| *parent = saved);
         }
     }
 
@@ -259,7 +259,7 @@ impl Tree {
             node.acl_version = node.acl_version.wrapping_add(1);
             node.stat()
         };
-        let stat = self.nodes.update_at(|other| other.order(path), change).ok_or(Error::NoNode)?;
+        let stat = self.nodes.update(path, change).ok_or(Error::NoNode)?;
         Ok(Outcome::Set(stat))
     }
 
@@ -283,7 +283,7 @@ impl Tree {
             (node.stat(), node.acl.clone())
         };
 
-        let (stat, acl) = self.nodes.update_at(|other| other.order(path), change).ok_or(Error::NoNode)?;
+        let (stat, acl) = self.nodes.update(path, change).ok_or(Error::NoNode)?;
         changes.push((Change::Data(path.to_owned()), acl));
         Ok(Outcome::Set(stat))
     }
@@ -333,7 +333,7 @@ impl Tree {
 
     /// Removes a node and its index entries, but leaves its parent's child count unchanged.
     fn detach_node(&mut self, path: &str) -> Option<Path> {
-        let (path, node) = self.nodes.remove_at(|other| other.order(path))?;
+        let (path, node) = self.nodes.remove(path)?;
         if node.kind.is_reapable() {
             self.reapable.remove(&path);
         }
@@ -367,7 +367,7 @@ impl Tree {
             node.acl.clone()
         };
 
-        if let Some(acl) = self.nodes.update_at(|other| other.order(path), change) {
+        if let Some(acl) = self.nodes.update(path, change) {
             changes.push((Change::Children(path.to_owned()), acl));
         }
     }

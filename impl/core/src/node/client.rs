@@ -2,6 +2,7 @@
 
 use super::access::{AclEntry, Identity};
 use super::change::Edit;
+use super::names::Names;
 use super::operation::Operation;
 use crate::lock::{self, Data, Outcome, Password, SessionId, Stat, Zxid, watches::Interest};
 use quorate_machine::Weigh;
@@ -165,6 +166,8 @@ pub enum Body {
     MultiRead(Vec<Body>),
     /// The identities of a connection.
     Identities(Vec<Identity>),
+    /// Replaces [`Body::Children`] if [`Config::packs_listings`](super::Config::packs_listings) is set.
+    Listing(Names, Stat),
 }
 
 /// The approximate bytes of the texts, lists and data.
@@ -184,6 +187,7 @@ impl Weigh for Body {
             Body::Multi(outcomes) => list_weight(outcomes, outcome),
             Body::Data(data, _) => data.as_ref().map_or(0, Weigh::weight),
             Body::Children(texts, _) | Body::Paths(texts) => list_weight(texts, Weigh::weight),
+            Body::Listing(names, _) => names.as_bytes().len() as u64,
             Body::Acl(entries, _) => list_weight(entries, |entry| entry.scheme.weight() + entry.id.weight()),
             Body::MultiRead(bodies) => list_weight(bodies, Body::weight),
             Body::Identities(identities) => {

@@ -57,6 +57,13 @@ pub struct Config {
     pub snapshot_percent: u32,
     /// The chunks of a snapshot that are written before the node waits for the disk.
     pub capture_chunks: u32,
+    /// Between snapshots, the log in memory is compacted once its new entries weigh this much, and at least a sixteenth of the
+    /// state; 0 for never.
+    #[serde(default)]
+    pub compaction_bytes: u64,
+    /// Whether a single read of children is answered by [`Body::Listing`](super::Body::Listing), which is faster.
+    #[serde(default)]
+    pub packs_listings: bool,
     /// Whether this node's disk was created for a running cluster. It then never votes in configuration 0. Fixed for the life of a disk.
     #[serde(default)]
     pub has_joined: bool,
@@ -156,6 +163,8 @@ impl Config {
             snapshot_bytes: 8 << 20,
             snapshot_percent: 100,
             capture_chunks: 8,
+            compaction_bytes: 8 << 20,
+            packs_listings: false,
             has_joined: false,
             read_only: false,
             audit_nonce: None,

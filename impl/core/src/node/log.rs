@@ -174,6 +174,7 @@ impl Node {
         self.capture = None;
         self.forget_hashes();
         self.unsnapshotted = 0;
+        self.compacted_weight = 0;
 
         match self.replica.durable().snapshot.as_ref().and_then(State::restore) {
             Some(state) => self.state = state,
@@ -201,6 +202,7 @@ impl Node {
         let proportional = self.state.weight() / 100 * u64::from(self.config.snapshot_percent);
         let threshold = proportional.max(self.config.snapshot_bytes).max(1);
 
+        self.compact_if_due(threshold);
         if self.capture.is_none() && self.unsnapshotted >= threshold {
             self.begin_capture();
         }
@@ -209,6 +211,8 @@ impl Node {
     /// Begins a snapshot of the current state. A message to this node itself triggers the first chunks.
     pub(super) fn begin_capture(&mut self) {
         self.unsnapshotted = 0;
+        self.compacted_weight = 0;
+        self.state.tree.flatten();
         self.capture = Some(Capture { state: self.state.clone(), next: 0 });
         self.deferred.send(self.id(), Peer::Capture(self.state.applied()).into());
     }
@@ -222,8 +226,11 @@ impl Node {
         let count = capture.state.chunks();
         let end = count.min(capture.next.saturating_add(self.config.capture_chunks));
         for index in capture.next..end {
-            let chunk = capture.state.chunk(index);
-            let is_stored = self.replica.capture(upto, index, count, chunk, &mut self.from_log);
+            let is_stored = if upto == self.replica.compacted() {
+                self.replica.persist_chunk(index, &mut self.from_log)
+            } else {
+                self.replica.capture(upto, index, count, capture.state.chunk(index), &mut self.from_log)
+            };
             // The replica refuses the chunk if a newer snapshot has overtaken this one, which is then abandoned.
             if !is_stored {
                 return;

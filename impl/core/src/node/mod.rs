@@ -32,7 +32,7 @@
 //! | `state.rs`, `read.rs`, `access.rs` | the replicated state: executing entries, answering reads, access control |
 //! | `policy.rs`, `quota.rs` | the settings that go through the log; the quota on stored bytes |
 //! | `seed.rs` | the first state of a restored or imported cluster |
-//! | `log.rs` | drives the Paxos replica, executes what it chooses, and takes snapshots |
+//! | `log.rs`, `compaction.rs` | drives the Paxos replica, executes what it chooses, and takes snapshots |
 //! | `proposer.rs` | gets this node's commands into the log in order |
 //! | `frontend.rs`, `serve.rs`, `watch.rs` | connections, their request queues, and their watches |
 //! | `heartbeat.rs` | reports active sessions to the leader, which renews their leases and orders syncs |
@@ -50,6 +50,7 @@ mod audit;
 mod change;
 mod client;
 mod cluster;
+mod compaction;
 mod config;
 mod deadlines;
 mod durable;
@@ -65,6 +66,7 @@ mod log;
 mod membership;
 mod message;
 mod monitor;
+mod names;
 mod operation;
 mod policy;
 mod proposer;
@@ -96,6 +98,7 @@ pub use lock_client::LockClient;
 pub use lock_client::lease::{LeaseState, LockLease};
 pub use membership::{Member, Membership, Server};
 pub use message::{Message, Notice, PeerMessage, Request, Timer};
+pub use names::Names;
 pub use operation::Operation;
 pub use report::{Progress, Vitals};
 pub use seed::{Seed, SeedError};
@@ -149,6 +152,9 @@ pub struct Node {
     fault: Option<Fault>,
     /// The weight of the entries executed since the last snapshot.
     unsnapshotted: u64,
+    /// The part of `unsnapshotted` that a snapshot in memory covers.
+    #[serde(default)]
+    compacted_weight: u64,
     /// The effects of the replica that are not yet handled. Empty between inputs.
     #[serde(skip)]
     from_log: Effects<Log>,
@@ -196,6 +202,7 @@ impl Machine for Node {
             capture: None,
             agent: None,
             unsnapshotted: 0,
+            compacted_weight: 0,
             from_log: Effects::default(),
             deferred: Effects::default(),
         }

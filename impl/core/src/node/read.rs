@@ -6,6 +6,16 @@ use super::state::State;
 use crate::lock::{self, Authority, Error, Permissions};
 use quorate_machine::Weigh;
 
+impl Body {
+    /// This body, with a string for each name of a listing.
+    pub(super) fn unpacked(self) -> Body {
+        match self {
+            Body::Listing(names, stat) => Body::Children(names.into(), stat),
+            other => other,
+        }
+    }
+}
+
 impl State {
     /// Answers one read of `path` from this state, with ZooKeeper's permission checks and errors.
     pub(super) fn read(&self, caller: &Caller, read: Read, path: &str) -> Result<Body, Error> {
@@ -29,7 +39,7 @@ impl State {
         let mut weight = 0;
 
         for (read, path) in reads {
-            let body = self.read(caller, *read, path).unwrap_or_else(Body::from);
+            let body = self.read(caller, *read, path).map_or_else(Body::from, Body::unpacked);
             weight += body.weight();
             if weight > limit {
                 return Error::MarshallingError.into();
@@ -55,8 +65,8 @@ impl State {
 
     fn read_children(&self, caller: &Caller, path: &str) -> Result<Body, Error> {
         let node = self.readable_node(caller, path)?;
-        let names = self.tree.children(path).map(|(child, _)| child.name().to_owned()).collect();
-        Ok(Body::Children(names, node.stat()))
+        let names = self.tree.child_names(path).collect();
+        Ok(Body::Listing(names, node.stat()))
     }
 
     /// Needs the right to administer or to read the node. Only an administrator sees digests.

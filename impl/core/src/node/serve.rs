@@ -155,6 +155,7 @@ impl Node {
         let body = match request {
             ClientRequest::Read { read, path, watch } => {
                 let result = self.state.read(caller, read, &path);
+                let result = if self.config.packs_listings { result } else { result.map(Body::unpacked) };
                 if watch {
                     self.watch_read(connection, read, &path, result)
                 } else {

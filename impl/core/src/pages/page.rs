@@ -15,6 +15,9 @@ pub(super) const MAX_ENTRIES: usize = 256;
 /// The maximum weight of a page, in bytes. Only a page with a single entry may exceed it.
 pub(super) const MAX_WEIGHT: u64 = 256 << 10;
 
+/// A page grows by at most this many entries at a time. Doubling would leave a third of a large map's memory unused.
+const MAX_SPARE_ENTRIES: usize = 16;
+
 /// One page: a shared, immutable run of entries. It serialises as a list of pairs.
 pub struct Page<K, V>(pub(super) Arc<Inner<K, V>>);
 
@@ -44,9 +47,14 @@ impl<K: Hash, V> Inner<K, V> {
     where
         K: Eq,
     {
+        self.index_where(key, |other| other == key)
+    }
+
+    /// The index of the key that hashes like `key`, and that `matches`.
+    pub(super) fn index_where(&self, key: &impl Hash, matches: impl Fn(&K) -> bool) -> Option<usize> {
         let wanted = fingerprint(key);
         let mut index = self.find_fingerprint(wanted, 0)?;
-        while self.entries[index].0 != *key {
+        while !matches(&self.entries[index].0) {
             index = self.find_fingerprint(wanted, index + 1)?;
         }
         Some(index)
@@ -75,6 +83,10 @@ impl<K: Hash, V> Inner<K, V> {
     }
 
     pub(super) fn insert(&mut self, index: usize, key: K, value: V) {
+        if self.entries.len() == self.entries.capacity() {
+            self.entries.reserve_exact(self.entries.len().min(MAX_SPARE_ENTRIES));
+        }
+
         self.fingerprints.insert(index, fingerprint(&key));
         self.entries.insert(index, (key, value));
     }
@@ -100,6 +112,15 @@ impl<K, V> Page<K, V> {
         Page::new(self.entries().iter().map(|(key, value)| (key.clone(), convert(value))).collect())
     }
 
+    /// The values, for changes that keep their weights.
+    pub(crate) fn values_mut(&mut self) -> impl Iterator<Item = &mut V>
+    where
+        K: Clone,
+        V: Clone,
+    {
+        Arc::make_mut(&mut self.0).entries.iter_mut().map(|(_, value)| value)
+    }
+
     pub(super) fn is_overfull(&self) -> bool {
         self.0.entries.len() > MAX_ENTRIES || (self.0.weight > MAX_WEIGHT && self.0.entries.len() > 1)
     }
@@ -111,7 +132,8 @@ impl<K, V> Page<K, V> {
 }
 
 impl<K: Hash + Weigh, V: Weigh> Page<K, V> {
-    pub(super) fn new(entries: Vec<(K, V)>) -> Self {
+    pub(super) fn new(mut entries: Vec<(K, V)>) -> Self {
+        entries.shrink_to_fit();
         let weight = entries.iter().map(|(key, value)| weigh(key, value)).sum();
         let fingerprints = entries.iter().map(|(key, _)| fingerprint(key)).collect();
         Page(Arc::new(Inner { entries, fingerprints, weight }))

@@ -66,6 +66,7 @@
 //! | `admission.rs` | keeping a replica that lost its disk from voting again |
 //! | `learner.rs` | the chosen prefix, and catch-up |
 //! | `snapshot.rs` | compaction, and chunked capture and transfer of snapshots |
+//! | `compaction.rs` | compaction in memory, between two snapshots on disk |
 //! | `pins.rs` | keeping a snapshot until its transfer is complete |
 //! | `reader.rs` | linearizable reads (read index) |
 //! | `transfer.rs` | leadership transfer, and stopping |
@@ -239,6 +240,8 @@
 
 mod acceptor;
 mod admission;
+#[cfg(not(feature = "loom"))]
+mod compaction;
 mod contact;
 pub mod counters;
 mod error;

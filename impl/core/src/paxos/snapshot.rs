@@ -87,7 +87,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// The first slot to keep in the log after a snapshot that ends at `upto`, within the limits `retain` and
     /// `log_bytes`.
-    fn retained_from(&self, upto: Slot) -> Slot {
+    pub(super) fn retained_from(&self, upto: Slot) -> Slot {
         let first = upto.0.saturating_sub(self.config.retain.into());
         let limit = u64::from(self.config.log_bytes);
         if limit == 0 {

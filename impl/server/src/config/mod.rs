@@ -165,6 +165,7 @@ fn node_config(options: &Options, peers: &peers::Settings) -> Result<node::Confi
     config.default_quota_bytes = quorate_memory::limit().map(default_quota);
     // As in ZooKeeper, a standalone server lists no members.
     config.lists_members = peers.listen.is_some();
+    config.packs_listings = true;
     config.read_only = !options.no_read_only;
     config.auto_replace = !options.no_auto_replace;
     config.snapshot_bytes = options.snapshot_bytes.unwrap_or(config.snapshot_bytes);

@@ -124,6 +124,7 @@ impl Engine {
         let now = Instant::now();
         let mut status = Status { id: links.settings().own_id(), ..Status::default() };
         status.observe_members(&links);
+        status.snapshot_slot = durable.log().snapshot_upto().0;
 
         let mut outputs = Outputs {
             now,

@@ -109,6 +109,9 @@ impl Shell<Node> for Outputs {
     }
 
     fn write(&mut self, write: Write) {
+        if let Write::Checkpoint(checkpoint) = &write {
+            self.status.snapshot_slot = checkpoint.upto().0;
+        }
         self.disk.push(write);
     }
 

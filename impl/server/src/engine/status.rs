@@ -189,7 +189,6 @@ impl Status {
         self.sessions = state.tree().session_count() as u64;
         self.watches = node.watches() as u64;
 
-        self.snapshot_slot = replica.compacted().0;
         self.is_stopping = replica.is_stopped();
         // An unfinished snapshot that is ahead of the local log must come from a peer.
         let partial = replica.durable().partial.as_ref().filter(|partial| partial.upto > replica.chosen());

@@ -2,9 +2,9 @@
 
 use super::request::Echo;
 use quorate_core::lock::{self, Change, Outcome, Password, Zxid};
-use quorate_core::node::{AclEntry, Body, ConnectResponse, Error, Identity};
+use quorate_core::node::{AclEntry, Body, ConnectResponse, Error, Identity, Names};
 use quorate_wire::zookeeper::{
-    Access, Connected, Event, Handshake, Header, Reply, Response, Stat, append_frame, opcode,
+    Access, Connected, Encode, Event, Handshake, Header, Reply, Response, Stat, append_frame, opcode,
 };
 use std::cmp::Ordering;
 use std::net::Ipv4Addr;
@@ -66,6 +66,13 @@ pub(super) fn reply(request: Header, echo: &Echo, zxid: Zxid, body: &Body, out: 
     };
     let header = Reply { xid: request.xid, zxid, error: error.map_or(0, Error::code) };
 
+    if let Body::Listing(names, stat) = body {
+        let has_stat = request.code == opcode::GET_CHILDREN2;
+        let ending = if has_stat { Response::Stat(wire_stat(stat)) } else { Response::Empty };
+        append_frame(&(header, (EncodedNames(names), ending)), out);
+        return;
+    }
+
     // This is declared here because the response borrows from it.
     let names: Vec<(&str, String)>;
     let response = match (request.code, body, echo) {
@@ -82,6 +89,15 @@ pub(super) fn reply(request: Header, echo: &Echo, zxid: Zxid, body: &Body, out: 
         (code, ..) => response(code, body),
     };
     append_frame(&(header, response), out);
+}
+
+/// The names of a listing, which the node has already put into their wire form.
+struct EncodedNames<'a>(&'a Names);
+
+impl Encode for EncodedNames<'_> {
+    fn encode(&self, out: &mut Vec<u8>) {
+        out.extend_from_slice(self.0.as_bytes());
+    }
 }
 
 /// The wire form of a successful result. The opcode `code` selects between the forms with and

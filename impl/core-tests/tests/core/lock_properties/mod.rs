@@ -6,6 +6,7 @@
 //! | test | subject | judge |
 //! |---|---|---|
 //! | `service` | the tree and the native locks, with snapshots | `model` |
+//! | `sharing` | the pages of a tree that has snapshots | a plain paged map |
 //! | `single_client` | one client | the replies and events that the test sends |
 //! | `values` | weights, error codes and invariants | their documentation |
 //!
@@ -13,5 +14,6 @@
 //! transcript of a shrunk run. A test also fails if it never reaches one of the variants that `kinds.rs` lists for it.
 
 mod service;
+mod sharing;
 mod single_client;
 mod values;

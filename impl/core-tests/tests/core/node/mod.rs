@@ -3,6 +3,7 @@
 mod admission;
 mod audit;
 mod cluster;
+mod compaction;
 mod disk;
 mod fleet;
 mod garbage;

@@ -197,6 +197,7 @@ fn requests_take_effect_once_and_in_order_under_faults() {
             (config.snapshot_bytes, config.snapshot_percent, config.log.retain) =
                 (draw.pick(&[400, 1_500, 1 << 20]), 0, 0);
             config.capture_chunks = draw.pick(&[1, 8]);
+            config.compaction_bytes = draw.pick(&[0, 1, 600]);
             let (clients, seen, created) = Default::default();
             let mut run = Run { record, world: World::new(config), clients, seen, created, xid: 0 };
             steps.iter().for_each(|step| run.step(&mut Draw::new(step)));

@@ -27,6 +27,7 @@ pub struct Create {
     /// The node's path, or the path's prefix if the node is sequential.
     pub path: String,
     /// The node's data.
+    #[serde(with = "crate::bytes")]
     pub data: Data,
     /// The node's access list.
     pub acl: Acl,
@@ -53,6 +54,7 @@ pub enum Operation {
         /// The path.
         path: String,
         /// The new data.
+        #[serde(with = "crate::bytes")]
         data: Data,
         /// The expected data version.
         expected: Option<i32>,

@@ -38,6 +38,7 @@ impl Kind {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Node {
     /// The node's data.
+    #[serde(with = "crate::bytes")]
     pub data: Data,
     /// The node's access list.
     pub acl: Acl,

@@ -1,6 +1,7 @@
 //! Node paths, ordered so that siblings are adjacent.
 
-use crate::{lock::error::Error, pages::Key};
+use crate::lock::error::Error;
+use crate::pages::{Key, TextKey};
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize, Serializer};
 use std::{cmp::Ordering, fmt, sync::Arc};
@@ -67,11 +68,15 @@ fn is_forbidden(character: char) -> bool {
 /// The part before the last slash, and the name after it.
 #[inline]
 fn split(path: &str) -> (&str, &str) {
-    path.rsplit_once('/').unwrap_or(("", path))
+    // Names are short, so a plain loop is several times as fast as `rsplit_once`.
+    match path.bytes().rposition(|byte| byte == b'/') {
+        Some(slash) => (&path[..slash], &path[slash + 1..]),
+        None => ("", path),
+    }
 }
 
 /// The text before the last slash in the path of any child of `parent`: `parent` itself, or empty for the root.
-fn prefix(parent: &str) -> &str {
+pub(super) fn prefix(parent: &str) -> &str {
     if parent == "/" { "" } else { parent }
 }
 
@@ -118,6 +123,13 @@ impl Serialize for Path {
 }
 
 impl Key for Path {}
+
+impl TextKey for Path {
+    #[inline]
+    fn compare(&self, text: &str) -> Ordering {
+        self.order(text)
+    }
+}
 
 impl Weigh for Path {
     fn weight(&self) -> u64 {
