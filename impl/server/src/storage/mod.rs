@@ -117,8 +117,8 @@ pub(crate) struct Storage {
     batch: BatchBuffer,
     /// Whether a call has failed. What the disk holds is then unknown, and a repeated sync could report a false success.
     has_failed: bool,
-    /// When the last batch was marked; `None` if it is sealed.
-    marked_at: Option<Instant>,
+    /// When the log is to be sealed, unless another batch comes first; `None` if it is sealed.
+    seal_at: Option<Instant>,
     /// When all files were last seen in the directory.
     inspected_at: Instant,
 }
@@ -229,7 +229,7 @@ impl Storage {
             snapshot: None,
             batch,
             has_failed: false,
-            marked_at: None,
+            seal_at: None,
             inspected_at: Instant::now(),
         };
         storage.seal()?;
@@ -380,9 +380,11 @@ impl Storage {
         if is_small {
             self.disk.preallocate(&mut self.segment, self.tuning.preallocate)?;
         }
+
+        let sync_start = Instant::now();
         self.disk.sync(&mut self.segment)?;
 
-        self.marked_at = Some(Instant::now());
+        self.seal_at = Some(Instant::now() + upkeep::seal_delay(sync_start.elapsed()));
         self.disk.mark(&mut self.segment)
     }
 
@@ -397,7 +399,7 @@ impl Storage {
 
     /// Replaces the mark, if there is one, by a seal. A release without marks would warn of a torn batch.
     fn seal_marked(&mut self) -> Result<(), StorageError> {
-        if self.marked_at.is_none() {
+        if self.seal_at.is_none() {
             return Ok(());
         }
 
@@ -407,7 +409,7 @@ impl Storage {
 
     /// Records in the manifest that every batch so far is durable.
     fn seal(&mut self) -> Result<(), StorageError> {
-        self.marked_at = None;
+        self.seal_at = None;
         let Header { owner, number, .. } = *self.segment.header();
         write_manifest(&mut self.disk, &self.identity, owner, number, self.segment.next_batch())
     }

@@ -10,6 +10,12 @@ use std::time::{Duration, Instant};
 const SEAL_AFTER: Duration = Duration::from_millis(750);
 const INSPECT_EVERY: Duration = Duration::from_millis(500);
 
+/// The pause after which a log is sealed, if its last sync took this long. A seal takes two syncs, and on a slow disk
+/// it would otherwise get between the writes of a busy client.
+pub(super) fn seal_delay(sync: Duration) -> Duration {
+    if sync < SEAL_AFTER / 2 { SEAL_AFTER } else { 10 * sync }
+}
+
 impl Storage {
     /// Maintains the directory until the queue has writes. Returns `None` once the queue is closed.
     pub(crate) fn wait_for_writes(
@@ -20,8 +26,8 @@ impl Storage {
             self.maintain(Instant::now())?;
 
             let mut deadline = self.inspected_at + INSPECT_EVERY;
-            if let Some(marked_at) = self.marked_at {
-                deadline = deadline.min(marked_at + SEAL_AFTER);
+            if let Some(seal_at) = self.seal_at {
+                deadline = deadline.min(seal_at);
             }
 
             match queue.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
@@ -34,7 +40,7 @@ impl Storage {
 
     /// Does the work that is due.
     pub(super) fn maintain(&mut self, now: Instant) -> Result<(), StorageError> {
-        let has_paused = self.marked_at.is_some_and(|marked_at| now >= marked_at + SEAL_AFTER);
+        let has_paused = self.seal_at.is_some_and(|seal_at| now >= seal_at);
         if !has_paused && now < self.inspected_at + INSPECT_EVERY {
             return Ok(());
         }
