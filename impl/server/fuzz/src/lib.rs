@@ -1,12 +1,17 @@
-//! What the three fuzzers in `bin/` share. `quorate-ci deep fuzz` runs each for ten minutes.
+//! What the fuzzers in `bin/` share. `quorate-ci deep fuzz` runs each for ten minutes.
 //!
 //! To run one by hand, call `cargo run --release --bin peer -- DIRECTORY` in this package's directory. The fuzzer writes its seeds into
 //! that corpus directory, which must exist. A file in place of the directory replays one input.
 
+#[cfg(feature = "server")]
 pub mod cluster;
+#[cfg(feature = "server")]
 pub mod requests;
 
 use std::path::PathBuf;
+
+/// The password of the stores in `seeds/`. Their key protects nothing.
+pub const STORE_PASSWORD: &str = "changeit";
 
 /// Separates the parts of an input. Unlike a length, it stays right when a mutation inserts or removes bytes.
 const SEPARATOR: &[u8; 3] = b"\xfe|\xfe";
