@@ -121,7 +121,7 @@ impl Snapshot {
             Snapshot::Restore { file, target } => {
                 let target = Target::new(*target)?;
                 let backup = Backup::read(&file)?;
-                target.seed(Some(backup.unix_time), |jump| Seed::restored(&backup.state, jump))
+                target.seed(Some(&backup), |jump| Seed::restored(&backup.state, jump))
             }
             Snapshot::Inspect { file } => Ok(Backup::read(&file)?.to_string()),
         }

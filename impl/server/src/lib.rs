@@ -23,6 +23,7 @@ mod http;
 mod import;
 mod listeners;
 mod lock;
+mod origin;
 mod peers;
 mod probes;
 mod replies;

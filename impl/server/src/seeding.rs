@@ -4,7 +4,9 @@
 //! server to the others. Peers compare cluster ids, so they exclude the old servers, servers with other data or none, and those of
 //! an earlier restore of the same backup.
 
+use crate::backup::Backup;
 use crate::config::{CommandLine, Config};
+use crate::origin::{self, Origin};
 use crate::storage::{CONFIGURED_ID_BYTES, Identity, Storage};
 use anyhow::{Result, anyhow, bail};
 use quorate_core::node::{Seed, SeedError};
@@ -53,10 +55,10 @@ impl Target {
 
     /// Writes the data directory, and returns the command's output.
     ///
-    /// `build` makes the seed for a zxid jump. `taken_at` is the Unix time of a backup, whose age increases the jump.
+    /// `build` makes the seed for a zxid jump. The age of a `backup` increases the jump, and its cluster passes its origin on.
     pub(crate) fn seed(
         self,
-        taken_at: Option<u64>,
+        backup: Option<&Backup>,
         build: impl FnOnce(u64) -> Result<Seed, SeedError>,
     ) -> Result<String> {
         let Config { data_dir, mut identity, .. } = self.config;
@@ -71,7 +73,7 @@ impl Target {
             None => getrandom::u32().map_err(|error| anyhow!("{error}"))?,
         };
 
-        let age_seconds = taken_at.map_or(0, |taken_at| unix_time.saturating_sub(taken_at));
+        let age_seconds = backup.map_or(0, |backup| unix_time.saturating_sub(backup.unix_time));
         let jump = self.jump.saturating_add(age_seconds.saturating_mul(JUMP_PER_SECOND));
         let seed = build(jump)?;
 
@@ -89,6 +91,8 @@ impl Target {
             );
         }
 
+        let is_new_cluster = backup.is_none_or(|backup| backup.state.is_new_cluster());
+        origin::record(&data_dir, &Origin { identity: identity.clone(), is_new_cluster })?;
         Storage::seed(&data_dir, &identity, &seed)?;
 
         let mut report = format!(

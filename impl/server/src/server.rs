@@ -95,7 +95,7 @@ async fn serve(config: Config) -> Result<()> {
     // SIGHUP asks for a reload, and must not end a server that has nothing to reload.
     let _hangup = signal(SignalKind::hangup())?;
 
-    let mut identity = startup::identify(&config).await?;
+    let mut origin = startup::identify(&config).await?;
     let mut listeners = Listeners::open(&config).await?;
     let mut services = JoinSet::new();
     if !config.security.credentials.is_empty() {
@@ -108,8 +108,8 @@ async fn serve(config: Config) -> Result<()> {
     let mut early_signals = None;
     if founding::is_needed(&config) {
         let signals = early_signals.insert(Signals::register()?);
-        identity = tokio::select! {
-            identity = founding::run(&config, &mut listeners) => identity?,
+        origin = tokio::select! {
+            origin = founding::run(&config, &mut listeners) => origin?,
             () = signals.next() => {
                 info!("stopped");
                 return Ok(());
@@ -117,7 +117,7 @@ async fn serve(config: Config) -> Result<()> {
         };
     }
 
-    let Opened { storage, durable, node, links } = startup::open(&config, &identity)?;
+    let Opened { storage, durable, node, links } = startup::open(&config, &origin)?;
     let member = config.consul.member(storage.identity().cluster);
     let (event_sender, event_receiver) = mpsc::channel(PEER_EVENTS);
     let (probe_sender, probe_receiver) = mpsc::unbounded_channel();

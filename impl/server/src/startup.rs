@@ -1,29 +1,33 @@
 //! Finds a server's place in its cluster: in its data directory, in its configuration, or by asking the members.
 
 use crate::config::Config;
+use crate::origin::{self, Origin};
 use crate::peers::{self, Links, Terms};
 use crate::storage::{CONFIGURED_ID_BYTES, Identity, Storage, StorageError};
 use anyhow::{Result, anyhow, bail};
 use quorate_core::node::{self, Durable};
 use quorate_core::paxos::{self, quorum::Quorums};
+use std::os::unix::process::CommandExt;
+use std::process::Command;
+use tracing::info;
 
 /// The identity with which the data directory is opened. With `--join`, a new directory waits until the cluster lists this server.
-pub(crate) async fn identify(config: &Config) -> Result<Identity> {
+pub(crate) async fn identify(config: &Config) -> Result<Origin> {
     if !config.joins || Storage::exists(&config.data_dir) {
-        return Ok(Identity {
-            joined: config.joins.then(|| config.peers.own_id()),
-            ..config.identity.clone()
-        });
+        let identity =
+            Identity { joined: config.joins.then(|| config.peers.own_id()), ..config.identity.clone() };
+        return Ok(Origin { identity, is_new_cluster: config.node.is_new_cluster });
     }
 
-    let identity = peers::join(&config.peers).await?;
-    let is_configured_cluster = identity.cluster.starts_with(&config.identity.cluster[..CONFIGURED_ID_BYTES]);
+    let origin = peers::join(&config.peers).await?;
+    let is_configured_cluster =
+        origin.identity.cluster.starts_with(&config.identity.cluster[..CONFIGURED_ID_BYTES]);
     if let Some(name) = &config.cluster_name
         && !is_configured_cluster
     {
         bail!("cannot join: cluster_id is {name:?}, but the members belong to another cluster");
     }
-    Ok(identity)
+    Ok(origin)
 }
 
 /// Adds the repair to the refusal of a damaged directory.
@@ -46,16 +50,30 @@ pub(crate) struct Opened {
 }
 
 /// Opens the data directory. Its members take precedence over those of the configuration.
-pub(crate) fn open(config: &Config, identity: &Identity) -> Result<Opened> {
+pub(crate) fn open(config: &Config, origin: &Origin) -> Result<Opened> {
+    origin::record(&config.data_dir, origin)
+        .map_err(|error| error.downcast().map_or_else(|other| other, advise))?;
+
     // The cluster id must match only if the user has named the cluster.
     let open = if config.cluster_name.is_some() { Storage::open_exact } else { Storage::open };
-    let (storage, durable) = open(&config.data_dir, identity).map_err(advise)?;
-    let identity = storage.identity();
+    let (storage, durable) = open(&config.data_dir, &origin.identity).map_err(advise)?;
+    if config.relies_on_new_cluster && !origin.is_new_cluster {
+        drop(storage);
+        info!(
+            "an earlier release has founded this cluster; starting again without the settings that need --opt-in"
+        );
+        quorate_net::log::flush();
 
+        let error = Command::new(std::env::current_exe()?).args(std::env::args_os().skip(1)).exec();
+        bail!("cannot restart: {error}. Start this server again");
+    }
+
+    let identity = storage.identity();
     let mut node = config.node;
     let replicas = identity.voters;
     let observers = identity.members.len() as u16 - identity.voters;
     node.log = paxos::Config { replicas, observers, quorums: Quorums::majority(replicas), ..node.log };
+    node.is_new_cluster = origin.is_new_cluster;
     node.has_joined = identity.joined.is_some();
 
     let membership = durable.membership().cloned().unwrap_or_else(|| config.peers.initial(identity).into());

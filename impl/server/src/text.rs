@@ -1,6 +1,7 @@
 //! Reads text files as editors save them.
 
 use anyhow::{Context, Result, ensure};
+use std::fmt;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
@@ -8,6 +9,16 @@ use std::path::Path;
 /// No configuration is this large, and a path may name a device without end.
 const MAX_BYTES: u64 = 1 << 20;
 const MIN_TOKEN_BYTES: usize = 16;
+
+/// A password, which debug output omits.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Secret(pub(crate) String);
+
+impl fmt::Debug for Secret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Secret(..)")
+    }
+}
 
 /// The text of a file in UTF-8, in UTF-16 with a byte order mark, or else in Latin-1, which is what Java assumes.
 pub(crate) fn read(path: &Path) -> Result<String> {
@@ -26,7 +37,7 @@ pub(crate) fn read_bytes(path: &Path) -> Result<Vec<u8>> {
 }
 
 /// Chooses the encoding by the byte order mark.
-fn decode(bytes: &[u8]) -> String {
+pub(crate) fn decode(bytes: &[u8]) -> String {
     match bytes {
         [0xff, 0xfe, rest @ ..] => decode_utf16(rest, u16::from_le_bytes),
         [0xfe, 0xff, rest @ ..] => decode_utf16(rest, u16::from_be_bytes),

@@ -1,8 +1,8 @@
 //! The requests of clients and their replies, with the same content as ZooKeeper's frames.
 
-use super::access::{AclEntry, Identity};
 use super::change::Edit;
 use super::names::Names;
+use super::identity::{AclEntry, Identity};
 use super::operation::Operation;
 use crate::lock::{self, Data, Outcome, Password, SessionId, Stat, Zxid, watches::Interest};
 use quorate_machine::Weigh;
@@ -25,12 +25,23 @@ pub struct ConnectRequest {
     /// Whether the client accepts a read-only connection.
     #[serde(default)]
     pub read_only: bool,
+    /// An identity that the program has verified with the connection: that of a client certificate.
+    #[serde(default)]
+    pub identity: Option<Box<Identity>>,
 }
 
 impl ConnectRequest {
     /// A request with no `seen` zxid and no IP address.
     pub fn new(session: Option<SessionId>, password: Password, timeout_ms: u32) -> ConnectRequest {
-        ConnectRequest { session, password, timeout_ms, seen: Zxid(0), ip: None, read_only: false }
+        ConnectRequest {
+            session,
+            password,
+            timeout_ms,
+            seen: Zxid(0),
+            ip: None,
+            read_only: false,
+            identity: None,
+        }
     }
 }
 
@@ -100,6 +111,8 @@ pub enum ClientRequest {
     Refuse(Error),
     /// Changes the membership. Answered by the [`Body::Data`] of `/zookeeper/config`.
     Reconfig(Vec<Edit>),
+    /// A step of an authentication that adds no identity. It only takes its turn among the replies.
+    Negotiate,
 }
 
 /// What a read asks for.
@@ -190,9 +203,7 @@ impl Weigh for Body {
             Body::Listing(names, _) => names.as_bytes().len() as u64,
             Body::Acl(entries, _) => list_weight(entries, |entry| entry.scheme.weight() + entry.id.weight()),
             Body::MultiRead(bodies) => list_weight(bodies, Body::weight),
-            Body::Identities(identities) => {
-                list_weight(identities, |identity| identity.digest().map_or(0, Weigh::weight))
-            }
+            Body::Identities(identities) => list_weight(identities, Weigh::weight),
             Body::Done | Body::Refused(_) | Body::MultiFailed(..) | Body::Stat(_) | Body::Count(_) => 0,
         }
     }
@@ -216,7 +227,7 @@ pub enum Error {
     /// The membership cannot be changed.
     #[error("reconfiguration is disabled")]
     ReconfigDisabled,
-    /// The client began a SASL exchange. It keeps its connection, without a new identity.
+    /// The client began a SASL exchange with a server that has no users. It keeps its connection, without a new identity.
     #[error("SASL is not supported")]
     SaslUnsupported,
     /// Too few voters of the new membership are available and have caught up.
@@ -228,6 +239,9 @@ pub enum Error {
     /// The request needs a quorum, but the connection is read-only.
     #[error("the connection is read-only")]
     NotReadOnly,
+    /// The connection has no identity in any of the [required schemes](super::Config::required_schemes), and is closed.
+    #[error("the client must authenticate first")]
+    AuthenticationRequired,
 }
 
 impl Error {
@@ -241,13 +255,17 @@ impl Error {
             Error::NewConfigNoQuorum => -13,
             Error::ReconfigInProgress => -14,
             Error::NotReadOnly => -119,
+            Error::AuthenticationRequired => -124,
             Error::SaslUnsupported => lock::Error::AuthFailed.code(),
         }
     }
 
     /// Whether the connection is closed after a reply with this error, as ZooKeeper does.
     pub(super) fn is_fatal(self) -> bool {
-        matches!(self, Error::Unimplemented | Error::Tree(lock::Error::AuthFailed))
+        matches!(
+            self,
+            Error::Unimplemented | Error::AuthenticationRequired | Error::Tree(lock::Error::AuthFailed)
+        )
     }
 }
 

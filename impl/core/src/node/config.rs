@@ -1,5 +1,6 @@
 //! The settings of a node.
 
+use super::identity::Schemes;
 use crate::{lock, paxos};
 use serde::{Deserialize, Serialize};
 
@@ -21,11 +22,18 @@ pub struct Config {
     #[serde(default)]
     pub default_quota_bytes: Option<u64>,
     /// Whether the cluster is known to have been founded by a release with format 2. No other takes the default quota.
+    /// Such a cluster begins to use that format without waiting for absent members.
     #[serde(default)]
     pub is_new_cluster: bool,
     /// Whether this node, when it leads, shows the members of configuration 0 in `/zookeeper/config`.
     #[serde(default)]
     pub lists_members: bool,
+    /// Whether this node, when it leads, turns the checks of access lists off for the whole cluster. Otherwise it turns them on.
+    #[serde(default)]
+    pub skip_acl: bool,
+    /// Unless this is empty, a client of this node needs an identity in one of these schemes before any other request.
+    #[serde(default)]
+    pub required_schemes: Schemes,
     /// The period of [`Timer::Tick`](super::Timer::Tick), in milliseconds.
     pub tick_ms: u32,
     /// The shortest session timeout, in milliseconds. A client that asks for less gets this.
@@ -148,6 +156,8 @@ impl Config {
             default_quota_bytes: None,
             is_new_cluster: false,
             lists_members: false,
+            skip_acl: false,
+            required_schemes: Schemes::default(),
             tick_ms: 100,
             min_session_ms: 4_000,
             max_session_ms: 40_000,

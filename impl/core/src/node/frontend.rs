@@ -5,7 +5,7 @@
 //! client's `seen` is the newest zxid that it has seen.
 
 use super::Node;
-use super::access::{Caller, Identity};
+use super::access::Caller;
 use super::client::{Body, ClientRequest, ConnectRequest, ConnectResponse, Error};
 use super::deadlines::Deadlines;
 use super::entry::Command;
@@ -210,8 +210,7 @@ impl Node {
             return;
         }
 
-        let identities = request.ip.map(Identity::Ip).into_iter().collect();
-        client.phase = Phase::Open(Caller { session, connection: generation, identities });
+        client.phase = Phase::Open(Caller::new(session, generation, request));
         self.frontend.owners.insert(session, connection);
         self.frontend.leases.set(connection, deadline);
 

@@ -29,7 +29,7 @@
 //! |---|---|
 //! | `config.rs`, `message.rs`, `client.rs`, `operation.rs` | settings, and what the node exchanges with its program, peers and clients |
 //! | `entry.rs`, `durable.rs`, `snapshot.rs` | the stored formats: log entries, disk records, snapshot chunks |
-//! | `state.rs`, `read.rs`, `access.rs` | the replicated state: executing entries, answering reads, access control |
+//! | `state.rs`, `read.rs`, `access.rs`, `identity.rs` | the replicated state: executing entries, answering reads, access control |
 //! | `policy.rs`, `quota.rs` | the settings that go through the log; the quota on stored bytes |
 //! | `seed.rs` | the first state of a restored or imported cluster |
 //! | `log.rs`, `compaction.rs` | drives the Paxos replica, executes what it chooses, and takes snapshots |
@@ -58,6 +58,7 @@ mod entry;
 mod frontend;
 mod heartbeat;
 mod history;
+mod identity;
 #[doc(hidden)]
 pub mod inspect;
 mod leader;
@@ -83,7 +84,6 @@ mod watch;
 #[cfg(test)]
 mod work_tests;
 
-pub use access::{AclEntry, Identity};
 pub use agent::blocking::BlockingRead;
 pub use agent::inspect::AgentStatus;
 pub use agent::message::{CatalogReply, CatalogRequest, Consistency, Probe};
@@ -94,6 +94,7 @@ pub use config::{Config, ConfigError, Limits};
 pub use durable::{Checkpoint, Durable, Write};
 pub use entry::Entry;
 pub use history::FORMAT;
+pub use identity::{AclEntry, Identity, Schemes};
 pub use lock_client::LockClient;
 pub use lock_client::lease::{LeaseState, LockLease};
 pub use membership::{Member, Membership, Server};

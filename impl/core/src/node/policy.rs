@@ -14,6 +14,9 @@ use std::mem::discriminant;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) enum Setting {
     Quota(Quota),
+    SkipAcl(bool),
+    /// Releases with format 2 have founded the cluster. A backup carries this to the cluster that continues it.
+    NewCluster,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -38,8 +41,14 @@ impl Policy {
         self.0.push(setting);
     }
 
+    pub(super) fn has(&self, setting: Setting) -> bool {
+        self.0.contains(&setting)
+    }
+
     pub(super) fn quota(&self) -> Option<Quota> {
-        self.0.iter().map(|Setting::Quota(quota)| *quota).next()
+        self.0
+            .iter()
+            .find_map(|setting| if let Setting::Quota(quota) = setting { Some(*quota) } else { None })
     }
 }
 
@@ -51,6 +60,12 @@ impl Node {
         }
 
         let mut entries = Vec::new();
+        if self.config.skip_acl != self.state.skips_acl() {
+            entries.push(EntryKind::Set(Setting::SkipAcl(self.config.skip_acl)));
+        }
+        if self.config.is_new_cluster && !self.state.is_new_cluster() {
+            entries.push(EntryKind::Set(Setting::NewCluster));
+        }
         if let Some(quota) = self.wanted_quota()
             && self.state.policy.quota() != Some(quota)
         {

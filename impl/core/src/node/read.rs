@@ -1,7 +1,8 @@
 //! Answers reads from the state.
 
-use super::access::{AclEntry, Caller};
+use super::access::Caller;
 use super::client::{Body, Read};
+use super::identity::AclEntry;
 use super::state::State;
 use crate::lock::{self, Authority, Error, Permissions};
 use quorate_machine::Weigh;
@@ -52,7 +53,7 @@ impl State {
 
     fn readable_node(&self, caller: &Caller, path: &str) -> Result<&lock::Node, Error> {
         let node = self.tree.node(path).ok_or(Error::NoNode)?;
-        caller.permit(&node.acl, Permissions::READ)?;
+        self.rights(caller).permit(&node.acl, Permissions::READ)?;
         Ok(node)
     }
 
@@ -72,9 +73,9 @@ impl State {
     /// Needs the right to administer or to read the node. Only an administrator sees digests.
     fn read_acl(&self, caller: &Caller, path: &str) -> Result<Body, Error> {
         let node = self.tree.node(path).ok_or(Error::NoNode)?;
-        let is_admin = caller.permit(&node.acl, Permissions::ADMIN).is_ok();
+        let is_admin = self.rights(caller).permit(&node.acl, Permissions::ADMIN).is_ok();
         if !is_admin {
-            caller.permit(&node.acl, Permissions::READ)?;
+            self.rights(caller).permit(&node.acl, Permissions::READ)?;
         }
 
         let entries = node.acl.iter().map(|grant| AclEntry::of(grant, !is_admin)).collect();

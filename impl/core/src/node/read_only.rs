@@ -5,7 +5,7 @@
 //! A *held* handshake is one that waits for a quorum. Its `seen` is the newest zxid that the client has seen.
 
 use super::Node;
-use super::access::{Caller, Identity};
+use super::access::Caller;
 use super::client::{ClientRequest, ConnectRequest, ConnectResponse, Error};
 use super::frontend::Phase;
 use super::message::Message;
@@ -72,9 +72,8 @@ impl Node {
     /// Completes a held handshake, unless the client's reads would go back. Only a quorum can say that an unknown session has expired.
     fn open_read_only(&mut self, connection: Connection, effects: &mut Effects<Node>) {
         let Some(client) = self.frontend.clients.get_mut(&connection) else { return };
-        let Phase::Held(ConnectRequest { session, password, timeout_ms, seen, ip, read_only: true }) =
-            client.phase
-        else {
+        let Phase::Held(request) = &client.phase else { return };
+        let ConnectRequest { session, password, timeout_ms, seen, read_only: true, .. } = *request else {
             return;
         };
 
@@ -87,8 +86,7 @@ impl Node {
             return;
         }
 
-        let identities = ip.map(Identity::Ip).into_iter().collect();
-        let caller = Caller { session, connection: 0, identities };
+        let caller = Caller::new(session, 0, request);
         let idle_ticks = self.config.expiry_ticks(timeout_ms);
         client.phase = Phase::ReadOnly(caller, idle_ticks);
         self.frontend.leases.set(connection, self.now + idle_ticks);

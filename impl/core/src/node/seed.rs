@@ -1,7 +1,7 @@
 //! The first state of a cluster that continues a backup, or the tree of another system.
 
-use super::access::{AclEntry, stored_acl};
 use super::durable::{Checkpoint, Write};
+use super::identity::{AclEntry, stored_acl};
 use super::operation::CONFIG;
 use super::snapshot::Chunk;
 use super::state::State;
@@ -167,7 +167,7 @@ impl State {
 }
 
 impl AclEntry {
-    /// The entry as a node of the tree holds it; `None` unless it is valid in the scheme `world`, `digest` or `ip`.
+    /// The entry as a node of the tree holds it; `None` unless it is valid in the scheme `world`, `digest`, `ip`, `sasl` or `x509`.
     pub fn to_grant(&self) -> Option<Grant> {
         let grants = stored_acl(std::slice::from_ref(self));
         grants.iter().find(|grant| grant.to != Holder::Caller).cloned()

@@ -10,6 +10,7 @@ use super::Node;
 use super::client::{Body, ClientRequest};
 use super::entry::Command;
 use super::frontend::{Client, Phase, Step};
+use super::identity::Schemes;
 use super::message::Message;
 use crate::lock;
 use quorate_machine::{Connection, Effects};
@@ -39,11 +40,11 @@ impl Client {
     }
 
     /// Takes the oldest unanswered request with its xid, if it can be answered from the local state.
-    fn take_local_request(&mut self) -> Option<(i32, ClientRequest)> {
+    fn take_local_request(&mut self, required: Schemes) -> Option<(i32, ClientRequest)> {
         // A read-only connection proposes nothing, so all its requests are local.
-        if let Phase::ReadOnly(..) = self.phase {
+        if let Phase::ReadOnly(caller, _) = &self.phase {
             let (xid, request) = self.held.pop_front()?;
-            return Some((xid, request.without_quorum()));
+            return Some((xid, caller.admit(request, required).without_quorum()));
         }
 
         match self.begun.pop_front_if(|(_, step)| matches!(step, Step::Local(_))) {
@@ -67,7 +68,7 @@ impl Node {
         if let Some(caller) = client.caller() {
             self.heartbeats.note_activity(caller.session);
             // A write may wait for an election, and the client must not take this node for dead meanwhile.
-            if request == ClientRequest::Ping {
+            if request == ClientRequest::Ping && caller.satisfies(self.config.required_schemes) {
                 self.reply(connection, xid, Body::Done, effects);
                 return;
             }
@@ -83,8 +84,11 @@ impl Node {
 
     /// Answers and begins as many requests as the order allows.
     pub(super) fn serve(&mut self, connection: Connection, effects: &mut Effects<Node>) {
+        let required = self.config.required_schemes;
+        let format = self.state.format();
+
         while let Some(client) = self.frontend.clients.get_mut(&connection) {
-            if let Some((xid, request)) = client.take_local_request() {
+            if let Some((xid, request)) = client.take_local_request(required) {
                 self.serve_locally(connection, xid, request, effects);
                 continue;
             }
@@ -95,13 +99,18 @@ impl Node {
             }
             let Some((xid, request)) = client.held.pop_front() else { return };
 
-            let step = match request {
+            let step = match caller.admit(request, required) {
                 ClientRequest::Write(operation) => {
-                    self.proposer.propose(connection, Command::Write { caller: caller.clone(), operation });
+                    let caller = caller.in_format(format);
+                    let operation = operation.in_format(format);
+                    self.proposer.propose(connection, Command::Write { caller, operation });
                     Step::Write
                 }
                 ClientRequest::Multi(operations) => {
-                    self.proposer.propose(connection, Command::Multi { caller: caller.clone(), operations });
+                    let caller = caller.in_format(format);
+                    let operations =
+                        operations.into_iter().map(|operation| operation.in_format(format)).collect();
+                    self.proposer.propose(connection, Command::Multi { caller, operations });
                     Step::Write
                 }
                 ClientRequest::Close => {
@@ -174,7 +183,7 @@ impl Node {
             ClientRequest::CheckWatches(path, kind) => self.check_watches(connection, &path, kind),
             ClientRequest::RemoveWatches(path, kind) => self.remove_watches(connection, &path, kind),
             ClientRequest::Refuse(error) => Body::Refused(error),
-            ClientRequest::Ping => Body::Done,
+            ClientRequest::Ping | ClientRequest::Negotiate => Body::Done,
             ClientRequest::Reconfig(edits) => {
                 let caller = caller.clone();
                 match self.reconfig(connection, &caller, edits, effects) {

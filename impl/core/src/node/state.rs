@@ -5,14 +5,14 @@
 //! next batch of an ended session's ephemeral nodes. A *stop entry* changes the membership. `changes` collects the
 //! changes of nodes, which fire watches.
 
-use super::access::Caller;
+use super::access::{Caller, Rights};
 use super::client::Body;
 use super::config::Limits;
 use super::entry::{Command, Entry, EntryKind, Proposal, ProposerId};
 use super::history::History;
 use super::membership::Membership;
 use super::operation::{CONFIG, Operation, RESERVED};
-use super::policy::Policy;
+use super::policy::{Policy, Setting};
 use crate::catalog::{self, Catalog};
 use crate::lock::{
     self, Change, Grant, Holder, Moment, Noted, Outcome, Output, Password, Path, Permissions, SessionId,
@@ -152,6 +152,20 @@ impl State {
     /// anything in a newer one, so an upgrade can be rolled back until then.
     pub fn format(&self) -> u32 {
         self.history.format
+    }
+
+    /// Whether a leader has recorded [`Config::is_new_cluster`](super::Config::is_new_cluster).
+    pub fn is_new_cluster(&self) -> bool {
+        self.policy.has(Setting::NewCluster)
+    }
+
+    /// Whether the checks of access lists are turned off.
+    pub fn skips_acl(&self) -> bool {
+        self.policy.has(Setting::SkipAcl(true))
+    }
+
+    pub(super) fn rights<'a>(&self, caller: &'a Caller) -> Rights<'a> {
+        Rights { caller, skips_acl: self.skips_acl() }
     }
 
     /// The ballot of [`State::leader`].
@@ -301,7 +315,7 @@ impl State {
             }
             Command::Write { caller, operation } => {
                 self.check_connection(caller.session, caller.connection)?;
-                let outcome = self.tree.perform(now, caller, &operation.inner, changes)?;
+                let outcome = self.tree.perform(now, &self.rights(caller), &operation.inner, changes)?;
                 self.update_null_data(operation, &outcome);
                 Ok(Applied::Answered(Body::Written(outcome)))
             }
@@ -377,7 +391,9 @@ impl State {
     /// Writes `/zookeeper/config`.
     fn list_members(&mut self, text: String, now: Moment, changes: &mut Vec<Noted>) {
         let operation = Operation::set(CONFIG.to_owned(), Some(text.into_bytes().into()), None);
-        if let Ok(outcome) = self.tree.perform(now, &Caller::server(), &operation.inner, changes) {
+        if let Ok(outcome) =
+            self.tree.perform(now, &self.rights(&Caller::server()), &operation.inner, changes)
+        {
             self.update_null_data(&operation, &outcome);
         }
     }
@@ -396,7 +412,12 @@ impl State {
         operations: &[Operation],
         changes: &mut Vec<Noted>,
     ) -> Body {
-        match self.tree.perform_all(now, caller, operations.iter().map(Operation::on_tree), changes) {
+        match self.tree.perform_all(
+            now,
+            &self.rights(caller),
+            operations.iter().map(Operation::on_tree),
+            changes,
+        ) {
             Ok(outcomes) => {
                 for (operation, outcome) in operations.iter().zip(&outcomes) {
                     self.update_null_data(operation, outcome);

@@ -129,6 +129,6 @@ impl Node {
 
     fn may_read(&self, connection: Connection, acl: &Acl) -> bool {
         let caller = self.frontend.clients.get(&connection).and_then(Client::reader);
-        caller.is_some_and(|caller| caller.permit(acl, Permissions::READ).is_ok())
+        caller.is_some_and(|caller| self.state.rights(caller).permit(acl, Permissions::READ).is_ok())
     }
 }

@@ -1,17 +1,20 @@
 //! The TLS set-up of every client and server: rustls with ring, and certificates from PEM files.
 
 mod pem;
+mod remedy;
 mod unverified;
 
 pub use pem::{Pem, PemError};
+pub use remedy::explain;
 pub use unverified::skip_verification;
 
+use der::{Decode, asn1::AnyRef};
 use rustls::client::Resumption;
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::ServerName;
-use rustls::server::{WebPkiClientVerifier, danger::ClientCertVerifier};
+use rustls::server::{ClientCertVerifierBuilder, WebPkiClientVerifier, danger::ClientCertVerifier};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rustls::{ClientConfig, RootCertStore, ServerConfig};
+use rustls::{ClientConfig, RootCertStore, ServerConfig, SupportedProtocolVersion};
 use std::{io, sync::Arc};
 use tokio::net::TcpStream;
 use tokio_rustls::{TlsConnector, client::TlsStream};
@@ -26,15 +29,20 @@ fn provider() -> Arc<CryptoProvider> {
 
 /// Pairs a certificate chain with its key. Both may be in one file.
 pub fn identity(cert: &Pem, key: &Pem) -> Result<Identity, PemError> {
-    match CertifiedKey::from_der(cert.certificates()?, key.private_key()?, &provider()) {
-        Ok(pair) => Ok(Arc::new(pair.into())),
-        Err(rustls::Error::InconsistentKeys(_)) => {
-            let cert_path = cert.path.display();
-            Err(key.error(format_args!("this is not the key of the first certificate in {cert_path}")))
-        }
-        Err(rustls::Error::InvalidCertificate(error)) => Err(cert.error(error)),
-        Err(error) => Err(key.error(error)),
+    let chain = cert.certificates()?;
+    let signer = provider().key_provider.load_private_key(key.private_key()?).map_err(|_| {
+        key.error(
+            "this kind of key is not supported; use RSA of 2,048 to 4,096 bits, P-256, P-384 or Ed25519",
+        )
+    })?;
+
+    // The comparison in rustls would refuse a version 1 certificate, which is for the other side to judge.
+    let certified = pem::public_key(&chain[0]).ok_or_else(|| cert.error("a certificate is malformed"))?;
+    if signer.public_key().is_some_and(|own| AnyRef::from_der(&own) != Ok(certified)) {
+        let cert_path = cert.path.display();
+        return Err(key.error(format_args!("this is not the key of the first certificate in {cert_path}")));
     }
+    Ok(Arc::new(CertifiedKey::new(chain, signer).into()))
 }
 
 /// The system's authorities, or those in `SSL_CERT_FILE` and `SSL_CERT_DIR`.
@@ -62,16 +70,35 @@ pub fn client_config(authorities: RootCertStore, identity: Option<Identity>) -> 
 /// Requires a client certificate from an authority in `ca`. Without `ca`, every client is admitted.
 pub fn client_verifier(ca: Option<&Pem>) -> Result<Arc<dyn ClientCertVerifier>, PemError> {
     let Some(ca) = ca else { return Ok(WebPkiClientVerifier::no_client_auth()) };
+    verifier_builder(ca)?.build().map_err(|error| ca.error(error))
+}
 
-    WebPkiClientVerifier::builder_with_provider(ca.authorities()?.into(), provider())
-        .build()
-        .map_err(|error| ca.error(error))
+/// Like [`client_verifier`], but also admits a client that shows no certificate.
+pub fn optional_client_verifier(ca: &Pem) -> Result<Arc<dyn ClientCertVerifier>, PemError> {
+    verifier_builder(ca)?.allow_unauthenticated().build().map_err(|error| ca.error(error))
+}
+
+fn verifier_builder(ca: &Pem) -> Result<ClientCertVerifierBuilder, PemError> {
+    Ok(WebPkiClientVerifier::builder_with_provider(ca.authorities()?.into(), provider()))
 }
 
 /// A server that presents `identity`, and admits the clients that `verifier` accepts.
 pub fn server_config(identity: Identity, verifier: Arc<dyn ClientCertVerifier>) -> ServerConfig {
+    server_config_for(rustls::DEFAULT_VERSIONS, identity, verifier)
+}
+
+/// Like [`server_config`], without TLS 1.2.
+pub fn tls13_server_config(identity: Identity, verifier: Arc<dyn ClientCertVerifier>) -> ServerConfig {
+    server_config_for(&[&rustls::version::TLS13], identity, verifier)
+}
+
+fn server_config_for(
+    versions: &[&'static SupportedProtocolVersion],
+    identity: Identity,
+    verifier: Arc<dyn ClientCertVerifier>,
+) -> ServerConfig {
     ServerConfig::builder_with_provider(provider())
-        .with_safe_default_protocol_versions()
+        .with_protocol_versions(versions)
         .expect("ring supports the default versions")
         .with_client_cert_verifier(verifier)
         .with_cert_resolver(identity)

@@ -1,5 +1,6 @@
 //! Parses certificates and keys.
 
+use super::remedy::explain;
 use der::asn1::{AnyRef, GeneralizedTime, UtcTime};
 use der::{Decode, SliceReader, Tag, Tagged};
 use rustls::RootCertStore;
@@ -40,9 +41,7 @@ impl Pem {
             .map_err(|error| self.error(format_args!("invalid PEM: {error}")))?;
 
         if certificates.is_empty() {
-            return Err(
-                self.error("expected a certificate in PEM format; convert a JKS or PKCS #12 store first")
-            );
+            return Err(self.error("expected a certificate in PEM format, but found none"));
         }
         Ok(certificates)
     }
@@ -51,14 +50,17 @@ impl Pem {
     pub fn authorities(&self) -> Result<RootCertStore, PemError> {
         let mut roots = RootCertStore::empty();
         for certificate in self.certificates()? {
-            roots.add(certificate).map_err(|error| self.error(error))?;
+            roots.add(certificate).map_err(|error| self.error(explain(&error)))?;
         }
         Ok(roots)
     }
 
     pub(super) fn private_key(&self) -> Result<PrivateKeyDer<'static>, PemError> {
-        PrivateKeyDer::from_pem_slice(&self.contents)
-            .map_err(|_| self.error("expected a private key in PEM format, without a password"))
+        PrivateKeyDer::from_pem_slice(&self.contents).map_err(|_| {
+            self.error(
+                "expected a private key in PEM format, without a password (`openssl pkey` removes one)",
+            )
+        })
     }
 
     /// The earliest Unix time at which one of the certificates expires.
@@ -72,12 +74,19 @@ impl Pem {
     }
 }
 
+/// The sequences in `tbsCertificate`: the signature algorithm, the issuer, the validity, the subject and the public key.
+fn sequences(certificate: &[u8]) -> Option<impl Iterator<Item = AnyRef<'_>>> {
+    let tbs_certificate = fields(AnyRef::from_der(certificate).ok()?).next()?;
+    Some(fields(tbs_certificate).filter(|field| field.tag() == Tag::Sequence))
+}
+
+pub(super) fn public_key(certificate: &[u8]) -> Option<AnyRef<'_>> {
+    sequences(certificate)?.nth(4)
+}
+
 /// Reads `tbsCertificate.validity.notAfter` (RFC 5280, section 4.1), as a Unix time.
 fn not_after(certificate: &[u8]) -> Option<u64> {
-    let certificate = AnyRef::from_der(certificate).ok()?;
-    let tbs_certificate = fields(certificate).next()?;
-    // The sequences before the validity are the signature algorithm and the issuer.
-    let validity = fields(tbs_certificate).filter(|field| field.tag() == Tag::Sequence).nth(2)?;
+    let validity = sequences(certificate)?.nth(2)?;
     let not_after = fields(validity).nth(1)?;
 
     let since_epoch = match not_after.tag() {

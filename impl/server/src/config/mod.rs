@@ -1,8 +1,11 @@
 //! The configuration: flags, a TOML file or a `zoo.cfg`, merged and validated before anything is opened.
 
+mod access;
 mod agent;
 mod host;
+mod java;
 mod members;
+mod opt_in;
 mod options;
 mod properties;
 mod security;
@@ -15,6 +18,7 @@ pub(crate) use options::CommandLine;
 use crate::address::Address;
 use crate::{consul, peers, storage, text, zookeeper};
 use anyhow::{Result, anyhow, bail};
+use opt_in::OptIn;
 use options::{MemberOptions, Options};
 use quorate_core::node;
 use security::Security;
@@ -37,6 +41,8 @@ pub(crate) struct Config {
     pub(crate) cluster_name: Option<String>,
     /// The setting `join`.
     pub(crate) joins: bool,
+    /// Whether a setting applies only because the cluster is [new](crate::origin).
+    pub(crate) relies_on_new_cluster: bool,
     pub(crate) zk_addr: Option<Address>,
     pub(crate) http_addr: Option<Address>,
     /// Whether `http_addr` is only the default. The server then runs without HTTP if that port is taken.
@@ -78,8 +84,14 @@ impl Config {
         let members = members::ordered(options)?;
         let id = members::own_id(options.id, &members, &data_dir)?;
         let peers = members::peer_settings(options, &members, id)?;
-        let node = node_config(options, &peers)?;
-        let zookeeper = zookeeper_settings(options, &peers, shown_by_conf(&data_dir, &node, &members))?;
+        let mut node = node_config(options, &peers)?;
+        let mut zookeeper = zookeeper_settings(options, &peers, shown_by_conf(&data_dir, &node, &members))?;
+
+        let mut opt_in = OptIn::new(&data_dir, options.opt_in.as_deref());
+        zookeeper.authentication = access::authentication(options, &mut opt_in)?;
+        node.required_schemes = zookeeper.authentication.required;
+        node.skip_acl = options.skip_acl;
+        node.is_new_cluster = opt_in.is_new_cluster;
 
         // An address that is not set is taken from this server's entry among the members.
         let this_server = members.iter().find(|member| member.id == id);
@@ -98,6 +110,7 @@ impl Config {
             },
             cluster_name: options.cluster_id.clone(),
             joins: options.join,
+            relies_on_new_cluster: opt_in.relies_on_new_cluster || options.java.relies_on_new_cluster,
             zk_addr,
             consul: agent::settings(options, &peers, http_addr.as_ref())?,
             http_addr,
@@ -245,6 +258,7 @@ fn zookeeper_settings(
             .frame_timeout_ms
             .map_or(default.frame_timeout, |ms| Duration::from_millis(ms.into())),
         shown,
+        authentication: default.authentication,
         reconfig: options.reconfig.then(|| peers.clone()),
         super_digest: options.super_digest.clone(),
         four_letter_words: zookeeper::Settings::allowed_words(

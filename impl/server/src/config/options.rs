@@ -1,5 +1,7 @@
 //! The settings as the user gives them. Each is both a flag and a key of the TOML file.
 
+use super::java::JavaOptions;
+use super::opt_in::Feature;
 use super::size;
 use crate::address::Address;
 use crate::tls::PeerMode;
@@ -209,6 +211,35 @@ pub(super) struct Options {
     /// A file with the token that admin commands must send; without one they work only on loopback
     #[arg(long, value_name = "FILE", help_heading = "Security")]
     pub(super) admin_token_file: Option<PathBuf>,
+    /// A file with the password of PKCS #12 and JKS stores
+    ///
+    /// Such a store can take the place of each PEM file for clients and peers.
+    #[arg(long, value_name = "FILE", help_heading = "Security")]
+    pub(super) store_password_file: Option<PathBuf>,
+    /// A JAAS file whose section `Server` has the users for SASL
+    #[arg(long, value_name = "FILE", help_heading = "Security")]
+    pub(super) jaas_file: Option<PathBuf>,
+    /// Serve only ZooKeeper clients with an identity in one of these schemes
+    ///
+    /// The schemes are sasl, x509, digest and ip. Any client can get an identity in the last two.
+    #[arg(long, value_name = "SCHEME,...", value_delimiter = ',', help_heading = "Security")]
+    pub(super) require_auth: Option<Vec<String>>,
+    /// An identity to which no access list applies; may be repeated
+    ///
+    /// It has the form sasl:NAME or x509:SUBJECT.
+    #[arg(long = "super-user", value_name = "IDENTITY", help_heading = "Security")]
+    #[serde(rename = "super_user")]
+    pub(super) super_users: Option<Vec<String>>,
+    /// Check no access lists in the cluster while this server leads
+    #[arg(long, help_heading = "Security")]
+    #[serde(default)]
+    pub(super) skip_acl: bool,
+    /// Apply settings that the cluster's first release ignored
+    #[arg(long, value_name = "NAME,...", value_delimiter = ',', help_heading = "Security")]
+    pub(super) opt_in: Option<Vec<Feature>>,
+    #[arg(skip)]
+    #[serde(skip)]
+    pub(super) java: JavaOptions,
     /// Accept TLS on --zk-addr too
     #[arg(long, help_heading = "Security")]
     #[serde(default)]
@@ -295,6 +326,13 @@ impl Options {
             check_key_file: self.check_key_file.or(file.check_key_file),
             check_ca_file: self.check_ca_file.or(file.check_ca_file),
             admin_token_file: self.admin_token_file.or(file.admin_token_file),
+            store_password_file: self.store_password_file.or(file.store_password_file),
+            jaas_file: self.jaas_file.or(file.jaas_file),
+            require_auth: self.require_auth.or(file.require_auth),
+            super_users: self.super_users.or(file.super_users),
+            opt_in: self.opt_in.or(file.opt_in),
+            skip_acl: self.skip_acl || file.skip_acl,
+            java: file.java,
             zk_port_unification: self.zk_port_unification || file.zk_port_unification,
             members: file.members,
         }

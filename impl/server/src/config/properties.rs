@@ -3,10 +3,20 @@
 /// One key with its value. ZooKeeper trims both.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Property {
-    /// The line on which it begins, from 1.
+    /// The line on which it begins, from 1; 0 for a JVM flag.
     pub(super) line: usize,
     pub(super) key: String,
     pub(super) value: String,
+}
+
+impl Property {
+    pub(super) fn jvm_flag(key: &str, value: &str) -> Property {
+        Property { line: 0, key: key.to_owned(), value: value.to_owned() }
+    }
+
+    pub(super) fn is_jvm_flag(&self) -> bool {
+        self.line == 0
+    }
 }
 
 /// The only syntax error of the format.

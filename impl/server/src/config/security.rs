@@ -2,7 +2,7 @@
 
 use super::options::Options;
 use crate::address::Address;
-use crate::tls::{Acceptor, Credentials, Paths, PeerMode, Peers, Purpose};
+use crate::tls::{Acceptor, Credentials, Password, Paths, PeerMode, Peers, PortOptions, Purpose};
 use crate::{admin, probes, text};
 use anyhow::{Context, Result, anyhow, bail};
 use rustls::pki_types::ServerName;
@@ -46,7 +46,15 @@ impl Security {
             let (Some(cert), Some(key)) = (&options.tls_cert_file, &options.tls_key_file) else {
                 bail!("TLS for clients needs tls_cert_file and tls_key_file");
             };
-            Credentials::load(purpose, Paths { cert: cert.clone(), key: key.clone(), ca: ca.clone() })
+
+            let mut port = port_options(options, &options.java.client_tls);
+            // `ssl.clientAuth` must not open the HTTPS port.
+            port.is_certificate_optional &= purpose == Purpose::ZooKeeper;
+            Credentials::load_with(
+                purpose,
+                Paths { cert: cert.clone(), key: key.clone(), ca: ca.clone() },
+                port,
+            )
         };
         let zk = if has_zk { Some(load(Purpose::ZooKeeper, &options.zk_client_ca_file)?) } else { None };
         let https = if has_https { Some(load(Purpose::Https, &options.https_client_ca_file)?) } else { None };
@@ -99,12 +107,24 @@ pub(super) fn peer_tls(options: &Options) -> Result<Peers> {
     match (peer_cert_file, peer_key_file, peer_ca_file) {
         (None, None, None) if peer_tls.is_none() && peer_tls_name.is_none() => Ok(Peers::default()),
         (Some(cert), Some(key), Some(ca)) => {
-            let credentials = Credentials::load(Purpose::Peers, Paths { cert, key, ca: Some(ca) })?;
+            let port = port_options(options, &options.java.peer_tls);
+            let credentials =
+                Credentials::load_with(Purpose::Peers, Paths { cert, key, ca: Some(ca) }, port)?;
             let name = peer_tls_name.as_deref().map(parse_peer_tls_name).transpose()?;
             Ok(Peers::new(credentials, peer_tls.unwrap_or(PeerMode::Require), name))
         }
         _ => bail!("TLS between servers needs peer_cert_file, peer_key_file and peer_ca_file"),
     }
+}
+
+/// `store_password_file` overrides the passwords in a `zoo.cfg`.
+fn port_options(options: &Options, from_zoo_cfg: &PortOptions) -> PortOptions {
+    let mut port = from_zoo_cfg.clone();
+    if let Some(path) = &options.store_password_file {
+        port.key_store_password = Some(Password::File(path.clone()));
+        port.trust_store_password = Some(Password::File(path.clone()));
+    }
+    port
 }
 
 fn parse_peer_tls_name(name: &str) -> Result<ServerName<'static>> {

@@ -1,8 +1,13 @@
 //! Translates ZooKeeper's `zoo.cfg` into settings.
 
+mod access;
+mod groups;
+mod jvm_flags;
 mod tls;
 
+use super::access::NO_KERBEROS;
 use super::members;
+use super::opt_in::{Feature, OptIn};
 use super::options::{MemberOptions, Options};
 use super::properties::{self, Property};
 use crate::address::{Address, parse_port};
@@ -33,8 +38,17 @@ const SECURITY_KEYS: &str = "secureClientPort ssl. authProvider. requireClientAu
 /// The settings of the file. `flags` may name the data directory, the id and the client address in its place.
 pub(super) fn read(path: &Path, flags: &Options) -> Result<Options> {
     let mut file = File::read(path)?;
+    let data_dir = flags.data_dir.clone().or(file.take("dataDir")?);
+    let data_dir = data_dir.with_context(|| format!("{}: dataDir is not set", path.display()))?;
+
+    let jvm_flags = jvm_flags::from_environment();
+    file.opt_in = OptIn::new(&data_dir, flags.opt_in.as_deref());
+    file.add_jvm_flags(&jvm_flags);
+
     let mut options = Options { members: file.take_members()?, ..Options::default() };
+    file.take_groups(&options.members)?;
     file.take_tls(&mut options, flags)?;
+    file.take_access(&mut options, flags, &jvm_flags)?;
     file.refuse_unsupported()?;
 
     if let Some(dynamic) = file.take::<PathBuf>("dynamicConfigFile")? {
@@ -44,8 +58,6 @@ pub(super) fn read(path: &Path, flags: &Options) -> Result<Options> {
         options.members = read_dynamic_members(&dynamic)?;
     }
 
-    let data_dir = flags.data_dir.clone().or(file.take("dataDir")?);
-    let data_dir = data_dir.with_context(|| format!("{}: dataDir is not set", path.display()))?;
     if let Some(log_dir) = file.take::<PathBuf>("dataLogDir")?
         && log_dir != data_dir
         && flags.data_dir.is_none()
@@ -64,6 +76,7 @@ pub(super) fn read(path: &Path, flags: &Options) -> Result<Options> {
     options.no_read_only = file.take_with("readonlymode.enabled", parse_bool)? == Some(false);
 
     file.log_unused_keys();
+    options.java.relies_on_new_cluster = file.opt_in.relies_on_new_cluster;
     Ok(options)
 }
 
@@ -73,6 +86,7 @@ fn read_dynamic_members(path: &Path) -> Result<Vec<MemberOptions>> {
     file.refuse_unsupported()?;
 
     let members = file.take_members()?;
+    file.take_groups(&members)?;
     // The version is not needed, but must not be reported as an unknown key.
     file.take::<String>("version")?;
     file.log_unused_keys();
@@ -83,6 +97,7 @@ fn read_dynamic_members(path: &Path) -> Result<Vec<MemberOptions>> {
 struct File {
     path: PathBuf,
     properties: BTreeMap<String, Property>,
+    opt_in: OptIn,
 }
 
 impl File {
@@ -92,7 +107,7 @@ impl File {
         let properties = properties::parse(&text)
             .map_err(|error| anyhow!("{}:{}: {error}", path.display(), error.line))?;
 
-        let mut file = File { path: path.to_owned(), properties: BTreeMap::new() };
+        let mut file = File { path: path.to_owned(), properties: BTreeMap::new(), opt_in: OptIn::default() };
         for property in properties {
             if let Some(earlier) = file.properties.get(&property.key)
                 && earlier.value != property.value
@@ -114,7 +129,16 @@ impl File {
     }
 
     fn location(&self, property: &Property) -> String {
-        format!("{}:{}: {}", self.path.display(), property.line, property.key.escape_debug())
+        let key = property.key.escape_debug();
+        if property.is_jvm_flag() {
+            format!("the JVM flags: {key}")
+        } else {
+            format!("{}:{}: {key}", self.path.display(), property.line)
+        }
+    }
+
+    fn keys_with_prefix(&self, prefix: &str) -> Vec<String> {
+        self.properties.keys().filter(|key| key.starts_with(prefix)).cloned().collect()
     }
 
     /// Removes a key, and parses its value. An empty value counts as none.
@@ -138,13 +162,20 @@ impl File {
         self.take_with(key, parse_value)
     }
 
+    /// Takes a switch that is true. Any other value remains, and is refused unless it means false.
+    fn take_switch(&mut self, key: &str) -> bool {
+        let is_on =
+            self.properties.get(key).is_some_and(|property| matches!(parse_bool(&property.value), Ok(true)));
+        if is_on {
+            self.properties.remove(key);
+        }
+        is_on
+    }
+
     /// Removes and parses the `server.ID` lines.
     fn take_members(&mut self) -> Result<Vec<MemberOptions>> {
-        let keys: Vec<String> =
-            self.properties.keys().filter(|key| key.starts_with("server.")).cloned().collect();
-
         let mut members = Vec::new();
-        for key in &keys {
+        for key in &self.keys_with_prefix("server.") {
             let location = self.location(&self.properties[key]);
             let id = &key["server.".len()..];
             let member = self.take_with(key, |value| parse_member(parse_value(id)?, value))?;
@@ -175,6 +206,19 @@ impl File {
         options.http_addr = self.take_address("metricsProvider.httpHost", "metricsProvider.httpPort")?;
         if self.take_with("quorumListenOnAllIPs", parse_bool)? == Some(true) {
             options.peer_addr = this_server.map(|this_server| Address::wildcard(this_server.peer_addr.port));
+        }
+
+        // A single member needs its port for peers only in order to grow.
+        let may_grow = self
+            .take::<String>("standaloneEnabled")?
+            .is_some_and(|value| value.eq_ignore_ascii_case("false"));
+        if may_grow
+            && let [only] = &options.members[..]
+            && options.peer_addr.is_none()
+            && flags.peer_addr.is_none()
+            && self.opt_in.allows(Feature::PeerPort, "standaloneEnabled=false")
+        {
+            options.peer_addr = Some(only.peer_addr.clone());
         }
 
         if let Some(is_observer) = self.take_with("peerType", is_observer)?
@@ -210,10 +254,7 @@ impl File {
         options.max_connections = self.take("maxCnxns")?;
         options.max_connections_per_ip = self.take("maxClientCnxns")?;
         options.max_total_outstanding = self.take("globalOutstandingLimit")?;
-        options.max_frame_bytes = self.take_with("jute.maxbuffer", |text| match text.strip_prefix("0x") {
-            Some(hex) => u32::from_str_radix(hex, 16).or_else(|_| parse_value(text)),
-            None => parse_value(text),
-        })?;
+        options.max_frame_bytes = self.take_with("jute.maxbuffer", parse_bytes)?;
         options.super_digest = self.take("DigestAuthenticationProvider.superDigest")?;
 
         // ZooKeeper always answers `srvr`, and by default nothing else.
@@ -266,14 +307,20 @@ fn refusal(Property { key, value, .. }: &Property) -> Option<&'static str> {
         _ => false,
     };
 
-    if enables_security || configures_security {
+    let is_security = enables_security || configures_security;
+    if is_security && begins_with_any(key, "kerberos.") {
+        Some(NO_KERBEROS)
+    } else if is_security && begins_with_any(key, "quorum.auth.") {
+        Some("quorated has no SASL between servers. Remove the key, and use --peer-secret-file or sslQuorum")
+    } else if is_security {
         Some(
-            "this asks for SASL, mandatory authentication or a TLS option that quorated lacks. Remove the key to run without it",
+            "quorated lacks this security option, or this spelling of it: a key has no prefix `zookeeper.`, and a switch is \
+             true or false. Correct the key, or remove it to run without it",
         )
     } else if changes_digest {
         Some("quorated always offers the digest scheme, with SHA-1")
-    } else if begins_with_any(key, "group. weight. oraclePath") {
-        Some("quorated has only majority quorums, without groups, weights or an oracle")
+    } else if begins_with_any(key, "oraclePath") {
+        Some("quorated has only majority quorums, without an oracle")
     } else {
         None
     }
@@ -283,6 +330,12 @@ fn refusal(Property { key, value, .. }: &Property) -> Option<&'static str> {
 fn parse_value<T: FromStr>(text: &str) -> Result<T> {
     text.parse()
         .map_err(|_| anyhow!("expected a whole number that is neither negative nor too large, got {text:?}"))
+}
+
+/// Parses a size in decimal, or in hexadecimal after `0x`.
+fn parse_bytes(text: &str) -> Result<u32> {
+    let hexadecimal = text.strip_prefix("0x").and_then(|digits| u32::from_str_radix(digits, 16).ok());
+    hexadecimal.map_or_else(|| parse_value(text), Ok)
 }
 
 fn parse_bool(text: &str) -> Result<bool> {

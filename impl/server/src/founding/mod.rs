@@ -10,9 +10,10 @@ pub(crate) use decision::{Answer, Vote};
 use crate::config::Config;
 use crate::files::Files;
 use crate::listeners::Listeners;
+use crate::origin::Origin;
 use crate::peers::Survey;
 use crate::replies::Budget;
-use crate::storage::{Identity, Storage};
+use crate::storage::Storage;
 use crate::tls::Acceptor;
 use crate::{http, startup, zookeeper};
 use anyhow::{Result, anyhow};
@@ -40,12 +41,14 @@ pub(crate) fn is_needed(config: &Config) -> bool {
 }
 
 /// Waits until this server has a cluster, and returns the identity of its new data directory.
-pub(crate) async fn run(config: &Config, listeners: &mut Listeners) -> Result<Identity> {
+pub(crate) async fn run(config: &Config, listeners: &mut Listeners) -> Result<Origin> {
     let draw = getrandom::u64().map_err(|error| anyhow!("cannot draw a random number: {error}"))?;
     let mut founder = Founder::new(config.identity.clone(), config.cluster_name.is_some(), draw);
     let reason = match founder.decide() {
         // A single server has nobody to ask.
-        Decision::Found(identity) | Decision::Enter(identity) => return Ok(identity),
+        Decision::Found(identity) | Decision::Enter(identity) => {
+            return Ok(Origin { identity, is_new_cluster: true });
+        }
         Decision::Wait(reason) => watch::Sender::new(reason),
     };
 
@@ -55,13 +58,13 @@ pub(crate) async fn run(config: &Config, listeners: &mut Listeners) -> Result<Id
     let survey = Survey::start(config, listener, founder.vote());
 
     tokio::select! {
-        identity = decide(founder, survey, &reason) => Ok(identity),
+        origin = decide(founder, survey, &reason) => Ok(origin),
         Err(error) = explain(config, listeners, reason.subscribe()) => Err(error.into()),
     }
 }
 
 /// Passes answers to the founder, and its votes to the members, until it has decided.
-async fn decide(mut founder: Founder, mut survey: Survey, reason: &watch::Sender<String>) -> Identity {
+async fn decide(mut founder: Founder, mut survey: Survey, reason: &watch::Sender<String>) -> Origin {
     let start = Instant::now();
     loop {
         let (member, answer) = survey.next().await;
@@ -83,7 +86,7 @@ async fn decide(mut founder: Founder, mut survey: Survey, reason: &watch::Sender
         };
 
         info!(cluster = %format_args!("{:032x}", u128::from_be_bytes(identity.cluster)), "{event}");
-        return identity;
+        return Origin { is_new_cluster: survey.is_new_cluster(identity.cluster), identity };
     }
 }
 

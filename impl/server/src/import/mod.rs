@@ -34,7 +34,7 @@ pub(crate) struct Import {
     /// Its dataLogDir [default: SOURCE]
     #[arg(long, value_name = "DIR")]
     log_dir: Option<PathBuf>,
-    /// Leave out the entries of access lists that quorated cannot check, such as sasl and x509; their holders lose access
+    /// Leave out the entries of access lists that quorated cannot check, such as custom schemes; their holders lose access
     #[arg(long)]
     drop_unsupported_acls: bool,
     #[command(flatten)]

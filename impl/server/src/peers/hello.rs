@@ -20,6 +20,9 @@ const BLANK: &str = "own.blank";
 const ROUND: &str = "own.round";
 const DRAW: &str = "own.draw";
 
+/// Present only if the server takes its cluster to be [new](crate::origin).
+const NEW_CLUSTER: &str = "new_cluster";
+
 const OTHER_CLUSTER: &str =
     "the data directories belong to different clusters. A new server must begin with an empty one and --join";
 
@@ -68,8 +71,13 @@ impl Terms {
     pub(crate) fn new(identity: &Identity, config: &node::Config) -> Terms {
         let mut voters = identity.members.clone();
         let observers = voters.split_off(identity.voters.into());
-        let settings =
-            shared_settings(config).into_iter().map(|(name, value)| (name.to_owned(), value.into()));
+
+        let mut settings = shared_settings(config);
+        if config.is_new_cluster {
+            settings.push((NEW_CLUSTER, 1));
+        }
+
+        let settings = settings.into_iter().map(|(name, value)| (name.to_owned(), value.into()));
         Terms { cluster: identity.cluster, configuration: 0, voters, observers, settings: settings.collect() }
     }
 
@@ -86,6 +94,10 @@ impl Terms {
 
     pub(super) fn has_blank_log(&self) -> bool {
         self.value_of(BLANK).is_some()
+    }
+
+    pub(super) fn is_new_cluster(&self) -> bool {
+        self.value_of(NEW_CLUSTER).is_some()
     }
 
     pub(super) fn with_vote(mut self, vote: Vote) -> Terms {

@@ -4,7 +4,7 @@ use super::dial;
 use super::hello::{Hello, Lane, Place, Terms};
 use super::settings::{Member, Settings};
 use super::throttle::Throttle;
-use crate::storage::Identity;
+use crate::origin::Origin;
 use anyhow::{Result, bail};
 use quorate_core::node::Membership;
 use std::{sync::Arc, time::Duration};
@@ -14,7 +14,7 @@ use tracing::{info, warn};
 const RETRY: Duration = Duration::from_millis(250);
 
 /// Waits until the cluster lists this server, and returns the identity of its new data directory.
-pub(crate) async fn join(settings: &Settings) -> Result<Identity> {
+pub(crate) async fn join(settings: &Settings) -> Result<Origin> {
     if settings.members.len() == 1 {
         bail!("--join needs a configuration file that lists this server and at least one running member");
     }
@@ -22,7 +22,7 @@ pub(crate) async fn join(settings: &Settings) -> Result<Identity> {
     let mut throttle = Throttle::default();
     loop {
         match ask_all(settings).await {
-            Ok(identity) => return Ok(identity),
+            Ok(origin) => return Ok(origin),
             Err(error) => {
                 let reason = format!("{error:#}");
                 if throttle.admits(&reason) {
@@ -41,7 +41,7 @@ struct Answer {
 }
 
 /// Asks every other member once, and looks for this server in the newest membership.
-async fn ask_all(settings: &Settings) -> Result<Identity> {
+async fn ask_all(settings: &Settings) -> Result<Origin> {
     let id = settings.own_id();
     let others = settings.members.iter().filter(|member| member.id != id);
     let queries: JoinSet<_> = others.map(|member| ask(member.clone(), settings.clone())).collect();
@@ -69,7 +69,7 @@ async fn ask_all(settings: &Settings) -> Result<Identity> {
     }
 
     info!(configuration = membership.number(), "joining the cluster");
-    Ok(terms.identity_of(this_server))
+    Ok(Origin { identity: terms.identity_of(this_server), is_new_cluster: terms.is_new_cluster() })
 }
 
 /// The arguments that describe this server to `quorated member add` and `replace`.

@@ -10,9 +10,9 @@ use crate::config::Config;
 use crate::files::peer_handshakes;
 use crate::founding::{Answer, Vote};
 use crate::storage::CONFIGURED_ID_BYTES;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, ErrorKind};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -44,6 +44,8 @@ struct Shared {
     answers: mpsc::Sender<(u64, Answer)>,
     /// By server id: signalled to ask that member without the pause.
     ask_again: BTreeMap<u64, Notify>,
+    /// The cluster ids of the members that do not take their cluster to be new.
+    old_clusters: Mutex<BTreeSet<[u8; 16]>>,
 }
 
 impl Survey {
@@ -57,6 +59,7 @@ impl Survey {
             is_named: config.cluster_name.is_some(),
             vote: watch::Sender::new(vote),
             answers: sender,
+            old_clusters: Mutex::default(),
             ask_again: others.clone().map(|member| (member.id, Notify::new())).collect(),
         });
 
@@ -75,6 +78,12 @@ impl Survey {
         self.answers.recv().await.expect("the survey holds a sender")
     }
 
+    /// Whether this cluster is [new](crate::origin). An older release that helps to found it answers with the configured id.
+    pub(crate) fn is_new_cluster(&self, cluster: [u8; 16]) -> bool {
+        let old_clusters = self.shared.old_clusters();
+        !old_clusters.contains(&cluster) && !old_clusters.contains(&self.shared.terms.cluster())
+    }
+
     pub(crate) fn publish(&self, vote: Vote) {
         if self.shared.vote.send_replace(vote) != vote {
             for member in self.shared.ask_again.values() {
@@ -85,6 +94,10 @@ impl Survey {
 }
 
 impl Shared {
+    fn old_clusters(&self) -> MutexGuard<'_, BTreeSet<[u8; 16]>> {
+        self.old_clusters.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn hello(&self, to: u64) -> Hello {
         let terms = self.terms.clone().with_vote(*self.vote.borrow());
         Hello { from: self.settings.own_id(), to, lane: Lane::Control, terms, place: Some(Place::Joining) }
@@ -134,7 +147,13 @@ async fn keep_asking(member: Member, shared: Arc<Shared>) {
     let mut throttle = Throttle::default();
     loop {
         let answer = match dial::open(address, &shared.settings, &shared.hello(member.id)).await {
-            Ok(outbound) => shared.interpret(&outbound.theirs),
+            Ok(outbound) => {
+                let terms = &outbound.theirs.terms;
+                if !terms.is_new_cluster() {
+                    shared.old_clusters().insert(terms.cluster());
+                }
+                shared.interpret(&outbound.theirs)
+            }
             Err(error) => {
                 let reason = format!("{address}: {error}");
                 if throttle.admits(&reason) {

@@ -1,6 +1,6 @@
 //! The certificates of one port. They are replaced when their files change, if the new ones are valid.
 
-use super::pem::read_pem;
+use super::store::{Password, Source};
 use anyhow::Result;
 use quorate_net::tls::{self, Pem, PemError};
 use rustls::pki_types::UnixTime;
@@ -31,18 +31,28 @@ pub(crate) struct Paths {
     pub(crate) ca: Option<PathBuf>,
 }
 
+#[derive(Clone, PartialEq, Debug, Default)]
+pub(crate) struct PortOptions {
+    pub(crate) key_store_password: Option<Password>,
+    pub(crate) trust_store_password: Option<Password>,
+    pub(crate) needs_tls13: bool,
+    /// Whether a client may connect without a certificate, although the port has authorities.
+    pub(crate) is_certificate_optional: bool,
+}
+
 #[derive(PartialEq, Eq)]
 struct Files {
-    cert: Pem,
-    key: Pem,
-    ca: Option<Pem>,
+    cert: Source,
+    key: Source,
+    ca: Option<Source>,
 }
 
 impl Paths {
-    fn read(&self) -> Result<Files> {
-        let cert = read_pem(&self.cert)?;
-        let key = read_pem(&self.key)?;
-        let ca = self.ca.as_deref().map(read_pem).transpose()?;
+    fn read(&self, options: &PortOptions) -> Result<Files> {
+        let cert = Source::read(&self.cert, options.key_store_password.as_ref())?;
+        let key = Source::read(&self.key, options.key_store_password.as_ref())?;
+        let read_ca = |path| Source::read(path, options.trust_store_password.as_ref());
+        let ca = self.ca.as_deref().map(read_ca).transpose()?;
         Ok(Files { cert, key, ca })
     }
 }
@@ -59,15 +69,23 @@ struct Loaded {
 
 impl Loaded {
     /// Validates the files, and builds the port's configurations from them.
-    fn new(purpose: Purpose, files: Files) -> Result<Loaded, PemError> {
-        let Files { cert, key, ca } = &files;
+    fn new(purpose: Purpose, files: Files, options: &PortOptions) -> Result<Loaded> {
+        let cert = &files.cert.identity()?;
+        let key = &files.key.identity()?;
+        let ca = &files.ca.as_ref().map(Source::authorities).transpose()?;
+
         let identity = tls::identity(cert, key)?;
         let expiry = cert.expiry()?;
         if expiry < UnixTime::now().as_secs() {
-            return Err(cert.error(format_args!("a certificate has expired, at Unix time {expiry}")));
+            return Err(cert
+                .error(format_args!("a certificate has expired, at Unix time {expiry}; renew it"))
+                .into());
         }
 
-        let verifier = tls::client_verifier(ca.as_ref())?;
+        let verifier = match ca {
+            Some(ca) if options.is_certificate_optional => tls::optional_client_verifier(ca)?,
+            _ => tls::client_verifier(ca.as_ref())?,
+        };
         let mut expiries = vec![("cert", expiry)];
         if let Some(ca) = ca {
             expiries.push(("ca", ca.expiry()?));
@@ -86,7 +104,8 @@ impl Loaded {
             client = Some(tls::client_config(authorities, Some(Arc::clone(&identity))).into());
         }
 
-        let mut server = tls::server_config(identity, verifier);
+        let configure = if options.needs_tls13 { tls::tls13_server_config } else { tls::server_config };
+        let mut server = configure(identity, verifier);
         // A resumed session would outlive the certificate that opened it.
         server.session_storage = Arc::new(NoServerSessionStorage {});
         server.send_tls13_tickets = 0;
@@ -101,7 +120,8 @@ fn check_peers_accept(cert: &Pem, verifier: &dyn ClientCertVerifier) -> Result<(
     match verifier.verify_client_cert(&chain[0], &chain[1..], UnixTime::now()) {
         Ok(_) => Ok(()),
         Err(error) => Err(cert.error(format_args!(
-            "expected a certificate of an authority in peer_ca_file, for serverAuth and clientAuth: {error}"
+            "expected a certificate of an authority in peer_ca_file, for serverAuth and clientAuth: {}",
+            tls::explain(&error)
         ))),
     }
 }
@@ -111,13 +131,23 @@ fn check_peers_accept(cert: &Pem, verifier: &dyn ClientCertVerifier) -> Result<(
 pub(crate) struct Credentials {
     purpose: Purpose,
     paths: Arc<Paths>,
+    options: Arc<PortOptions>,
     loaded: Arc<Mutex<Loaded>>,
 }
 
 impl Credentials {
     pub(crate) fn load(purpose: Purpose, paths: Paths) -> Result<Credentials> {
-        let loaded = Loaded::new(purpose, paths.read()?)?;
-        Ok(Credentials { purpose, paths: Arc::new(paths), loaded: Arc::new(Mutex::new(loaded)) })
+        Credentials::load_with(purpose, paths, PortOptions::default())
+    }
+
+    pub(crate) fn load_with(purpose: Purpose, paths: Paths, options: PortOptions) -> Result<Credentials> {
+        let loaded = Loaded::new(purpose, paths.read(&options)?, &options)?;
+        Ok(Credentials {
+            purpose,
+            paths: Arc::new(paths),
+            options: Arc::new(options),
+            loaded: Arc::new(Mutex::new(loaded)),
+        })
     }
 
     fn loaded(&self) -> MutexGuard<'_, Loaded> {
@@ -170,11 +200,11 @@ impl Credentials {
     }
 
     fn load_if_changed(&self) -> Result<Option<Loaded>> {
-        let files = self.paths.read()?;
+        let files = self.paths.read(&self.options)?;
         if files == self.loaded().files {
             return Ok(None);
         }
-        Ok(Some(Loaded::new(self.purpose, files)?))
+        Ok(Some(Loaded::new(self.purpose, files, &self.options)?))
     }
 }
 

@@ -75,9 +75,10 @@ async fn finish_handshake<T>(handshake: impl Future<Output = io::Result<T>>) -> 
         Err(_elapsed) => io::ErrorKind::TimedOut.into(),
     };
 
-    let hint = match error.get_ref().and_then(|inner| inner.downcast_ref()) {
-        Some(rustls::Error::InvalidMessage(_)) => " (does the other side use TLS?)",
-        _ => "",
+    let reason = match error.get_ref().and_then(|inner| inner.downcast_ref()) {
+        Some(rustls::Error::InvalidMessage(_)) => format!("{error} (does the other side use TLS?)"),
+        Some(inner) => quorate_net::tls::explain(inner),
+        None => error.to_string(),
     };
-    Err(io::Error::new(error.kind(), format!("the TLS handshake failed: {error}{hint}")))
+    Err(io::Error::new(error.kind(), format!("the TLS handshake failed: {reason}")))
 }

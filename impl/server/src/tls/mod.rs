@@ -2,7 +2,7 @@
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `pem.rs` | reading certificates and keys |
+//! | `pem.rs`, `store.rs` | reading certificates and keys |
 //! | `credentials.rs` | the certificates of one port, and their reloading |
 //! | `stream.rs` | a connection with or without TLS |
 //! | `handshake.rs`, `peers.rs` | accepting and opening connections; the policy between servers |
@@ -11,10 +11,12 @@ mod credentials;
 mod handshake;
 mod peers;
 mod pem;
+mod store;
 mod stream;
 
-pub(crate) use credentials::{Credentials, Paths, Purpose, reloader};
+pub(crate) use credentials::{Credentials, Paths, PortOptions, Purpose, reloader};
 pub(crate) use handshake::{Acceptor, connect};
 pub(crate) use peers::{PeerMode, Peers};
 pub(crate) use pem::read_pem;
+pub(crate) use store::Password;
 pub(crate) use stream::Stream;

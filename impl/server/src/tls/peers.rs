@@ -70,7 +70,8 @@ impl Peers {
             && let Some(certificate) = stream.peer_certificate()
         {
             let certificate = ParsedCertificate::try_from(certificate).map_err(refusal)?;
-            verify_server_name(&certificate, name).map_err(refusal)?;
+            verify_server_name(&certificate, name)
+                .map_err(|error| refusal(quorate_net::tls::explain(&error)))?;
         }
         Ok(stream)
     }

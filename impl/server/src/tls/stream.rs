@@ -30,7 +30,7 @@ impl Stream {
         tokio::io::split(self)
     }
 
-    pub(super) fn peer_certificate(&self) -> Option<&CertificateDer<'static>> {
+    pub(crate) fn peer_certificate(&self) -> Option<&CertificateDer<'static>> {
         let Stream::Tls { stream, .. } = self else { return None };
         let (_socket, session) = stream.get_ref();
         session.peer_certificates()?.first()

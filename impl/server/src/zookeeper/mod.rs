@@ -31,6 +31,7 @@ mod table;
 pub(crate) mod waiting;
 mod words;
 
+pub(crate) use auth::{Authentication, Users};
 pub(crate) use settings::Settings;
 pub(crate) use table::Table;
 
@@ -130,13 +131,14 @@ fn connection_limit(configured: u32, possible: u32) -> u32 {
 pub fn decode_client_frame(frame: &[u8]) -> (Option<ConnectRequest>, Option<ClientRequest>) {
     let handshake = request::handshake(frame, [0; 16], None).map(|handshake| handshake.request);
 
-    // These settings enable the paths for `reconfig` and the super user. No port is opened.
+    // These settings enable the paths for `reconfig`, all schemes and the super user. No port is opened.
     let peers = peers::Settings { listen: Some(Address::loopback(1)), ..peers::Settings::alone(1) };
     let settings = Settings {
         super_digest: Some("super:digest".to_owned()),
         reconfig: Some(peers),
+        authentication: Authentication { has_sasl: true, has_x509: true, ..Authentication::default() },
         ..Settings::default()
     };
-    let call = request::translate(frame, &settings).map(|call| call.request);
+    let call = request::translate(frame, &settings, &mut auth::Login::default()).map(|call| call.request);
     (handshake.ok(), call.ok())
 }

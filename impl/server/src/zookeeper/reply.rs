@@ -60,7 +60,7 @@ pub(super) fn reply(request: Header, echo: &Echo, zxid: Zxid, body: &Body, out: 
     let error = if let Body::Refused(error) = body { Some(*error) } else { None };
     // ZooKeeper sends fixed zxids with the replies that bypass its request pipeline.
     let zxid = match (request.code, error) {
-        (opcode::AUTH | opcode::SASL, _) => 0,
+        (opcode::AUTH | opcode::SASL, _) | (_, Some(Error::AuthenticationRequired)) => 0,
         (_, Some(Error::Unimplemented)) => -1,
         _ => zxid.0 as i64,
     };
@@ -76,6 +76,7 @@ pub(super) fn reply(request: Header, echo: &Echo, zxid: Zxid, body: &Body, out: 
     // This is declared here because the response borrows from it.
     let names: Vec<(&str, String)>;
     let response = match (request.code, body, echo) {
+        (opcode::SASL, Body::Done, Echo::Token(token)) => Response::Token(Some(token.as_bytes())),
         // The Java client reads a token whatever the error is.
         (opcode::SASL, ..) => Response::Token(None),
         (opcode::AUTH, ..) | (_, Body::Refused(_), _) => Response::Empty,
@@ -169,6 +170,12 @@ fn names_of(identity: &Identity) -> Vec<(&'static str, String)> {
         Identity::Ip(octets) => vec![("ip", Ipv4Addr::from(*octets).to_string())],
         Identity::Digest(id) => vec![digest(id)],
         Identity::Super(id) => vec![("super", String::new()), digest(id)],
+        Identity::Sasl { user, is_super: false } => vec![("sasl", user.clone())],
+        Identity::Sasl { user, is_super: true } => vec![("super", String::new()), ("sasl", user.clone())],
+        Identity::X509 { subject, is_super: false } => vec![("x509", subject.clone())],
+        Identity::X509 { subject, is_super: true } => {
+            vec![("super", subject.clone()), ("x509", subject.clone())]
+        }
         _ => Vec::new(),
     }
 }

@@ -1,6 +1,6 @@
 //! From a client's frame to the node's request.
 
-use super::auth::digest_identity;
+use super::auth::{Authentication, Login, digest_identity};
 use super::table::Fault;
 use super::{reconfig, settings::Settings};
 use quorate_core::lock::watches::Interest;
@@ -67,14 +67,19 @@ pub(super) enum Echo {
     Path(String),
     /// The opcodes under which the operations of a multi are answered.
     Opcodes(Vec<i32>),
+    /// The server's next SASL token.
+    Token(String),
 }
 
 /// Translates a frame after the first. Only a frame without a header is an error: any other is answered.
-pub(super) fn translate(frame: &[u8], settings: &Settings) -> Result<Call, Malformed> {
+pub(super) fn translate(frame: &[u8], settings: &Settings, login: &mut Login) -> Result<Call, Malformed> {
     let (header, body) = open::<Header>(frame)?;
     let mut call = Call { header, request: MALFORMED, echo: Echo::Nothing, fault: None };
     match Operation::decode(header.code, body) {
-        Ok(operation) => call.request = call.translate(operation, settings).unwrap_or(MALFORMED),
+        Ok(mut operation) => {
+            invalidate_absent_schemes(&mut operation, &settings.authentication);
+            call.request = call.translate(operation, settings, login).unwrap_or(MALFORMED);
+        }
         Err(error) => {
             let message = format!("refused a malformed request with opcode {}: {error}", header.code);
             call.fault = Some((Fault::Malformed, message));
@@ -83,9 +88,31 @@ pub(super) fn translate(frame: &[u8], settings: &Settings) -> Result<Call, Malfo
     Ok(call)
 }
 
+/// Empties each access list that names a scheme which is not configured. The node refuses an empty list as invalid.
+fn invalidate_absent_schemes(operation: &mut Operation<'_>, settings: &Authentication) {
+    match operation {
+        Operation::Create { acl, .. } | Operation::SetAcl { acl, .. }
+            if acl.iter().any(|entry| settings.lacks_scheme(&entry.scheme)) =>
+        {
+            acl.clear()
+        }
+        Operation::Multi(operations) => {
+            for operation in operations {
+                invalidate_absent_schemes(operation, settings);
+            }
+        }
+        _ => {}
+    }
+}
+
 impl Call {
     /// Translates one operation. Returns `None` if its watch type or watch mode is unknown.
-    fn translate(&mut self, operation: Operation<'_>, settings: &Settings) -> Option<ClientRequest> {
+    fn translate(
+        &mut self,
+        operation: Operation<'_>,
+        settings: &Settings,
+        login: &mut Login,
+    ) -> Option<ClientRequest> {
         let read = |read, path: &str, watch| ClientRequest::Read { read, path: path.to_owned(), watch };
         Some(match operation {
             Operation::Exists { path, watch } => read(Read::Exists, path, watch),
@@ -128,6 +155,7 @@ impl Call {
                 ];
                 set_watches(seen, lists)
             }
+            Operation::Auth { scheme: "x509", .. } if login.has_certificate => ClientRequest::Negotiate,
             Operation::Auth { scheme, credentials } => {
                 self.authenticate(scheme, credentials, settings.super_digest.as_deref())
             }
@@ -139,11 +167,7 @@ impl Call {
                     .map_or_else(|error| self.refuse_reconfig(&error), ClientRequest::Reconfig),
                 None => ClientRequest::Refuse(Error::ReconfigDisabled),
             },
-            Operation::Sasl(_) => {
-                let message = "refused a SASL exchange: quorated supports only digest authentication; \
-                               a Java client needs -Dzookeeper.sasl.client=false";
-                self.refuse(Error::SaslUnsupported, Fault::Sasl, message.to_owned())
-            }
+            Operation::Sasl(token) => self.sasl(token.unwrap_or_default(), &settings.authentication, login),
             other => {
                 let message = format!("closing a connection that sent the unknown opcode {}", other.opcode());
                 self.refuse(Error::Unimplemented, Fault::UnknownOpcode, message)
@@ -167,6 +191,32 @@ impl Call {
         )
     }
 
+    /// Translates one step of a SASL exchange.
+    fn sasl(&mut self, token: &[u8], settings: &Authentication, login: &mut Login) -> ClientRequest {
+        if settings.users.is_empty() {
+            let message = "refused a SASL exchange: this server has no users. Give it --jaas-file, or give a Java client \
+                           -Dzookeeper.sasl.client=false";
+            return self.refuse(Error::SaslUnsupported, Fault::Sasl, message.to_owned());
+        }
+
+        match login.exchange(token, settings) {
+            Ok((token, identity)) => {
+                self.echo = Echo::Token(token);
+                identity.map_or(ClientRequest::Negotiate, ClientRequest::Authenticate)
+            }
+            Err(reason) => {
+                self.fault = Some((Fault::Sasl, format!("a SASL exchange has failed: {reason}")));
+                if settings.required.contains("sasl") {
+                    ClientRequest::Refuse(Error::AuthenticationRequired)
+                } else if settings.tolerates_failed_sasl {
+                    ClientRequest::Negotiate
+                } else {
+                    ClientRequest::Refuse(lock::Error::AuthFailed.into())
+                }
+            }
+        }
+    }
+
     /// Translates an `auth` request. Any scheme but `digest` and `ip` fails.
     fn authenticate(
         &mut self,
@@ -178,8 +228,8 @@ impl Call {
             ("digest", Some(credentials)) => {
                 ClientRequest::Authenticate(digest_identity(credentials, super_digest))
             }
-            // A connection has its address as an identity from the start. This request only takes its turn among the replies.
-            ("ip", _) => ClientRequest::WhoAmI,
+            // A connection has its address as an identity from the start.
+            ("ip", _) => ClientRequest::Negotiate,
             _ => {
                 let scheme: String = scheme.chars().take(32).collect();
                 let message =

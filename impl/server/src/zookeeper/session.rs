@@ -3,13 +3,14 @@
 //! A connection with no unanswered request always has room for one. So a connection that is paused waits only for its own replies,
 //! and no client can keep another from being served.
 
+use super::auth::Login;
 use super::inbox::Inbox;
 use super::outbox::{Outbox, xid};
 use super::request::ClientHandshake;
 use super::table::{Activity, Fault, Load, Row};
 use super::{Port, request};
 use crate::tls::Stream;
-use quorate_core::node::{ClientRequest, Message};
+use quorate_core::node::{Body, ClientRequest, Error, Message};
 use quorate_machine::Connection;
 use std::fmt;
 use std::time::Instant;
@@ -37,6 +38,7 @@ struct Session<'a> {
     port: &'a Port,
     row: &'a Row,
     connection: Connection,
+    login: Login,
     phase: Phase,
     inbox: Inbox,
     outbox: Outbox,
@@ -53,15 +55,21 @@ struct Session<'a> {
 pub(super) async fn serve(
     stream: &mut Stream,
     inbox: Inbox,
-    handshake: ClientHandshake,
+    mut handshake: ClientHandshake,
     row: &Row,
     port: &Port,
 ) {
+    if let Some(certificate) = stream.peer_certificate() {
+        handshake.request.identity =
+            port.settings.authentication.certified_identity(certificate).map(Box::new);
+    }
+
     let (connection, mut messages) = port.engine.open();
     let mut session = Session {
         port,
         row,
         connection,
+        login: Login::new(handshake.request.identity.is_some()),
         phase: Phase::Open,
         inbox,
         outbox: Outbox::new(handshake.request.password, handshake.has_read_only_flag, row.account.clone()),
@@ -166,7 +174,7 @@ impl Session<'_> {
             }
 
             let length = frame.len();
-            let Ok(call) = request::translate(frame, settings) else {
+            let Ok(call) = request::translate(frame, settings, &mut self.login) else {
                 self.close_for_fault(
                     Fault::Malformed,
                     format_args!("a frame of {length} bytes, which has no header"),
@@ -230,6 +238,13 @@ impl Session<'_> {
     }
 
     fn receive(&mut self, message: Message) {
+        if let Message::Reply { body: Body::Refused(Error::AuthenticationRequired), .. } = message {
+            self.row.report(
+                Fault::Authentication,
+                format_args!("closing a connection that has not authenticated"),
+            );
+        }
+
         match message {
             Message::Closed(_) => self.set_closed(),
             message => self.outbox.push(message),

@@ -1,5 +1,6 @@
 //! The settings of the client port.
 
+use super::auth::Authentication;
 use crate::peers;
 use std::time::Duration;
 
@@ -27,6 +28,7 @@ pub(crate) struct Settings {
     pub(crate) max_event_bytes: u64,
     /// The identity to which no access list applies, as `user:digest`.
     pub(crate) super_digest: Option<String>,
+    pub(crate) authentication: Authentication,
     /// If `reconfig` is enabled: the settings that decide which peer addresses it may name.
     pub(crate) reconfig: Option<peers::Settings>,
     /// The four-letter words that are answered; `*` for all.
@@ -65,6 +67,7 @@ impl Default for Settings {
             max_total_buffered_bytes: 256 << 20,
             max_event_bytes: 64 << 20,
             super_digest: None,
+            authentication: Authentication::default(),
             reconfig: None,
             // `stat` and `cons` would show the addresses and sessions of clients to anybody.
             four_letter_words: ["ruok", "srvr", "mntr", "conf", "envi", "isro"].map(str::to_owned).into(),

@@ -31,7 +31,11 @@ impl Node {
         let log = self.replica.config();
         let members = (0..log.replicas + log.observers).map(|replica| self.cluster.node_of(NodeId(replica)));
         let mut peers = members.filter(|member| *member != self.id());
-        peers.all(|peer| self.audit.peers.get(&peer).is_some_and(|contact| contact.format >= Some(format)))
+
+        // No member of a new cluster has an older release to go back to.
+        let if_absent = if self.config.is_new_cluster { 2 } else { 0 };
+        let format_of = |peer| self.audit.peers.get(&peer).and_then(|contact| contact.format);
+        peers.all(|peer| format_of(peer).unwrap_or(if_absent) >= format)
     }
 
     /// Whether this node is a voter that has caught up on a new disk, and may be replaced without a command.

@@ -96,7 +96,7 @@ impl Node {
         }
 
         let config_node = self.state.tree().node(CONFIG).ok_or(lock::Error::NoNode)?;
-        caller.permit(&config_node.acl, Permissions::WRITE)?;
+        self.state.rights(caller).permit(&config_node.acl, Permissions::WRITE)?;
         if self.has_requested_change() {
             return Err(Error::ReconfigInProgress);
         }

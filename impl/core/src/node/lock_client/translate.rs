@@ -2,8 +2,8 @@
 //! constructors at the end.
 
 use crate::lock::{self, Answer, Operations, Output, Query, ServiceOutput, SessionId, Zxid, protocol};
-use crate::node::access::{AclEntry, stored_acl};
 use crate::node::client::{Body, ClientRequest, ConnectResponse, Error, Read};
+use crate::node::identity::{AclEntry, stored_acl};
 use crate::node::message::Message;
 use crate::node::operation::Operation;
 use quorate_machine::Connection;

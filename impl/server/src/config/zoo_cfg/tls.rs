@@ -1,15 +1,25 @@
 //! Translates ZooKeeper's TLS settings. A key that is not taken here keeps the server from starting.
 
 use super::{File, parse_bool};
+use crate::config::opt_in::Feature;
 use crate::config::options::Options;
-use crate::tls::PeerMode;
+use crate::text::Secret;
+use crate::tls::{Password, PeerMode, PortOptions};
 use anyhow::{Result, bail, ensure};
 use std::path::PathBuf;
 use tracing::warn;
 
-/// The keys after `ssl.` or `ssl.quorum.` that do not matter for PEM files without a password.
-const NEEDLESS: &str = "keyStore.type keyStore.password keyStore.passwordPath trustStore.type trustStore.password \
-                        trustStore.passwordPath hostnameVerification handshakeDetectionTimeoutMillis";
+/// The keys after `ssl.` or `ssl.quorum.` that do not matter. The type of a store shows in its contents.
+const NEEDLESS: &str =
+    "keyStore.type trustStore.type hostnameVerification handshakeDetectionTimeoutMillis sslProvider";
+
+/// The values of `clientAuth`.
+#[derive(Clone, Copy, PartialEq)]
+enum ClientAuth {
+    Need,
+    Want,
+    None,
+}
 
 /// The paths of Java's key store and trust store.
 struct Stores {
@@ -31,7 +41,8 @@ impl File {
     fn take_client_tls(&mut self, options: &mut Options, flags: &Options) -> Result<()> {
         options.zk_tls_addr = self.take_address("secureClientPortAddress", "secureClientPort")?;
         options.zk_port_unification = self.take_switch("client.portUnification");
-        let needs_certificate = self.take_with("ssl.clientAuth", needs_certificate)?.unwrap_or(true);
+        options.java.client_tls = self.take_port_options("ssl.")?;
+        let client_auth = self.take_with("ssl.clientAuth", parse_client_auth)?.unwrap_or(ClientAuth::Need);
         let Stores { keys, trusted } = self.take_stores("ssl.")?;
 
         let has_tls_port = |options: &Options| options.zk_tls_addr.is_some() || options.zk_port_unification;
@@ -45,9 +56,17 @@ impl File {
         options.tls_cert_file = self.require("ssl.keyStore.location", keys, &flags.tls_cert_file)?;
         // A key store in PEM format holds both the certificate and its key.
         options.tls_key_file = options.tls_cert_file.clone();
-        if needs_certificate {
+
+        if client_auth == ClientAuth::Need {
             let key = "ssl.trustStore.location, or ssl.clientAuth=none";
             options.zk_client_ca_file = self.require(key, trusted, &flags.zk_client_ca_file)?;
+        } else if client_auth == ClientAuth::Want
+            && trusted.is_some()
+            && flags.zk_client_ca_file.is_none()
+            && self.opt_in.allows(Feature::X509, "ssl.clientAuth=want")
+        {
+            options.zk_client_ca_file = trusted;
+            options.java.client_tls.is_certificate_optional = true;
         }
         Ok(())
     }
@@ -61,7 +80,10 @@ impl File {
             (true, true) => Some(PeerMode::Dial),
             (true, false) => Some(PeerMode::Require),
         };
-        if self.take_with("ssl.quorum.clientAuth", needs_certificate)? == Some(false) {
+        if self
+            .take_with("ssl.quorum.clientAuth", parse_client_auth)?
+            .is_some_and(|mode| mode != ClientAuth::Need)
+        {
             warn!("ssl.quorum.clientAuth is ignored: TLS between servers is always mutual");
         }
 
@@ -73,6 +95,7 @@ impl File {
             );
         }
 
+        options.java.peer_tls = self.take_port_options("ssl.quorum.")?;
         let Stores { keys, trusted } = self.take_stores("ssl.quorum.")?;
         if options.peer_tls.is_none() {
             if keys.is_some() {
@@ -88,14 +111,23 @@ impl File {
         Ok(())
     }
 
-    /// Takes a switch that is true. Any other value remains, and is refused unless it means false.
-    fn take_switch(&mut self, key: &str) -> bool {
-        let is_on =
-            self.properties.get(key).is_some_and(|property| matches!(parse_bool(&property.value), Ok(true)));
-        if is_on {
-            self.properties.remove(key);
-        }
-        is_on
+    /// The passwords of the stores, and the protocol versions.
+    fn take_port_options(&mut self, prefix: &str) -> Result<PortOptions> {
+        let by_protocol = self.take_with(&format!("{prefix}protocol"), needs_tls13)?;
+        let by_list = self.take_with(&format!("{prefix}enabledProtocols"), needs_tls13)?;
+
+        Ok(PortOptions {
+            key_store_password: self.take_password(&format!("{prefix}keyStore"))?,
+            trust_store_password: self.take_password(&format!("{prefix}trustStore"))?,
+            needs_tls13: by_list.or(by_protocol) == Some(true),
+            is_certificate_optional: false,
+        })
+    }
+
+    fn take_password(&mut self, store: &str) -> Result<Option<Password>> {
+        let text = self.take(&format!("{store}.password"))?.map(Secret);
+        let file = self.take(&format!("{store}.passwordPath"))?;
+        Ok(file.map(Password::File).or(text.map(Password::Text)))
     }
 
     /// The key store and the trust store. Also takes the options that ask for what the server does anyway.
@@ -122,16 +154,24 @@ impl File {
 /// Whether a TLS option asks for what the server does anyway.
 fn is_needless(option: &str, value: &str) -> bool {
     match option {
-        "crl" | "ocsp" => matches!(parse_bool(value), Ok(false)),
-        "protocol" | "enabledProtocols" => value == "TLS" || value.contains("TLSv1.2"),
+        "crl" | "ocsp" | "clientHostnameVerification" => matches!(parse_bool(value), Ok(false)),
+        "authProvider" => value == "x509",
         _ => NEEDLESS.split(' ').any(|needless| needless == option),
     }
 }
 
-fn needs_certificate(value: &str) -> Result<bool> {
+/// Whether a list of protocols excludes TLS 1.2. TLS 1.3 is always offered.
+fn needs_tls13(protocols: &str) -> Result<bool> {
+    let has_tls12 = protocols == "TLS" || protocols.contains("TLSv1.2");
+    ensure!(has_tls12 || protocols.contains("TLSv1.3"), "expected TLSv1.2 or TLSv1.3, got {protocols:?}");
+    Ok(!has_tls12)
+}
+
+fn parse_client_auth(value: &str) -> Result<ClientAuth> {
     match value.to_ascii_lowercase().as_str() {
-        "need" => Ok(true),
-        "want" | "none" => Ok(false),
+        "need" => Ok(ClientAuth::Need),
+        "want" => Ok(ClientAuth::Want),
+        "none" => Ok(ClientAuth::None),
         _ => bail!("expected need, want or none, got {value:?}"),
     }
 }

@@ -1,0 +1,220 @@
+//! The identities of clients, and the entries of access lists that name them.
+//!
+//! The tree stores the holders of four schemes as [`Holder::Digest`]. They cannot be confused: apart from colons at its end, a digest
+//! id has exactly one.
+//!
+//! | scheme | stored as | since format |
+//! |---|---|---|
+//! | `ip` | `a.b.c.d/bits` | 0 |
+//! | `digest` | `user:digest` | 0 |
+//! | `sasl`, `x509` | `sasl::NAME`, `x509::SUBJECT` | 2 |
+
+use crate::lock::{Acl, Grant, Holder, Permissions};
+use quorate_machine::Weigh;
+use serde::{Deserialize, Serialize};
+
+/// As in ZooKeeper, every entry of the scheme `sasl` applies to the user with this name.
+const SASL_SUPER: &str = "super";
+
+/// One entry of an access list, as clients write it.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AclEntry {
+    /// The rights.
+    pub permissions: Permissions,
+    /// `world`, `auth`, `digest`, `ip`, `sasl` or `x509`.
+    pub scheme: String,
+    /// The holder, in the form of the scheme.
+    pub id: String,
+}
+
+impl AclEntry {
+    /// An entry. It need not be valid.
+    pub fn new(permissions: Permissions, scheme: impl Into<String>, id: impl Into<String>) -> AclEntry {
+        AclEntry { permissions, scheme: scheme.into(), id: id.into() }
+    }
+
+    /// The entry as the tree stores it; `None` if it is invalid.
+    fn stored(&self) -> Option<Grant> {
+        let to = match (self.scheme.as_str(), self.id.as_str()) {
+            ("world", "anyone") => Holder::Anyone,
+            ("auth", _) => Holder::Caller,
+            ("digest", id) if is_digest(id) => Holder::Digest(id.to_owned()),
+            ("ip", id) if parse_ip_range(id).is_some() => Holder::Digest(id.to_owned()),
+            ("sasl", id) if is_principal(id) => Holder::Digest(tagged("sasl", id)),
+            ("x509", id) if id.is_empty() || id.contains('=') => Holder::Digest(tagged("x509", id)),
+            _ => return None,
+        };
+        Some(Grant { to, permissions: self.permissions })
+    }
+
+    /// A stored entry as clients see it. `is_masked` hides digests, from which passwords can be guessed.
+    pub(super) fn of(grant: &Grant, is_masked: bool) -> AclEntry {
+        let (scheme, id) = match &grant.to {
+            Holder::Anyone => ("world", "anyone".to_owned()),
+            Holder::Caller => ("auth", String::new()),
+            Holder::Digest(id) if let Some((scheme, name)) = untagged(id) => (scheme, name.to_owned()),
+            Holder::Digest(id) => match id.split_once(':') {
+                Some((user, _)) if is_masked => ("digest", format!("{user}:x")),
+                Some(_) => ("digest", id.clone()),
+                None => ("ip", id.clone()),
+            },
+        };
+        AclEntry::new(grant.permissions, scheme, id)
+    }
+}
+
+/// The list as the tree stores it. A list with an invalid entry becomes empty, which the tree refuses as invalid.
+pub(super) fn stored_acl(entries: &[AclEntry]) -> Acl {
+    let grants: Option<Vec<Grant>> = entries.iter().map(AclEntry::stored).collect();
+    grants.unwrap_or_default().into()
+}
+
+/// The stored id of a holder in a scheme of format 2.
+fn tagged(scheme: &str, name: &str) -> String {
+    format!("{scheme}::{name}")
+}
+
+/// The inverse of [`tagged`]; `None` for a digest id or a range.
+fn untagged(id: &str) -> Option<(&str, &str)> {
+    id.split_once("::").filter(|(scheme, _)| matches!(*scheme, "sasl" | "x509"))
+}
+
+pub(super) fn needs_format_2(acl: &Acl) -> bool {
+    acl.iter().any(|grant| matches!(&grant.to, Holder::Digest(id) if untagged(id).is_some()))
+}
+
+/// Whether ZooKeeper takes this as a SASL name. One with a realm has the form `name@realm` or `name/host@realm`.
+fn is_principal(id: &str) -> bool {
+    id.split_once('@')
+        .is_none_or(|(name, realm)| name.matches('/').count() <= 1 && !realm.contains(['/', '@']))
+}
+
+/// Whether the id has the form `user:digest`. Like ZooKeeper, this ignores colons at the end.
+pub(super) fn is_digest(id: &str) -> bool {
+    id.trim_end_matches(':').split(':').count() == 2
+}
+
+/// The address and the mask of `a.b.c.d` or `a.b.c.d/bits`.
+fn parse_ip_range(id: &str) -> Option<(u32, u32)> {
+    // An address without a prefix length matches only itself.
+    let (address, bits) = id.split_once('/').unwrap_or((id, "32"));
+
+    let bits = bits.parse::<u32>().ok().filter(|bits| *bits <= 32)?;
+    // A shift by 32 overflows: the range `/0` has the empty mask.
+    let mask = u32::MAX.checked_shl(32 - bits).unwrap_or(0);
+
+    let octets: Vec<u8> = address.split('.').map(|octet| octet.parse().ok()).collect::<Option<_>>()?;
+    let address = u32::from_be_bytes(octets.try_into().ok()?);
+    Some((address, mask))
+}
+
+/// An identity of a client, which access lists can name.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Identity {
+    /// The IPv4 address of its connection.
+    Ip([u8; 4]),
+    /// A user, as `user:digest`.
+    Digest(String),
+    /// The super user, as `user:digest`. Access lists do not apply to it.
+    Super(String),
+    /// A user who has completed a SASL exchange. The log stores it from format 2 on.
+    Sasl {
+        /// The user's name.
+        user: String,
+        /// Whether access lists do not apply to it.
+        is_super: bool,
+    },
+    /// The owner of a client certificate. The log stores it from format 2 on.
+    X509 {
+        /// The certificate's subject, in the form of RFC 2253.
+        subject: String,
+        /// Whether access lists do not apply to it.
+        is_super: bool,
+    },
+}
+
+impl Identity {
+    pub(super) fn scheme(&self) -> &'static str {
+        match self {
+            Identity::Ip(_) => "ip",
+            Identity::Digest(_) | Identity::Super(_) => "digest",
+            Identity::Sasl { .. } => "sasl",
+            Identity::X509 { .. } => "x509",
+        }
+    }
+
+    /// Its name within its scheme; `None` for an address, which is no credential.
+    pub(super) fn name(&self) -> Option<&String> {
+        match self {
+            Identity::Ip(_) => None,
+            Identity::Digest(name)
+            | Identity::Super(name)
+            | Identity::Sasl { user: name, .. }
+            | Identity::X509 { subject: name, .. } => Some(name),
+        }
+    }
+
+    /// The id that the scheme `auth` stores for it.
+    pub(super) fn stored_id(&self) -> Option<String> {
+        let name = self.name()?;
+        Some(if self.needs_format_2() { tagged(self.scheme(), name) } else { name.clone() })
+    }
+
+    pub(super) fn needs_format_2(&self) -> bool {
+        matches!(self, Identity::Sasl { .. } | Identity::X509 { .. })
+    }
+
+    pub(super) fn is_super(&self) -> bool {
+        matches!(
+            self,
+            Identity::Super(_)
+                | Identity::Sasl { is_super: true, .. }
+                | Identity::X509 { is_super: true, .. }
+        )
+    }
+
+    /// Whether an access list entry with this id applies to the identity.
+    pub(super) fn matches(&self, id: &str) -> bool {
+        match self {
+            Identity::Digest(digest) | Identity::Super(digest) => digest == id,
+            Identity::Sasl { user, .. } => {
+                matches!(untagged(id), Some(("sasl", name)) if name == user || user == SASL_SUPER)
+            }
+            Identity::X509 { subject, .. } => untagged(id) == Some(("x509", subject)),
+            Identity::Ip(octets) => {
+                let Some((network, mask)) = parse_ip_range(id) else { return false };
+                u32::from_be_bytes(*octets) & mask == network & mask
+            }
+        }
+    }
+}
+
+impl Weigh for Identity {
+    fn weight(&self) -> u64 {
+        self.name().map_or(0, Weigh::weight)
+    }
+}
+
+/// A set of the schemes `ip`, `digest`, `sasl` and `x509`. The default is empty.
+///
+/// ```
+/// let schemes = quorate_core::node::Schemes::default().with("sasl").unwrap();
+/// assert!(schemes.contains("sasl") && !schemes.contains("x509"));
+/// ```
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
+pub struct Schemes(u8);
+
+impl Schemes {
+    /// Adds a scheme; `None` if it is unknown.
+    pub fn with(self, scheme: &str) -> Option<Schemes> {
+        let index = ["ip", "digest", "sasl", "x509"].iter().position(|known| *known == scheme)?;
+        Some(Schemes(self.0 | (1 << index)))
+    }
+
+    /// Whether the set has this scheme.
+    pub fn contains(self, scheme: &str) -> bool {
+        self.with(scheme) == Some(self)
+    }
+}

@@ -1,0 +1,87 @@
+//! The settings for the identities of ZooKeeper's clients.
+
+use super::opt_in::{Feature, OptIn};
+use super::options::Options;
+use crate::text::{self, Secret};
+use crate::zookeeper::{Authentication, Users};
+use anyhow::{Context, Result, bail, ensure};
+use quorate_auth::jaas;
+use quorate_core::node::Schemes;
+use std::collections::BTreeMap;
+use std::path::Path;
+use tracing::warn;
+
+pub(super) const DEFAULT_SECTION: &str = "Server";
+pub(super) const NO_KERBEROS: &str =
+    "quorated has no Kerberos. Use DigestLoginModule with users in the JAAS file, or client certificates";
+
+pub(super) fn authentication(options: &Options, opt_in: &mut OptIn) -> Result<Authentication> {
+    let users = match &options.jaas_file {
+        Some(path) => read_users(path, DEFAULT_SECTION, &BTreeMap::new())?,
+        None => options.java.sasl_users.clone(),
+    };
+    let has_certificates = options.zk_client_ca_file.is_some();
+
+    let mut required = Schemes::default();
+    for name in options.require_auth.iter().flatten() {
+        let context = || {
+            format!("require_auth (enforce.auth.schemes): expected sasl, x509, digest or ip, got {name:?}")
+        };
+        required = required.with(name).with_context(context)?;
+    }
+    if required.contains("sasl") && users.is_empty() {
+        bail!("clients must use SASL, but there are no users: name a JAAS file with --jaas-file");
+    }
+    if required.contains("x509") && !has_certificates {
+        bail!(
+            "clients must have a certificate, but no port asks for one: set zk_client_ca_file (ssl.trustStore.location)"
+        );
+    }
+
+    let super_users = options.super_users.clone().unwrap_or_default();
+    let is_valid = |user: &String| user.starts_with("sasl:") || user.starts_with("x509:");
+    ensure!(super_users.iter().all(is_valid), "super_user must have the form sasl:NAME or x509:SUBJECT");
+
+    if options.skip_acl {
+        warn!(
+            "skip_acl (skipACL) is set: no access list is checked, so every client may read and change every node"
+        );
+    }
+
+    // With this identity, the scheme `auth` also admits all other clients that have the same subject.
+    let has_x509 = options.java.has_x509_provider
+        || required.contains("x509")
+        || (has_certificates && opt_in.allows(Feature::X509, "the subjects of client certificates"));
+
+    Ok(Authentication {
+        has_sasl: options.java.has_sasl_provider || !users.is_empty(),
+        has_x509,
+        users,
+        super_users,
+        required,
+        tolerates_failed_sasl: options.java.tolerates_failed_sasl,
+    })
+}
+
+/// The `user_NAME` options in a section of a JAAS file. As in ZooKeeper, their login module does not matter.
+pub(super) fn read_users(path: &Path, section: &str, properties: &BTreeMap<&str, &str>) -> Result<Users> {
+    let file = path.display();
+    let modules = jaas::section(&text::read(path)?, section, properties).with_context(|| file.to_string())?;
+
+    let mut users = Users::new();
+    for module in modules {
+        ensure!(!module.class.ends_with("Krb5LoginModule"), "{file}: {NO_KERBEROS}");
+        for (option, password) in module.options {
+            if let Some(user) = option.strip_prefix("user_") {
+                users.insert(user.to_owned(), Secret(password));
+            }
+        }
+    }
+
+    if users.is_empty() {
+        warn!(
+            "{file}: no client can use SASL, because the section {section} is missing or has no user_NAME option"
+        );
+    }
+    Ok(users)
+}

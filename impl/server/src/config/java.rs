@@ -1,0 +1,15 @@
+//! The settings that only a `zoo.cfg` or the JVM flags can give.
+
+use crate::{tls, zookeeper::Users};
+
+#[derive(Clone, PartialEq, Debug, Default)]
+pub(super) struct JavaOptions {
+    /// Whether a setting was taken only because the cluster is new.
+    pub(super) relies_on_new_cluster: bool,
+    pub(super) sasl_users: Users,
+    pub(super) has_sasl_provider: bool,
+    pub(super) has_x509_provider: bool,
+    pub(super) tolerates_failed_sasl: bool,
+    pub(super) client_tls: tls::PortOptions,
+    pub(super) peer_tls: tls::PortOptions,
+}

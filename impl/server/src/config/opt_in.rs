@@ -1,0 +1,56 @@
+//! Settings that releases up to 0.1.2 ignore. A cluster that such a release has founded must opt in to each, so that an upgrade
+//! neither weakens access nor opens a port.
+
+use crate::origin;
+use clap::ValueEnum;
+use serde::Deserialize;
+use std::path::Path;
+use tracing::warn;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Feature {
+    JvmFlags,
+    SkipAcl,
+    SuperUsers,
+    X509,
+    AdminPort,
+    MetricsPort,
+    PeerPort,
+}
+
+#[derive(Default)]
+pub(super) struct OptIn {
+    pub(super) is_new_cluster: bool,
+    granted: Vec<Feature>,
+    /// Whether a setting applies only because the cluster is new.
+    pub(super) relies_on_new_cluster: bool,
+}
+
+impl OptIn {
+    pub(super) fn new(data_dir: &Path, granted: Option<&[Feature]>) -> OptIn {
+        OptIn {
+            is_new_cluster: origin::is_new_cluster(data_dir),
+            granted: granted.unwrap_or_default().to_vec(),
+            relies_on_new_cluster: false,
+        }
+    }
+
+    /// Whether `setting`, which the configuration has, takes effect. Warns if it does not.
+    pub(super) fn allows(&mut self, feature: Feature, setting: &str) -> bool {
+        if self.granted.contains(&feature) {
+            return true;
+        }
+        if self.is_new_cluster {
+            self.relies_on_new_cluster = true;
+            return true;
+        }
+
+        let value = feature.to_possible_value().expect("every feature has a name");
+        let name = value.get_name();
+        warn!(
+            "ignoring {setting}, like the release that founded this cluster; to change that, pass --opt-in {name}"
+        );
+        false
+    }
+}

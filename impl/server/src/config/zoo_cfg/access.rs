@@ -1,0 +1,121 @@
+//! Translates ZooKeeper's settings for authentication and access lists.
+
+use super::File;
+use crate::config::access::{DEFAULT_SECTION, read_users};
+use crate::config::opt_in::Feature;
+use crate::config::options::Options;
+use crate::text::Secret;
+use anyhow::{Context, Result, bail};
+use quorate_auth::jvm;
+use tracing::warn;
+
+pub(super) const JAAS_FILE: &str = "java.security.auth.login.config";
+
+impl File {
+    pub(super) fn take_access(
+        &mut self,
+        options: &mut Options,
+        flags: &Options,
+        jvm_flags: &str,
+    ) -> Result<()> {
+        self.take_providers(options)?;
+        self.take_sasl_users(options, flags, jvm_flags)?;
+        options.require_auth = self.take_required_schemes()?;
+        options.super_users = self.take_super_users()?;
+        options.java.tolerates_failed_sasl = self.take_switch("allowSaslFailedClients");
+
+        options.skip_acl = match self.take::<String>("skipACL")?.as_deref() {
+            Some("yes") => self.opt_in.allows(Feature::SkipAcl, "skipACL"),
+            None | Some("no" | "false") => false,
+            Some(_) => {
+                warn!("skipACL is ignored: as in ZooKeeper, only the value `yes` turns access lists off");
+                false
+            }
+        };
+        Ok(())
+    }
+
+    fn take_providers(&mut self, options: &mut Options) -> Result<()> {
+        for key in self.keys_with_prefix("authProvider.") {
+            let location = self.location(&self.properties[&key]);
+            let Some(class) = self.take::<String>(&key)? else { continue };
+
+            match class.rsplit('.').next() {
+                Some("SASLAuthenticationProvider") => options.java.has_sasl_provider = true,
+                Some("X509AuthenticationProvider") => options.java.has_x509_provider = true,
+                Some("DigestAuthenticationProvider" | "IPAuthenticationProvider") => {}
+                _ => bail!(
+                    "{location}: quorated cannot load Java classes. Use the scheme sasl, x509, digest or ip"
+                ),
+            }
+        }
+        Ok(())
+    }
+
+    fn take_sasl_users(&mut self, options: &mut Options, flags: &Options, jvm_flags: &str) -> Result<()> {
+        let section = self.take("sasl.serverconfig")?.unwrap_or_else(|| DEFAULT_SECTION.to_owned());
+        let super_password = self.take("SASLAuthenticationProvider.superPassword")?;
+
+        // Java does not look for this property in `zoo.cfg`.
+        if !self.properties.get(JAAS_FILE).is_some_and(|property| property.is_jvm_flag()) {
+            return Ok(());
+        }
+        let Some(location) = self.take::<String>(JAAS_FILE)? else { return Ok(()) };
+        if flags.jaas_file.is_some() {
+            return Ok(());
+        }
+
+        // Java also takes a URL, and a second `=` that excludes its default files.
+        let path = location.trim_start_matches('=').trim_start_matches("file:");
+        let users = &mut options.java.sasl_users;
+        *users = read_users(path.as_ref(), &section, &jvm::system_properties(jvm_flags))
+            .with_context(|| format!("the JVM flags: {JAAS_FILE}"))?;
+
+        if let Some(password) = super_password
+            && let Some(listed) = users.get_mut("super")
+        {
+            *listed = Secret(password);
+        }
+        Ok(())
+    }
+
+    fn take_required_schemes(&mut self) -> Result<Option<Vec<String>>> {
+        let is_enforced = self.take_switch("enforce.auth.enabled");
+        let schemes = self.take::<String>("enforce.auth.schemes")?;
+        let has_ineffective_key = self.take::<String>("requireClientAuthScheme")?.is_some();
+
+        if self.take_switch("sessionRequireClientSASLAuth") {
+            return Ok(Some(vec!["sasl".to_owned()]));
+        }
+        if is_enforced {
+            let schemes = schemes.context("enforce.auth.enabled needs enforce.auth.schemes")?;
+            return Ok(Some(schemes.split(',').map(|scheme| scheme.trim().to_owned()).collect()));
+        }
+
+        if has_ineffective_key {
+            warn!(
+                "requireClientAuthScheme has no effect, as in ZooKeeper: clients without credentials are served. To refuse \
+                 them, set sessionRequireClientSASLAuth=true"
+            );
+        }
+        Ok(None)
+    }
+
+    fn take_super_users(&mut self) -> Result<Option<Vec<String>>> {
+        let mut keys = self.keys_with_prefix("superUser.");
+        keys.push("superUser".to_owned());
+
+        let mut users = Vec::new();
+        for key in keys {
+            if let Some(name) = self.take::<String>(&key)? {
+                users.push(format!("sasl:{name}"));
+            }
+        }
+        if let Some(subject) = self.take::<String>("X509AuthenticationProvider.superUser")? {
+            users.push(format!("x509:{subject}"));
+        }
+
+        let applies = !users.is_empty() && self.opt_in.allows(Feature::SuperUsers, "superUser");
+        Ok(applies.then_some(users))
+    }
+}

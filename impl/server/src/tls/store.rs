@@ -1,0 +1,71 @@
+//! A file with certificates or a key: PEM, or one of Java's stores.
+
+use crate::text::{self, Secret};
+use anyhow::{Context, Result};
+use base64::prelude::{BASE64_STANDARD, Engine};
+use quorate_auth::store::{self, Store};
+use quorate_net::tls::Pem;
+use std::path::{Path, PathBuf};
+
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) enum Password {
+    Text(Secret),
+    /// It is read whenever the store is, so both can be replaced together.
+    File(PathBuf),
+}
+
+/// What is on disk. Comparing it is cheap, unlike decrypting it.
+#[derive(PartialEq, Eq)]
+pub(super) struct Source {
+    path: PathBuf,
+    bytes: Vec<u8>,
+    password: String,
+}
+
+impl Source {
+    pub(super) fn read(path: &Path, password: Option<&Password>) -> Result<Source> {
+        let bytes = text::read_bytes(path)?;
+        let password = match password.filter(|_| store::is_store(&bytes)) {
+            Some(Password::Text(Secret(text))) => text.clone(),
+            Some(Password::File(file)) => text::read(file)?.trim_end_matches(['\r', '\n']).to_owned(),
+            None => String::new(),
+        };
+        Ok(Source { path: path.to_owned(), bytes, password })
+    }
+
+    /// Of a store, this is its first key with that key's certificates.
+    pub(super) fn identity(&self) -> Result<Pem> {
+        self.to_pem(|store| {
+            let entry = store
+                .keys
+                .first()
+                .context("expected a private key with its certificate; is this the trust store?")?;
+            Ok(section("PRIVATE KEY", &entry.key) + &certificates(&entry.chain))
+        })
+    }
+
+    pub(super) fn authorities(&self) -> Result<Pem> {
+        self.to_pem(|store| Ok(certificates(&store.trusted)))
+    }
+
+    fn to_pem(&self, select: fn(Store) -> Result<String>) -> Result<Pem> {
+        if !store::is_store(&self.bytes) {
+            return Ok(Pem::new(&self.path, text::decode(&self.bytes).into_bytes()));
+        }
+
+        let path = self.path.display();
+        let hint =
+            if self.password.is_empty() { " (no password is set; see --store-password-file)" } else { "" };
+        let store = store::open(&self.bytes, &self.password).with_context(|| format!("{path}{hint}"))?;
+        let text = select(store).with_context(|| path.to_string())?;
+        Ok(Pem::new(&self.path, text.into_bytes()))
+    }
+}
+
+fn certificates(all: &[Vec<u8>]) -> String {
+    all.iter().map(|certificate| section("CERTIFICATE", certificate)).collect()
+}
+
+fn section(label: &str, der: &[u8]) -> String {
+    format!("-----BEGIN {label}-----\n{}\n-----END {label}-----\n", BASE64_STANDARD.encode(der))
+}
