@@ -15,7 +15,7 @@ pub struct Page {
 }
 
 impl Page {
-    /// An empty page. Each name on it begins with `prefix` and an underscore.
+    /// An empty page. Each name on it begins with `prefix` and an underscore, unless `prefix` is empty.
     pub fn new(prefix: &'static str) -> Page {
         Page { prefix, families: Vec::new() }
     }
@@ -31,9 +31,24 @@ impl Page {
         Histograms { family: self.add_family(name, MetricType::HISTOGRAM, help), bounds_us }
     }
 
+    /// Adds a summary without quantiles.
+    pub fn summary(&mut self, name: &str, help: &str, count: u64, sum: f64) {
+        let mut summary = proto::Summary::default();
+        summary.set_sample_count(count);
+        summary.set_sample_sum(sum);
+
+        let mut metric = Metric::default();
+        metric.set_summary(summary);
+        self.add_family(name, MetricType::SUMMARY, help).mut_metric().push(metric);
+    }
+
     fn add_family(&mut self, name: &str, kind: MetricType, help: &str) -> &mut MetricFamily {
         let mut family = MetricFamily::default();
-        family.set_name(format!("{}_{name}", self.prefix));
+        family.set_name(if self.prefix.is_empty() {
+            name.to_owned()
+        } else {
+            format!("{}_{name}", self.prefix)
+        });
         family.set_field_type(kind);
         family.set_help(help.to_owned());
         self.families.push_mut(family)
@@ -54,14 +69,19 @@ pub struct Scalars<'a> {
 impl Scalars<'_> {
     /// Adds a sample. A label is a name and a value.
     pub fn add(&mut self, labels: &[(&str, &str)], value: u64) {
+        self.add_float(labels, value as f64);
+    }
+
+    /// Like [`Scalars::add`], for a value with a fraction.
+    pub fn add_float(&mut self, labels: &[(&str, &str)], value: f64) {
         let mut metric = labelled_metric(labels);
         if self.family.get_field_type() == MetricType::COUNTER {
             let mut counter = proto::Counter::default();
-            counter.set_value(value as f64);
+            counter.set_value(value);
             metric.set_counter(counter);
         } else {
             let mut gauge = proto::Gauge::default();
-            gauge.set_value(value as f64);
+            gauge.set_value(value);
             metric.set_gauge(gauge);
         }
         self.family.mut_metric().push(metric);

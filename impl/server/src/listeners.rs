@@ -19,6 +19,7 @@ const NAME_RETRY: Duration = Duration::from_millis(500);
 pub(crate) struct Listeners {
     pub(crate) zookeeper: Option<TcpListener>,
     pub(crate) zookeeper_tls: Option<TcpListener>,
+    pub(crate) zookeeper_admin: Option<TcpListener>,
     pub(crate) http: Option<TcpListener>,
     pub(crate) https: Option<TcpListener>,
     pub(crate) peers: Option<TcpListener>,
@@ -38,6 +39,8 @@ impl Listeners {
         let peers = listen(config.peers.listen.as_ref(), &peers_purpose).await?;
         let zookeeper_tls =
             listen(security.zk_tls_addr.as_ref(), "ZooKeeper clients (--zk-tls-addr)").await?;
+        let zookeeper_admin =
+            listen(config.zk_admin_addr.as_ref(), "ZooKeeper's commands (--zk-admin-addr)").await?;
         let https = listen(security.https_addr.as_ref(), "HTTPS (--https-addr)").await?;
         let http = match listen(config.http_addr.as_ref(), "HTTP (--http-addr)").await {
             Err(error) if config.is_http_optional => {
@@ -59,7 +62,16 @@ impl Listeners {
             }
             None => None,
         };
-        Ok(Listeners { zookeeper, zookeeper_tls, http, https, peers, dns, is_announced: false })
+        Ok(Listeners {
+            zookeeper,
+            zookeeper_tls,
+            zookeeper_admin,
+            http,
+            https,
+            peers,
+            dns,
+            is_announced: false,
+        })
     }
 
     /// Prints the one line of standard output, such as `listening zookeeper=127.0.0.1:2181 http=127.0.0.1:8500`.
@@ -76,6 +88,7 @@ impl Listeners {
             ("peers", &self.peers),
             ("zookeeper-tls", &self.zookeeper_tls),
             ("https", &self.https),
+            ("zookeeper-admin", &self.zookeeper_admin),
         ] {
             if let Some(listener) = listener {
                 line += &format!(" {name}={}", listener.local_addr()?);

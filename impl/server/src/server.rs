@@ -13,6 +13,7 @@ use quorate_core::catalog::Member;
 use quorate_net::log;
 use std::io;
 use std::process::ExitCode;
+use std::sync::Arc;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -189,26 +190,29 @@ fn spawn_front_ends(
     }
 
     let security = config.security;
-    let clients = zookeeper::Table::new(zookeeper_replies);
+    let table = zookeeper::Table::new(zookeeper_replies);
     let http_replies = Budget::new(config.zookeeper.reply_budget());
     let ports = [(listeners.zookeeper, security.zk), (listeners.zookeeper_tls, security.zk_tls)];
-    services.spawn(zookeeper::serve(ports, config.zookeeper, engine.clone(), clients.clone(), files.clone()));
+    let clients = zookeeper::Port::new(&ports, config.zookeeper, engine.clone(), table, files);
+    services.spawn(zookeeper::serve(ports, Arc::clone(&clients), files.clone()));
 
     let max_connections = config.consul.max_connections;
+    let mut serve_http = |listener, acceptor, routes| {
+        let replies = http_replies.clone();
+        services.spawn(http::serve(listener, acceptor, routes, max_connections, files.clone(), replies));
+    };
+    if let Some(listener) = listeners.zookeeper_admin {
+        let routes = zookeeper::commands::routes(Arc::clone(&clients), listener.local_addr()?);
+        serve_http(listener, tls::Acceptor::Plain, routes);
+    }
+
     let monitoring = http::monitoring(engine.clone(), clients, http_replies.clone(), security.credentials);
     let shared_routes = monitoring.merge(consul::routes(config.consul, member, engine.clone()));
     for (listener, acceptor) in [(listeners.http, tls::Acceptor::Plain), (listeners.https, security.https)] {
         let Some(listener) = listener else { continue };
         let admin_routes = admin::routes(security.admin, listener.local_addr()?, engine.clone());
         let routes = admin_routes.merge(shared_routes.clone());
-        services.spawn(http::serve(
-            listener,
-            acceptor,
-            routes,
-            max_connections,
-            files.clone(),
-            http_replies.clone(),
-        ));
+        serve_http(listener, acceptor, routes);
     }
     Ok(())
 }

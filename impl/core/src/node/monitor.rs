@@ -76,6 +76,11 @@ impl Node {
         Some(deadline.saturating_sub(self.now) * u64::from(self.config.tick_ms))
     }
 
+    /// Whether the node is writing a snapshot.
+    pub fn is_taking_snapshot(&self) -> bool {
+        self.capture.is_some()
+    }
+
     /// The number of syncs and consistent reads that wait for the leader's confirmation.
     pub fn pending_syncs(&self) -> usize {
         self.heartbeats.syncs.len()

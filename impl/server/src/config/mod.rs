@@ -44,6 +44,7 @@ pub(crate) struct Config {
     /// Whether a setting applies only because the cluster is [new](crate::origin).
     pub(crate) relies_on_new_cluster: bool,
     pub(crate) zk_addr: Option<Address>,
+    pub(crate) zk_admin_addr: Option<Address>,
     pub(crate) http_addr: Option<Address>,
     /// Whether `http_addr` is only the default. The server then runs without HTTP if that port is taken.
     pub(crate) is_http_optional: bool,
@@ -112,6 +113,7 @@ impl Config {
             joins: options.join,
             relies_on_new_cluster: opt_in.relies_on_new_cluster || options.java.relies_on_new_cluster,
             zk_addr,
+            zk_admin_addr: options.zk_admin_addr.clone(),
             consul: agent::settings(options, &peers, http_addr.as_ref())?,
             http_addr,
             dns_addr,
@@ -259,6 +261,7 @@ fn zookeeper_settings(
             .map_or(default.frame_timeout, |ms| Duration::from_millis(ms.into())),
         shown,
         authentication: default.authentication,
+        commands_path: options.commands_path.clone().unwrap_or(default.commands_path),
         reconfig: options.reconfig.then(|| peers.clone()),
         super_digest: options.super_digest.clone(),
         four_letter_words: zookeeper::Settings::allowed_words(

@@ -122,6 +122,13 @@ pub(super) struct Options {
     /// The four-letter words that are answered; * for all [default: ruok,srvr,mntr,conf,envi,isro]
     #[arg(long, value_name = "WORD,...", value_delimiter = ',')]
     pub(super) four_letter_words: Option<Vec<String>>,
+    /// The address for ZooKeeper's /commands [default: none]
+    #[arg(long, value_name = "HOST:PORT")]
+    pub(super) zk_admin_addr: Option<Address>,
+    /// Another path than /commands. Only a `zoo.cfg` can name it.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub(super) commands_path: Option<String>,
     /// The time for which an emptied container node stays [default: 60000]
     #[arg(long, value_name = "MS")]
     pub(super) container_ms: Option<u32>,
@@ -297,6 +304,8 @@ impl Options {
             max_watches: self.max_watches.or(file.max_watches),
             super_digest: self.super_digest.or(file.super_digest),
             four_letter_words: self.four_letter_words.or(file.four_letter_words),
+            zk_admin_addr: self.zk_admin_addr.or(file.zk_admin_addr),
+            commands_path: file.commands_path,
             container_ms: self.container_ms.or(file.container_ms),
             snapshot_bytes: self.snapshot_bytes.or(file.snapshot_bytes),
             retained_entries: self.retained_entries.or(file.retained_entries),

@@ -5,7 +5,7 @@ use super::status::Status;
 use super::vitals::VitalsExchange;
 use crate::peers::{Links, PeerStatus};
 use quorate_core::node::{
-    CatalogReply, CatalogRequest, MembershipReply, MembershipRequest, Message, Progress, State,
+    CatalogReply, CatalogRequest, MembershipReply, MembershipRequest, Message, Node, Progress, State,
 };
 use quorate_machine::{Connection, NodeId};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -25,7 +25,7 @@ pub(crate) enum Command {
     Call(Connection, Message, Option<oneshot::Sender<Message>>),
     /// Nobody waits for that reply any more.
     Cancel(Connection),
-    State(oneshot::Sender<State>),
+    Inspect(Box<dyn FnOnce(&Node) + Send>),
     Stop,
 }
 
@@ -136,8 +136,15 @@ impl Handle {
 
     /// A copy of this server's replicated state, which shares its pages.
     pub(crate) async fn state(&self) -> Option<State> {
+        self.inspect(|node| node.state().clone()).await
+    }
+
+    /// Reads from the node between two of its inputs.
+    pub(crate) async fn inspect<T: Send + 'static>(&self, read: fn(&Node) -> T) -> Option<T> {
         let (sender, receiver) = oneshot::channel();
-        self.command(Command::State(sender));
+        self.command(Command::Inspect(Box::new(move |node| {
+            let _ = sender.send(read(node));
+        })));
         receiver.await.ok()
     }
 

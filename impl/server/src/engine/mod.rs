@@ -10,6 +10,7 @@ mod handle;
 mod health;
 mod notices;
 mod outputs;
+mod periods;
 mod reads;
 mod report;
 mod shutdown;
@@ -27,6 +28,7 @@ use crate::peers::{Event, Links};
 use crate::storage::{Storage, StorageError};
 use disk::{Commit, Commits, Disk};
 use outputs::Outputs;
+use periods::Period;
 use quorate_core::catalog::Member;
 use quorate_core::node::{
     self, CatalogRequest, Durable, MembershipRequest, Message, Node, Probe, Request, Timer,
@@ -98,6 +100,8 @@ pub(crate) struct Engine {
     reads: Reads,
     /// The work for clients in the current part of the batch.
     work: Work,
+    election: Period,
+    snapshot: Period,
     commits: Commits,
     events: Receiver<Event>,
     report: Report,
@@ -152,6 +156,8 @@ impl Engine {
             commands,
             reads,
             work: Work::begin(),
+            election: Period::default(),
+            snapshot: Period::default(),
             commits,
             events,
             report: Report::default(),
@@ -344,9 +350,7 @@ impl Engine {
                 self.outputs.calls.remove(&connection);
                 self.driver.message(connection.client, Message::Closed(connection), &mut self.outputs);
             }
-            Command::State(caller) => {
-                let _ = caller.send(self.driver.machine().state().clone());
-            }
+            Command::Inspect(inspect) => inspect(self.driver.machine()),
             Command::Stop => self.stop(),
         }
     }
@@ -442,6 +446,7 @@ impl Engine {
         self.outputs.status.catalog_requests = self.outputs.calls.len() as u64;
 
         self.report.note_leader(&mut self.outputs.status);
+        self.observe_periods();
         self.handle.publish(&self.outputs.status);
 
         let Outputs { status, disk, links, now, .. } = &self.outputs;

@@ -88,6 +88,13 @@ pub(crate) struct Status {
     pub(crate) snapshot_slot: u64,
     /// How often this server has come into contact with another leader.
     pub(crate) leader_changes: u64,
+    /// The times without a leader before those changes.
+    pub(crate) elections: Histogram,
+    pub(crate) leading_since: Option<Instant>,
+    /// The durations of snapshots.
+    pub(crate) snapshots: Histogram,
+    /// The syncs and consistent reads that wait for the leader.
+    pub(crate) pending_syncs: u64,
     /// The sessions that this server has expired as leader.
     pub(crate) expired_sessions: u64,
     /// Whether the other voters count this server's votes.
@@ -187,6 +194,7 @@ impl Status {
         self.quota = state.quota();
         self.stored_bytes = state.stored_bytes();
         self.sessions = state.tree().session_count() as u64;
+        self.pending_syncs = node.pending_syncs() as u64;
         self.watches = node.watches() as u64;
 
         self.is_stopping = replica.is_stopped();

@@ -101,9 +101,13 @@ async fn explain(
     let files = Files::new();
     let mut ports = JoinSet::new();
 
-    for (listener, acceptor) in [(&listeners.http, &Acceptor::Plain), (&listeners.https, &security.https)] {
+    let waiting = http::waiting::routes(config, reason.clone());
+    for (listener, acceptor, routes) in [
+        (&listeners.http, &Acceptor::Plain, waiting.clone()),
+        (&listeners.https, &security.https, waiting),
+        (&listeners.zookeeper_admin, &Acceptor::Plain, zookeeper::commands::waiting_routes()),
+    ] {
         let Some(listener) = listener else { continue };
-        let routes = http::waiting::routes(config, reason.clone());
         let limit = config.consul.max_connections;
         ports.spawn(http::serve(
             duplicate(listener)?,

@@ -11,13 +11,19 @@ pub(crate) use connections::serve;
 use crate::engine::Handle;
 use crate::replies::Budget;
 use crate::tls::Credentials;
-use crate::zookeeper::Table;
+use crate::zookeeper::{self, Port};
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::{Router, routing::get};
+use std::sync::Arc;
 
-pub(crate) fn monitoring(engine: Handle, clients: Table, replies: Budget, tls: Vec<Credentials>) -> Router {
+pub(crate) fn monitoring(
+    engine: Handle,
+    clients: Arc<Port>,
+    replies: Budget,
+    tls: Vec<Credentials>,
+) -> Router {
     Router::new()
         .route("/metrics", get(move |engine| metrics(engine, clients, replies, tls)))
         // The engine runs on this thread, and the process ends with it. So any answer shows that it lives.
@@ -28,12 +34,13 @@ pub(crate) fn monitoring(engine: Handle, clients: Table, replies: Budget, tls: V
 
 async fn metrics(
     State(engine): State<Handle>,
-    clients: Table,
+    clients: Arc<Port>,
     replies: Budget,
     tls: Vec<Credentials>,
 ) -> impl IntoResponse {
-    let page = metrics::render(&engine.status(), &engine.health(), &engine.peers(), &clients, &replies, &tls);
-    ([(header::CONTENT_TYPE, quorate_net::metrics::CONTENT_TYPE)], page)
+    let page =
+        metrics::render(&engine.status(), &engine.health(), &engine.peers(), &clients.table, &replies, &tls);
+    ([(header::CONTENT_TYPE, quorate_net::metrics::CONTENT_TYPE)], page + &zookeeper::metrics_page(&clients))
 }
 
 async fn readiness(State(engine): State<Handle>) -> (StatusCode, String) {

@@ -3,9 +3,11 @@
 use super::inbox::Inbox;
 use super::table::{Fault, Row};
 use super::{Port, request, session, words};
+use crate::replies::{Account, SMALL_BYTES};
 use crate::tls::{Acceptor, Stream};
+use bytes::Bytes;
 use quorate_core::lock::Password;
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -45,8 +47,8 @@ pub(super) async fn run(stream: TcpStream, acceptor: Acceptor, row: Row, port: A
             session::serve(&mut stream, inbox, handshake, &row, &port).await
         }
         Ok(Some(Opening::Word(word))) => {
-            let answer = words::answer(word, &port);
-            let _ = timeout(frame_timeout, stream.write_all(answer.as_bytes())).await;
+            let _ =
+                timeout(frame_timeout, Box::pin(answer_word(word, &mut stream, &row.account, &port))).await;
         }
         Ok(None) => return,
         Err(_) => {
@@ -60,6 +62,27 @@ pub(super) async fn run(stream: TcpStream, acceptor: Acceptor, row: Row, port: A
     if let Ok(Ok(())) = timeout(LINGER, stream.shutdown()).await {
         let _ = timeout(LINGER, tokio::io::copy(&mut stream, &mut tokio::io::sink())).await;
     }
+}
+
+/// Writes the answer to a four-letter word. A long one that has no room is made again when its turn has come.
+async fn answer_word(word: &str, stream: &mut Stream, account: &Account, port: &Port) -> io::Result<()> {
+    let mut answer = Bytes::from(words::answer(word, port).await);
+    let bytes = answer.len() as u64;
+    if bytes <= SMALL_BYTES {
+        return stream.write_all(&answer).await;
+    }
+
+    if !account.budget.admits(&answer) {
+        drop(answer);
+        let _reservation = account.reserve(bytes).await;
+        answer = words::answer(word, port).await.into();
+    }
+
+    for chunk in account.charge_buffer(answer).chunks(SMALL_BYTES as usize) {
+        stream.write_all(chunk).await?;
+        account.note_written(chunk.len());
+    }
+    Ok(())
 }
 
 /// Reads the first frame. Returns `None` if it is invalid, or if the connection ends first.

@@ -13,12 +13,16 @@
 //! | `connection.rs`, `session.rs` | the task of a connection: its first frame, and the requests after it |
 //! | `inbox.rs`, `outbox.rs` | the bytes that were read; the unanswered requests and the unsent replies |
 //! | `request.rs`, `reply.rs`, `auth.rs`, `reconfig.rs`, `server_line.rs` | the translation |
-//! | `words.rs` | the four-letter words |
+//! | `words.rs`, `dumps.rs`, `problems.rs`; `commands.rs` | the four-letter words; the admin port |
+//! | `statistics.rs`, `listings.rs` | what those show |
 //! | `waiting.rs` | the port of a server that has no cluster yet |
 
 mod auth;
+pub(crate) mod commands;
 mod connection;
+mod dumps;
 mod inbox;
+mod listings;
 mod outbox;
 mod problems;
 mod reconfig;
@@ -27,12 +31,14 @@ mod request;
 pub(crate) mod server_line;
 mod session;
 mod settings;
+mod statistics;
 mod table;
 pub(crate) mod waiting;
 mod words;
 
 pub(crate) use auth::{Authentication, Users};
 pub(crate) use settings::Settings;
+pub(crate) use statistics::metrics_page;
 pub(crate) use table::Table;
 
 use crate::{address::Address, engine, files::Files, peers, tls::Acceptor};
@@ -47,35 +53,51 @@ use tracing::info;
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 /// What all connections share.
-struct Port {
+pub(crate) struct Port {
     settings: Settings,
     engine: engine::Handle,
-    table: Table,
+    pub(crate) table: Table,
+    /// Held while a listing is made.
+    listing: Arc<tokio::sync::Mutex<()>>,
     /// The port numbers without and with TLS.
     plain_number: Option<u16>,
     secure_number: Option<u16>,
     started: Instant,
 }
 
-/// Serves clients on `zk_addr` and `zk_tls_addr`, until the task is dropped.
-pub(crate) async fn serve(
-    listeners: [(Option<TcpListener>, Acceptor); 2],
-    mut settings: Settings,
-    engine: engine::Handle,
-    table: Table,
-    files: Files,
-) {
-    settings.max_connections = connection_limit(settings.max_connections, files.total());
+/// The listeners on `zk_addr` and `zk_tls_addr`.
+type Listeners = [(Option<TcpListener>, Acceptor); 2];
 
+impl Port {
+    pub(crate) fn new(
+        listeners: &Listeners,
+        mut settings: Settings,
+        engine: engine::Handle,
+        table: Table,
+        files: &Files,
+    ) -> Arc<Port> {
+        settings.max_connections = connection_limit(settings.max_connections, files.total());
+
+        let [(plain, _), (secure, _)] = listeners;
+        Arc::new(Port {
+            settings,
+            engine,
+            table,
+            listing: Arc::default(),
+            plain_number: plain.as_ref().and_then(port_number),
+            secure_number: secure.as_ref().and_then(port_number),
+            started: Instant::now(),
+        })
+    }
+
+    fn uptime_ms(&self) -> u64 {
+        self.started.elapsed().as_millis() as u64
+    }
+}
+
+/// Serves clients until the task is dropped.
+pub(crate) async fn serve(listeners: Listeners, port: Arc<Port>, files: Files) {
     let [(plain, plain_acceptor), (secure, secure_acceptor)] = listeners;
-    let port = Arc::new(Port {
-        settings,
-        engine,
-        table,
-        plain_number: plain.as_ref().and_then(port_number),
-        secure_number: secure.as_ref().and_then(port_number),
-        started: Instant::now(),
-    });
     tokio::join!(
         accept(plain, plain_acceptor, &port, &files),
         accept(secure, secure_acceptor, &port, &files)
@@ -90,10 +112,12 @@ fn port_number(listener: &TcpListener) -> Option<u16> {
 /// returns, even without a listener.
 async fn accept(listener: Option<TcpListener>, acceptor: Acceptor, port: &Arc<Port>, files: &Files) {
     let Some(listener) = listener else { return std::future::pending().await };
+    let is_secure = matches!(acceptor, Acceptor::Tls(_));
+
     loop {
         match listener.accept().await {
             Ok((stream, peer)) => {
-                let Some(row) = port.table.admit(peer, &port.settings) else { continue };
+                let Some(row) = port.table.admit(peer, is_secure, &port.settings) else { continue };
                 let Some(file) = files.take() else {
                     let message = format_args!("refused a client: the limit on open files is reached");
                     port.table.report(Fault::ConnectionLimit, Some(peer), message);

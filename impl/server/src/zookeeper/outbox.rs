@@ -103,6 +103,7 @@ impl Outbox {
     /// its reply will need. Returns it with its xid for the node.
     pub(super) fn track_request(&mut self, call: Call, length: usize, now: Instant) -> (i32, ClientRequest) {
         self.activity.traffic.received += 1;
+        self.activity.traffic.received_bytes += length as u64;
         self.load.requests += 1;
 
         let reserved = match call.request {
@@ -211,6 +212,7 @@ impl Outbox {
     /// memory of a burst.
     pub(super) fn advance(&mut self, count: usize) {
         self.account.note_written(count);
+        self.activity.traffic.sent_bytes += count as u64;
         self.written += count;
         if self.written < self.encoded.len() {
             return;

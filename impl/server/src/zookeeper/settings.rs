@@ -33,6 +33,8 @@ pub(crate) struct Settings {
     pub(crate) reconfig: Option<peers::Settings>,
     /// The four-letter words that are answered; `*` for all.
     pub(crate) four_letter_words: Vec<String>,
+    /// The path below which the admin port has its commands, without a slash at the end.
+    pub(crate) commands_path: String,
     /// The settings of the rest of the server that `conf` shows, under ZooKeeper's names.
     pub(crate) shown: Vec<(String, String)>,
 }
@@ -45,6 +47,10 @@ impl Settings {
             words.push("isro".to_owned());
         }
         words
+    }
+
+    pub(super) fn shown_value(&self, key: &str) -> Option<&str> {
+        self.shown.iter().find(|(name, _)| name == key).map(|(_, value)| value.as_str())
     }
 
     /// The bytes of large replies that the clients of one protocol may leave unread.
@@ -69,8 +75,9 @@ impl Default for Settings {
             super_digest: None,
             authentication: Authentication::default(),
             reconfig: None,
-            // `stat` and `cons` would show the addresses and sessions of clients to anybody.
+            // The others would show the addresses, sessions and paths of clients to anybody.
             four_letter_words: ["ruok", "srvr", "mntr", "conf", "envi", "isro"].map(str::to_owned).into(),
+            commands_path: "/commands".to_owned(),
             shown: Vec::new(),
         }
     }

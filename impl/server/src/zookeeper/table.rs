@@ -53,6 +53,8 @@ pub(super) struct Load {
 pub(super) struct Traffic {
     pub(super) received: u64,
     pub(super) sent: u64,
+    pub(super) received_bytes: u64,
+    pub(super) sent_bytes: u64,
     answered: u64,
     total: Duration,
     min: Option<Duration>,
@@ -73,6 +75,8 @@ impl Traffic {
     fn add(&mut self, other: &Traffic) {
         self.received += other.received;
         self.sent += other.sent;
+        self.received_bytes += other.received_bytes;
+        self.sent_bytes += other.sent_bytes;
         self.answered += other.answered;
         self.total += other.total;
         self.min = self.min.into_iter().chain(other.min).min();
@@ -111,6 +115,8 @@ pub(super) struct Activity {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Entry {
     pub(super) peer: SocketAddr,
+    /// Whether it came to the port that requires TLS.
+    pub(super) is_secure: bool,
     pub(super) established: SystemTime,
     pub(super) activity: Activity,
 }
@@ -172,7 +178,7 @@ impl Table {
     }
 
     /// Enters a new connection, unless a limit is reached.
-    pub(super) fn admit(&self, peer: SocketAddr, settings: &Settings) -> Option<Row> {
+    pub(super) fn admit(&self, peer: SocketAddr, is_secure: bool, settings: &Settings) -> Option<Row> {
         // An IPv4 client on an IPv6 socket counts under its IPv4 address.
         let peer = SocketAddr::new(peer.ip().to_canonical(), peer.port());
         let mut rows = self.rows();
@@ -190,7 +196,10 @@ impl Table {
         let id = rows.next;
         rows.next += 1;
         *rows.per_ip.entry(peer.ip()).or_default() += 1;
-        rows.open.insert(id, Entry { peer, established: SystemTime::now(), activity: Activity::default() });
+        rows.open.insert(
+            id,
+            Entry { peer, is_secure, established: SystemTime::now(), activity: Activity::default() },
+        );
         Some(Row { table: self.clone(), id, peer, account: self.replies.open_account() })
     }
 
@@ -208,6 +217,14 @@ impl Table {
 
     pub(super) fn entries(&self) -> Vec<Entry> {
         self.rows().open.values().copied().collect()
+    }
+
+    pub(super) fn connections(&self) -> u64 {
+        self.rows().open.len() as u64
+    }
+
+    pub(super) fn count(&self, fault: Fault) -> u64 {
+        self.rows().faults[fault as usize].count
     }
 
     /// The traffic of all connections since the start.

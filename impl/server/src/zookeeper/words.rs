@@ -1,21 +1,28 @@
 //! The four-letter words, in the formats of ZooKeeper 3.8.
 
-use super::Port;
+use super::listings::{Sessions, Watches};
+use super::statistics::{self, VERSION, mode};
 use super::table::{Activity, Entry};
-use crate::engine::{Role, Status};
+use super::{Port, dumps, problems};
+use crate::engine::Status;
 use quorate_wire::zookeeper::opcode;
-use rustix::process::{Resource, getrlimit};
+use serde_json::Value;
 use std::time::UNIX_EPOCH;
 
-/// Clients choose features by the numbers, and some parsers insist on a date.
-const VERSION: &str =
-    concat!("3.8.0-quorated-", env!("CARGO_PKG_VERSION"), ", built on 1970-01-01 00:00 UTC");
-
-const SUPPORTED: [&str; 8] = ["ruok", "srvr", "stat", "mntr", "conf", "envi", "isro", "cons"];
+const SUPPORTED: [&str; 13] =
+    ["ruok", "srvr", "stat", "mntr", "conf", "envi", "isro", "cons", "wchs", "wchc", "wchp", "dump", "dirs"];
 
 /// ZooKeeper's other words.
-const UNSUPPORTED: [&str; 10] =
-    ["crst", "dirs", "dump", "gtmk", "hash", "srst", "stmk", "wchc", "wchp", "wchs"];
+const UNSUPPORTED: [&str; 5] = ["crst", "gtmk", "hash", "srst", "stmk"];
+
+pub(super) const NOT_SERVING: &str = "This ZooKeeper instance is not currently serving requests";
+
+pub(super) const ENVIRONMENT: [(&str, &str); 4] = [
+    ("zookeeper.version", VERSION),
+    ("quorated.version", env!("CARGO_PKG_VERSION")),
+    ("os.name", std::env::consts::OS),
+    ("os.arch", std::env::consts::ARCH),
+];
 
 /// The word that these first bytes of a connection spell.
 pub(super) fn known(prefix: [u8; 4]) -> Option<&'static str> {
@@ -37,13 +44,13 @@ pub(super) fn basic_answer(word: &str, allowed: &[String], status: &Status) -> O
         "isro" if status.is_ready => "rw".to_owned(),
         "isro" => "null".to_owned(),
         "envi" => environment(),
-        _ if !status.is_ready => "This ZooKeeper instance is not currently serving requests\n".to_owned(),
+        _ if !status.is_ready => format!("{NOT_SERVING}\n"),
         _ => return None,
     })
 }
 
 /// The answer to a word that [`known`] has recognised.
-pub(super) fn answer(word: &str, port: &Port) -> String {
+pub(super) async fn answer(word: &str, port: &Port) -> String {
     let status = port.engine.status();
     if let Some(answer) = basic_answer(word, &port.settings.four_letter_words, &status) {
         return answer;
@@ -58,24 +65,34 @@ pub(super) fn answer(word: &str, port: &Port) -> String {
         ),
         "cons" => clients(port, true),
         "conf" => configuration(port, &status),
-        // Only `mntr` remains.
-        _ => monitor(port, &status),
+        "mntr" => monitor(port, &status),
+        _ => listing(word, port).await.unwrap_or_else(|| format!("{NOT_SERVING}\n")),
     };
-    answer + &super::problems::lines(word, &port.engine.health())
+    answer + &problems::lines(word, &port.engine.health())
 }
 
-fn mode(status: &Status) -> &'static str {
-    match status.role {
-        _ if status.is_standalone => "standalone",
-        Role::Candidate => Role::Follower.name(),
-        role => role.name(),
+/// The answer to a word that needs the node or the disk.
+async fn listing(word: &str, port: &Port) -> Option<String> {
+    match word {
+        "wchs" => port.list(Watches::of, dumps::watch_summary).await,
+        "wchc" => port.list(Watches::of, dumps::watches_by_session).await,
+        "wchp" => port.list(Watches::of, dumps::watches_by_path).await,
+        "dump" => {
+            let table = port.table.clone();
+            port.list(Sessions::of, move |sessions| dumps::dump(sessions, &table.entries())).await
+        }
+        // Only `dirs` remains.
+        _ => {
+            let bytes = port.data_dir_bytes().await?;
+            Some(format!("datadir_size: {bytes}\nlogdir_size: {bytes}\n"))
+        }
     }
 }
 
 /// The statistics in `srvr` and `stat`.
 fn summary(port: &Port, status: &Status) -> String {
     let traffic = port.table.traffic();
-    let connections = port.table.entries().len();
+    let connections = port.table.connections();
     let (min, mean, max) = traffic.latencies_ms();
     let Status { outstanding, zxid, nodes, .. } = status;
     let received = traffic.received;
@@ -89,39 +106,11 @@ fn summary(port: &Port, status: &Status) -> String {
 
 /// The answer to `mntr`.
 fn monitor(port: &Port, status: &Status) -> String {
-    let traffic = port.table.traffic();
-    let (min, mean, max) = traffic.latencies_ms();
-    let mut numbers = vec![
-        ("min_latency", min as u64),
-        ("max_latency", max as u64),
-        ("packets_received", traffic.received),
-        ("packets_sent", traffic.sent),
-        ("num_alive_connections", port.table.entries().len() as u64),
-        ("outstanding_requests", status.outstanding),
-        ("znode_count", status.nodes),
-        ("watch_count", status.watches),
-        ("ephemerals_count", status.ephemerals),
-        ("approximate_data_size", status.data_bytes),
-        ("global_sessions", status.sessions),
-        ("uptime", port.started.elapsed().as_millis() as u64),
-    ];
-
-    if let Ok(files) = std::fs::read_dir("/dev/fd") {
-        numbers.push(("open_file_descriptor_count", files.count() as u64));
-    }
-    if let Some(limit) = getrlimit(Resource::Nofile).current {
-        numbers.push(("max_file_descriptor_count", limit));
-    }
-
-    if mode(status) == Role::Leader.name() {
-        let peers = port.engine.peers();
-        let connected = peers.iter().filter(|peer| peer.problem.is_none());
-        numbers.push(("learners", connected.count() as u64));
-        numbers.push(("synced_followers", port.engine.health().voting_peers() as u64));
-    }
-
-    let lines: String = numbers.iter().map(|(name, value)| format!("zk_{name}\t{value}\n")).collect();
-    format!("zk_version\t{VERSION}\nzk_server_state\t{}\nzk_avg_latency\t{mean:.4}\n{lines}", mode(status))
+    let line = |(name, value): (String, Value)| match value {
+        Value::String(text) => format!("zk_{name}\t{text}\n"),
+        number => format!("zk_{name}\t{number}\n"),
+    };
+    statistics::monitor(port, status).into_iter().map(line).collect()
 }
 
 /// The answer to `conf`.
@@ -152,19 +141,12 @@ fn configuration(port: &Port, status: &Status) -> String {
 
 /// The answer to `envi`.
 fn environment() -> String {
-    let lines = [
-        line("zookeeper.version", VERSION),
-        line("quorated.version", env!("CARGO_PKG_VERSION")),
-        line("os.name", std::env::consts::OS),
-        line("os.arch", std::env::consts::ARCH),
-    ];
+    let lines = ENVIRONMENT.map(|(key, value)| line(key, value));
     format!("Environment:\n{}", lines.concat())
 }
 
-/// A value such as a path may hold a line break, which must not begin another setting.
 fn line(key: &str, value: &str) -> String {
-    let escape = |c: char| if c.is_control() { c.escape_default().to_string() } else { c.to_string() };
-    format!("{key}={}\n", value.chars().map(escape).collect::<String>())
+    format!("{key}={}\n", dumps::one_line(value))
 }
 
 /// One line for each connection, and an empty one.
@@ -186,22 +168,45 @@ fn clients(port: &Port, is_detailed: bool) -> String {
     text + "\n"
 }
 
+/// A connection's session and its last operation. Times are in milliseconds.
+pub(super) struct SessionDetails {
+    pub(super) id: u64,
+    pub(super) timeout_ms: u32,
+    pub(super) established: u128,
+    pub(super) operation: &'static str,
+    pub(super) xid: i32,
+    pub(super) zxid: i64,
+    pub(super) sent_at: u128,
+    pub(super) latency: u128,
+}
+
+impl SessionDetails {
+    pub(super) fn of(entry: &Entry, port: &Port) -> Option<SessionDetails> {
+        let (id, timeout_ms) = entry.activity.session?;
+        let last = entry.activity.last;
+
+        // Before the first reply, the last operation is the creation of the session.
+        Some(SessionDetails {
+            id,
+            timeout_ms,
+            established: entry.established.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis(),
+            operation: last.map_or("SESS", |reply| abbreviation(reply.opcode)),
+            xid: last.map_or(0, |reply| reply.xid),
+            zxid: last.map_or(-1, |reply| reply.zxid as i64),
+            sent_at: last.map_or(0, |reply| reply.sent_at.duration_since(port.started).as_millis()),
+            latency: last.map_or(0, |reply| reply.latency.as_millis()),
+        })
+    }
+}
+
 /// The details that `cons` adds for a connection with a session.
 fn session(entry: &Entry, port: &Port) -> Option<String> {
-    let (id, timeout_ms) = entry.activity.session?;
-    let established = entry.established.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
+    let SessionDetails { id, timeout_ms, established, operation, xid, zxid, sent_at, latency } =
+        SessionDetails::of(entry, port)?;
     let (min, mean, max) = entry.activity.traffic.latencies_ms();
 
-    // Before the first reply, the last operation is the creation of the session.
-    let last = entry.activity.last;
-    let name = last.map_or("SESS", |reply| abbreviation(reply.opcode));
-    let xid = last.map_or(0, |reply| reply.xid);
-    let zxid = last.map_or(u64::MAX, |reply| reply.zxid);
-    let sent_at = last.map_or(0, |reply| reply.sent_at.duration_since(port.started).as_millis());
-    let latency = last.map_or(0, |reply| reply.latency.as_millis());
-
     Some(format!(
-        ",sid={id:#x},lop={name},est={established},to={timeout_ms},lcxid={xid:#x},lzxid={zxid:#x},lresp={sent_at},llat={latency},\
+        ",sid={id:#x},lop={operation},est={established},to={timeout_ms},lcxid={xid:#x},lzxid={zxid:#x},lresp={sent_at},llat={latency},\
          minlat={min},avglat={mean:.0},maxlat={max}"
     ))
 }

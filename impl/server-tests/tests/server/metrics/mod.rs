@@ -43,6 +43,8 @@ fn the_server_keeps_its_metrics() {
     cluster.start_all();
 
     let page = scrape(&cluster[0].http_addr().to_string());
+    // ZooKeeper's names follow. They depend on the role, and are compared with `mntr` elsewhere.
+    let (page, _) = page.split_once("# HELP avg_latency").unwrap();
     assert_has_series(&page.replace(env!("CARGO_PKG_VERSION"), "VERSION"), include_str!("server.txt"));
 }
 

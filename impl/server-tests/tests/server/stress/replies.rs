@@ -122,3 +122,28 @@ fn zookeeper_clients_that_never_read_hold_bounded_memory_and_starve_nobody() {
     drop(stalled);
     wait_until("the memory to be released", || metric(server, "pending_reply_bytes", "zookeeper") == 0);
 }
+
+#[test]
+fn replies_above_the_whole_budget_reach_all_clients_that_read() {
+    let cluster = Cluster::start_with(1, "max_total_buffered_bytes = 1");
+    let server = &cluster[0];
+    let value = "x".repeat(30_000);
+    Rest::new(server.http_addr()).put("kv/large", &value);
+    Client::connect(server.zk_addr()).ok(create("/large", value.as_bytes(), PERSISTENT));
+
+    let read_both = || {
+        let mut client = Client::connect(server.zk_addr());
+        for _ in 0..20 {
+            client.send(get("/large"));
+        }
+        for _ in 0..20 {
+            assert_eq!(client.receive().unwrap().data(), Some(value.as_bytes()));
+            assert_eq!(server.get("/v1/kv/large?raw").unwrap().1, value);
+        }
+    };
+    std::thread::scope(|scope| {
+        for _ in 0..8 {
+            scope.spawn(read_both);
+        }
+    });
+}

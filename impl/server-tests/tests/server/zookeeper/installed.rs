@@ -22,6 +22,14 @@ pub(crate) fn succeeds(program: &str, args: &[&str]) -> bool {
 /// Options for a JVM that lives for seconds.
 pub(crate) const QUICK_JVM: [&str; 2] = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 
+/// ZooKeeper, with the libraries of its admin server.
+fn class_path() -> String {
+    let libraries = "jetty9-server jetty9-servlet jetty9-util jetty9-http jetty9-io jetty9-security servlet-api \
+                     jackson-core jackson-databind jackson-annotations";
+    let jars: String = libraries.split(' ').map(|name| format!(":/usr/share/java/{name}.jar")).collect();
+    format!("{ZOOKEEPER_JAR}{jars}")
+}
+
 /// A process that is killed when it is dropped.
 pub(crate) struct Process(pub(crate) Child);
 
@@ -74,7 +82,7 @@ impl ZooKeeper {
                 "-Dfile.encoding=UTF-8",
                 "-Dznode.container.checkIntervalMs=3600000",
                 "-cp",
-                ZOOKEEPER_JAR,
+                &class_path(),
             ])
             .args(["org.apache.zookeeper.server.quorum.QuorumPeerMain", "./zoo.cfg"])
             .current_dir(&dir)

@@ -4,6 +4,7 @@ mod cases;
 mod differential;
 pub(crate) mod installed;
 mod limits;
+mod monitoring;
 mod read_only;
 mod reconfig;
 mod stock;

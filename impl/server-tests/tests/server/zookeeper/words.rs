@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 const ALL: &str = "four_letter_words = [\"*\"]";
 
 /// The distinct lines, with every number replaced by `#`, and without the text of the version.
-fn layout(text: &str) -> Vec<String> {
+pub(super) fn layout(text: &str) -> Vec<String> {
     let mask = |line: &str| {
         let line = line.split("3.8.0").next().unwrap();
         let words = line.split_inclusive(|c: char| !c.is_ascii_alphanumeric() && c != '.');
@@ -87,10 +87,10 @@ fn only_whitelisted_words_are_answered() {
     let ask = |word| four_letters(cluster[0].zk_addr(), word).unwrap();
     assert_eq!(ask("ruok\n"), "imok");
     assert_eq!(ask("cons"), "cons is not executed because it is not in the whitelist.\n");
-    let (cluster, _) = start("four_letter_words = [\"dump\"]");
+    let (cluster, _) = start("four_letter_words = [\"stmk\"]");
     let ask = |word| four_letters(cluster[0].zk_addr(), word).unwrap();
     assert_eq!(ask("ruok"), "ruok is not executed because it is not in the whitelist.\n");
-    assert_eq!(ask("dump"), "dump is not executed because quorated does not support it.\n");
+    assert_eq!(ask("stmk"), "stmk is not executed because quorated does not support it.\n");
 }
 
 #[test]
