@@ -30,7 +30,7 @@
 //! | `config.rs`, `message.rs`, `client.rs`, `operation.rs` | settings, and what the node exchanges with its program, peers and clients |
 //! | `entry.rs`, `durable.rs`, `snapshot.rs` | the stored formats: log entries, disk records, snapshot chunks |
 //! | `state.rs`, `read.rs`, `access.rs`, `identity.rs` | the replicated state: executing entries, answering reads, access control |
-//! | `policy.rs`, `quota.rs` | the settings that go through the log; the quota on stored bytes |
+//! | `policy.rs`, `settings.rs`, `quota.rs` | the settings that go through the log; the quota on stored bytes |
 //! | `seed.rs` | the first state of a restored or imported cluster |
 //! | `log.rs`, `compaction.rs` | drives the Paxos replica, executes what it chooses, and takes snapshots |
 //! | `proposer.rs` | gets this node's commands into the log in order |
@@ -77,6 +77,7 @@ mod read_only;
 mod report;
 mod seed;
 mod serve;
+mod settings;
 mod snapshot;
 mod state;
 mod statement;

@@ -1,12 +1,7 @@
 //! Settings that affect how entries execute, and so must change at the same slot on every node. They need format 2.
 //!
-//! Each leader proposes those of its own settings that differ from the cluster's. [`Setting`] is a stored format, and its encoding is
-//! positional: append new variants.
+//! [`Setting`] is a stored format, and its encoding is positional: append new variants.
 
-use super::Node;
-use super::entry::EntryKind;
-use super::operation::CONFIG;
-use quorate_machine::Effects;
 use serde::{Deserialize, Serialize};
 use std::mem::discriminant;
 
@@ -24,7 +19,7 @@ pub(super) struct Quota {
     /// 0 stands for no limit.
     pub(super) bytes: u64,
     /// Whether no operator has chosen it. Each leader then replaces it with its own default.
-    is_default: bool,
+    pub(super) is_default: bool,
 }
 
 /// The latest setting of each kind.
@@ -49,68 +44,5 @@ impl Policy {
         self.0
             .iter()
             .find_map(|setting| if let Setting::Quota(quota) = setting { Some(*quota) } else { None })
-    }
-}
-
-impl Node {
-    /// On a leader, proposes its settings and the text of `/zookeeper/config`, once in each term.
-    pub(super) fn propose_policy(&mut self, effects: &mut Effects<Node>) {
-        if self.state.format() < 2 || self.active_term().is_none_or(|term| term.has_proposed_policy) {
-            return;
-        }
-
-        let mut entries = Vec::new();
-        if self.config.skip_acl != self.state.skips_acl() {
-            entries.push(EntryKind::Set(Setting::SkipAcl(self.config.skip_acl)));
-        }
-        if self.config.is_new_cluster && !self.state.is_new_cluster() {
-            entries.push(EntryKind::Set(Setting::NewCluster));
-        }
-        if let Some(quota) = self.wanted_quota()
-            && self.state.policy.quota() != Some(quota)
-        {
-            entries.push(EntryKind::Set(Setting::Quota(quota)));
-        }
-        if let Some(text) = self.unlisted_members() {
-            entries.push(EntryKind::ListMembers { text, at_ms: self.clock_ms });
-        }
-
-        for entry in entries {
-            if !self.submit(entry) {
-                // The log is full. The next input tries again, and a repeated entry does no harm.
-                self.drain_log(effects);
-                return;
-            }
-        }
-
-        if let Some(term) = self.active_term() {
-            term.has_proposed_policy = true;
-        }
-        self.drain_log(effects);
-    }
-
-    /// The quota that this node's settings ask for; `None` leaves the cluster's as it is.
-    fn wanted_quota(&self) -> Option<Quota> {
-        if let Some(bytes) = self.config.quota_bytes {
-            return Some(Quota { bytes, is_default: false });
-        }
-
-        let takes_default = match self.state.policy.quota() {
-            Some(quota) => quota.is_default,
-            None => self.config.is_new_cluster,
-        };
-        let bytes = self.config.default_quota_bytes?;
-        takes_default.then_some(Quota { bytes, is_default: true })
-    }
-
-    /// The text for the members of configuration 0, unless the tree already shows it. A stop entry writes that of any later one.
-    fn unlisted_members(&self) -> Option<String> {
-        if !self.config.lists_members || self.state.configuration() > 0 {
-            return None;
-        }
-
-        let text = self.cluster.current_membership()?.initial_text()?;
-        let shown = &self.state.tree().node(CONFIG)?.data;
-        (**shown != *text.as_bytes()).then_some(text)
     }
 }
