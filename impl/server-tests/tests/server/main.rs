@@ -10,6 +10,7 @@ mod disk_faults;
 mod environment;
 mod forgetting;
 mod founding;
+mod health;
 mod hosts;
 mod import;
 mod members;

@@ -162,7 +162,7 @@ fn a_server_that_lost_its_disk_says_who_refuses_it_and_makes_no_quorum() {
     });
     cluster[0].kill();
     wait_for_reason(&cluster[2], &["no quorum: 1 of 3 voters are available"]);
-    wait_for_reason(&cluster[1], &["waiting for a leader", "unreachable: server 1"]);
+    wait_for_reason(&cluster[1], &["no quorum: 1 of 3 voters are available", "unreachable: server 1"]);
 }
 
 #[test]
