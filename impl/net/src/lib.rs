@@ -4,6 +4,8 @@
 #[cfg(feature = "probe")]
 pub mod address;
 pub mod client;
+#[cfg(feature = "metrics")]
+pub mod console;
 pub mod log;
 #[cfg(feature = "metrics")]
 pub mod metrics;

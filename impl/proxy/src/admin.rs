@@ -10,6 +10,10 @@ pub(crate) fn respond<B>(proxy: &Proxy, request: &Request<B>) -> Response<String
         return plain_text(StatusCode::METHOD_NOT_ALLOWED, "expected GET or HEAD");
     }
 
+    if let Some(file) = ui::file(request.uri().path()) {
+        return response(StatusCode::OK, file.content_type, file.text.to_owned());
+    }
+
     match request.uri().path() {
         "/" | "/ui" | "/ui/" => {
             response(StatusCode::OK, "text/html; charset=utf-8", ui::render(&proxy.table()))
@@ -45,7 +49,7 @@ fn response(status: StatusCode, content_type: &str, body: String) -> Response<St
         .status(status)
         .header(header::CONTENT_TYPE, content_type)
         .header(header::ALLOW, "GET, HEAD")
-        .header(header::CONTENT_SECURITY_POLICY, "default-src 'none'; style-src 'unsafe-inline'")
+        .header(header::CONTENT_SECURITY_POLICY, quorate_net::console::POLICY)
         .body(body)
         .expect("the status and the headers are valid")
 }

@@ -26,12 +26,13 @@
 //! |---|---|
 //! | `record.rs`, `operation.rs` | the data, and the commands |
 //! | `row.rs` | how records, secondary indexes and timers share one sorted map |
-//! | `query.rs` | reads, and their indexes |
+//! | `query.rs`, `browse.rs` | reads, and their indexes; paging through keys |
 //! | `writer.rs` | storing and erasing one record, with its secondary indexes |
 //! | `execute.rs`, `services.rs`, `sessions.rs` | transactions; nodes, services and checks; keys and sessions |
 //! | `hosts.rs` | the nodes whose agents are not servers |
 //! | `restored.rs` | what a restore from a backup changes |
 
+mod browse;
 mod execute;
 mod hosts;
 mod operation;

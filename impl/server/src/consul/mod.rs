@@ -62,7 +62,7 @@ pub(crate) fn routes(settings: Settings, member: Member, engine: Handle) -> Rout
 
     Router::new()
         .route("/v1/{*path}", any(serve))
-        .route("/ui/state", get(ui::state))
+        .route("/ui/state", ui::state(&api.engine))
         .route(crate::uplink::PATH, put(hosts::gateway::serve))
         .route(crate::uplink::SCOPE_PATH, get(hosts::gateway::scope))
         .with_state(api)

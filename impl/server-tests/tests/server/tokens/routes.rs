@@ -205,7 +205,8 @@ impl Subject {
         let (status, text) =
             self.send(row.method, row, Some(if row.kind == "admin" { "admin" } else { "wide" }));
         let is_unhealthy = status == 503 && row.route.starts_with("/v1/agent/health/");
-        assert!(status == 200 || is_unhealthy, "{row:?}: {text}");
+        let success = if row.kind == "public" { row.status } else { 200 };
+        assert!(status == success || is_unhealthy, "{row:?}: {text}");
         match row.kind {
             "reads" => {
                 assert!(text.contains(MARK), "{row:?}: {text}");

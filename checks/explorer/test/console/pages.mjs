@@ -1,0 +1,180 @@
+// Tests the pages of quorated and its proxy. `cargo test --workspace --test server ui::browser` starts the processes,
+// and runs this file. If QUORATE_SCREENSHOTS names a folder, every view is saved there in both themes.
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { chromium } from "playwright-core";
+import { illegibleText } from "../browser/legibility.mjs";
+
+const [executablePath = "", server, proxyAdmin, proxy] = process.argv.slice(2);
+const screenshots = process.env.QUORATE_SCREENSHOTS;
+
+const VIEWS = [
+  "overview",
+  "overview?search=billing",
+  "members",
+  "services",
+  "services?path=api",
+  "locks",
+  "keys",
+  "keys?path=config/app-07/",
+  "keys?path=config/app-07/key-07",
+  "keys?search=key-07",
+  "znodes",
+  "znodes?path=/locks/billing",
+  "sessions",
+];
+
+const browser = await chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-quic"] });
+const page = await browser.newPage({ viewport: { width: 1366, height: 768 } });
+const content = page.locator("#content");
+page.setDefaultTimeout(60_000);
+after(() => browser.close());
+
+/** @param {string} view */
+async function open(view) {
+  await page.goto(`http://${server}/ui#${view}`);
+  // The event `hashchange` comes after the navigation.
+  await page.evaluate(() => new Promise((done) => setTimeout(done)));
+  await page.waitForSelector("#content:not([aria-busy]) h1");
+}
+
+/** @param {string | RegExp} text */
+const waitForText = (text) => content.getByText(text).first().waitFor();
+
+/** @param {string} name */
+const follow = (name) => content.getByRole("link", { name, exact: true }).first().click();
+
+/** @param {string} name */
+async function assertLegible(name) {
+  for (const width of [800, 1366]) {
+    await page.setViewportSize({ width, height: 768 });
+    if (screenshots) await saveScreenshots(`${name.replace(/\W+/g, "-")}-${width}`);
+
+    const cards = page.locator(".card");
+    const scrolls = await cards.evaluateAll((all) => all.some((card) => card.scrollWidth > card.clientWidth));
+    assert.equal(scrolls, false, `${name} scrolls sideways at ${width} px`);
+    assert.deepEqual(await page.evaluate(illegibleText), [], `${name} at ${width} px`);
+    assert.ok((await page.evaluate(() => document.body.scrollHeight)) < 4000, `${name} is too long`);
+  }
+}
+
+/** @param {string} name */
+async function saveScreenshots(name) {
+  for (const colorScheme of /** @type {const} */ (["dark", "light"])) {
+    await page.emulateMedia({ colorScheme });
+    await page.screenshot({ path: `${screenshots}/${name}-${colorScheme}.png` });
+  }
+}
+
+test("the first screen says which service is down and why, and which member is unhealthy", async () => {
+  await page.goto(`http://${server}/`);
+  await waitForText("does not vote");
+
+  const problems = page.locator(".problem");
+  assert.match(await problems.first().innerText(), /^down\s+webhooks.*connection refused/s);
+
+  const member = await problems.filter({ hasText: /Server 3.*does not vote/ }).boundingBox();
+  assert.ok(member && member.y + member.height < 768);
+});
+
+test("two clicks lead to a lock's holder and waiters", async () => {
+  await open("overview");
+  await page.getByRole("link", { name: "Locks", exact: true }).click();
+  await page.waitForSelector("h1:text-is('Locks')");
+  await content.locator("a", { hasText: "/locks/billing" }).click();
+  await waitForText("waits");
+
+  assert.match(await content.innerText(), /holds\s+billing-0\s+\d+ (s|min)\s+\d+.*waits\s+billing-1/s);
+});
+
+test("keys expand, have pages, and keep their place across a reload", async () => {
+  await open("keys");
+  await page.getByLabel("Expand config/").click();
+  await page.getByLabel("Expand app-01/").click();
+  await waitForText("key-09");
+  await assertLegible("expanded");
+
+  await follow("app-07/");
+  await follow("Next");
+  await waitForText("key-99");
+  await follow("Previous");
+  await waitForText("key-00");
+
+  await page.goBack();
+  await page.reload();
+  await follow("key-99");
+  await waitForText("Modify index");
+});
+
+test("a search for a status finds the failing services", async () => {
+  await open("overview");
+  await page.getByLabel("Search").fill("critical");
+  await waitForText("Results for");
+
+  assert.match(await content.innerText(), /webhooks.*api/s);
+  assert.doesNotMatch(await content.innerText(), /service-/);
+});
+
+for (const view of VIEWS) {
+  test(`${view} is legible`, async () => {
+    await open(view);
+    await assertLegible(view);
+  });
+}
+
+test("markup stays text", async () => {
+  const views = {
+    "overview?search=<i": ["service", "notes", "lock", "holder", "key", "value", "session"],
+    "services?path=<i id=service>": ["instance", "tag", "notes"],
+    "keys?path=<i id=key>": ["key", "value", "session"],
+    "znodes?path=/<i id=lock>": ["lock", "holder"],
+  };
+
+  for (const [view, names] of Object.entries(views)) {
+    await open(view);
+    const text = await content.innerText();
+
+    assert.deepEqual(names.filter((name) => text.includes(`<i id=${name}>`)), names);
+    assert.equal(await page.locator("i").count(), 0);
+    await assertLegible(view);
+  }
+});
+
+test("a refusal clears the page, and asks for a token", async () => {
+  await open("locks");
+  await page.route(/ui\/state/, (route) => {
+    const hasToken = route.request().headers()["x-consul-token"] === "secret";
+    return hasToken ? route.continue() : route.fulfill({ status: 403, body: "Permission denied" });
+  });
+
+  await page.getByLabel("Token").fill("secret");
+  assert.equal(await content.innerText(), "");
+  await assertLegible("token");
+
+  await page.keyboard.press("Enter");
+  await waitForText("billing-0");
+  await page.unrouteAll();
+});
+
+test("the proxy's page puts a failing route first, and updates without reloading", async () => {
+  await page.goto(`http://${proxyAdmin}/ui`);
+  await waitForText("1 route is down");
+  assert.equal(await page.locator("h2").first().innerText(), "Route /reports");
+
+  const heading = await page.waitForSelector("h1");
+  const healthyRoute = await page.waitForSelector(".card:last-child");
+  const before = await healthyRoute.textContent();
+  await fetch(`http://${proxy}/`);
+  await page.waitForFunction(({ card, text }) => card.textContent !== text, { card: healthyRoute, text: before });
+
+  assert.ok(await heading.evaluate((element) => element.isConnected));
+  await assertLegible("proxy");
+});
+
+test("a page that cannot update says so", async () => {
+  await page.goto(`http://${proxyAdmin}/ui`);
+  await page.context().setOffline(true);
+
+  await page.getByText("This page is out of date").waitFor();
+  await assertLegible("offline");
+});

@@ -1,0 +1,67 @@
+//! The servers, with the judgement of health.
+
+use super::view::{View, page};
+use crate::consul::api::Api;
+use crate::consul::settings::SERVER_SERVICE;
+use crate::engine::Health;
+use quorate_core::catalog::{Instance, Query};
+use quorate_core::node::Server;
+use serde_json::{Value, json};
+
+pub(super) struct Members {
+    servers: Vec<Server>,
+    leader: Option<u64>,
+    health: Health,
+}
+
+impl Members {
+    pub(super) fn observe(api: &Api) -> Members {
+        Members { servers: api.servers(), leader: api.engine.status().leader, health: api.engine.health() }
+    }
+
+    /// The full reason may name other members.
+    pub(super) fn not_ready_reason(&self, view: &View) -> Option<&str> {
+        let reason = self.health.not_ready_reason()?;
+        Some(if view.is_operator() { reason } else { "the server is not ready" })
+    }
+
+    pub(super) fn list(&self, view: &View) -> Value {
+        if !view.is_operator() {
+            return json!({ "total": 0, "rows": [] });
+        }
+
+        let instances = view.query(&Query::Service(SERVER_SERVICE.into())).instances;
+        let mut list = page(&self.servers, 0, usize::MAX, |server| self.row(server, &instances));
+        list["tolerance"] = json!(self.health.tolerance().describe());
+        list
+    }
+
+    /// A server's node in the catalog is found by the `server_id` in its instance's metadata.
+    fn row(&self, server: &Server, instances: &[Instance]) -> Value {
+        let id = server.id.to_string();
+        let id_meta = ("server_id".into(), id.as_str().into());
+        let instance = instances.iter().find(|instance| instance.service.meta.contains(&id_meta));
+
+        let role = if self.leader == Some(server.id) {
+            "leader"
+        } else if server.is_voter {
+            "follower"
+        } else {
+            "observer"
+        };
+
+        let health = self.health.member(server.id);
+        let problem = health.and_then(|health| health.problem.as_ref());
+        json!({
+            "id": id,
+            "address": server.peer_addr,
+            "node": instance.map(|instance| &instance.node.name),
+            "role": role,
+            "own": server.id == self.health.own.id,
+            "zxid": health.and_then(|health| health.zxid).map(|zxid| format!("{zxid:#x}")),
+            "healthy": health.is_some_and(|health| health.is_healthy()),
+            "problem": problem.map(|problem| &problem.text),
+            "cause": problem.map(|problem| problem.cause.name()),
+        })
+    }
+}

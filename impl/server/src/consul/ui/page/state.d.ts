@@ -1,0 +1,116 @@
+// The replies of /ui/state.
+
+export interface Count {
+  total: number;
+  /** Whether counting stopped at its limit. */
+  partial?: boolean;
+}
+
+export interface List<Row> extends Count {
+  rows: Row[];
+}
+
+export interface Member {
+  id: string;
+  address: string;
+  node: string | null;
+  role: string;
+  own: boolean;
+  zxid: string | null;
+  healthy: boolean;
+  problem: string | null;
+  cause: string | null;
+}
+
+export interface Check {
+  name: string;
+  status: string;
+  output: string;
+}
+
+export interface Instance {
+  id: string;
+  node: string;
+  address: string;
+  port: number;
+  tags: string[];
+  status: string;
+  weight: number | null;
+  problems: string[];
+  checks?: Check[];
+}
+
+export interface Service {
+  name: string;
+  condition: "down" | "degraded" | "healthy";
+  instances: List<Instance>;
+  passing: number;
+  warning: number;
+  critical: number;
+}
+
+export interface Contender {
+  session: string;
+  name: string;
+  holds: boolean;
+  shared: boolean;
+  age_ms: number | null;
+  token: string | null;
+}
+
+export interface Lock {
+  name: string;
+  api: "Consul" | "ZooKeeper";
+  holders: string[];
+  waiters: string[] | null;
+  queue: List<Contender>;
+}
+
+/** A key, a folder of keys, or a ZooKeeper node. */
+export interface Item {
+  key: string;
+  value?: string;
+  bytes?: number;
+  label?: string | null;
+  below?: Count;
+  facts?: [string, string][];
+  modified_ms?: number;
+}
+
+export interface Branch {
+  item: Item | null;
+  lock: Lock | null;
+  children: { rows: Item[]; next: string | null; resume: string | null };
+}
+
+export type Members = List<Member> & { tolerance?: string };
+export type Services = List<Service> & { down: number; degraded: number };
+export type Session = [id: string, api: string, name: string, node: string, timeout: string];
+
+export interface Overview {
+  members: Members;
+  services: Services;
+  locks: List<Lock>;
+  counts: { keys: Count; znodes: number | null; sessions: number };
+}
+
+/** What every reply has. */
+export interface Server {
+  node: string;
+  datacenter: string;
+  operator: boolean;
+  obstacle: string | null;
+}
+
+export interface Views {
+  overview: Overview;
+  members: { members: Members };
+  services: { services: Services };
+  service: { service: Service | null };
+  locks: { locks: List<Lock> };
+  sessions: { sessions: List<Session> };
+  keys: Branch;
+  znodes: Branch;
+}
+
+export type Query = Record<string, string | number>;

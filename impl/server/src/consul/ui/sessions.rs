@@ -1,0 +1,26 @@
+//! The sessions of both APIs.
+
+use super::view::View;
+use crate::consul::duration;
+use quorate_core::catalog::Query;
+use serde_json::{Value, json};
+
+pub(super) fn count(view: &View) -> usize {
+    view.query(&Query::Sessions).sessions.len() + view.tree().map_or(0, |tree| tree.session_count())
+}
+
+/// The cells of a row are the id, the API, the name, the node and the timeout.
+pub(super) fn list(view: &View) -> Value {
+    let consul_sessions = view.query(&Query::Sessions).sessions;
+    let consul = consul_sessions.iter().map(|session| {
+        [&session.id, "Consul", &session.name, &session.node, &session.ttl].map(str::to_owned)
+    });
+
+    let zookeeper_sessions = view.tree().into_iter().flat_map(|tree| tree.sessions());
+    let zookeeper = zookeeper_sessions.map(|(id, session)| {
+        let timeout = duration::format(session.timeout_ms.into());
+        [&format!("{:#x}", id.0), "ZooKeeper", "", "", &timeout].map(str::to_owned)
+    });
+
+    view.page(consul.chain(zookeeper).filter(|cells| view.finds(cells)), |cells| json!(cells))
+}

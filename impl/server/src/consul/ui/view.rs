@@ -1,0 +1,141 @@
+//! One request for the page's data: its parameters, and what it may see.
+
+use super::scan::{Cursors, Scan};
+use super::timeline::Timeline;
+use crate::consul::call::Call;
+use crate::consul::reply::{Reply, ensure};
+use quorate_core::catalog::{Catalog, Found, Query};
+use quorate_core::lock::{Holder, Permissions, Tree};
+use quorate_core::node::State;
+use quorate_machine::Replicated;
+use serde_json::{Value, json};
+
+const MAX_ROWS: u64 = 200;
+/// The most bytes of a value in a list, and on its own page.
+pub(super) const PREVIEW_BYTES: usize = 200;
+pub(super) const VALUE_BYTES: usize = 64 << 10;
+
+/// What outlasts a request.
+#[derive(Default)]
+pub(super) struct Shared {
+    pub(super) timeline: Timeline,
+    cursors: Cursors,
+}
+
+pub(super) struct View<'r> {
+    pub(super) call: &'r Call,
+    pub(super) shared: &'r Shared,
+    state: &'r State,
+    /// The service, key, prefix or ZooKeeper node that is shown.
+    pub(super) path: &'r str,
+    /// The key or path at which a scan begins.
+    pub(super) from: String,
+    /// The text of the search box, in lower case.
+    search: String,
+    pub(super) offset: usize,
+    pub(super) limit: usize,
+}
+
+impl<'r> View<'r> {
+    pub(super) fn new(call: &'r Call, state: &'r State, shared: &'r Shared) -> Result<View<'r>, Reply> {
+        let limit = call.number("limit")?.unwrap_or(MAX_ROWS);
+        let is_valid = (1..=MAX_ROWS).contains(&limit);
+        ensure(is_valid, 400, format_args!("Expected a limit from 1 to {MAX_ROWS}, got {limit}"))?;
+
+        let from = match call.number("resume")? {
+            Some(id) => shared.cursors.take(id).ok_or_else(|| Reply::text(410, "The search has expired"))?,
+            None => call.get("from").unwrap_or_default().to_owned(),
+        };
+
+        Ok(View {
+            call,
+            shared,
+            state,
+            path: call.get("path").unwrap_or_default(),
+            from,
+            search: call.get("search").unwrap_or_default().to_lowercase(),
+            offset: call.number("offset")?.unwrap_or(0) as usize,
+            limit: limit as usize,
+        })
+    }
+
+    /// Whether the token may see the members and ZooKeeper's data.
+    pub(super) fn is_operator(&self) -> bool {
+        self.call.scope.reads_operator()
+    }
+
+    /// ZooKeeper's tree, if the token may see it. Its access lists still apply.
+    pub(super) fn tree(&self) -> Option<&'r Tree> {
+        self.is_operator().then(|| self.state.tree())
+    }
+
+    /// The whole catalog, including what the token may not read.
+    pub(super) fn unfiltered_catalog(&self) -> &'r Catalog {
+        self.state.catalog()
+    }
+
+    /// The rows of a query that the token may read.
+    pub(super) fn query(&self, query: &Query) -> Found {
+        let mut found = self.state.catalog().query(query);
+        self.call.scope.filter(&mut found);
+        found
+    }
+
+    pub(super) fn is_search(&self) -> bool {
+        !self.search.is_empty()
+    }
+
+    /// Whether the search is empty, or occurs in one of the texts.
+    pub(super) fn finds(&self, texts: impl IntoIterator<Item: AsRef<str>>) -> bool {
+        !self.is_search() || texts.into_iter().any(|text| text.as_ref().to_lowercase().contains(&self.search))
+    }
+
+    /// The requested rows of a list, and its length.
+    pub(super) fn page<T>(&self, items: impl IntoIterator<Item = T>, row: impl Fn(T) -> Value) -> Value {
+        page(items, self.offset, self.limit, row)
+    }
+
+    pub(super) fn scan(&self) -> Scan<'r> {
+        Scan::new(self.limit, &self.shared.cursors)
+    }
+}
+
+/// Up to `limit` rows of a list from `offset` on, and its length.
+pub(super) fn page<T>(
+    items: impl IntoIterator<Item = T>,
+    offset: usize,
+    limit: usize,
+    row: impl Fn(T) -> Value,
+) -> Value {
+    let mut rows = Vec::new();
+    let mut total = 0;
+    for item in items {
+        if total >= offset && rows.len() < limit {
+            rows.push(row(item));
+        }
+        total += 1;
+    }
+    json!({ "total": total, "rows": rows })
+}
+
+/// The start of a value as text, with an ellipsis if there is more.
+pub(super) fn excerpt(value: &[u8], max_bytes: usize) -> String {
+    if value.len() <= max_bytes {
+        return String::from_utf8_lossy(value).into_owned();
+    }
+
+    // The cut may split a character.
+    let start = String::from_utf8_lossy(&value[..max_bytes]);
+    format!("{}…", start.strip_suffix(char::REPLACEMENT_CHARACTER).unwrap_or(&start))
+}
+
+/// Whether anybody may read a node's data and list its children. The HTTP port knows no ZooKeeper identities.
+pub(super) fn is_readable(tree: &Tree, path: &str) -> bool {
+    let Some(node) = tree.node(path) else { return false };
+    node.acl.iter().any(|grant| grant.to == Holder::Anyone && grant.permissions.0 & Permissions::READ.0 != 0)
+}
+
+/// Whether anybody can learn a node's path, by listing each of its ancestors.
+pub(super) fn is_discoverable(tree: &Tree, path: &str) -> bool {
+    path.match_indices('/').all(|(slash, _)| is_readable(tree, &path[..slash.max(1)]))
+}
