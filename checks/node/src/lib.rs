@@ -68,8 +68,8 @@ pub fn register(registry: &mut Registry) {
 /// Adds the complete searches, and the refutation of the lease without its assumption.
 #[inline]
 pub fn register_searches(registry: &mut Registry) {
-    for (tier, scope) in scopes::TIERED.iter().chain(agent::TIERED).chain(locks::reaping::TIERED) {
-        registry.add(search(scope()).in_tier(*tier));
+    for (tier, scope) in [scopes::TIERED, agent::TIERED, locks::reaping::TIERED, sessions::TIERED].concat() {
+        registry.add(search(scope()).in_tier(tier));
     }
     locks::register(registry);
     let refuted = search(scopes::paused()).only(&["ND-S9"]).violated("ND-S9", 5);

@@ -9,6 +9,7 @@ pub mod cluster;
 pub mod instances;
 pub mod ledger;
 pub mod log;
+pub mod network;
 pub mod operator;
 pub mod proxy;
 pub mod rest;

@@ -1,9 +1,10 @@
 //! Delays the syncs of real processes, through a preloaded library.
 
+use crate::client::{Client, set};
 use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::process::Command;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
 /// One delay, for any number of processes.
@@ -40,4 +41,21 @@ impl SlowDisk {
     pub fn delay(&self, delay: Duration) {
         self.delay.set_len(delay.as_millis() as u64).unwrap();
     }
+}
+
+/// Each client makes one write after another, until its first failure. Returns the number that succeed within the duration.
+pub fn count_writes(clients: &mut [Client], duration: Duration) -> usize {
+    let end = Instant::now() + duration;
+    let write = |client: &mut Client| {
+        let mut count = 0;
+        while client.try_call(set("/", b"")).is_ok_and(|answer| answer.error() == 0) && Instant::now() < end {
+            count += 1;
+        }
+        count
+    };
+
+    std::thread::scope(|scope| {
+        let writers: Vec<_> = clients.iter_mut().map(|client| scope.spawn(move || write(client))).collect();
+        writers.into_iter().map(|writer| writer.join().unwrap()).sum()
+    })
 }

@@ -64,6 +64,13 @@ impl Prelude {
         (message.connection().expect("it is a client's message").client, server, message)
     }
 
+    /// The newest client completes one more action.
+    pub(crate) fn perform(&mut self, action: Action) {
+        let message = self.message_for(action);
+        self.cluster.deliver(message);
+        self.cluster.deliver_all();
+    }
+
     /// The newest client writes. `voter` votes for the entry, but does not learn that it is chosen.
     pub(crate) fn write_unannounced(&mut self, voter: NodeId) {
         let write = self.message_for(Action::Write);
@@ -78,6 +85,16 @@ impl Prelude {
         for _ in 0..times {
             self.cluster.timer(server.0, Timer::Tick);
             self.cluster.deliver_all();
+        }
+        self
+    }
+
+    /// These servers tick in turn, so that their clocks do not drift.
+    pub(crate) fn ticking_together(mut self, servers: &[NodeId], times: u32) -> Prelude {
+        for _ in 0..times {
+            for server in servers {
+                self = self.ticking(*server, 1);
+            }
         }
         self
     }

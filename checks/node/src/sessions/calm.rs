@@ -5,11 +5,12 @@
 
 use crate::client::{PING, REGISTER};
 use crate::members::recovery::{ELECTION_TICKS, TICKS, copy, tick};
+use crate::scopes::FOLLOWER;
 use crate::server::{Notice, Server};
 use crate::start::{Model, State};
 use quorate_core::lock::{Password, SessionId, Zxid};
 use quorate_core::node::{
-    ClientRequest, Config, ConnectRequest, ConnectResponse, Message, Node, Operation, Read, inspect,
+    ClientRequest, Config, ConnectRequest, ConnectResponse, Message, Node, Operation, Read, Timer, inspect,
 };
 use quorate_core::paxos::Ballot;
 use quorate_machine::{Connection, NodeId, cluster::Cluster};
@@ -50,6 +51,16 @@ pub(super) fn used_sessions_live(model: &Model, world: &State) -> Result<(), Str
 /// Every silent session ends in time, with its ephemeral nodes and its connection.
 pub(super) fn silent_sessions_end(model: &Model, world: &State) -> Result<(), String> {
     once_settled(model, world, |_| {}, Calm::await_expiries)
+}
+
+/// A silent client of the follower stays connected for nearly the longest timeout.
+pub(super) fn silent_clients_stay(model: &Model, world: &State) -> Result<(), String> {
+    once_settled(model, world, |_| {}, Calm::stay_silent)
+}
+
+/// The follower closes a connection with the longest timeout within the sync limit, once it is cut off.
+pub(super) fn isolated_servers_release(model: &Model, world: &State) -> Result<(), String> {
+    once_settled(model, world, |_| {}, Calm::isolate_follower)
 }
 
 /// Calls `meanwhile` before each tick until the cluster has settled, and then `judge`.
@@ -297,6 +308,38 @@ impl Calm {
             "session {} {fault}, although its client {kind} at server {server} three times in each timeout",
             session.0
         ))
+    }
+
+    fn stay_silent(&mut self) -> Result<(), String> {
+        let user = self.connect(FOLLOWER, None, u32::MAX)?;
+        let timeout_ticks = self.config.max_session_ms / self.config.tick_ms;
+
+        for elapsed in 1..=timeout_ticks - SLACK_TICKS {
+            self.tick();
+            if !self.is_connected(&user) {
+                return Err(format!(
+                    "a silent client is disconnected after {elapsed} of its {timeout_ticks} ticks"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    fn isolate_follower(&mut self) -> Result<(), String> {
+        let user = self.connect(FOLLOWER, None, u32::MAX)?;
+        let limit_ticks = self.config.timing.sync_limit_ms / self.config.tick_ms;
+
+        for _ in 0..limit_ticks {
+            self.cluster.timer(FOLLOWER.0, Timer::Tick);
+            self.cluster.lose_all();
+        }
+
+        if self.is_connected(&user) {
+            return Err(format!(
+                "server {FOLLOWER} keeps its client after {limit_ticks} ticks without a quorum"
+            ));
+        }
+        Ok(())
     }
 
     fn await_expiries(&mut self) -> Result<(), String> {

@@ -52,6 +52,8 @@ pub enum Event {
         /// The sessions that have a connection to the node.
         connected: Vec<SessionId>,
     },
+    /// The leader has answered that a silent session has this many milliseconds left.
+    Queried(SessionId, u32),
 }
 
 /// The part of an input that matters to sessions.
@@ -103,7 +105,7 @@ impl Before {
     pub(crate) fn events(&self, node: &Node, effects: &[Effect<Node>]) -> Vec<Event> {
         let mut events = Vec::new();
         self.add_progress(node, effects, &mut events);
-        self.add_leadership(node, &mut events);
+        self.add_leadership(node, effects, &mut events);
 
         if let Cause::Request(session) = self.cause {
             events.push(Event::Used(session));
@@ -140,9 +142,15 @@ impl Before {
             .extend(pending.into_iter().filter(|command| !self.pending.contains(command)).map(Event::Asked));
     }
 
-    fn add_leadership(&self, node: &Node, events: &mut Vec<Event>) {
+    fn add_leadership(&self, node: &Node, effects: &[Effect<Node>], events: &mut Vec<Event>) {
         match (&self.leadership, inspect::leadership(node)) {
-            (Some(old), Some(new)) if old.term == new.term => self.add_timing(node, old, &new, events),
+            (Some(old), Some(new)) if old.term == new.term => {
+                if new.heartbeats > old.heartbeats {
+                    let answers = inspect::remaining(node, effects);
+                    events.extend(answers.iter().map(|(session, ms)| Event::Queried(*session, *ms)));
+                }
+                self.add_timing(node, old, &new, events);
+            }
             (old, new) => {
                 if old.is_some() {
                     events.push(Event::SteppedDown);

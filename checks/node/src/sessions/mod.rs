@@ -5,6 +5,8 @@
 //! | `events.rs`, `refine/` | what each input did to a node, and the models' actions for that |
 //! | `property.rs`, `reports.rs`, `handshakes.rs`, `calm.rs` | a session in use lives, and a silent one ends |
 //! | `timeouts.rs`, `requests.rs` | the scopes of `clock`, and those of `agreed` |
+//! | `silence.rs` | the scopes of `clock` in which servers ask the leader about silent sessions |
+//! | `slowness.rs` | the scopes with slow commits, and with data in transit |
 
 mod calm;
 mod events;
@@ -13,9 +15,12 @@ mod property;
 mod refine;
 mod reports;
 mod requests;
+mod silence;
+mod slowness;
 mod timeouts;
 
 pub(crate) use events::{Before, Event};
+pub(crate) use slowness::TIERED;
 
 use crate::history::History;
 use crate::property::Property;
@@ -46,7 +51,9 @@ type Listed = (Tier, fn() -> (Checked, Layer));
 pub(crate) fn register(registry: &mut Registry) {
     clock::register_model(registry);
 
-    for (name, tiered) in [("clock", timeouts::TIERED), ("agreed", requests::TIERED)] {
+    for (name, tiered) in
+        [("clock", timeouts::TIERED), ("clock", silence::TIERED), ("agreed", requests::TIERED)]
+    {
         for (tier, scope) in tiered {
             let (checked, layer) = scope();
             registry.add(search(name, checked, vec![layer]).in_tier(*tier));
@@ -61,7 +68,10 @@ pub(crate) fn observing(history: History) -> History {
 
 /// The models of random runs.
 pub(crate) fn layers() -> Vec<Layer> {
-    vec![clock::layer().waive(&["Defer"], ELSEWHERE), agreed::layer(&["PX-S14", "PX-S17", "PX-S25"])]
+    vec![
+        clock::layer_with_queries().waive(&["Defer"], ELSEWHERE),
+        agreed::layer(&["PX-S14", "PX-S17", "PX-S25"]),
+    ]
 }
 
 /// Settings with unequal timeouts, under which a cluster recovers from lost messages.
@@ -73,6 +83,16 @@ fn settings(voters: u16, observers: u16) -> Vec<Config> {
         config.retry_ticks = 1;
         config.log.heartbeats = true;
         config.log.resend = true;
+    }
+    nodes
+}
+
+/// Like [`settings`], with the audit on as in a server, so that the cluster reaches the newest format.
+fn upgraded(voters: u16, observers: u16) -> Vec<Config> {
+    let mut nodes = crate::forgetting::audited(settings(voters, observers), 0);
+    for config in &mut nodes {
+        // The audit's periodic statements stay out of the search.
+        config.retry_ticks = 20;
     }
     nodes
 }

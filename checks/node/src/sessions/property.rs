@@ -1,6 +1,6 @@
 //! The properties of sessions that no model states.
 
-use super::calm::{silent_sessions_end, used_sessions_live};
+use super::calm::{isolated_servers_release, silent_clients_stay, silent_sessions_end, used_sessions_live};
 use super::refine::clock::Clock;
 use crate::history::Party;
 use crate::start::{Model, State};
@@ -45,6 +45,18 @@ pub(super) fn lives(claims: &mut Claims<Model>) {
 /// Continues each run of a search from its end.
 pub(super) fn ends(claims: &mut Claims<Model>) {
     claims.at_end("ND-L6", ENDS, silent_sessions_end);
+}
+
+/// Continues each run of a search from its end.
+pub(super) fn keeps_silent_clients(claims: &mut Claims<Model>) {
+    let text = "a server with a quorum keeps a silent client until two ticks before its timeout";
+    claims.at_end("ND-L8", text, silent_clients_stay);
+}
+
+/// Continues each run of a search from its end.
+pub(super) fn releases(claims: &mut Claims<Model>) {
+    let text = "a server that is cut off releases its clients within the sync limit, whatever their timeouts";
+    claims.at_end("ND-L9", text, isolated_servers_release);
 }
 
 /// A random run has no end, so it is continued after a fault. Each continuation costs as much as 100 steps, so one in four is made.

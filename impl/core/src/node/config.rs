@@ -1,6 +1,7 @@
 //! The settings of a node.
 
 use super::identity::Schemes;
+use super::Timing;
 use crate::{lock, paxos};
 use serde::{Deserialize, Serialize};
 
@@ -36,13 +37,16 @@ pub struct Config {
     pub required_schemes: Schemes,
     /// The period of [`Timer::Tick`](super::Timer::Tick), in milliseconds.
     pub tick_ms: u32,
+    /// The other timers. The program runs them for the durations of [`Node::timing`](super::Node::timing).
+    #[serde(default)]
+    pub timing: Timing,
     /// The shortest session timeout, in milliseconds. A client that asks for less gets this.
     pub min_session_ms: u32,
     /// The longest session timeout, in milliseconds. A client that asks for more gets this.
     pub max_session_ms: u32,
-    /// A node stops being ready this many ticks after it sent its last confirmed heartbeat.
+    /// A node stops being ready this many ticks after it sent its last confirmed heartbeat, or later if round trips are slow.
     pub ready_ticks: u32,
-    /// The ticks for which a new connection waits for its session before it is closed.
+    /// The ticks for which a new connection waits for its session before it is closed. While a quorum answers, it waits up to the sync limit.
     pub connect_ticks: u32,
     /// The ticks without progress after which unexecuted commands are forwarded again.
     pub retry_ticks: u32,
@@ -159,6 +163,7 @@ impl Config {
             skip_acl: false,
             required_schemes: Schemes::default(),
             tick_ms: 100,
+            timing: Timing::default(),
             min_session_ms: 4_000,
             max_session_ms: 40_000,
             ready_ticks: 20,
@@ -195,6 +200,9 @@ impl Config {
             ("log.reads", self.log.reads),
             ("limits.sweep", self.limits.sweep),
             ("tick_ms", self.tick_ms),
+            ("timing.heartbeat_ms", self.timing.heartbeat_ms),
+            ("timing.resend_ms", self.timing.resend_ms),
+            ("timing.election_ms", self.timing.election_ms),
             ("ready_ticks", self.ready_ticks),
             ("connect_ticks", self.connect_ticks),
             ("retry_ticks", self.retry_ticks),

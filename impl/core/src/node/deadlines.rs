@@ -45,6 +45,11 @@ impl<K: Ord + Clone> Deadlines<K> {
         }
     }
 
+    /// The keys whose deadlines are not after `time`.
+    pub(super) fn due_by(&self, time: u64) -> impl Iterator<Item = &K> {
+        self.by_time.iter().take_while(move |(deadline, _)| *deadline <= time).map(|(_, key)| key)
+    }
+
     /// The key with the earliest deadline, if that is not after `now`.
     pub(super) fn first_due(&self, now: u64) -> Option<K> {
         let (deadline, key) = self.by_time.first()?;

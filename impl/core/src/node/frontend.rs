@@ -115,7 +115,9 @@ impl Node {
             request.timeout_ms.max(self.config.min_session_ms).min(self.config.max_session_ms);
         let client = Client { phase: Phase::Held(request), begun: VecDeque::new(), held: VecDeque::new() };
         self.frontend.clients.insert(connection, client);
-        self.frontend.leases.set(connection, self.now + u64::from(self.config.connect_ticks));
+        self.frontend
+            .leases
+            .set(connection, self.now + u64::from(self.latencies.adapt(self.config.connect_ticks)));
 
         if self.is_ready() {
             self.propose_handshake(connection);
@@ -257,10 +259,16 @@ impl Node {
 
     /// Extends the lease of a session whose heartbeat, sent at the tick `sent`, the leader has confirmed.
     pub(super) fn renew_lease(&mut self, id: SessionId, sent: u64) {
+        self.extend_lease(id, sent, u32::MAX);
+    }
+
+    /// Extends the lease of a session that had `remaining_ms` left after the tick `sent`. Its timeout caps that time, since it may have been
+    /// resumed with a shorter one meanwhile.
+    pub(super) fn extend_lease(&mut self, id: SessionId, sent: u64, remaining_ms: u32) {
         let Some(connection) = self.frontend.owners.get(&id) else { return };
         let Some(session) = self.state.session(id) else { return };
 
-        let deadline = sent + self.config.lease_ticks(session.timeout_ms);
+        let deadline = sent + self.config.lease_ticks(remaining_ms.min(session.timeout_ms));
         if self.frontend.leases.get(connection).is_some_and(|old| old < deadline) {
             self.frontend.leases.set(*connection, deadline);
         }
@@ -280,6 +288,26 @@ impl Node {
     /// Closes the connections whose lease, or wait for a session, has run out.
     pub(super) fn close_overdue(&mut self, effects: &mut Effects<Node>) {
         while let Some(connection) = self.frontend.leases.first_due(self.now) {
+            if self.awaits_slow_commit(connection) {
+                self.frontend.leases.set(connection, self.now + 1);
+            } else {
+                self.close(connection, effects);
+            }
+        }
+    }
+
+    /// Whether the connection's handshake is proposed to a quorum that answers, and may still succeed. No other node would be faster.
+    fn awaits_slow_commit(&self, connection: Connection) -> bool {
+        let Some(client) = self.frontend.clients.get(&connection) else { return false };
+        let Phase::Proposed(request, proposed) = &client.phase else { return false };
+
+        let limit = self.config.sync_limit_ticks().min(self.config.lease_ticks(request.timeout_ms));
+        self.heartbeats.has_contact_after(*proposed) && self.now < proposed + limit
+    }
+
+    /// Closes the connections that own sessions, so that their clients move to another node.
+    pub(super) fn release_clients(&mut self, effects: &mut Effects<Node>) {
+        while let Some(connection) = self.frontend.owners.values().next().copied() {
             self.close(connection, effects);
         }
     }

@@ -8,11 +8,14 @@
 //! A confirmation takes effect only once this node has executed up to the leader's index. So a node that falls behind loses its clients
 //! like one that is cut off, and no read is older than its connection's lease.
 //!
+//! A lease covers three quarters of the time that a session has left. When it is about to end, heartbeats ask the leader how much time
+//! that is by now, which does not extend the session. So a silent client stays connected until about two ticks before its timeout.
+//!
 //! A *round* is one numbered heartbeat. `active` maps each session to the first round that reports its latest
 //! activity. `disk` and `start` identify one run of this node.
 
 use super::Node;
-use super::message::{Notice, Peer, RoundId};
+use super::message::{Notice, Peer, Remaining, RoundId};
 use crate::batch::Batch;
 use crate::lock::SessionId;
 use crate::paxos::Slot;
@@ -20,8 +23,11 @@ use quorate_machine::{Connection, Effects};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The most unfinished heartbeats that are remembered. The confirmation of an older one is ignored.
-const MAX_ROUNDS: usize = 32;
+/// The unfinished heartbeats of one sync limit are remembered, and at least this many. The confirmation of an older one is ignored.
+const MIN_ROUNDS: usize = 32;
+
+/// The first format in which a heartbeat may ask about silent sessions.
+const QUERY_FORMAT: u32 = 2;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Heartbeats {
@@ -35,6 +41,12 @@ pub(super) struct Heartbeats {
     active: BTreeMap<SessionId, u64>,
     /// The heartbeats whose confirmation has not taken effect, oldest first.
     rounds: VecDeque<Round>,
+    /// The tick at which the newest confirmed heartbeat was sent.
+    #[serde(default)]
+    last_contact: u64,
+    /// Whether the node was ready at the last tick only because its timeout has adapted.
+    #[serde(default)]
+    is_overdue: bool,
     /// The tick at which the node stops being ready; `None` while it is not.
     ready_until: Option<u64>,
     /// The connections that wait for a sync, each with the first heartbeat that was sent after its request.
@@ -50,6 +62,9 @@ struct Round {
     sessions: Batch<SessionId>,
     /// Once it is confirmed: the leader's index, and the sessions that the leader did not count.
     confirmed: Option<(Slot, Vec<SessionId>)>,
+    /// The leader's answers about silent sessions.
+    #[serde(default)]
+    remaining: Remaining,
 }
 
 impl Heartbeats {
@@ -75,6 +90,15 @@ impl Heartbeats {
         self.ready_until.is_some()
     }
 
+    /// Whether the node is ready by a heartbeat that it sent after this tick.
+    pub(super) fn has_contact_after(&self, tick: u64) -> bool {
+        self.is_ready() && self.last_contact > tick
+    }
+
+    pub(super) fn is_overdue(&self) -> bool {
+        self.is_overdue
+    }
+
     pub(super) fn send_soon(&mut self) {
         self.is_wanted = true;
     }
@@ -95,16 +119,22 @@ impl Heartbeats {
     }
 
     /// Records a new heartbeat for the active sessions. Returns its number and those sessions.
-    fn begin_round(&mut self, now: u64) -> (u64, Batch<SessionId>) {
+    fn begin_round(&mut self, now: u64, limit_ticks: u64) -> (u64, Batch<SessionId>) {
         let number = self.next;
         self.next += 1;
 
-        if self.rounds.len() == MAX_ROUNDS {
+        if self.rounds.len() >= MIN_ROUNDS.max(limit_ticks as usize) {
             self.rounds.pop_front();
         }
 
         let sessions: Batch<SessionId> = self.active.keys().copied().collect();
-        self.rounds.push_back(Round { number, sent: now, sessions: sessions.clone(), confirmed: None });
+        self.rounds.push_back(Round {
+            number,
+            sent: now,
+            sessions: sessions.clone(),
+            confirmed: None,
+            remaining: Remaining::default(),
+        });
         (number, sessions)
     }
 
@@ -125,6 +155,14 @@ impl Node {
             self.heartbeats.ready_until = None;
             effects.publish(Notice::Ready(false));
         }
+
+        let silence = self.now - self.heartbeats.last_contact;
+        self.heartbeats.is_overdue = self.is_ready() && silence >= self.config.ready_ticks.into();
+
+        // This node answers pings, so its clients would not look for another one before their leases end.
+        if !self.is_ready() && silence >= self.config.sync_limit_ticks() {
+            self.release_clients(effects);
+        }
     }
 
     /// Sends the leader a heartbeat with the active sessions, if one is scheduled. Without a leader, the next tick tries again.
@@ -142,10 +180,31 @@ impl Node {
             is_unreported || self.frontend.owners.contains_key(session)
         });
 
-        let (number, sessions) = heartbeats.begin_round(self.now);
+        let (number, sessions) = heartbeats.begin_round(self.now, self.config.sync_limit_ticks());
         let round = RoundId { disk: self.proposer.id.disk, start: self.proposer.id.start, number };
         let sessions = self.mark_if_stalled(sessions);
-        effects.send(leader, Peer::Heartbeat { round, sessions }.into());
+
+        let silent = self.silent_sessions();
+        let heartbeat = if silent.is_empty() {
+            Peer::Heartbeat { round, sessions }
+        } else {
+            Peer::QueryHeartbeat { round, sessions, silent }
+        };
+        effects.send(leader, heartbeat.into());
+    }
+
+    /// The sessions whose leases end soon, and that no activity renews. A client that pings in time is never among them on a fast network.
+    fn silent_sessions(&self) -> Box<[SessionId]> {
+        if self.state.format() < QUERY_FORMAT {
+            return Box::default();
+        }
+
+        let shortest_lease = self.config.lease_ticks(self.config.min_session_ms) as u32;
+        let horizon = self.now + u64::from(self.latencies.adapt(shortest_lease / 3));
+
+        let ending = self.frontend.leases.due_by(horizon);
+        let callers = ending.filter_map(|connection| self.frontend.clients.get(connection)?.caller());
+        callers.map(|caller| caller.session).filter(|id| !self.heartbeats.active.contains_key(id)).collect()
     }
 
     /// Records the leader's confirmation of a heartbeat. It takes effect once this node has executed the slots before `index`.
@@ -155,6 +214,7 @@ impl Node {
         id: RoundId,
         index: Slot,
         ended: Vec<SessionId>,
+        remaining: Remaining,
         effects: &mut Effects<Node>,
     ) {
         // Heartbeat numbers begin anew at each start, so an earlier run's confirmation could match the wrong one.
@@ -164,6 +224,8 @@ impl Node {
         }
 
         if let Some(round) = self.heartbeats.rounds.iter_mut().find(|round| round.number == id.number) {
+            self.latencies.round_trip.record(self.now - round.sent, &self.config);
+            round.remaining = remaining;
             round.confirmed = Some((index, ended));
             self.finish_rounds(effects);
         }
@@ -172,7 +234,9 @@ impl Node {
     /// Lets the newest confirmation whose index is reached take effect. It stands for the earlier heartbeats too.
     pub(super) fn finish_rounds(&mut self, effects: &mut Effects<Node>) {
         let finished = self.heartbeats.take_finished_round(self.state.applied());
-        let Some(Round { number, sent, sessions, confirmed: Some((_, ended)) }) = finished else { return };
+        let Some(Round { number, sent, sessions, confirmed: Some((_, ended)), remaining }) = finished else {
+            return;
+        };
 
         // Only sessions that were active after this heartbeat need another report.
         self.heartbeats.active.retain(|_, first_round| *first_round > number);
@@ -184,6 +248,11 @@ impl Node {
             }
         }
 
+        for (session, remaining_ms) in remaining {
+            self.extend_lease(session, sent, remaining_ms);
+        }
+
+        self.heartbeats.last_contact = sent;
         self.answer_syncs(number, effects);
         self.extend_readiness(sent, effects);
     }
@@ -205,7 +274,7 @@ impl Node {
 
     /// Makes the node ready for `ready_ticks` from the tick at which a confirmed heartbeat was `sent`.
     fn extend_readiness(&mut self, sent: u64, effects: &mut Effects<Node>) {
-        let until = sent + u64::from(self.config.ready_ticks);
+        let until = sent + u64::from(self.latencies.adapt(self.config.ready_ticks));
         if until <= self.now {
             return;
         }

@@ -6,7 +6,7 @@ use super::state::Applied;
 use super::{Entry, Message, Node, State};
 use crate::lock::SessionId;
 use crate::paxos::{Ballot, Value};
-use quorate_machine::{NodeId, Weigh};
+use quorate_machine::{Effect, NodeId, Weigh};
 use serde::{Deserialize, Serialize};
 
 /// Identifies a command by the run of the node that proposed it.
@@ -105,7 +105,26 @@ pub fn pending(node: &Node) -> Vec<CommandId> {
 /// For a heartbeat: the sessions that it reports.
 pub fn reported(message: &Message) -> Option<&[SessionId]> {
     match message {
-        Message::Peer(PeerMessage(Peer::Heartbeat { sessions, .. })) => Some(sessions),
+        Message::Peer(PeerMessage(
+            Peer::Heartbeat { sessions, .. } | Peer::QueryHeartbeat { sessions, .. },
+        )) => Some(sessions),
         _ => None,
     }
+}
+
+/// For a leader that has just counted a heartbeat with these effects: the milliseconds that it says each silent session has left.
+pub fn remaining<'n>(node: &'n Node, effects: &'n [Effect<Node>]) -> &'n [(SessionId, u32)] {
+    if let Some(remaining) = node.term.as_ref().and_then(|term| term.newest_answers()) {
+        return remaining;
+    }
+
+    // A sole voter confirms at once.
+    for effect in effects {
+        if let Effect::Send { message: Message::Peer(PeerMessage(message)), .. } = effect
+            && let Peer::QueryConfirmed { remaining, .. } = message
+        {
+            return remaining;
+        }
+    }
+    &[]
 }

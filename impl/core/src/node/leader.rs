@@ -12,7 +12,8 @@ use super::Node;
 use super::deadlines::Deadlines;
 use super::entry::{EntryKind, Proposal, ProposerId};
 use super::inspect::Leadership;
-use super::message::{Peer, RoundId};
+use super::message::{Peer, Remaining, RoundId};
+use super::pacing::Pacing;
 use super::state::Applied;
 use crate::lock::{Kind, Noted, SessionId};
 use crate::paxos::{self, Ballot, ReplicaRole};
@@ -35,11 +36,16 @@ pub(super) struct Term {
     unswept: BTreeSet<SessionId>,
     /// The heartbeats that wait for a quorum to confirm this leader, by the id of the request to the replica.
     heartbeats: BTreeMap<u64, (NodeId, RoundId, Vec<SessionId>)>,
+    /// For those that ask about silent sessions: the answers.
+    #[serde(default)]
+    remaining: BTreeMap<u64, Remaining>,
     next_request: u64,
     /// By sender: the sequence number after its last command that this leader has proposed.
     next_commands: BTreeMap<ProposerId, u64>,
     /// By sender: the number of its newest heartbeat that this leader has counted.
     newest_rounds: BTreeMap<ProposerId, u64>,
+    #[serde(default)]
+    pub(super) pacing: Pacing,
 }
 
 /// The progress of a leader's first entry, `Lead`.
@@ -60,9 +66,11 @@ impl Term {
             nodes: Deadlines::default(),
             unswept: BTreeSet::new(),
             heartbeats: BTreeMap::new(),
+            remaining: BTreeMap::new(),
             next_request: 0,
             next_commands: BTreeMap::new(),
             newest_rounds: BTreeMap::new(),
+            pacing: Pacing::default(),
         }
     }
 
@@ -73,6 +81,11 @@ impl Term {
             timed: self.sessions.keys().copied().collect(),
             heartbeats: self.next_request,
         })
+    }
+
+    /// The answers for the newest heartbeat, while it waits for its quorum.
+    pub(super) fn newest_answers(&self) -> Option<&Remaining> {
+        self.remaining.get(&self.next_request.checked_sub(1)?)
     }
 }
 
@@ -114,15 +127,42 @@ impl Node {
             return;
         }
 
-        let is_proposed = self.submit(EntryKind::Client { proposal, at_ms: self.clock_ms });
+        let is_proposed = self.submit_paced(proposal);
         if is_proposed && let Some(term) = &mut self.term {
             term.next_commands.insert(proposer, sequence.saturating_add(1));
         }
     }
 
+    /// Handles a heartbeat, which reports the active `sessions` and asks about the `silent` ones.
+    pub(super) fn receive_heartbeat(
+        &mut self,
+        from: NodeId,
+        round: RoundId,
+        sessions: &[SessionId],
+        silent: &[SessionId],
+        effects: &mut Effects<Node>,
+    ) {
+        let remaining = silent.iter().filter_map(|id| Some((*id, self.remaining_ms(*id)?))).collect();
+        self.count_heartbeat(from, round, sessions, remaining);
+        self.with_agent(effects, |agent, host| agent.note_heartbeat(from, sessions, host));
+    }
+
+    /// The time for which this leader does not expire a session. The next tick may be imminent, so it does not count.
+    fn remaining_ms(&self, id: SessionId) -> Option<u32> {
+        let deadline = self.term.as_ref()?.sessions.get(&id)?;
+        let ticks = deadline.saturating_sub(self.now + 1);
+        Some((ticks as u32).saturating_mul(self.config.tick_ms))
+    }
+
     /// Extends the sessions of a heartbeat, and asks a quorum to confirm that this node still leads. A copy is ignored, and so is a
     /// heartbeat that a newer one has overtaken.
-    pub(super) fn count_heartbeat(&mut self, from: NodeId, round: RoundId, sessions: &[SessionId]) {
+    fn count_heartbeat(
+        &mut self,
+        from: NodeId,
+        round: RoundId,
+        sessions: &[SessionId],
+        remaining: Remaining,
+    ) {
         let Some(term) = self.active_term() else { return };
 
         let sender = ProposerId { node: from, disk: round.disk, start: round.start };
@@ -137,6 +177,9 @@ impl Node {
         let id = RequestId(term.next_request);
         term.next_request += 1;
         term.heartbeats.insert(id.0, (from, round, ended));
+        if !remaining.is_empty() {
+            term.remaining.insert(id.0, remaining);
+        }
 
         for session in alive {
             self.extend_session(session);
@@ -153,9 +196,14 @@ impl Node {
     ) {
         let Some(term) = &mut self.term else { return };
         let Some((sender, round, ended)) = term.heartbeats.remove(&id.0) else { return };
+        let remaining = term.remaining.remove(&id.0);
 
         if let paxos::Response::Confirmed { index } = response {
-            effects.send(sender, Peer::Confirmed { round, index, ended }.into());
+            let confirmation = match remaining {
+                Some(remaining) => Peer::QueryConfirmed { round, index, ended, remaining },
+                None => Peer::Confirmed { round, index, ended },
+            };
+            effects.send(sender, confirmation.into());
         }
     }
 

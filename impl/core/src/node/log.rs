@@ -72,7 +72,11 @@ impl Node {
     /// Translates one effect of the replica into the node's. Messages, writes and barriers are deferred to the end of the input.
     fn handle_log_effect(&mut self, effect: Effect<Log>, effects: &mut Effects<Node>) {
         match effect {
-            Effect::Send { to, message } => self.send_paxos(to, message),
+            // It says that nothing higher was promised, which no crash can undo. So leases and syncs do not wait for a slow disk.
+            Effect::Send { to, message: message @ paxos::Message::Alive { .. } } => {
+                effects.send(self.cluster.node_of(to), self.tag_paxos(message));
+            }
+            Effect::Send { to, message } => self.send_once(to, message),
             // Entering the snapshot's configuration writes the checkpoint.
             Effect::Persist(paxos::Write::Snapshot { .. }) if self.has_later_snapshot() => {}
             Effect::Persist(paxos::Write::Snapshot { .. }) => {

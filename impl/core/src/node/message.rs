@@ -86,10 +86,13 @@ impl Message {
         }
     }
 
-    /// Whether the message is a chunk of a snapshot. Chunks are large and may overtake or trail any other message, so they can travel on
+    /// Whether the message belongs to the transfer of a snapshot. Chunks are large and may overtake or trail any other message, so they can travel on
     /// a connection of their own.
     pub fn is_bulk(&self) -> bool {
-        matches!(self.paxos(), Some((_, paxos::Message::Snapshot { .. })))
+        match self {
+            Message::Peer(PeerMessage(Peer::Marker(marker))) => marker.is_bulk,
+            _ => matches!(self.paxos(), Some((_, paxos::Message::Snapshot { .. }))),
+        }
     }
 
     /// The sender's condition, if the message reports it.
@@ -137,6 +140,26 @@ pub(super) enum Peer {
     HostHeartbeat(crate::catalog::Name),
     /// To the program around a node that reads format 2.
     Vitals(Box<Vitals>),
+    /// To the leader, in format 2: a heartbeat that also asks how long the `silent` sessions have left.
+    QueryHeartbeat { round: RoundId, sessions: Batch<SessionId>, silent: Box<[SessionId]> },
+    /// From the leader: the confirmation of such a heartbeat, with the answers as of its arrival.
+    QueryConfirmed { round: RoundId, index: Slot, ended: Vec<SessionId>, remaining: Remaining },
+    /// To a node that reads format 2: asks for a reply once the messages before it are handled.
+    Marker(Marker),
+    /// That reply.
+    MarkerReply(Marker),
+    /// To itself: the writes before a tick are durable.
+    Synced,
+}
+
+/// Sessions, each with the milliseconds for which the leader does not expire it.
+pub(super) type Remaining = Box<[(SessionId, u32)]>;
+
+/// A position in the stream of entries, or of snapshot chunks, to one peer.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(super) struct Marker {
+    pub(super) number: u64,
+    pub(super) is_bulk: bool,
 }
 
 impl From<Vitals> for Message {

@@ -16,7 +16,7 @@
 //! * A client gets a watch event before any reply that shows the change.
 //! * Reads are served from the local state. They never go back within a session, because a reconnection goes through the log. A read
 //!   after [`ClientRequest::Sync`] is linearizable; a sync writes nothing. A node that lags behind the leader for three quarters of a
-//!   session's timeout closes its connection.
+//!   session's timeout, or for the sync limit, closes its connection.
 //! * A node closes a connection before its session can expire on another node, provided that three ticks here never take longer than
 //!   four on the leader. A paused process breaks that assumption; then only fencing tokens protect a lock. If the session is resumed
 //!   with a shorter timeout, the guarantee covers only the new connection.
@@ -37,6 +37,7 @@
 //! | `frontend.rs`, `serve.rs`, `watch.rs` | connections, their request queues, and their watches |
 //! | `heartbeat.rs` | reports active sessions to the leader, which renews their leases and orders syncs |
 //! | `leader.rs` | the leader's duties: session expiry, containers and TTL nodes |
+//! | `timing.rs`, `pacing.rs`, `transit.rs` | slow disks and links: timeouts adapt, commands share syncs, and data is sent once |
 //! | `membership.rs`, `change.rs`, `report.rs`, `cluster/` | the members, and how a stop entry changes them |
 //! | `history.rs`, `statement.rs`, `audit/` | the hash of the executed entries, and how a disk that has forgotten is found out |
 //! | `lock_client/` | the other end of a connection: the lock client in the node's messages, and its lease |
@@ -69,6 +70,7 @@ mod message;
 mod monitor;
 mod names;
 mod operation;
+mod pacing;
 mod policy;
 mod proposer;
 mod quota;
@@ -81,6 +83,8 @@ mod settings;
 mod snapshot;
 mod state;
 mod statement;
+mod timing;
+mod transit;
 mod watch;
 #[cfg(test)]
 mod work_tests;
@@ -107,6 +111,7 @@ pub use seed::{Seed, SeedError};
 pub use snapshot::Chunk;
 pub use state::State;
 pub use statement::{Fault, PeerHealth};
+pub use timing::Timing;
 
 use crate::lock::{SessionId, Zxid};
 use crate::paxos::{self, Replica};
@@ -122,6 +127,8 @@ use message::Peer;
 use proposer::Proposer;
 use quorate_machine::{Connected, Connection, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
+use timing::Latencies;
+use transit::Transit;
 
 type Log = Replica<Entry, Chunk>;
 
@@ -140,6 +147,10 @@ pub struct Node {
     proposer: Proposer,
     frontend: Frontend,
     heartbeats: Heartbeats,
+    #[serde(default)]
+    latencies: Latencies,
+    #[serde(default)]
+    transit: Transit,
     /// The leader's state, while the replica leads.
     term: Option<Term>,
     capture: Option<Capture>,
@@ -200,6 +211,8 @@ impl Machine for Node {
             proposer: Proposer::new(proposer),
             frontend: Frontend::default(),
             heartbeats: Heartbeats::default(),
+            latencies: Latencies::default(),
+            transit: Transit::default(),
             term: None,
             capture: None,
             agent: None,
@@ -220,6 +233,7 @@ impl Machine for Node {
             return;
         }
 
+        let is_tick = matches!(input, Input::Timer(Timer::Tick));
         match input {
             // A node whose snapshot is unreadable reports that at the start, and ignores all other input.
             Input::Start if self.has_failed => effects.publish(Notice::UnreadableSnapshot),
@@ -252,6 +266,9 @@ impl Machine for Node {
         self.send_heartbeat_if_wanted(effects);
         self.proposer.forward(self.state.leader(), &self.config, effects);
 
+        if is_tick {
+            self.measure_sync();
+        }
         self.finish_input(effects);
     }
 
@@ -356,7 +373,10 @@ impl Node {
                     self.cluster.outdated.remove(&peer);
                 }
             }
-            Request::PeerFormat(peer, format) => self.note_format(peer, format),
+            Request::PeerFormat(peer, format) => {
+                self.note_format(peer, format);
+                self.transit.reset(peer, format);
+            }
             Request::Stop => {
                 // After a restart without a quorum, the node can serve only what its disk records as chosen.
                 self.replica.record_chosen(&mut self.from_log);
@@ -370,10 +390,13 @@ impl Node {
         self.now += 1;
         effects.set_timer(Timer::Tick);
 
+        self.tick_latencies();
+        self.transit.send_markers(effects);
         self.tick_read_only(effects);
         self.close_overdue(effects);
         self.tick_heartbeats(effects);
-        self.proposer.tick(self.config.retry_ticks);
+        self.proposer.tick(self.latencies.adapt(self.config.retry_ticks));
+        self.tick_pacing();
         self.propose_due();
         self.with_agent(effects, Agent::tick);
         self.tick_cluster(effects);
@@ -381,7 +404,10 @@ impl Node {
         if self.is_audited() {
             self.tick_audit();
             self.replace_emptied_voter(effects);
-            self.replica.record_chosen(&mut self.from_log);
+            // On a slow disk, the next vote would wait for the sync of this record.
+            if !self.latencies.has_slow_disk() {
+                self.replica.record_chosen(&mut self.from_log);
+            }
         }
 
         // A new disk asks for admission when its election timer fires, which the heartbeats of a leader would put off for ever.
@@ -423,6 +449,9 @@ impl Node {
             Peer::Report(report) => self.receive_report(from, *report, effects),
             Peer::Statement(statement) => self.receive_statement(from, *statement, effects),
             Peer::Vitals(_) => {}
+            Peer::Marker(marker) => self.answer_marker(from, marker),
+            Peer::MarkerReply(marker) => self.transit.settle(from, marker),
+            Peer::Synced if is_from_self => self.latencies.finish_sync(),
             Peer::Started if is_from_self => self.heartbeats.start(),
             Peer::Capture(upto) if is_from_self => self.continue_capture(upto, effects),
 
@@ -435,15 +464,22 @@ impl Node {
             _ if !self.trusts(from) => {}
             Peer::Forward(proposal) if proposal.proposer.node == from => self.admit_forwarded(proposal),
             Peer::Heartbeat { round, sessions } => {
-                self.count_heartbeat(from, round, &sessions);
-                self.with_agent(effects, |agent, host| agent.note_heartbeat(from, &sessions, host));
+                self.receive_heartbeat(from, round, &sessions, &[], effects)
             }
-            Peer::Confirmed { round, index, ended } => self.confirm(round, index, ended, effects),
+            Peer::QueryHeartbeat { round, sessions, silent } => {
+                self.receive_heartbeat(from, round, &sessions, &silent, effects);
+            }
+            Peer::Confirmed { round, index, ended } => {
+                self.confirm(round, index, ended, Box::default(), effects)
+            }
+            Peer::QueryConfirmed { round, index, ended, remaining } => {
+                self.confirm(round, index, ended, remaining, effects);
+            }
             Peer::HostHeartbeat(node) => {
                 self.with_agent(effects, |agent, host| agent.note_host_heartbeat(node, host));
             }
             // These failed the guards above: they come from the wrong sender.
-            Peer::Forward(_) | Peer::Started | Peer::Capture(_) => {}
+            Peer::Forward(_) | Peer::Started | Peer::Capture(_) | Peer::Synced => {}
         }
     }
 }

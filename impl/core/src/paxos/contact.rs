@@ -7,7 +7,8 @@
 //! no extra messages, and an idle one sends one probe to each peer per period.
 //!
 //! A leader with a stalled disk still reaches its peers, but accepts no more commands once its window is full. So
-//! a leader also steps down if its own votes from before a period are not durable by the end of that period.
+//! a leader also steps down if, at the end of a period, its disk lacks a slot that was chosen before that period.
+//! If the disks of the others are just as slow, it leads on: no successor would do better.
 //!
 //! In the leader's state, `floor..next` are the slots that it has proposed, and `peers` has each member's progress,
 //! including its own. `matched` and `due_on_disk` are exclusive slot bounds: what a member has, and what the
@@ -29,7 +30,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             leader.answered = vec![false; usize::from(self.config.replicas)];
             leader.answered[usize::from(self.id.0)] = true;
             // Without tracked progress, the disk is not checked: nothing beyond the ballot's first slot is due.
-            leader.due_on_disk = if leader.peers.is_empty() { leader.floor } else { leader.next };
+            leader.due_on_disk = if leader.peers.is_empty() { leader.floor } else { self.chosen };
             effects.set_timer(TimerKind::Election);
         }
     }
@@ -72,12 +73,17 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let is_disk_stalled = own_progress.is_some_and(|progress| progress.matched < leader.due_on_disk);
 
         if self.config.quorum_check && (is_disk_stalled || !has_quorum) {
-            self.step_down(None, effects);
-            self.suspects_leader = self.config.pre_vote;
+            self.resign(effects);
             return;
         }
 
         self.give_up_transfer(effects);
         self.begin_period(effects);
+    }
+
+    /// Steps down without a successor, and grants pre-votes from then on.
+    pub(crate) fn resign(&mut self, effects: &mut Effects<Self>) {
+        self.step_down(None, effects);
+        self.suspects_leader = self.config.pre_vote;
     }
 }

@@ -44,6 +44,15 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
+    /// Makes the unacknowledged proposals to a member count as unsent.
+    pub(crate) fn rewind(&mut self, member: NodeId) {
+        if let Role::Leader(leader) = &mut self.role
+            && let Some(progress) = leader.peers.get_mut(usize::from(member.0))
+        {
+            progress.sent = progress.matched;
+        }
+    }
+
     /// Sends a proposal to each other replica that has space in its flow-control window.
     pub(super) fn send_to_peers(&mut self, proposal: &Proposal<C>, effects: &mut Effects<Self>) {
         let peers = self.peers();

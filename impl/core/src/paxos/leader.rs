@@ -75,6 +75,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
+    /// Queues a command that has passed `admit`. The caller must call `flush` before the next input.
+    pub(crate) fn stage(&mut self, command: C) {
+        if let Role::Leader(leader) = &mut self.role {
+            leader.weight += command.weight();
+            leader.queue.push(Value::Command(command));
+        }
+    }
+
     /// How many more slots may be proposed now. The window limits the number of unchosen slots, and also the
     /// number of slots that are not yet on the leader's disk.
     fn free_slots(&self) -> u64 {
@@ -87,7 +95,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     }
 
     /// Proposes queued commands, as far as the window allows.
-    fn flush(&mut self, effects: &mut Effects<Self>) {
+    pub(crate) fn flush(&mut self, effects: &mut Effects<Self>) {
         let free_slots = self.free_slots();
         let Role::Leader(leader) = &mut self.role else { return };
         let count = leader.queue.len().min(usize::try_from(free_slots).unwrap_or(usize::MAX));

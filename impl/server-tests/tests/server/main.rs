@@ -22,6 +22,7 @@ mod quota;
 mod reference;
 mod replication;
 mod single;
+mod slow;
 mod storage;
 mod stress;
 mod tls;

@@ -5,6 +5,7 @@
 //! | `--summary` | the tables of `docs/performance.md`, in about five minutes |
 //! | `consul` | Consul's API beside three servers of Consul, for `docs/performance-http.md`, in two minutes |
 //! | `agents` | a host's agent beside Consul's, and 100 to 1,000 simulated agents, for `docs/agent.md`, in two minutes |
+//! | `stress` | slow syncs beside ZooKeeper, and four kinds of failover, for `docs/operations-timers.md`, in five minutes |
 //! | none | `quorated` alone with a smaller tree, in half a minute |
 //! | `--test` | every step with every system, too briefly to measure anything |
 //!
@@ -18,6 +19,8 @@ mod load;
 mod protocol;
 mod scale;
 mod session;
+#[cfg(unix)]
+mod stress;
 mod system;
 mod table;
 mod zookeeper;
@@ -68,7 +71,7 @@ async fn run(arguments: &[String]) -> Result<()> {
     // `cargo bench WORD` passes its filter to every bench.
     let has_filter = arguments.iter().any(|argument| !argument.starts_with('-'));
     let [load, failover, scale] = PARTS.map(|part| !has_filter || has(part));
-    if has("--list") || !(load || failover || scale || has("consul") || has("agents")) {
+    if has("--list") || !(load || failover || scale || has("consul") || has("agents") || has("stress")) {
         return Ok(());
     }
     if !cfg!(target_os = "linux") {
@@ -80,7 +83,7 @@ async fn run(arguments: &[String]) -> Result<()> {
     let ((comparison, scaling), systems) = if is_smoke_test {
         println!("A smoke test: these figures mean nothing.\n");
         (SMOKE_TEST, &System::ALL[..])
-    } else if has("--summary") || has("consul") || has("agents") {
+    } else if has("--summary") || has("consul") || has("agents") || has("stress") {
         (MEASUREMENT, &System::ALL[..])
     } else {
         println!("A brief run without peers. `cargo bench --bench peers -- --summary` compares with them.\n");
@@ -96,6 +99,10 @@ async fn run(arguments: &[String]) -> Result<()> {
         let (counts, idle_ms) = if is_smoke_test { ([2, 20], 100) } else { ([100, 1_000], 12_000) };
         let run = consul::agents::run(counts, Duration::from_millis(idle_ms));
         println!("{}", cluster::bounded("measuring agents", run).await?);
+    }
+    #[cfg(unix)]
+    if has("stress") || (is_smoke_test && !has_filter) {
+        println!("{}", stress::run(is_smoke_test).await?);
     }
     if scale {
         println!("{}", scale::run(&scaling).await?);

@@ -10,6 +10,7 @@ mod options;
 mod properties;
 mod security;
 mod size;
+mod timing;
 mod zoo_cfg;
 
 pub(crate) use host::HostFlags;
@@ -212,6 +213,7 @@ fn node_config(options: &Options, peers: &peers::Settings) -> Result<node::Confi
         *ticks = *ticks * config.tick_ms / tick_ms;
     }
     config.tick_ms = tick_ms;
+    config.timing = timing::settings(options)?;
 
     config.validate()?;
     Ok(config)

@@ -82,6 +82,18 @@ pub(super) struct Options {
     /// The longest session timeout [default: 40000]
     #[arg(long, value_name = "MS")]
     pub(super) max_session_timeout_ms: Option<u32>,
+    /// The period of the leader's heartbeats [default: 100]
+    #[arg(long, value_name = "MS")]
+    pub(super) heartbeat_ms: Option<u32>,
+    /// The least wait before a proposal is repeated [default: 250]
+    #[arg(long, value_name = "MS")]
+    pub(super) resend_ms: Option<u32>,
+    /// The least silence of a leader before an election [default: 1000]
+    #[arg(long, value_name = "MS")]
+    pub(super) election_timeout_ms: Option<u32>,
+    /// The longest wait for a slow quorum [default: 10000]
+    #[arg(long, value_name = "MS")]
+    pub(super) sync_limit_ms: Option<u32>,
     /// The most client connections [default: 0, as many as the limit on open files allows]
     #[arg(long, value_name = "N")]
     pub(super) max_connections: Option<u32>,
@@ -292,6 +304,10 @@ impl Options {
             quota_bytes: self.quota_bytes.or(file.quota_bytes),
             min_session_timeout_ms: self.min_session_timeout_ms.or(file.min_session_timeout_ms),
             max_session_timeout_ms: self.max_session_timeout_ms.or(file.max_session_timeout_ms),
+            heartbeat_ms: self.heartbeat_ms.or(file.heartbeat_ms),
+            resend_ms: self.resend_ms.or(file.resend_ms),
+            election_timeout_ms: self.election_timeout_ms.or(file.election_timeout_ms),
+            sync_limit_ms: self.sync_limit_ms.or(file.sync_limit_ms),
             max_connections: self.max_connections.or(file.max_connections),
             max_connections_per_ip: self.max_connections_per_ip.or(file.max_connections_per_ip),
             max_frame_bytes: self.max_frame_bytes.or(file.max_frame_bytes),

@@ -101,6 +101,18 @@ fn a_peer_beyond_loopback_needs_a_secret_or_the_waiver() {
 }
 
 #[test]
+fn the_timers_are_settings() {
+    assert_eq!(zoo("", "tickTime=2000\nsyncLimit=7").node.timing.sync_limit_ms, 14_000);
+
+    let timing = load(&[], "--heartbeat-ms 50 --resend-ms 60 --election-timeout-ms 300").unwrap().node.timing;
+    assert_eq!([timing.heartbeat_ms, timing.resend_ms, timing.election_ms], [50, 60, 300]);
+
+    for (args, cause) in [("--heartbeat-ms 400", "3 times heartbeat_ms"), ("--resend-ms 0", "resend_ms")] {
+        assert!(load(&[], args).unwrap_err().to_string().contains(cause), "{args}");
+    }
+}
+
+#[test]
 fn tick_time_sets_the_session_timeouts_and_only_short_sessions_change_the_tick() {
     let timing = |text| {
         let node = zoo("", text).node;

@@ -23,7 +23,7 @@ use tracing::{info, warn};
 const TICK_TIME: u32 = 3000;
 
 /// The prefixes of keys that are safe to ignore: they tune features that quorated lacks or manages by itself.
-const NEEDLESS: &str = "initLimit syncLimit electionAlg autopurge. admin. snapCount preAllocSize standaloneEnabled \
+const NEEDLESS: &str = "initLimit electionAlg autopurge. admin. snapCount preAllocSize standaloneEnabled \
                         extendedTypesEnabled metricsProvider. serverCnxnFactory syncEnabled leaderServes cnxTimeout";
 
 /// Switches that turn on TLS, SASL or mandatory authentication.
@@ -250,6 +250,7 @@ impl File {
             Some(self.take_timeout("minSessionTimeout", tick.saturating_mul(2))?);
         options.max_session_timeout_ms =
             Some(self.take_timeout("maxSessionTimeout", tick.saturating_mul(20))?);
+        options.sync_limit_ms = self.take("syncLimit")?.map(|ticks| tick.saturating_mul(ticks));
 
         options.max_connections = self.take("maxCnxns")?;
         options.max_connections_per_ip = self.take("maxClientCnxns")?;

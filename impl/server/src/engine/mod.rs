@@ -132,7 +132,7 @@ impl Engine {
 
         let mut outputs = Outputs {
             now,
-            timers: Timers::new(Duration::from_millis(config.tick_ms.into()), now),
+            timers: Timers::new(Duration::from_millis(config.tick_ms.into()), config.timing, now),
             has_armed_election: false,
             disk,
             links: links.clone(),
@@ -437,6 +437,7 @@ impl Engine {
         self.outputs.notices = notices;
 
         self.outputs.disk.flush();
+        self.outputs.timers.adapt(self.driver.machine().timing(), self.outputs.now);
 
         let log = self.driver.machine().replica().durable();
         self.outputs.links.set_blank(log.end().0 == 0 && log.snapshot.is_none());

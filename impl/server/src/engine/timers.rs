@@ -4,15 +4,12 @@
 //! reason to think that nobody leads. That cannot depose a healthy leader: a campaign needs the pre-votes of a quorum, and a voter grants
 //! one only if its own timer has fired since it last heard the leader.
 
-use quorate_core::node::Timer;
+use quorate_core::node::{Timer, Timing};
 use quorate_core::paxos::TimerKind;
 use std::ops::Range;
 use std::time::Duration;
 use tokio::time::Instant;
 
-const HEARTBEAT: Duration = Duration::from_millis(100);
-const RESEND: Duration = Duration::from_millis(250);
-const ELECTION_MS: Range<u64> = 1_000..2_000;
 const QUICK_ELECTION_MS: Range<u64> = 20..100;
 /// The quick timeout doubles after this many attempts, and at most `MAX_DOUBLINGS` times.
 const ATTEMPTS_PER_DOUBLING: u32 = 5;
@@ -28,6 +25,9 @@ pub(super) struct Timers {
     /// The armed timers with their deadlines.
     armed: Vec<(Timer, Instant)>,
     tick: Duration,
+    timing: Timing,
+    /// While the election timer runs for its long timeout: when it was armed, and its random factor.
+    election: Option<(Instant, f64)>,
     /// The deadline of the last tick that was armed.
     last_tick: Instant,
     /// The quick election timeouts since a leader was last heard, or a peer came up.
@@ -37,8 +37,16 @@ pub(super) struct Timers {
 }
 
 impl Timers {
-    pub(super) fn new(tick: Duration, now: Instant) -> Timers {
-        Timers { armed: Vec::new(), tick, last_tick: now, attempts: 0, is_recovering: false }
+    pub(super) fn new(tick: Duration, timing: Timing, now: Instant) -> Timers {
+        Timers {
+            armed: Vec::new(),
+            tick,
+            timing,
+            election: None,
+            last_tick: now,
+            attempts: 0,
+            is_recovering: false,
+        }
     }
 
     /// Arms a timer. The election timer gets its long timeout.
@@ -50,12 +58,30 @@ impl Timers {
                 self.last_tick = if scheduled > now { scheduled } else { now + self.tick };
                 self.last_tick
             }
-            ELECTION => now + Duration::from_millis(fastrand::u64(ELECTION_MS)),
-            Timer::Log(TimerKind::Resend) => now + RESEND,
-            _ => now + HEARTBEAT,
+            ELECTION => {
+                let factor = 1.0 + fastrand::f64();
+                self.election = Some((now, factor));
+                now + millis(self.timing.election_ms).mul_f64(factor)
+            }
+            Timer::Log(TimerKind::Resend) => now + millis(self.timing.resend_ms),
+            _ => now + millis(self.timing.heartbeat_ms),
         };
         self.cancel(timer);
         self.armed.push((timer, deadline));
+    }
+
+    /// Adopts the node's adapted durations. A running election timer follows them, unless it was hastened.
+    pub(super) fn adapt(&mut self, timing: Timing, now: Instant) {
+        let previous = std::mem::replace(&mut self.timing, timing);
+
+        if previous.election_ms != timing.election_ms
+            && let Some((armed_at, factor)) = self.election
+            && let Some((_, deadline)) = self.armed.iter_mut().find(|(timer, _)| *timer == ELECTION)
+        {
+            // A deadline in the past would look like a stall, and one that was put off for a stall must stay so.
+            let earliest = (now + GRACE).min(*deadline);
+            *deadline = earliest.max(armed_at + millis(timing.election_ms).mul_f64(factor));
+        }
     }
 
     /// Starts every armed timer anew.
@@ -78,6 +104,7 @@ impl Timers {
     }
 
     pub(super) fn fire_election_by(&mut self, latest: Instant) {
+        self.election = None;
         if let Some((_, deadline)) = self.armed.iter_mut().find(|(timer, _)| *timer == ELECTION) {
             *deadline = latest.min(*deadline);
         }
@@ -122,6 +149,10 @@ impl Timers {
     }
 }
 
+fn millis(ms: u32) -> Duration {
+    Duration::from_millis(ms.into())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -129,7 +160,7 @@ mod tests {
     /// Timers with a tick of 100 ms that was armed at 0 ms, and the instant of each millisecond.
     fn ticking() -> (Timers, impl Fn(u64) -> Instant) {
         let start = Instant::now();
-        let mut timers = Timers::new(Duration::from_millis(100), start);
+        let mut timers = Timers::new(Duration::from_millis(100), Timing::default(), start);
         timers.set(Timer::Tick, start);
         (timers, move |ms| start + Duration::from_millis(ms))
     }
@@ -178,9 +209,28 @@ mod tests {
     }
 
     #[test]
+    fn a_running_election_timer_adapts_unless_it_was_hastened() {
+        let (mut timers, at) = ticking();
+        let mut slow = Timing::default();
+        slow.election_ms = 5_000;
+
+        timers.set(ELECTION, at(0));
+        timers.adapt(slow, at(50));
+        assert_eq!(timers.pop_due(at(100)), Some(Timer::Tick), "the tick never adapts");
+        assert!((at(5_000)..=at(10_000)).contains(&timers.next_deadline().unwrap()));
+
+        timers.adapt(Timing::default(), at(100));
+        assert!((at(1_000)..=at(2_000)).contains(&timers.next_deadline().unwrap()));
+
+        timers.hasten_election(at(100));
+        timers.adapt(slow, at(100));
+        assert_eq!(timers.pop_due(at(200)), Some(ELECTION));
+    }
+
+    #[test]
     fn a_hastened_election_comes_within_100_ms_and_then_backs_off() {
         let now = Instant::now();
-        let mut timers = Timers::new(HEARTBEAT, now);
+        let mut timers = Timers::new(millis(100), Timing::default(), now);
         let wait_ms = |timers: &Timers| (timers.next_deadline().unwrap() - now).as_millis() as u64;
         for attempt in 0..100 {
             timers.set(ELECTION, now);

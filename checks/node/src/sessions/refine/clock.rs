@@ -89,6 +89,7 @@ impl Clock {
             {
                 vec![Action::Hear(server, session.0)]
             }
+            Event::Queried(session, ms) => vec![Action::Query(server, session.0, (ms / self.tick_ms).into())],
             Event::Ticked { expiring, has_room } => {
                 let mut actions = vec![Action::Tick(server)];
                 actions.extend(expiring.iter().map(|session| Action::Propose(server, session.0)));
@@ -139,6 +140,11 @@ impl Clock {
 
 pub(crate) fn layer() -> Layer {
     Layer::of::<Clock>(|start| Timers::starting_at(start.clone()))
+}
+
+/// For nodes in format 2, which ask the leader about silent sessions.
+pub(crate) fn layer_with_queries() -> Layer {
+    Layer::of::<Clock>(|start| Timers::starting_at(start.clone()).with_queries())
 }
 
 /// Adds the searches of the model alone, with and without its planted defects.

@@ -17,3 +17,5 @@ mod read_only;
 mod refusals;
 mod seed;
 mod sessions;
+mod slow;
+mod timed;

@@ -74,6 +74,9 @@ fn a_late_confirmation_counts_from_the_sending_of_its_heartbeat() {
     check(20, 0, &[], |_, draw, _| {
         let mut config = Config::new(3);
         config.ready_ticks = draw.pick(&[3, 5, 32]);
+        // The timeout has no room to adapt.
+        config.timing.election_ms = config.tick_ms;
+        config.timing.sync_limit_ms = config.ready_ticks * config.tick_ms;
         let (mut world, delay) = (World::new(config), draw.around(config.ready_ticks.into()));
         world.cluster.timer(1, Timer::Tick);
         let heartbeat = std::mem::take(&mut world.cluster.network);

@@ -175,13 +175,27 @@ fn a_quorum_check_without_heartbeats_is_an_invalid_configuration() {
 
 /// Sending heartbeats needs no disk write, so the followers do not notice that the leader's disk hangs.
 #[test]
-fn a_leader_whose_disk_hangs_steps_down() {
+fn a_leader_steps_down_once_a_quorum_has_synced_for_a_whole_period_what_it_has_not() {
     let mut cluster = Cluster::new(Config { peer_window: 8, ..checked(3) });
     cluster.elect(0);
     period(&mut cluster, 0, |_| true);
     assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
     cluster.sync_at_once = false;
     cluster.submit(0, 7);
-    (0..2).for_each(|_| period(&mut cluster, 0, |_| true));
+    cluster.deliver_all();
+    let writes = cluster.unsynced(1);
+    cluster.sync(1, writes);
+
+    for _ in 0..3 {
+        period(&mut cluster, 0, |_| true);
+    }
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader, "one faster disk is no quorum");
+
+    let writes = cluster.unsynced(2);
+    cluster.sync(2, writes);
+    period(&mut cluster, 0, |_| true);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader, "that was only part of a period");
+
+    period(&mut cluster, 0, |_| true);
     assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower);
 }

@@ -3,7 +3,6 @@
 use super::timers::STALLED;
 use crate::catalog::{Name, Status, Timer, Transaction};
 use crate::node::entry::{Command, Entry, EntryKind};
-use crate::node::message::{Peer, PeerMessage};
 use crate::node::{Message, Node, State};
 use crate::paxos::Value;
 use quorate_machine::NodeId;
@@ -64,6 +63,6 @@ impl Message {
     /// Whether this is a heartbeat which says that its sender runs its checks.
     #[doc(hidden)]
     pub fn is_sign_of_life(&self) -> bool {
-        matches!(self, Message::Peer(PeerMessage(Peer::Heartbeat { sessions, .. })) if !sessions.contains(&STALLED))
+        crate::node::inspect::reported(self).is_some_and(|sessions| !sessions.contains(&STALLED))
     }
 }

@@ -255,6 +255,11 @@ impl Agent {
             return;
         }
 
+        // This leader may be isolated, and must not take the others' silence for their failure.
+        if host.leads && host.heartbeats.is_overdue() {
+            return;
+        }
+
         self.clock += 1;
         self.propose_elapsed(host);
         self.run_monitors(host);

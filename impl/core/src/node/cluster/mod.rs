@@ -193,11 +193,15 @@ impl Node {
 
     /// Sends a message of the replica, tagged with its configuration.
     pub(super) fn send_paxos(&mut self, to: NodeId, message: LogMessage) {
-        let message = match self.cluster.configuration() {
+        let message = self.tag_paxos(message);
+        self.deferred.send(self.cluster.node_of(to), message);
+    }
+
+    pub(super) fn tag_paxos(&self, message: LogMessage) -> Message {
+        match self.cluster.configuration() {
             0 => Message::Paxos(message),
             configuration => Peer::Paxos(configuration, Box::new(message)).into(),
-        };
-        self.deferred.send(self.cluster.node_of(to), message);
+        }
     }
 
     /// Passes a message to the replica if it is from the same configuration, or is catch-up between two configurations.
@@ -216,6 +220,7 @@ impl Node {
         let current = self.cluster.configuration();
         if configuration == current {
             self.witness(sender, &message);
+            self.resume_at_gap(sender, &message);
             self.replica.handle(Input::Message { from, message }, &mut self.from_log);
             return;
         }

@@ -1,7 +1,7 @@
 //! Agents whose links fail in part.
 
-use super::network::{Cut, Network};
 use quorate_server_fixtures::cluster::{Cluster, wait_for, wait_until};
+use quorate_server_fixtures::network::{Cut, Network};
 use quorate_server_fixtures::rest::Rest;
 use serde_json::json;
 use std::net::TcpListener;

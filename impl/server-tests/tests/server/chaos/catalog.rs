@@ -2,10 +2,10 @@
 
 use super::SERVERS;
 use super::faults::{Fault, Length, Plan};
-use super::network::Network;
 use crate::environment::{is_full_tier, seeded};
 use fastrand::Rng;
 use quorate_server_fixtures::cluster::{Cluster, wait_for, wait_until};
+use quorate_server_fixtures::network::Network;
 use quorate_server_fixtures::rest::{Response, Rest};
 use std::net::SocketAddr;
 use std::sync::Arc;

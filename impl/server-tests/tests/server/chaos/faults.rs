@@ -1,9 +1,9 @@
 //! The faults, and the plan of each round.
 
 use super::SERVERS;
-use super::network::{Cut, Network};
 use fastrand::Rng;
 use quorate_server_fixtures::cluster::Cluster;
+use quorate_server_fixtures::network::{Cut, Network};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Fault {

@@ -6,7 +6,7 @@
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `faults.rs`, `network.rs` | the faults, and the proxies between the servers |
+//! | `faults.rs` | the faults |
 //! | `session.rs` | a client that reconnects; its zxids never go back |
 //! | `registers.rs` | pipelined reads and writes; linearizability, and the order within a session |
 //! | `lock.rs` | contenders for a lock; their fencing tokens rise |
@@ -20,7 +20,6 @@ mod catalog;
 mod faults;
 mod lock;
 mod members;
-mod network;
 mod registers;
 mod session;
 
@@ -29,8 +28,8 @@ use audit::Audit;
 use fastrand::Rng;
 use faults::{Fault, Length, Plan};
 use lock::Lock;
-use network::Network;
 use quorate_server_fixtures::cluster::{Cluster, wait_until};
+use quorate_server_fixtures::network::Network;
 use registers::{Round, Worker};
 use session::Session;
 use std::collections::BTreeMap;

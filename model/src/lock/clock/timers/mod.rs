@@ -9,6 +9,7 @@
 //! | a leader takes its timers from its state, which may come from a snapshot | `TakeOver` |
 //! | a leader crashes, or steps down before it has applied its successor's entry | `StepDown` |
 //! | a leader has no room for an expiry, and tries again at its next tick | `Defer` |
+//! | a server asks how long the session of a silent client has left | `Query` |
 //!
 //! Followers keep no timers, so their progress is not modelled. Only the enumeration of actions for a search is bounded.
 //!
@@ -41,12 +42,19 @@ enum Defect {
 pub struct Timers {
     start: State,
     planted: Option<Defect>,
+    has_queries: bool,
 }
 
 impl Timers {
     /// The model with this initial state.
     pub fn starting_at(start: State) -> Timers {
-        Timers { start, planted: None }
+        Timers { start, planted: None, has_queries: false }
+    }
+
+    /// Adds [`Action::Query`] to the actions that a search takes, and that a refinement must cover.
+    #[must_use]
+    pub fn with_queries(self) -> Timers {
+        Timers { has_queries: true, ..self }
     }
 }
 
@@ -76,6 +84,11 @@ impl Model for Timers {
             }
             for key in 0..KEYS {
                 actions.extend([Action::Hear(server, key), Action::Propose(server, key)]);
+                if self.has_queries
+                    && let Some(timer) = state.timer(server, key)
+                {
+                    actions.push(Action::Query(server, key, timer.remaining()));
+                }
             }
         }
     }
@@ -99,7 +112,12 @@ impl Spec for Timers {
     }
 
     fn kinds(&self) -> Vec<Kind> {
-        ["Order", "TakeOver", "Apply", "StepDown", "Tick", "Hear", "Propose", "Defer"].map(Kind).to_vec()
+        let mut kinds =
+            ["Order", "TakeOver", "Apply", "StepDown", "Tick", "Hear", "Propose", "Defer"].map(Kind).to_vec();
+        if self.has_queries {
+            kinds.push(Kind("Query"));
+        }
+        kinds
     }
 
     fn kind(&self, action: &Action) -> Kind {
@@ -112,6 +130,7 @@ impl Spec for Timers {
             Action::Hear(..) => "Hear",
             Action::Propose(..) => "Propose",
             Action::Defer(_) => "Defer",
+            Action::Query(..) => "Query",
         })
     }
 

@@ -19,7 +19,7 @@ pub fn planted() -> Vec<Scope<Timers>> {
     let plant = |name, defect, says, property, steps| Scope {
         name,
         says,
-        model: Timers { start: led(), planted: Some(defect) },
+        model: Timers { planted: Some(defect), ..Timers::starting_at(led()) },
         depth: Some(steps + 1),
         expect: vec![(property, Expectation::Violated { steps })],
     };

@@ -48,6 +48,8 @@ pub enum Action {
     Propose(Server, Key),
     /// A leader has no room for proposals, and leaves the expiries that are due to its next tick.
     Defer(Server),
+    /// A leader answers a query: the timer has this many whole ticks left. Unlike a heartbeat, a query restarts nothing.
+    Query(Server, Key, u64),
 }
 
 /// A running timer.
@@ -64,6 +66,11 @@ impl Timer {
     /// The first tick may come just after the heartbeat, so it does not count.
     pub(super) fn is_due(&self) -> bool {
         self.quiet > self.timeout
+    }
+
+    /// The ticks that pass before the one at which it is due.
+    pub(super) fn remaining(&self) -> u64 {
+        self.timeout.saturating_sub(self.quiet)
     }
 }
 

@@ -38,6 +38,10 @@ impl Timers {
                 state.is_timing(server, key),
                 "the leader accepts a heartbeat after it has proposed or applied the expiry (LK-S10)",
             ),
+            Action::Query(server, key, ticks) => require(
+                state.timer(server, key).is_some_and(|timer| timer.remaining() == ticks),
+                "the leader misstates the time that a session has left (ND-S9)",
+            ),
             Action::Propose(server, key) => require(
                 state.timer(server, key).is_some_and(Timer::is_due),
                 "the leader proposes an expiry before a full timeout without a heartbeat (LK-S10)",
@@ -75,6 +79,7 @@ impl State {
             Action::Hear(server, key) => self.hear(server, key),
             Action::Propose(server, key) => self.propose(server, key),
             Action::Defer(server) => self.defer(server),
+            Action::Query(..) => {}
         }
     }
 

@@ -1,0 +1,53 @@
+//! The scopes in which a leader holds commands back for a slow commit, or drops repetitions of data in transit. Neither may lose anything.
+
+use super::property::lives;
+use super::upgraded;
+use crate::client::Action::{Connect, Write};
+use crate::members::Prelude;
+use crate::scopes::{Checked, LEADER, Tiered, role, snapshotting, with_ticks};
+use crate::start::Bounds;
+use quorate::world::Member;
+use quorate_core::node::{Config, Timer};
+use quorate_core::paxos::TimerKind;
+use quorate_spec::Tier::Full;
+
+pub(crate) const TIERED: &[Tiered] = &[(Full, slow_commit), (Full, entries), (Full, chunks)];
+
+/// A commit that spans three ticks is slow.
+fn slow_commit() -> Checked {
+    let mut nodes = upgraded(2, 0);
+    for config in &mut nodes {
+        config.timing.election_ms = 3;
+        config.log.batch = 2;
+    }
+
+    let prelude =
+        Prelude::new(nodes, None).session(u32::MAX, &[Connect(LEADER)], &[Write, Write, Write, Write]);
+    let scope = with_ticks(prelude.scope("slow-commit").fifo(0), &[(LEADER, 5)]);
+    Checked {
+        says: "a client pipelines four writes, and the leader groups them after a slow commit",
+        model: scope.world().claim(lives),
+    }
+}
+
+/// One write, of whose messages two may be lost. The leader's `timer` makes it repeat them twice.
+fn repeating(name: &'static str, nodes: Vec<Config>, timer: TimerKind) -> Bounds {
+    let prelude = Prelude::new(nodes, None).session(u32::MAX, &[Connect(LEADER)], &[Write]);
+    let scope = prelude.scope(name).lossy(2, 0);
+    with_ticks(scope.timer_of(role(LEADER), Member::Server(Timer::Log(timer)), 2), &[(LEADER, 1)])
+}
+
+fn entries() -> Checked {
+    Checked {
+        says: "a leader repeats a proposal that is late or lost, and sends a marker behind it",
+        model: repeating("transit-entries", upgraded(2, 0), TimerKind::Resend).world().claim(lives),
+    }
+}
+
+fn chunks() -> Checked {
+    let nodes = snapshotting(upgraded(1, 1), LEADER);
+    Checked {
+        says: "an observer asks again for a snapshot whose chunks are late or lost",
+        model: repeating("transit-chunks", nodes, TimerKind::Heartbeat).world().claim(lives),
+    }
+}

@@ -1,0 +1,173 @@
+//! Slow disks, slow links and silent clients, in virtual time.
+
+use crate::node::cluster::{create_with, data};
+use crate::node::timed::Timed;
+use quorate_core::lock::Lifetime;
+use quorate_core::node::{ClientRequest, Config, FORMAT, Timing};
+
+const HUNG: u64 = u64::MAX;
+
+fn cluster() -> Timed {
+    let mut config = Config::new(3);
+    config.max_session_ms = 90_000;
+    Timed::new(config, FORMAT)
+}
+
+/// A cluster with a writer at each node, whose syncs have just begun to take this long.
+fn writing(sync_ms: u64, timeout_ms: u32) -> Timed {
+    let mut cluster = cluster();
+    for client in [0, 1, 2].map(|node| cluster.connect(node, timeout_ms)) {
+        cluster.keep_writing(client);
+    }
+    for host in &mut cluster.hosts {
+        host.sync_ms = sync_ms;
+    }
+    cluster
+}
+
+#[test]
+fn with_slow_syncs_writes_go_on_and_sessions_open_without_an_election() {
+    for (sync_ms, zookeepers_writes) in [(1_000, 43), (1_500, 24), (2_500, 15)] {
+        let mut cluster = writing(sync_ms, 10_000);
+        let ballot = cluster.node(0).replica().promised();
+
+        cluster.run(25_000);
+        assert!(cluster.writes >= zookeepers_writes, "{} writes with syncs of {sync_ms} ms", cluster.writes);
+
+        for node in 0..3 {
+            cluster.connect(node, 10_000);
+            assert_eq!(cluster.node(node).replica().promised(), ballot);
+        }
+    }
+}
+
+#[test]
+fn with_slow_syncs_a_lost_leader_is_replaced() {
+    let mut cluster = writing(2_500, 40_000);
+    let [leader, follower, other] = cluster.roles();
+    cluster.run(10_000);
+
+    cluster.host(leader).is_cut_off = true;
+    let elected_ms = cluster.run_until(|cluster| cluster.leads(follower) || cluster.leads(other));
+    assert!(elected_ms <= 10_000, "{elected_ms} ms");
+
+    cluster.run(6_000);
+    cluster.connect(follower, 10_000);
+}
+
+#[test]
+fn timeouts_follow_the_round_trips_and_return_to_their_settings() {
+    let mut cluster = cluster();
+    let [leader, follower, _] = cluster.roles();
+
+    for latency_ms in [200, 400, 700] {
+        cluster.latency_ms = latency_ms;
+        cluster.run(8_000);
+    }
+    assert_eq!(cluster.node(follower).timing().election_ms, 5_000);
+    assert!(cluster.leads(leader));
+    cluster.connect(follower, 40_000);
+
+    cluster.latency_ms = 0;
+    cluster.run(12_000);
+    assert_eq!(cluster.node(follower).timing(), Timing::default());
+}
+
+#[test]
+fn a_leader_whose_disk_alone_hangs_yields_within_two_unadapted_periods() {
+    let mut cluster = writing(0, 10_000);
+    let [leader, ..] = cluster.roles();
+    cluster.host(leader).sync_ms = HUNG;
+
+    assert!(cluster.run_until(|cluster| !cluster.leads(leader)) <= 4_000);
+}
+
+#[test]
+fn a_leader_without_a_quorum_of_disks_steps_down_at_the_sync_limit_and_clients_are_released() {
+    let mut cluster = writing(HUNG, 90_000);
+    let [leader, ..] = cluster.roles();
+
+    let led_ms = cluster.run_until(|cluster| !cluster.leads(leader));
+    assert!((10_000..=10_200).contains(&led_ms), "{led_ms} ms");
+
+    cluster.run(10_000);
+    assert!((0..3).all(|node| cluster.node(node).sessions().count() == 0));
+}
+
+#[test]
+fn a_node_that_is_cut_off_releases_a_client_with_a_long_session_at_the_sync_limit() {
+    for role in 0..2 {
+        let mut cluster = cluster();
+        let node = cluster.roles()[role];
+        let client = cluster.connect(node, 90_000);
+        cluster.host(node).is_cut_off = true;
+
+        cluster.run(9_500);
+        cluster.send(client, ClientRequest::Ping);
+        assert!(cluster.is_connected(client));
+
+        cluster.run(500);
+        assert!(!cluster.is_connected(client));
+    }
+}
+
+/// An older release would not understand the query.
+#[test]
+fn a_silent_client_is_kept_for_nearly_its_timeout_once_the_cluster_is_upgraded() {
+    for (format, expected_ms) in [(FORMAT, 9_700..10_100), (1, 7_500..7_700)] {
+        let mut cluster = Timed::new(Config::new(3), format);
+        let [leader, follower, _] = cluster.roles();
+        let client = cluster.connect(follower, 10_000);
+
+        let kept_ms = cluster.run_until(|cluster| !cluster.is_connected(client));
+        assert!(expected_ms.contains(&kept_ms), "{kept_ms} ms in format {format}");
+
+        let lived_ms =
+            kept_ms + cluster.run_until(|cluster| cluster.node(leader).state().tree().session_count() == 0);
+        assert!((10_000..=10_250).contains(&lived_ms), "{lived_ms} ms in format {format}");
+    }
+}
+
+/// A follower misses 12 MB, and returns on a link of 8 Mbit/s. Returns the bytes that it is sent until the link is idle.
+fn catch_up_bytes(config: Config, is_new_connection: bool) -> u64 {
+    let mut cluster = Timed::new(config, FORMAT);
+    let [leader, follower, _] = cluster.roles();
+    let client = cluster.connect(leader, 40_000);
+
+    cluster.host(follower).is_cut_off = true;
+    for index in 0..120 {
+        cluster.send(client, create_with(&format!("/{index}"), data(&[7; 100_000]), Lifetime::Persistent));
+        cluster.run(25);
+    }
+
+    let host = cluster.host(follower);
+    host.bytes_per_ms = 1_000;
+    host.received_bytes = 0;
+    host.is_cut_off = false;
+    if is_new_connection {
+        cluster.reconnect();
+    }
+
+    cluster.run(16_000);
+    assert_eq!(cluster.node(follower).zxid(), cluster.node(leader).zxid());
+    cluster.host(follower).received_bytes
+}
+
+#[test]
+fn catch_up_on_a_slow_link_sends_each_byte_once() {
+    let by_log = Config::new(3);
+    let mut by_snapshot = by_log;
+    by_snapshot.log.retain = 0;
+
+    for config in [by_log, by_snapshot] {
+        let bytes = catch_up_bytes(config, true);
+        assert!((12_000_000..12_100_000).contains(&bytes), "{bytes} bytes");
+    }
+}
+
+/// The entries that fill the gap come in messages of 1 MB, which may reach beyond it.
+#[test]
+fn a_gap_within_a_connection_is_filled_without_repeating_all_that_follows() {
+    let bytes = catch_up_bytes(Config::new(3), false);
+    assert!(bytes < 14_000_000, "{bytes} bytes");
+}
