@@ -1,8 +1,8 @@
 //! The requests of clients and their replies, with the same content as ZooKeeper's frames.
 
 use super::change::Edit;
-use super::names::Names;
 use super::identity::{AclEntry, Identity};
+use super::names::Names;
 use super::operation::Operation;
 use crate::lock::{self, Data, Outcome, Password, SessionId, Stat, Zxid, watches::Interest};
 use quorate_machine::Weigh;

@@ -1,7 +1,7 @@
 //! The settings of a node.
 
-use super::identity::Schemes;
 use super::Timing;
+use super::identity::Schemes;
 use crate::{lock, paxos};
 use serde::{Deserialize, Serialize};
 

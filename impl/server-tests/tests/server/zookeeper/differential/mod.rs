@@ -11,8 +11,10 @@ use super::installed::{SUPER, ZooKeeper};
 use crate::environment::{is_full_tier, seed};
 use compare::Comparison;
 use draw::{Draw, Request, WatchClass};
-use quorate_server_fixtures::client::{Answer, Client, EVENT_XID, PING_XID, expect_end, get, new_session};
-use quorate_server_fixtures::cluster::Cluster;
+use quorate_server_fixtures::client::{
+    Answer, Client, EVENT_XID, PING_XID, expect_end, get, new_session, set,
+};
+use quorate_server_fixtures::cluster::{Cluster, wait_until};
 use quorate_wire::zookeeper::{Connect, Operation, opcode};
 use std::collections::BTreeMap;
 
@@ -57,6 +59,7 @@ fn random_requests_get_zookeepers_replies_and_events() {
         outcomes: BTreeMap::new(),
         counts: BTreeMap::new(),
     };
+    run.copy_members();
     while run.requests < if is_full { 100_000 } else { 3000 } {
         run.step();
     }
@@ -65,6 +68,20 @@ fn random_requests_get_zookeepers_replies_and_events() {
 }
 
 impl Run {
+    /// The standalone ZooKeeper lists no members, so it gets our list.
+    fn copy_members(&self) {
+        const CONFIG: &str = "/zookeeper/config";
+        let mut ours = Client::connect(self.cluster[0].zk_addr());
+        wait_until("the list of members", || ours.ok(get(CONFIG)).data() != Some(&[]));
+
+        let mut theirs = Client::connect(self.zookeeper.addr());
+        theirs.ok(Operation::Auth { scheme: "digest", credentials: Some(SUPER.0.as_bytes()) });
+        theirs.ok(set(CONFIG, ours.ok(get(CONFIG)).data().unwrap()));
+
+        ours.ok(Operation::CloseSession);
+        theirs.ok(Operation::CloseSession);
+    }
+
     fn step(&mut self) {
         let at = self.draw.below(LOGINS.len());
         if !matches!(self.sessions[at], Session::Connected(_)) {
