@@ -4,7 +4,8 @@
 //! from the git history, unless `QUORATE_FIRST_RELEASE` and `QUORATE_UNMARKED_RELEASE` give their paths. The argument `first` or
 //! `unmarked` selects one release.
 
-use quorate_server_fixtures::cluster::{Cluster, Server, wait_for, wait_until};
+use quorate_server_fixtures::client::{Client, set};
+use quorate_server_fixtures::cluster::{Cluster, Server, program, wait_for, wait_until};
 use quorate_server_fixtures::ledger::{Ledger, audit};
 use quorate_server_fixtures::log::batches;
 use quorate_server_fixtures::operator::{assert_fails, files, member, quorated, run, seed};
@@ -32,6 +33,11 @@ fn main() {
         a_rolling_upgrade_under_load_loses_no_write_and_no_session(&old);
         println!("A rolling upgrade from the release without marks has lost no write and no session");
 
+        jvm_flags_do_not_disturb_a_rolling_upgrade(&old);
+        println!(
+            "A cluster with JVM flags and skipACL has kept its access control through a rolling upgrade"
+        );
+
         the_old_release_reads_a_mark(&old);
         old_directories_and_backups_open(&old);
         println!("That release has read a mark, and its directory and its backup have opened");
@@ -58,6 +64,40 @@ fn release(variable: &str, commit: &str) -> PathBuf {
 fn wait_until_all_vote(cluster: &Cluster) {
     cluster.servers.iter().for_each(Server::wait_until_ready);
     wait_until("all to vote", || cluster.servers.iter().all(|it| it.metric("quorate_voting") == Some(1)));
+}
+
+fn jvm_flags_do_not_disturb_a_rolling_upgrade(old: &Path) {
+    let with_flags = |program: &Path| {
+        let mut command = Command::new(program);
+        command.env(
+            "SERVER_JVMFLAGS",
+            "-Dzookeeper.sslQuorum=true -Dzookeeper.sessionRequireClientSASLAuth=true",
+        );
+        command.env("JVMFLAGS", "-Djute.maxbuffer=10485760 -Djava.security.auth.login.config=absent");
+        command
+    };
+
+    let mut cluster = Cluster { servers: [1, 2, 3].map(Server::new).into() };
+    let line =
+        |server: &Server| format!("server.{}={}:1;{}\n", server.id, server.peer_addr(), server.zk_addr());
+    let members: String = cluster.servers.iter().map(line).collect();
+    for server in &mut cluster.servers {
+        server.write("zoo.cfg", format!("dataDir=data\nskipACL=yes\n{members}"));
+        server.write("data/myid", server.id.to_string());
+        server.add_args(&["--zoo-cfg", "zoo.cfg", "--http-addr", &server.http_addr().to_string()]);
+        server.spawn_with(with_flags(old));
+    }
+    wait_until_all_vote(&cluster);
+
+    // The last restart comes after the format has risen.
+    for index in [0, 1, 2, 0] {
+        cluster[index].stop();
+        cluster[index].spawn_with(with_flags(program().as_ref()));
+        wait_until_all_vote(&cluster);
+
+        let mut client = Client::connect(cluster[index].zk_addr());
+        assert_eq!(client.call(set("/zookeeper/config", b"")).error(), -102);
+    }
 }
 
 fn a_rolling_upgrade_under_load_loses_no_write_and_no_session(old: &Path) {

@@ -22,19 +22,16 @@ fn a_zoo_cfg_that_asks_for_security_or_other_quorums_is_refused() {
         "zookeeper.sslQuorum=true",
         "ssl.crl=true",
         "ssl.quorum.ciphersuites=TLS_AES_256_GCM_SHA384",
-        "ssl.enabledProtocols=TLSv1.3",
-        "quorum.auth.enableSasl=TRUE",
-        "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
-        "requireClientAuthScheme=sasl",
         "zookeeper.sessionRequireClientSASLAuth=true",
-        "enforce.auth.enabled=true",
+        "enforce.auth.enabled=yes",
     ];
     let others = [
         ("DigestAuthenticationProvider.digestAlg=SHA256", "quorated always offers the digest scheme"),
-        ("group.1=1:2:3", "quorated has only majority quorums"),
-        ("weight.1=2", "quorated has only majority quorums"),
+        ("oraclePath=oracle", "quorated has only majority quorums"),
     ];
-    for (line, reason) in security.map(|line| (line, "this asks for SASL")).into_iter().chain(others) {
+    for (line, reason) in
+        security.map(|line| (line, "quorated lacks this security option")).into_iter().chain(others)
+    {
         let expected = format!("zoo.cfg:2: {}: {reason}", line.split_once('=').unwrap().0);
         assert_refused(&[("zoo.cfg", &format!("dataDir=data\n{line}\n"))], "--zoo-cfg zoo.cfg", &expected);
     }
@@ -66,7 +63,7 @@ fn an_invalid_zoo_cfg_is_refused_with_its_cause() {
         ("dataDir=odd\nserver.1=OWN:1", "odd/myid: expected a server id such as 1, got \"server.1\""),
         ("sslQuorum=true", "TLS needs ssl.quorum.keyStore.location"),
         ("secureClientPort=0\nssl.keyStore.location=odd/myid", "TLS needs ssl.trustStore.location"),
-        ("secureClientPort=0\nssl.keyStore.location=odd/myid\nssl.clientAuth=none", "convert a JKS"),
+        ("secureClientPort=0\nssl.keyStore.location=odd/myid\nssl.clientAuth=none", "but found none"),
         ("dynamicConfigFile=absent", "cannot read absent"),
         ("dynamicConfigFile=absent\nserver.1=OWN:1", "the `server.` lines belong in that file"),
         ("dataDir=old", "old/version-2 holds ZooKeeper's data"),

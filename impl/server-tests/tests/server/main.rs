@@ -21,6 +21,7 @@ mod proxy;
 mod quota;
 mod reference;
 mod replication;
+mod secured;
 mod single;
 mod slow;
 mod storage;

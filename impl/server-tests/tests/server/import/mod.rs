@@ -85,8 +85,7 @@ fn compressed_snapshots_and_a_separate_log_directory_are_read() {
 
 #[test]
 fn nodes_keep_their_lifetimes_and_unsupported_access_lists_grant_nothing() {
-    let settings =
-        "snapCount=100\nauthProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider";
+    let settings = "snapCount=100\nauthProvider.1=org.apache.zookeeper.server.auth.KeyAuthenticationProvider";
     let Some(zookeeper) = ZooKeeper::start_with(settings) else { return };
     let (mut client, mut rng) = (Client::connect(zookeeper.addr()), seeded());
     for (at, place) in ["/snapshot", "/log"].into_iter().enumerate() {
@@ -98,11 +97,11 @@ fn nodes_keep_their_lifetimes_and_unsupported_access_lists_grant_nothing() {
             client.ok(create(&format!("{path}/kept"), b"", PERSISTENT));
         }
     }
-    client.ok(Operation::SetAcl { path: "/round-0", acl: acl(31, "sasl", "service"), version: -1 });
+    client.ok(Operation::SetAcl { path: "/round-0", acl: acl(31, "key", "service"), version: -1 });
     let dir = zookeeper.kill();
     assert_fails(
         quorated(dir.path(), "import data"),
-        "\"/round-0\" has the unsupported entry \"sasl:service\"",
+        "\"/round-0\" has the unsupported entry \"key:service\"",
     );
     let server = &mut import(1, &dir.path().join("data"), "--drop-unsupported-acls")[0];
     server.stop();

@@ -1,7 +1,7 @@
 //! Stock clients over TLS, and the reloading of certificates.
 
 use super::authority::{Authority, LOOPBACK};
-use crate::zookeeper::installed::{QUICK_JVM, ZOOKEEPER_JAR, succeeds};
+use crate::zookeeper::installed::{QUICK_JVM, ZOOKEEPER_JAR, class_path_with_tls, succeeds};
 use quorate_server_fixtures::client::{Client, four_letters, get, new_session};
 use quorate_server_fixtures::cluster::{Cluster, Port, Server, wait_until};
 use quorate_server_fixtures::operator::{assert_fails, quorated, run};
@@ -61,11 +61,9 @@ fn a_unified_port_serves_the_java_client_with_tls_and_others_without() {
         return;
     }
     let Some((server, _secure)) = start_zookeeper("client.portUnification=true") else { return };
-    let netty =
-        "buffer codec common handler resolver transport transport-classes-epoll transport-native-unix-common";
-    let jars: String = netty.split(' ').map(|jar| format!(":/usr/share/java/netty-{jar}.jar")).collect();
+    let class_path = class_path_with_tls();
     let args = format!(
-        "{} -cp {ZOOKEEPER_JAR}:/usr/share/java/commons-cli.jar{jars} -Dzookeeper.client.secure=true \
+        "{} -cp {class_path} -Dzookeeper.client.secure=true \
          -Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty -Dzookeeper.ssl.keyStore.location=own.pem \
          -Dzookeeper.ssl.trustStore.location=ca.pem org.apache.zookeeper.ZooKeeperMain -server {} create /java secure",
         QUICK_JVM.join(" "),

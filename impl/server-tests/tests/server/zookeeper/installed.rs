@@ -19,6 +19,13 @@ pub(crate) fn succeeds(program: &str, args: &[&str]) -> bool {
     Command::new(program).args(args).output().is_ok_and(|output| output.status.success())
 }
 
+pub(crate) fn class_path_with_tls() -> String {
+    let netty =
+        "buffer codec common handler resolver transport transport-classes-epoll transport-native-unix-common";
+    let jars: String = netty.split(' ').map(|jar| format!(":/usr/share/java/netty-{jar}.jar")).collect();
+    format!("{ZOOKEEPER_JAR}:/usr/share/java/commons-cli.jar{jars}")
+}
+
 /// Options for a JVM that lives for seconds.
 pub(crate) const QUICK_JVM: [&str; 2] = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 

@@ -7,6 +7,6 @@ mod limits;
 mod monitoring;
 mod read_only;
 mod reconfig;
-mod stock;
+pub(crate) mod stock;
 mod version_3_9;
 mod words;

@@ -13,13 +13,13 @@ use std::sync::mpsc::{self, Receiver};
 const SOURCES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/server/zookeeper/stock");
 
 /// A client program that talks to the test in lines. Its errors go to the test's standard error.
-struct Program {
+pub(crate) struct Program {
     process: Process,
     lines: Receiver<String>,
 }
 
 impl Program {
-    fn start(command: &mut Command) -> Program {
+    pub(crate) fn start(command: &mut Command) -> Program {
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let (stdout, (sender, lines)) = (child.stdout.take().unwrap(), mpsc::channel());
         std::thread::spawn(move || {
@@ -28,18 +28,18 @@ impl Program {
         Program { process: Process(child), lines }
     }
 
-    fn say(&mut self, line: &str) {
+    pub(crate) fn say(&mut self, line: &str) {
         writeln!(self.process.0.stdin.as_ref().unwrap(), "{line}").unwrap();
     }
 
     #[track_caller]
-    fn expect(&self, line: &str) {
+    pub(crate) fn expect(&self, line: &str) {
         assert_eq!(self.lines.recv_timeout(3 * DEADLINE).as_deref(), Ok(line));
     }
 }
 
 /// A Python that has kazoo.
-fn python() -> Option<Command> {
+pub(crate) fn python() -> Option<Command> {
     let python = ["python3", "/usr/bin/python3"].into_iter().find(|it| succeeds(it, &["-c", "import kazoo"]));
     require(python.is_some(), "python3-kazoo").then_some(())?;
     python.map(Command::new)

@@ -1,0 +1,7 @@
+//! Deployments with SASL, certificates, Java's stores and JVM flags.
+
+mod certificates;
+mod deployment;
+mod settings;
+mod stock;
+mod upgrade;
