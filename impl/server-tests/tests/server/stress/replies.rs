@@ -58,10 +58,12 @@ fn a_leader_replicates_while_500_clients_list_10_000_children() {
     let before = peak_memory(leader);
 
     // On a loaded machine, the followers may miss a round.
-    wait_until("a write among the listings", || write_overtakes_listings(leader, &mut clients, &mut writer));
-
-    // Replies that the kernel's buffers do not take may use half of the budget.
-    assert_growth_below(leader, before, 40);
+    wait_until("a write among the listings", || {
+        let has_overtaken = write_overtakes_listings(leader, &mut clients, &mut writer);
+        // Replies that the kernel's buffers do not take may use half of the budget.
+        assert_growth_below(leader, before, 40);
+        has_overtaken
+    });
 }
 
 #[test]
@@ -85,9 +87,9 @@ fn thirty_http_clients_that_never_read_hold_bounded_memory_and_starve_nobody() {
     let (status, body) = server.get("/v1/kv/large?recurse&stale").unwrap();
     assert_eq!(status, 200);
     assert!(body.len() > 13_000_000 && body.trim_end().ends_with(']'));
+    assert_growth_below(server, before, 150);
     assert!(metric(server, "pending_reply_bytes", "http") <= 64 << 20);
     assert!(metric(server, "stalled_connections_total", "http") > 0);
-    assert_growth_below(server, before, 150);
 
     drop(stalled);
     wait_until("the memory to be released", || metric(server, "pending_reply_bytes", "http") == 0);
@@ -115,9 +117,9 @@ fn zookeeper_clients_that_never_read_hold_bounded_memory_and_starve_nobody() {
     assert!(reader.receive().unwrap().body.len() > 10_000_000);
     assert_eq!(reader.receive().unwrap().error(), 0);
 
+    assert_growth_below(server, before, 100);
     assert!(metric(server, "stalled_connections_total", "zookeeper") > 0);
     assert_eq!(server.metric("quorate_sessions"), Some(13));
-    assert_growth_below(server, before, 100);
 
     drop(stalled);
     wait_until("the memory to be released", || metric(server, "pending_reply_bytes", "zookeeper") == 0);
