@@ -128,6 +128,20 @@ fn tick_time_sets_the_session_timeouts_and_only_short_sessions_change_the_tick()
 }
 
 #[test]
+fn the_ports_for_monitoring_open_only_where_the_file_asks_for_them() {
+    let admin = |text| zoo("1", text).zk_admin_addr.map(|address| address.to_string());
+    assert_eq!(admin("admin.serverPort=8").unwrap(), "0.0.0.0:8");
+    assert_eq!(admin("admin.enableServer=true"), None);
+    assert_eq!(admin("admin.serverPort=8\nadmin.enableServer=false"), None);
+    assert_eq!(admin("admin.serverPort=8\nadmin.forceHttps=true"), None);
+
+    let provider =
+        "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
+    assert_eq!(zoo("1", provider).http_addr, Some(Address::wildcard(7000)));
+    assert_eq!(zoo("1", "").http_addr, None);
+}
+
+#[test]
 fn the_limits_and_addresses_of_a_zoo_cfg_are_taken_over() {
     let config = zoo(
         "1",

@@ -3,6 +3,7 @@
 mod access;
 mod groups;
 mod jvm_flags;
+mod monitoring;
 mod tls;
 
 use super::access::NO_KERBEROS;
@@ -204,6 +205,11 @@ impl File {
         };
 
         options.http_addr = self.take_address("metricsProvider.httpHost", "metricsProvider.httpPort")?;
+        if options.http_addr.is_none() {
+            options.http_addr = self.take_default_metrics_address()?;
+        }
+        self.take_admin_server(options)?;
+
         if self.take_with("quorumListenOnAllIPs", parse_bool)? == Some(true) {
             options.peer_addr = this_server.map(|this_server| Address::wildcard(this_server.peer_addr.port));
         }

@@ -197,3 +197,36 @@ fn the_admin_port_answers_before_the_founding_and_refuses_foreign_pages() {
     cluster.start_all();
     assert_eq!(wire::get(&address, "localhost\norigin: http://foreign.test", "/commands/dump"), "403");
 }
+
+#[test]
+fn a_zoo_cfg_opens_the_admin_port_but_an_existing_cluster_must_opt_in() {
+    let admin = Port::reserve();
+    let mut server = Server::new(1);
+    let metrics =
+        format!("metricsProvider.httpHost=127.0.0.1\nmetricsProvider.httpPort={}", server.http_addr().port());
+    let file = format!("dataDir=quorated-data\n{metrics}\n{}", admin_keys(&admin));
+    server.write("zoo.cfg", &file);
+    server.add_args(&["--zoo-cfg", "zoo.cfg"]);
+
+    server.start();
+    server.wait_until_ready();
+    assert_eq!(command(&admin, "ruok"), json!({"command": "ruok", "error": null}));
+    assert_eq!(server.metric("znode_count"), Some(4));
+    server.stop();
+
+    // The directory of an earlier release lacks this file.
+    std::fs::remove_file(server.data_dir().join("origin.toml")).unwrap();
+    server.start();
+    server.wait_for_log("--opt-in admin-port");
+    assert_eq!(http_get(admin.addr(), "/commands/ruok"), None);
+    server.stop();
+
+    server.write("zoo.cfg", file + "admin.commandURL=/zk/");
+    server.add_args(&["--opt-in", "admin-port"]);
+    server.start();
+    assert_eq!(http_get(admin.addr(), "/zk/ruok").unwrap().0, 200);
+    assert!(http_get(admin.addr(), "/zk").unwrap().1.contains("href=\"/zk/monitor\""));
+    for path in ["/commands/ruok", "/v1/kv/a", "/admin/v1/status"] {
+        assert_eq!(http_get(admin.addr(), path).unwrap().0, 404, "{path}");
+    }
+}
