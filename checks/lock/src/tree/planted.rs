@@ -21,7 +21,7 @@ pub fn all() -> Vec<Planted> {
     let plant = |id, says, steps, apply| Planted { id, says, steps, apply };
     vec![
         plant("L15-touch", "a session expires although it has just written", 2, expire_in_any_case),
-        plant("container-delete", "a container is removed although it has children", 3, reap_in_any_case),
+        plant("container-delete", "removing a container ends its children's sessions", 3, reap_in_any_case),
         plant("multi-partial", "a multi is applied operation by operation, not atomically", 2, one_by_one),
     ]
 }

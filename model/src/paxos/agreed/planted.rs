@@ -59,7 +59,7 @@ pub fn all() -> Vec<Planted> {
         plant(
             "P19-evicted",
             Defect::P19Evicted,
-            "an evicted client's retry takes effect",
+            "an evicted client's command takes effect",
             evicting,
             ("PX-S25", 3),
         ),

@@ -133,7 +133,7 @@ fn agreement() -> Vec<(Tier, Planted)> {
             plant(
                 "P15",
                 "PX-S3",
-                "votes at different ballots do not choose a value",
+                "a learner counts votes at different ballots as one quorum",
                 broken(Defect::P15, Log::one_slot()),
                 &[("PX-S3", 9), ("PX-S12", 9)],
             ),

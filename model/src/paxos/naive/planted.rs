@@ -23,11 +23,11 @@ pub fn scopes(variant: Variant) -> Vec<Scope<Naive>> {
 
     match variant {
         Variant::N1 => vec![two_proposers(
-            "a learner that takes the smallest agreed value can change what it has learned",
+            "each acceptor agrees to the first value that it receives, and one agreement is enough for a learner",
             vec![("PX-S1", violated_in(6)), ("PX-S4", violated_in(6))],
         )],
         Variant::N2 => vec![two_proposers(
-            "waiting for two agreements lets a minority's value displace a majority's",
+            "a learner waits for two agreements, even to different values, and takes the smallest value",
             vec![("PX-S1", violated_in(9)), ("PX-S4", violated_in(8))],
         )],
         Variant::N3 => vec![
@@ -35,25 +35,25 @@ pub fn scopes(variant: Variant) -> Vec<Scope<Naive>> {
                 "a safe variant: write-once acceptors, and a learner waits for two equal agreements",
                 vec![],
             ),
-            stuck_by_crash(variant),
+            stuck_by_crash(variant, "one acceptor may crash, and the two write-once others may disagree"),
             Scope {
                 name: "three-proposers",
-                says: "three proposals split the write-once acceptors, so no value is ever learned",
+                says: "three proposals can split the write-once acceptors, so that no value gets a majority",
                 model: Naive { proposers: 3, learners: 1, ..model },
                 depth: None,
                 expect: vec![("PX-L1", violated_in(15))],
             },
         ],
         Variant::N4 => vec![two_proposers(
-            "acceptors that overwrite let two majorities exist one after the other",
+            "acceptors agree to every value that they receive, so two values can each get a majority",
             vec![("PX-S1", violated_in(10)), ("PX-S4", violated_in(10))],
         )],
         Variant::N5 => vec![two_proposers(
-            "acceptors with a fixed state agree to two values, or to none",
+            "each acceptor agrees only to its own fixed value, and one agreement is enough for a learner",
             vec![("PX-S1", violated_in(6)), ("PX-S4", violated_in(6)), ("PX-L1", violated_in(8))],
         )],
         Variant::N6 => vec![two_proposers(
-            "acceptors that answer with their own state make learners learn values that were never proposed",
+            "each acceptor answers any proposal with its own fixed value, and one answer is enough for a learner",
             vec![("PX-S1", violated_in(5)), ("PX-S2", violated_in(3)), ("PX-S4", violated_in(5))],
         )],
         Variant::N7 => vec![
@@ -61,16 +61,16 @@ pub fn scopes(variant: Variant) -> Vec<Scope<Naive>> {
                 "a safe variant: write-once acceptors, and a learner waits for all three to agree",
                 vec![],
             ),
-            stuck_by_crash(variant),
+            stuck_by_crash(variant, "one acceptor may crash, but a learner waits for all three"),
         ],
     }
 }
 
 /// The scope in which one crash keeps a safe variant from terminating (PX-L1).
-fn stuck_by_crash(variant: Variant) -> Scope<Naive> {
+fn stuck_by_crash(variant: Variant, says: &'static str) -> Scope<Naive> {
     Scope {
         name: "one-crash",
-        says: "one acceptor crashes and the write-once others disagree, so no value is ever learned",
+        says,
         model: Naive { crashes: 1, learners: 1, ..Naive::new(variant) },
         depth: None,
         expect: vec![("PX-L1", Expectation::Violated { steps: 9 })],
