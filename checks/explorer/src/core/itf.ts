@@ -1,10 +1,11 @@
 // Reads a trace file: plain ITF, or ITF with the extra `harness` key, which records actors, messages and
 // property values.
 
+import { decodeLasso } from "./apalache.ts";
 import { plain } from "./debug.ts";
 import { parseJson } from "./json.ts";
 import { buildStates, type StateStore } from "./states.ts";
-import { fromTlc, isTrace, TLC } from "./tlc.ts";
+import { consoleOutputError, fromTlc, isTrace, TLC } from "./tlc.ts";
 import type { Actor, Alternative, Check, Evidence, Expected, Fate, Message, Operation, Property, Span, Step, Trace } from "./trace.ts";
 import { same, setNotation, show, type Value } from "./value.ts";
 
@@ -33,13 +34,13 @@ export function readTrace(text: string, id = ""): Trace {
   try {
     json = parseJson(text);
   } catch (e) {
-    throw new NotATrace((e as Error).message);
+    throw new NotATrace(consoleOutputError(text) ?? (e as Error).message);
   }
   if (Array.isArray(json) && json.length > 0 && json.every(isTrace)) {
     if (json.length > 1) throw new NotATrace(`This file is a list of ${json.length} traces; save each in its own file.`);
     json = json[0];
   }
-  return fromJson(fromTlc(json), id);
+  return fromJson(decodeLasso(fromTlc(json)), id);
 }
 
 /** Reads a trace from its parsed JSON. */

@@ -9,6 +9,12 @@ type Numbered = [number, Json];
 /** How the description of a converted trace begins. */
 export const TLC = "TLC counterexample";
 
+/** The error message for a text that TLC printed to its console. */
+export function consoleOutputError(text: string): string | undefined {
+  if (!/^(TLC2 Version|@!@!@STARTMSG|State 1:)/m.test(text)) return undefined;
+  return "This is TLC's console output. Run TLC with `-dumpTrace json FILE`, and open that file.";
+}
+
 /** Whether a value is a whole trace, in ITF or of TLC, and not a state. */
 export function isTrace(v: unknown): boolean {
   if (!isRecord(v)) return false;

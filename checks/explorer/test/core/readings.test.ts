@@ -32,3 +32,7 @@ test("markup and control characters stay text in Markdown", () => {
   const text = markdown(readTrace(JSON.stringify({ states: [{ "<u>": 0 }, { "<u>": "`a|b`", "mbt::actionTaken": "*go* &\u0007" }] })));
   assert.ok(text.includes("| 1 | \\*go\\* \\&\\\\u{7} | \\<u\\>: 0 → \\`a\\|b\\` |"), text);
 });
+
+test("TLC's console output is rejected with the flag that writes JSON", () => {
+  assert.throws(() => readTrace("Error: Invariant Safe is violated.\nState 1: <Initial predicate>\nx = 0"), /-dumpTrace json/);
+});

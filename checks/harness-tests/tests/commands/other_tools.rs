@@ -1,7 +1,7 @@
 //! Traces of other tools in `replay` and in exports.
 
 use super::toys::run_checks;
-use quorate::trace::Trace;
+use quorate::trace::{Trace, canonical, from_debug, show, to_itf};
 use serde_json::{Value, json};
 
 /// What `replay` prints for `file`, and its export as Markdown.
@@ -82,4 +82,31 @@ fn a_long_trace_is_exported_with_all_its_states() {
     let states: Vec<Value> = (0..600).map(|n| json!({ "n": n })).collect();
     let exported = Trace::from_json(&json!({ "states": states }).to_string()).unwrap().to_json();
     assert!(Trace::from_json(&exported).unwrap().states.iter().eq(states));
+}
+
+#[test]
+fn the_console_output_of_tlc_is_rejected_with_the_flag_that_writes_json() {
+    for text in
+        ["TLC2 Version 2.19\n", "Error: Invariant Safe is violated.\nState 1: <Initial predicate>\nx = 0"]
+    {
+        let error = Trace::from_json(text).unwrap_err().to_string();
+        assert!(error.contains("-dumpTrace json"), "{error}");
+    }
+}
+
+#[test]
+fn a_struct_with_the_fields_tag_and_value_is_no_variant() {
+    #[derive(Debug, serde::Serialize)]
+    struct Label {
+        tag: &'static str,
+        value: bool,
+    }
+
+    let label = Label { tag: "Red", value: true };
+    let written = to_itf(&label).unwrap();
+    assert_eq!(show(&written), "{tag: Red, value: true}");
+    assert_eq!(show(&from_debug(&label)), "Label {tag: Red, value: true}");
+
+    // Replay and fingerprints use the canonical text, so stored traces without the mark still replay.
+    assert_eq!(canonical(&written), r#"{"tag":"Red","value":true}"#);
 }

@@ -6,7 +6,7 @@
 //! the name before a brace or a parenthesis is kept as a `tag`, because a struct and a variant look alike, and `{}`
 //! becomes an empty map.
 
-use super::tree::{integer, map, set, tuple, variant};
+use super::tree::{integer, map, set, structure, tuple, variant};
 use serde_json::{Map, Value, json};
 use std::fmt::Debug;
 
@@ -183,7 +183,7 @@ impl<'a> Reader<'a> {
             ("true", _) => Some(Value::Bool(true)),
             ("false", _) => Some(Value::Bool(false)),
             ("NaN" | "inf", _) => Some(json!({ "#unserializable": name })),
-            (_, Some('{')) => Some(variant(name, Value::Object(self.fields()?))),
+            (_, Some('{')) => Some(variant(name, structure(self.fields()?))),
             (_, Some('(')) => {
                 let mut items = self.items("(", ")")?;
                 let inner = if items.len() == 1 { items.remove(0) } else { tuple(items) };

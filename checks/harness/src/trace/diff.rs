@@ -1,6 +1,7 @@
 //! The differences between two states, leaf by leaf, as text.
 
 use super::notation::{Form, Notation, identity, same};
+use super::tree::STRUCT_MARK;
 use crate::sorting::inserted;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -102,7 +103,8 @@ impl Differ {
         }
         match (self.notation.form(before), self.notation.form(after)) {
             (Form::Record(old), Form::Record(new)) => {
-                for name in old.keys().chain(new.keys().filter(|name| !old.contains_key(*name))) {
+                let added = new.keys().filter(|name| !old.contains_key(*name));
+                for name in old.keys().chain(added).filter(|name| *name != STRUCT_MARK) {
                     self.child(path, name, old.get(name), new.get(name));
                 }
             }

@@ -31,7 +31,7 @@
 //! | `explain.rs`, `evidence.rs` | find the steps that a violation needs, and the values that cause it |
 //! | `lasso.rs` | the loop of a liveness violation, and the waits of a deadlock |
 //! | `write.rs`, `read.rs`, `json.rs`, `states.rs` | write and read files |
-//! | `tlc.rs`, `plain.rs` | traces of other tools |
+//! | `tlc.rs`, `apalache.rs`, `plain.rs` | traces of other tools |
 //! | `verify.rs`, `tokens.rs` | replay a file, and compare all of it |
 //! | `minimise.rs`, `signature.rs` | shorten runs, and group equal failures |
 //! | `notation.rs`, `diff.rs` | the meaning of values, and the differences between two states |
@@ -43,6 +43,7 @@
 //! serde serialises a `BTreeSet` as a sequence. Mark set fields with `#[serde(with = "quorate_spec::set")]`; otherwise
 //! they are written as sorted lists.
 
+mod apalache;
 mod beside;
 mod builder;
 mod captured;

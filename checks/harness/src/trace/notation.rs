@@ -1,6 +1,6 @@
 //! What the values in a trace mean: their structure, their equality and their text.
 
-use super::tree::canonical;
+use super::tree::{as_variant, canonical, fields_of};
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 
@@ -44,8 +44,7 @@ impl Notation {
         }
     }
 
-    /// Classifies a value. ITF writes a variant as a record of `tag` and `value`, so such a record is a variant only if
-    /// its tag is a capitalised name or its value is the unit.
+    /// Classifies a value.
     pub(super) fn form(self, value: &Value) -> Form<'_> {
         match value {
             Value::Array(items) => Form::List(items),
@@ -57,13 +56,11 @@ impl Notation {
                     Form::Map(pairs)
                 } else if let Some(items) = items("#tup") {
                     Form::List(items)
-                } else if let (2, Some(Value::String(tag)), Some(inner)) =
-                    (fields.len(), fields.get("tag"), fields.get("value"))
+                } else if let Some((tag, inner)) = as_variant(fields)
                     && self != Notation::Tlc
-                    && (is_variant_name(tag) || inner["#tup"].as_array().is_some_and(Vec::is_empty))
                 {
                     Form::Variant(tag, inner)
-                } else if fields.keys().any(|name| name.starts_with('#')) {
+                } else if fields_of(fields).any(|(name, _)| name.starts_with('#')) {
                     Form::Leaf
                 } else {
                     Form::Record(fields)
@@ -95,7 +92,7 @@ impl Notation {
             },
             Form::Record(fields) => {
                 let field = |(name, value): (&String, &Value)| format!("{name}: {}", show(value));
-                format!("{{{}}}", fields.iter().map(field).collect::<Vec<_>>().join(", "))
+                format!("{{{}}}", fields_of(fields).map(field).collect::<Vec<_>>().join(", "))
             }
             Form::Leaf => match value {
                 Value::String(text) => text.clone(),
@@ -119,10 +116,6 @@ fn is_unit(value: &Value) -> bool {
     }
 }
 
-fn is_variant_name(tag: &str) -> bool {
-    tag.starts_with(char::is_uppercase) && !tag.contains(' ')
-}
-
 /// Whether two values are equal, whatever the order of their sets and maps and the spelling of their integers.
 pub(super) fn same(one: &Value, other: &Value) -> bool {
     one == other || identity(one) == identity(other)
@@ -137,7 +130,7 @@ pub(super) fn identity(value: &Value) -> String {
         Form::Set(items) => ("set", sorted(items.iter().map(identity))),
         Form::Map(pairs) => ("map", sorted(pairs.iter().map(identity))),
         Form::Record(fields) => {
-            ("record", sorted(fields.iter().map(|(name, value)| format!("{name:?}:{}", identity(value)))))
+            ("record", sorted(fields_of(fields).map(|(name, value)| format!("{name:?}:{}", identity(value)))))
         }
     };
     format!("{kind}({})", parts.join(","))

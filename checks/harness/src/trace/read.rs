@@ -1,5 +1,6 @@
 //! Reads a trace. Errors name the problem and its location; no input causes a panic.
 
+use super::apalache::decode_lasso;
 use super::error::TraceError;
 use super::format::{Harness, SCHEMA, Trace};
 use super::json;
@@ -18,17 +19,18 @@ fn malformed(at: impl Into<String>, problem: impl Into<String>) -> TraceError {
 
 /// Parses a file of any supported tool, and converts it to ITF.
 pub(crate) fn parse_as_itf(text: &str) -> Result<Value, TraceError> {
-    match json::parse(text)? {
+    let parsed = json::parse(text).map_err(|error| tlc::console_output_error(text).unwrap_or(error))?;
+    match parsed {
         Value::Array(mut traces) if !traces.is_empty() && traces.iter().all(tlc::is_trace) => {
             match traces.len() {
-                1 => Ok(tlc::from_tlc(traces.remove(0))),
+                1 => Ok(decode_lasso(tlc::from_tlc(traces.remove(0)))),
                 count => Err(malformed(
                     "the file",
                     format!("expected one trace, found a list of {count}; save each in its own file"),
                 )),
             }
         }
-        other => Ok(tlc::from_tlc(other)),
+        other => Ok(decode_lasso(tlc::from_tlc(other))),
     }
 }
 

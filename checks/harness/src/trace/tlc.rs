@@ -3,11 +3,21 @@
 //! Such a file lists the states as unordered pairs of a number and a record, and the actions as edges between them.
 //! The last edge of a lasso leads back to an earlier state.
 
+use super::error::TraceError;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
 /// How the description of a converted trace begins. It tells readers that the values follow TLC's conventions.
 pub(super) const DESCRIPTION: &str = "TLC counterexample";
+
+/// The error for a text that TLC printed to its console; `None` for any other text.
+pub(super) fn console_output_error(text: &str) -> Option<TraceError> {
+    let starts = ["TLC2 Version", "@!@!@STARTMSG", "State 1:"];
+    let is_of_tlc = text.lines().any(|line| starts.iter().any(|start| line.starts_with(start)));
+
+    let advice = "this is TLC's console output; run TLC with `-dumpTrace json FILE`, and open that file";
+    is_of_tlc.then(|| TraceError::NotJson(advice.to_owned()))
+}
 
 /// Whether `value` is a whole trace, in ITF or of TLC, and not a state.
 pub(super) fn is_trace(value: &Value) -> bool {

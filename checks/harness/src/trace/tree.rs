@@ -49,7 +49,7 @@ fn joined(Whole { shape, tag, names, parts }: Whole) -> Value {
         Shape::List => Value::Array(parts.collect()),
         Shape::Tuple => tuple(parts.collect()),
         Shape::Map => map(std::iter::from_fn(|| parts.next().zip(parts.next())).collect()),
-        Shape::Record => Value::Object(record(names.into_iter().map(field_name).zip(parts))),
+        Shape::Record => structure(record(names.into_iter().map(field_name).zip(parts))),
     };
     match tag {
         Some(tag) => variant(tag, content),
@@ -62,6 +62,33 @@ pub(crate) fn record(fields: impl IntoIterator<Item = (String, Value)>) -> Map<S
     let mut record = Map::new();
     record.extend(fields);
     record
+}
+
+/// The key that marks a struct as one. It is no field, so it counts neither in comparisons nor in fingerprints.
+pub(super) const STRUCT_MARK: &str = "#meta";
+
+/// A struct with these fields. ITF writes a variant as a record too, so a struct that looks like one gets a mark.
+pub(super) fn structure(mut fields: Map<String, Value>) -> Value {
+    if as_variant(&fields).is_some() {
+        fields.insert(STRUCT_MARK.to_owned(), json!({ "type": "struct" }));
+    }
+    Value::Object(fields)
+}
+
+/// The tag and the content, if a record has just `tag` and `value`, and its tag is a capitalised name or its value is
+/// the unit.
+pub(super) fn as_variant(fields: &Map<String, Value>) -> Option<(&str, &Value)> {
+    let tag = fields.get("tag")?.as_str()?;
+    let value = fields.get("value")?;
+
+    let is_name = tag.starts_with(char::is_uppercase) && !tag.contains(' ');
+    let is_unit = value["#tup"].as_array().is_some_and(Vec::is_empty);
+    (fields.len() == 2 && (is_name || is_unit)).then_some((tag, value))
+}
+
+/// The fields of a record, without the mark of a struct.
+pub(super) fn fields_of(record: &Map<String, Value>) -> impl Iterator<Item = (&String, &Value)> {
+    record.iter().filter(|(name, _)| *name != STRUCT_MARK)
 }
 
 /// An integer of any size.
@@ -118,7 +145,7 @@ fn write_canonical(tree: &Value, text: &mut String) {
             text.push(']');
         }
         Value::Object(fields) => {
-            let mut sorted: Vec<_> = fields.iter().collect();
+            let mut sorted: Vec<_> = fields_of(fields).collect();
             sorted.sort_by_key(|(name, _)| *name);
             text.push('{');
             for (index, (name, value)) in sorted.into_iter().enumerate() {

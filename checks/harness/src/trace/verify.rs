@@ -5,6 +5,7 @@ use super::form::{Form, model_hash, text_or_panic, variables_of_text};
 use super::format::{CheckInfo, Harness, PropertyRow, Step, Trace};
 use super::record::Recorder;
 use super::tokens::{init_index, ordinal};
+use super::tree::canonical;
 use crate::guard::quietly;
 use crate::plural::plural;
 use crate::steps::{self, Attempt};
@@ -219,7 +220,11 @@ fn compare_states(step: usize, recorded: &Value, actual: &Value) -> Result<(), D
     let mut own: Map<String, Value> = recorded.as_object().cloned().unwrap_or_default();
     own.retain(|name, _| !name.starts_with("mbt::"));
     let recorded = Value::Object(own);
-    if recorded == *actual || variables_of_text(&recorded).as_ref() == Some(actual) {
+    // The canonical texts ignore the mark of a struct, which traces of earlier releases lack.
+    if recorded == *actual
+        || canonical(&recorded) == canonical(actual)
+        || variables_of_text(&recorded).as_ref() == Some(actual)
+    {
         return Ok(());
     }
     let found = changes(actual, &recorded);
