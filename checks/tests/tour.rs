@@ -1,5 +1,6 @@
 //! The README's first command. Its checks are among those of `cargo test`, so they are not searched again here.
 
+use quorate::explorer::{HttpRequest, Library, Site};
 use quorate::registry::{Check, Expect, Registry};
 use quorate::spec::Tier;
 
@@ -55,4 +56,51 @@ fn the_liveness_counterexample_replays_and_the_other_checks_are_named() {
     let trace = folder.path().join("paxos-duel-planted-PX-L4.itf.json");
     let replayed = tour(&["replay", trace.to_str().unwrap()]);
     assert!(replayed.contains("forever") && replayed.contains("Replays"), "{replayed}");
+}
+
+#[test]
+fn the_overview_has_a_summary_of_every_model_and_recommends_traces_that_the_tour_writes() {
+    let tour = quorate_tour::registry();
+    let folder = tempfile::tempdir().unwrap();
+    let site = Site { registry: &tour, library: Library::new(folder.path()).into(), defects: None };
+    let request = HttpRequest {
+        url: "/api/overview".to_owned(),
+        host: "localhost:1".to_owned(),
+        ..HttpRequest::default()
+    };
+    let overview: serde_json::Value = serde_json::from_str(&site.answer(&request, 1).body).unwrap();
+    let summaries = overview["summaries"].as_array().unwrap();
+
+    let describes = |summary: &serde_json::Value, check: &Check| {
+        let own = check.identity();
+        summary["protocol"] == own.protocol
+            && summary["model"] == own.model
+            && summary["runs_code"] == own.runs_code
+    };
+    for check in quorate_checks::registry().checks() {
+        assert!(summaries.iter().any(|summary| describes(summary, check)), "{:?}", check.identity());
+    }
+
+    for summary in summaries.iter().filter(|summary| !summary["start"].is_null()) {
+        let is_refuted = quick_checks(&tour)
+            .filter(|check| describes(summary, check) && summary["start"][0] == check.identity().scope)
+            .flat_map(Check::properties)
+            .any(|property| summary["start"][1] == property.id && property.expect != Expect::Holds);
+        assert!(is_refuted, "{summary}");
+    }
+}
+
+#[test]
+fn the_description_of_a_scope_names_the_cause_of_its_counterexamples() {
+    let registry = quorate_checks_quick::registry();
+    let causes = [
+        ("paxos/naive-n1/two-proposers", "one agreement is enough for a learner"),
+        ("paxos/naive-n7/one-crash", "waits for all three"),
+        ("paxos/single-decree/p09-four-acceptors", "two halves of four acceptors"),
+    ];
+
+    for (scope, cause) in causes {
+        let says = &registry.model_named(scope).unwrap().identity().says;
+        assert!(says.contains(cause), "{scope}: {says}");
+    }
 }

@@ -10,3 +10,6 @@ pub mod lock;
 pub mod paxos;
 mod renamed;
 mod scoped;
+mod summaries;
+
+pub use summaries::summarise;

@@ -20,4 +20,5 @@ pub fn register(registry: &mut Registry) {
     quorate_checks_node::register(registry);
     quorate_checks_node::register_disk_faults(registry);
     quorate_model_checks::calibration::register(registry);
+    quorate_model_checks::summarise(registry);
 }

@@ -48,6 +48,7 @@ pub fn registry() -> Registry {
 
     quorate_checks_node::register_locks(&mut registry);
 
+    quorate_model_checks::summarise(&mut registry);
     for (protocol, model, description) in ROWS {
         registry.describe(protocol, model, description);
     }

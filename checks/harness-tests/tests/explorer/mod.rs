@@ -4,5 +4,6 @@ mod browser;
 
 mod drive;
 mod lock;
+mod overview;
 mod requests;
 mod stored;

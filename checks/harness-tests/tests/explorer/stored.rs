@@ -6,7 +6,7 @@ use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-fn get(site: &quorate::explorer::Site<'_>, url: &str) -> Value {
+pub(super) fn get(site: &quorate::explorer::Site<'_>, url: &str) -> Value {
     let answer = site.answer(&request(url), PORT);
     assert_eq!(answer.status, 200, "{url}: {}", answer.body);
     serde_json::from_str(&answer.body).unwrap()

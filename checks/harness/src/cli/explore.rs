@@ -5,7 +5,7 @@ use super::lookup;
 use super::names::suggestions;
 use super::out::Out;
 use super::{Failure, fail};
-use crate::explorer::{MAX_PAGE_BYTES, Start, serve, with_test};
+use crate::explorer::{MAX_PAGE_BYTES, Server, Start, with_test};
 use crate::registry::{LiveModel, Registry};
 use crate::trace::Trace;
 use std::path::{Path, PathBuf};
@@ -34,14 +34,11 @@ pub(super) fn explore(registry: &Registry, args: &ExploreArgs, out: &mut Out<'_>
     };
     let folder = if place.is_file() { place.parent().unwrap_or(Path::new("")) } else { &place };
     let defects = Some(super::defects::file(folder));
-    if place.is_dir() {
-        out.line(format!("Reading the traces in {}…", place.display()));
-    }
     let start = Start { place, port: args.port, defects };
-    let ready = |server: &crate::explorer::Server<'_>| {
-        out.line(format!("Open {}{page} in a browser. Press Ctrl-C to stop.", server.url()));
-    };
-    serve(registry, &start, ready).map_err(|error| cannot_listen(args.port, &error))?;
+
+    let server = Server::lazy(registry, &start).map_err(|error| cannot_listen(args.port, &error))?;
+    out.line(format!("Open {}{page} in a browser. Press Ctrl-C to stop.", server.url()));
+    server.run();
     Ok(0)
 }
 

@@ -1,7 +1,7 @@
-//! Runs one check for the command line, and replaces the files that the check wrote last time: the traces, and
-//! the list of failures that have no trace.
+//! Runs one check for the command line, and replaces the files that the check wrote last time: the traces, the
+//! results, and the list of failures that have no trace.
 
-use crate::registry::{Check, Context, Expect, Outcome, PropertyResult, Untraced};
+use crate::registry::{Check, Context, Expect, LastRun, Outcome, PropertyResult, Untraced};
 use crate::sorting::inserted;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -10,6 +10,7 @@ use std::path::PathBuf;
 /// The names of the files that it writes begin with `stem`.
 pub fn run_check(check: &Check, context: &Context, stem: &str) -> Outcome {
     let before = set_aside(check, context, stem);
+    let earlier_results = withdraw_results(check, context);
     let mut outcome = match super::distributed::cluster() {
         Some(cluster) => cluster.run(check, context, stem),
         None => check.run(context, stem),
@@ -29,7 +30,25 @@ pub fn run_check(check: &Check, context: &Context, stem: &str) -> Outcome {
     if let Err(error) = list_untraced(context, stem, &outcome) {
         outcome.lines.push(format!("cannot write the list of failures without a trace: {error}"));
     }
+    if let Some((mut results, traces)) = earlier_results.zip(context.traces.as_ref()) {
+        results.add(check, &outcome);
+        if let Err(error) = results.save(traces) {
+            outcome.lines.push(format!("cannot store the results for the explorer: {error}"));
+        }
+    }
     outcome
+}
+
+/// Marks the check as not run, so that a killed run leaves no earlier pass behind. Returns the results to add to: a run
+/// of one property keeps those of the others.
+fn withdraw_results(check: &Check, context: &Context) -> Option<LastRun> {
+    let traces = context.traces.as_ref()?;
+    let kept = context.property.is_some().then(|| LastRun::load(check, traces));
+
+    let not_run = LastRun::of(check, None);
+    // An error occurs again when the results are saved, and is reported there.
+    drop(not_run.save(traces));
+    Some(kept.unwrap_or(not_run))
 }
 
 /// Renames the traces that this run may overwrite. Returns pairs of the original and the temporary path.

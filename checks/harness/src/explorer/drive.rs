@@ -2,9 +2,10 @@
 
 use super::site::{HttpResponse, Site};
 use crate::plural::plural;
-use crate::registry::{Found, Goal, Identity, LiveModel};
+use crate::registry::{Found, Goal, LiveModel, Registry};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// The maximum number of states that one search examines.
@@ -23,20 +24,19 @@ struct PathRequest {
     property: Option<String>,
 }
 
-/// A model's full name, which is unique: `paxos/exhaustive/naive-n1/agreement`.
-pub(super) fn full_name(identity: &Identity) -> String {
-    let Identity { protocol, kind, model, scope, .. } = identity;
-    [protocol, kind, model, scope].map(String::as_str).join("/")
-}
-
 /// The models, each with the shortest name that identifies it.
 pub(super) fn list(site: &Site<'_>) -> Vec<Value> {
+    let mut seen = BTreeSet::new();
     let listed = |live: &Arc<dyn LiveModel>| {
         let own = live.identity();
         let names = [own.model.clone(), format!("{}/{}", own.protocol, own.model)];
-        let finds =
-            |name: &&String| site.registry.model_named(name).is_some_and(|other| other.identity() == own);
-        let name = names.iter().find(finds).cloned().unwrap_or_else(|| full_name(own));
+
+        // A short name selects the first scope of a model, so the others need no lookup.
+        let is_first = seen.insert(names[1].clone());
+        let finds = |name: &&String| {
+            is_first && site.registry.model_named(name).is_some_and(|other| other.identity() == own)
+        };
+        let name = names.iter().find(finds).cloned().unwrap_or_else(|| own.full_name());
         json!({
             "name": name, "protocol": own.protocol, "kind": own.kind, "model": own.model,
             "scope": own.scope, "says": own.says, "subject": super::listed::subject(own.runs_code),
@@ -46,9 +46,9 @@ pub(super) fn list(site: &Site<'_>) -> Vec<Value> {
 }
 
 /// The model with this full or short name.
-pub(super) fn named<'r>(site: &Site<'r>, name: &str) -> Option<&'r Arc<dyn LiveModel>> {
-    let full = site.registry.models().find(|live| full_name(live.identity()) == name);
-    full.or_else(|| site.registry.model_named(name))
+pub(super) fn named<'r>(registry: &'r Registry, name: &str) -> Option<&'r Arc<dyn LiveModel>> {
+    let full = registry.models().find(|live| live.identity().full_name() == name);
+    full.or_else(|| registry.model_named(name))
 }
 
 /// Replays the request's tokens, each of which names one action. Returns the resulting path, with the enabled
@@ -142,7 +142,7 @@ fn nothing(reach: bool, depth: usize, states: u64, exhausted: bool, ended: bool)
 
 /// Responds with the state graph of the first `cap` states in breadth-first order.
 pub(super) fn graph(live: &dyn LiveModel, cap: usize) -> HttpResponse {
-    let graph = live.graph(cap.clamp(1, MAX_GRAPH_STATES));
+    let (graph, steps) = live.labelled_graph(cap.clamp(1, MAX_GRAPH_STATES));
     let claims: Vec<Value> = live
         .claims()
         .into_iter()
@@ -152,6 +152,7 @@ pub(super) fn graph(live: &dyn LiveModel, cap: usize) -> HttpResponse {
         return HttpResponse::broken("cannot serialize the graph");
     };
     all.insert("model".to_owned(), json!(live.identity().model));
+    all.insert("steps".to_owned(), json!(steps));
     all.insert("says".to_owned(), json!(live.identity().says));
     all.insert("kinds".to_owned(), json!(live.kinds()));
     all.insert("claims".to_owned(), Value::Array(claims));

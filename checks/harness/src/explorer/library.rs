@@ -2,7 +2,7 @@
 //! traces that exist only in memory. It also holds the folder's lists of failures that have no trace.
 
 use super::listed::{ListedRun, listed, unreadable};
-use crate::registry::Untraced;
+use crate::registry::{LastRun, Untraced};
 use crate::trace::Trace;
 use std::collections::{BTreeMap, HashSet};
 use std::fs;
@@ -12,7 +12,25 @@ use std::time::{Duration, Instant, SystemTime};
 /// The modification time and the size of a file, to detect that it has changed.
 type FileVersion = (Option<SystemTime>, u64);
 
-struct Known {
+/// A file that is new, or has changed since it was read.
+pub(super) struct Unread {
+    path: PathBuf,
+    file_version: FileVersion,
+}
+
+impl Unread {
+    pub(super) fn read(&self) -> Known {
+        let mut content = read(&self.path);
+        if let Content::Run(run) = &mut content {
+            let since = self.file_version.0.and_then(|time| time.duration_since(SystemTime::UNIX_EPOCH).ok());
+            run.written = since.map_or(0, |since| since.as_secs());
+        }
+        Known { file_version: self.file_version, content }
+    }
+}
+
+/// What the index keeps of a file.
+pub(super) struct Known {
     file_version: FileVersion,
     content: Content,
 }
@@ -33,26 +51,42 @@ pub struct Library {
     made: BTreeMap<String, String>,
     version: u64,
     last_scan: Option<Instant>,
+    /// When a check last stored its results.
+    results_changed: Option<SystemTime>,
+    /// Whether the contents have changed since `version` was last raised.
+    has_changed: bool,
 }
 
 impl Library {
     /// Creates an index of the traces at `place`, which is a single file or a folder. The folder need not exist
     /// yet.
     pub fn new(place: impl Into<PathBuf>) -> Self {
-        let mut library = Library {
-            place: place.into(),
+        let mut library = Library::unread(place.into());
+        library.refresh();
+        library
+    }
+
+    /// An index that stays empty until it is refreshed.
+    pub(super) fn unread(place: PathBuf) -> Self {
+        Library {
+            place,
             files: BTreeMap::new(),
             made: BTreeMap::new(),
             version: 0,
             last_scan: None,
-        };
-        library.refresh();
-        library
+            results_changed: None,
+            has_changed: true,
+        }
     }
 
     /// The folder or file that this library indexes.
     pub fn place(&self) -> &Path {
         &self.place
+    }
+
+    /// The folder that holds the traces.
+    pub(super) fn folder(&self) -> &Path {
+        self.place.parent().filter(|_| self.place.is_file()).unwrap_or(&self.place)
     }
 
     /// A number that grows with every change.
@@ -69,27 +103,40 @@ impl Library {
 
     /// Looks for new, changed and removed files.
     pub fn refresh(&mut self) {
+        for file in self.scan() {
+            let known = file.read();
+            self.insert(file, known);
+        }
+        if std::mem::take(&mut self.has_changed) {
+            self.version += 1;
+        }
+    }
+
+    /// Forgets the files that are gone, and lists those that must be read.
+    pub(super) fn scan(&mut self) -> Vec<Unread> {
         self.last_scan = Some(Instant::now());
         let now = found(&self.place);
         let before = self.files.len();
         let there: HashSet<&Path> = now.iter().map(|(path, _)| path.as_path()).collect();
         self.files.retain(|path, _| there.contains(path.as_path()));
-        let mut changed = self.files.len() != before || self.version == 0;
-        for (path, file_version) in now {
-            if self.files.get(&path).is_some_and(|known| known.file_version == file_version) {
-                continue;
-            }
-            let mut content = read(&path);
-            if let Content::Run(run) = &mut content {
-                let since = file_version.0.and_then(|time| time.duration_since(SystemTime::UNIX_EPOCH).ok());
-                run.written = since.map_or(0, |since| since.as_secs());
-            }
-            self.files.insert(path, Known { file_version, content });
-            changed = true;
-        }
-        if changed {
-            self.version += 1;
-        }
+
+        let results_changed =
+            fs::metadata(LastRun::folder(self.folder())).and_then(|data| data.modified()).ok();
+        self.has_changed |= self.files.len() != before || self.results_changed != results_changed;
+        self.results_changed = results_changed;
+
+        let files = now.into_iter().map(|(path, file_version)| Unread { path, file_version });
+        files.filter(|file| !self.has(file)).collect()
+    }
+
+    /// Whether this version of the file is in the index.
+    pub(super) fn has(&self, file: &Unread) -> bool {
+        self.files.get(&file.path).is_some_and(|known| known.file_version == file.file_version)
+    }
+
+    pub(super) fn insert(&mut self, file: Unread, known: Known) {
+        self.files.insert(file.path, known);
+        self.has_changed = true;
     }
 
     /// The runs, in the order of the files' names.
@@ -127,14 +174,20 @@ impl Library {
         }
     }
 
-    /// The JSON text of the trace with this id.
+    /// The JSON text of the trace with this id or file name.
     pub fn text(&self, id: &str) -> Option<String> {
         if let Some(text) = self.made.get(id) {
             return Some(text.clone());
         }
         let is_it = |known: &Known| matches!(&known.content, Content::Run(run) if run.id == id);
-        let (path, _) = self.files.iter().find(|(_, known)| is_it(known))?;
-        Trace::text(path).ok()
+        if let Some((path, _)) = self.files.iter().find(|(_, known)| is_it(known)) {
+            return Trace::text(path).ok();
+        }
+
+        let is_named =
+            |path: &Path| id.ends_with(".itf.json") && path.file_name().is_some_and(|name| name == id);
+        let (path, _) = found(self.folder()).into_iter().find(|(path, _)| is_named(path))?;
+        Trace::text(&path).ok()
     }
 
     /// An error message if the folder exists but cannot be read.

@@ -1,5 +1,5 @@
-//! The explorer that `quorate explore` starts: a local web server and its page. The page shows every stored run,
-//! and lets you step through any registered model.
+//! The explorer that `quorate explore` starts: a local web server and its page. The page shows what is verified and
+//! every stored run, and lets you step through any registered model.
 //!
 //! The page is one self-contained file ([`PAGE`], built from `checks/explorer` in the repository). The server sends
 //! it, and `trace export` writes it with a trace embedded. An exported page needs no server and no network.
@@ -27,6 +27,7 @@ mod export;
 mod http;
 mod library;
 mod listed;
+mod overview;
 mod route;
 mod server;
 mod site;

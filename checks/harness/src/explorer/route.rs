@@ -3,6 +3,7 @@
 use super::drive;
 use super::export::{MAX_PAGE_BYTES, PAGE, page, with_test};
 use super::library::Library;
+use super::overview;
 use super::site::{HttpRequest, HttpResponse, Site};
 use crate::guard::caught;
 use crate::plural::plural;
@@ -10,6 +11,7 @@ use crate::registry::LiveModel;
 use crate::sorting::SharedSort;
 use crate::trace::{Trace, parse_as_itf};
 use serde_json::json;
+use std::path::PathBuf;
 use std::sync::{Arc, MutexGuard, PoisonError};
 
 impl Site<'_> {
@@ -28,6 +30,27 @@ impl Site<'_> {
         self.library.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Brings the stored runs up to date, and locks them. The files are read without the lock, because hundreds of
+    /// traces take seconds, and other requests must not wait for that.
+    fn refreshed_runs(&self) -> MutexGuard<'_, Library> {
+        let unread = self.runs().scan();
+        for file in unread {
+            // A concurrent request may have read it meanwhile.
+            if !self.runs().has(&file) {
+                let known = file.read();
+                self.runs().insert(file, known);
+            }
+        }
+
+        let mut runs = self.runs();
+        runs.refresh();
+        runs
+    }
+
+    fn folder(&self) -> PathBuf {
+        self.runs().folder().to_owned()
+    }
+
     fn route(&self, request: &HttpRequest) -> HttpResponse {
         let (path, query) = request.url.split_once('?').unwrap_or((&request.url, ""));
         let parts: Vec<String> = path.split('/').skip(1).map(unescape).collect();
@@ -37,6 +60,10 @@ impl Site<'_> {
                 HttpResponse { status: 200, kind: "text/html; charset=utf-8", body: PAGE.to_owned() }
             }
             (false, ["api", "runs"]) => self.list(),
+            (false, ["api", "overview"]) => overview::overview(self.registry, &self.folder()),
+            (false, ["api", "source", check, property]) => {
+                overview::source(self.registry, &self.folder(), check, property)
+            }
             (false, ["api", "t", id]) => self.trace_text(id).map_or_else(|| no_trace(id), as_itf),
             (true, ["api", "open"]) => self.open(&request.body),
             (false, ["api", "t", id, "page"]) => self.with_trace(id, |trace| HttpResponse {
@@ -72,8 +99,7 @@ impl Site<'_> {
     }
 
     fn list(&self) -> HttpResponse {
-        let mut runs = self.runs();
-        runs.refresh();
+        let runs = self.refreshed_runs();
         let order = |name: &str| self.registry.protocols().iter().position(|known| known.name == name);
         let mut listed: Vec<_> =
             runs.runs().into_iter().map(|run| run.clone().with_subject(self.registry)).collect();
@@ -108,11 +134,8 @@ impl Site<'_> {
     }
 
     fn trace_text(&self, id: &str) -> Option<String> {
-        let mut runs = self.runs();
-        runs.text(id).or_else(|| {
-            runs.refresh();
-            runs.text(id)
-        })
+        let known = self.runs().text(id);
+        known.or_else(|| self.refreshed_runs().text(id))
     }
 
     fn with_trace(&self, id: &str, act: impl FnOnce(&Trace) -> HttpResponse) -> HttpResponse {
@@ -188,7 +211,7 @@ impl Site<'_> {
     }
 
     fn drive(&self, name: &str, what: &str, post: bool, query: &str, body: &str) -> HttpResponse {
-        let Some(live) = drive::named(self, name) else {
+        let Some(live) = drive::named(self.registry, name) else {
             return HttpResponse::missing(format!("There is no model {name} here."));
         };
         match (post, what) {

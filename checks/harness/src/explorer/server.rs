@@ -49,9 +49,16 @@ impl<'r> Server<'r> {
     /// # Errors
     /// If the port is taken.
     pub fn new(registry: &'r Registry, start: &Start) -> io::Result<Self> {
+        let server = Server::lazy(registry, start)?;
+        server.site.runs().refresh();
+        Ok(server)
+    }
+
+    /// Like [`Server::new`], but reads the traces only when a page asks for their list.
+    pub(crate) fn lazy(registry: &'r Registry, start: &Start) -> io::Result<Self> {
         let listener = TcpListener::bind(("127.0.0.1", start.port))?;
         let port = listener.local_addr()?.port();
-        let library = Mutex::new(Library::new(&start.place));
+        let library = Mutex::new(Library::unread(start.place.clone()));
         let site = Site { registry, library, defects: start.defects.clone() };
         let (stopped, connections) = (AtomicBool::new(false), AtomicUsize::new(0));
         let listeners = [Some(listener), TcpListener::bind(("::1", port)).ok()];

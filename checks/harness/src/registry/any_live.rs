@@ -12,7 +12,7 @@ use crate::guard::quietly;
 use crate::steps;
 use crate::trace::export::{ExportError, RustModel, to_rust, to_rust_by_place};
 use crate::trace::{
-    CheckInfo, Divergence, Form, Recorder, Trace, Verified, is_named_by_value, replay, verify,
+    Alternative, CheckInfo, Divergence, Form, Recorder, Trace, Verified, is_named_by_value, replay, verify,
 };
 use crate::validate::Validator;
 use crate::verdict::Run;
@@ -181,6 +181,10 @@ impl LiveModel for AnyLive {
     }
 
     fn graph(&self, cap: usize) -> Graph {
+        self.labelled_graph(cap).0
+    }
+
+    fn labelled_graph(&self, cap: usize) -> (Graph, Vec<Alternative>) {
         small_search::graph(&self.model, &self.form, cap)
     }
 

@@ -66,6 +66,11 @@ impl Identity {
         self
     }
 
+    /// The unique name of the check: `paxos/exhaustive/naive-n1/two-proposers`.
+    pub(crate) fn full_name(&self) -> String {
+        format!("{}/{}/{}/{}", self.protocol, self.kind, self.model, self.scope)
+    }
+
     /// Whether this is the identity with these names.
     pub(crate) fn is(&self, protocol: &str, kind: &str, model: &str, scope: &str) -> bool {
         self.protocol == protocol && self.kind == kind && self.model == model && self.scope == scope

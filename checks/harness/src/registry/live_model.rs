@@ -5,7 +5,7 @@ use super::identity::Identity;
 use super::small_search::{self, Goal, Graph};
 use crate::stated;
 use crate::trace::export::{ExportError, RustModel, to_rust};
-use crate::trace::{Divergence, Trace, Verified, shape_name};
+use crate::trace::{Alternative, Divergence, Trace, Verified, shape_name};
 use crate::validate::Validator;
 use quorate_spec::Spec;
 use std::net::SocketAddr;
@@ -101,6 +101,12 @@ pub trait LiveModel: Send + Sync {
 
     /// The state graph of the first `cap` states in breadth-first order.
     fn graph(&self, cap: usize) -> Graph;
+
+    /// Like [`LiveModel::graph`], with a description of each edge's step, in the order of the edges. The default
+    /// describes none.
+    fn labelled_graph(&self, cap: usize) -> (Graph, Vec<Alternative>) {
+        (self.graph(cap), Vec::new())
+    }
 
     /// The Rust expression that builds the model, if one was registered.
     fn rust(&self) -> Option<&RustModel>;

@@ -28,6 +28,7 @@
 //! | `context.rs` | the settings that all checks of one run share |
 //! | `result.rs` | the result of one property in one check, and whether it was expected |
 //! | `untraced.rs` | the list of failures that have no trace |
+//! | `last_run.rs`, `summary.rs` | the stored results and the descriptions that the explorer's overview shows |
 //! | `recorded.rs` | recorded results of source mutants |
 //!
 //! A registered model is used in two ways. A search needs the model's concrete types for speed. The code that
@@ -52,6 +53,7 @@ mod demonstration;
 mod falsify;
 mod identity;
 mod induction;
+mod last_run;
 pub(crate) mod launcher;
 mod live;
 mod live_model;
@@ -69,6 +71,7 @@ mod search;
 mod shorten;
 mod small_search;
 mod stateright;
+mod summary;
 mod untraced;
 mod untyped;
 
@@ -77,6 +80,7 @@ pub use context::{Context, TRACES};
 pub use demonstration::{Demonstration, SelectedRun, find};
 pub use identity::Identity;
 pub use induction::{FromAnywhere, Inductive};
+pub(crate) use last_run::LastRun;
 pub use live::Live;
 pub use live_model::{ClaimInfo, LiveModel, Walk};
 pub use lockstep_test::LockstepTest;
@@ -86,6 +90,7 @@ pub use result::{Conclusion, Expect, Judgement, PropertyResult};
 pub use sampling::Sampling;
 pub use search::{Remarks, Search};
 pub use small_search::{Edge, Found, Goal, Graph, Node};
+pub use summary::Summary;
 pub use untraced::Untraced;
 
 use crate::escape::file_name;
@@ -121,6 +126,7 @@ pub struct Registry {
     model_aliases: Aliases,
     scope_aliases: Aliases,
     descriptions: Vec<Description>,
+    summaries: Vec<Summary>,
     omitted: Vec<String>,
     pub(crate) validators: Vec<Validator>,
     launcher: Option<&'static dyn launcher::Launcher>,
@@ -139,6 +145,7 @@ impl Registry {
             model_aliases: Aliases::default(),
             scope_aliases: Aliases::default(),
             descriptions: Vec::new(),
+            summaries: Vec::new(),
             omitted: Vec::new(),
             validators: Vec::new(),
             launcher: None,
@@ -174,6 +181,17 @@ impl Registry {
         let found =
             self.descriptions.iter().rfind(|known| known.protocol == protocol && known.model == model);
         found.map(|description| description.text.as_str())
+    }
+
+    /// Introduces models and production code in the explorer's overview, which lists them in this order. A subject
+    /// without checks is shown as not run.
+    pub fn summarise(&mut self, summaries: impl IntoIterator<Item = Summary>) -> &mut Self {
+        self.summaries.extend(summaries);
+        self
+    }
+
+    pub(crate) fn summaries(&self) -> &[Summary] {
+        &self.summaries
     }
 
     /// Adds a check: a [`Search`], [`Sampling`], [`ProptestCheck`], [`LockstepTest`], [`Inductive`] or [`Demonstration`].

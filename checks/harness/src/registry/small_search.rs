@@ -5,9 +5,9 @@
 
 use crate::engine::fingerprint;
 use crate::steps::{self, Attempt};
-use crate::trace::{Form, Recorder, Trace, init_index, named, tokens};
+use crate::trace::{Alternative, Form, Recorder, Trace, init_index, named, tokens};
 use crate::verdict::Run;
-use quorate_spec::Spec;
+use quorate_spec::{Diagram, Spec};
 use serde::Serialize;
 use stateright::Model;
 use std::collections::{HashMap, HashSet};
@@ -201,8 +201,8 @@ where
     run
 }
 
-/// The state graph of the first `cap` states in breadth-first order.
-pub(crate) fn graph<M>(model: &M, form: &Form<M>, cap: usize) -> Graph
+/// The state graph of the first `cap` states in breadth-first order, and the step of each edge.
+pub(crate) fn graph<M>(model: &M, form: &Form<M>, cap: usize) -> (Graph, Vec<Alternative>)
 where
     M: Spec,
     M::State: Clone + Hash,
@@ -234,6 +234,8 @@ where
         let breaks = recorder.broken_at(&state);
         add(&mut all, &mut states, state, Node { level: 0, parent: None, token, breaks, end: true });
     }
+
+    let mut labels = Vec::new();
     let mut at = 0;
     while at < states.len() {
         let state = states[at].clone();
@@ -250,12 +252,22 @@ where
             all.nodes[at].end &= steps::same_hash(&state, &next);
             let breaks = recorder.broken(&state, &action, &next);
             let level = all.nodes[at].level + 1;
-            let node = Node { level, parent: Some(at as u32), token, breaks, end: true };
+            let node = Node {
+                level,
+                parent: Some(at as u32),
+                token: token.clone(),
+                breaks: breaks.clone(),
+                end: true,
+            };
             if let Some(to) = add(&mut all, &mut states, next, node) {
                 all.edges.push(Edge { from: at as u32, to, kind: model.kind(&action).0 });
+
+                let Diagram { label, actor, .. } = recorder.picture(&state, &action, &states[to as usize]);
+                let effect = to as usize != at;
+                labels.push(Alternative { token, label, actor, effect, breaks, ..Alternative::default() });
             }
         }
         at += 1;
     }
-    all
+    (all, labels)
 }

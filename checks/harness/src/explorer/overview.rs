@@ -1,0 +1,73 @@
+//! The endpoints behind "what is verified": every check with its last results, and the source of each property.
+//!
+//! They read no trace, so their cost does not depend on the number of traces.
+
+use super::drive;
+use super::site::HttpResponse;
+use crate::registry::{LastRun, Registry};
+use crate::sorting::inserted;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::path::Path;
+
+/// Lists the protocols and their checks.
+pub(super) fn overview(registry: &Registry, traces: &Path) -> HttpResponse {
+    let protocols = registry.protocols().iter().map(|own| json!({ "name": own.name, "says": own.says }));
+    let mutants = registry.recorded().iter().map(|mutant| {
+        json!({
+            "id": mutant.id, "what": mutant.what, "scope": mutant.scope,
+            "property": mutant.property, "rule": mutant.rule,
+        })
+    });
+
+    HttpResponse::value(&json!({
+        "program": registry.program(),
+        "omitted": registry.omitted(),
+        "protocols": protocols.collect::<Value>(),
+        "summaries": registry.summaries(),
+        "checks": checks(registry, traces),
+        "explorable": registry.models().map(|live| live.identity().full_name()).collect::<Value>(),
+        "mutants": mutants.collect::<Value>(),
+    }))
+}
+
+/// The checks of this program, followed by those that only other programs have run.
+fn checks(registry: &Registry, traces: &Path) -> Vec<LastRun> {
+    let mut stored: BTreeMap<String, LastRun> =
+        inserted(LastRun::load_all(traces).into_iter().map(|run| (run.name.clone(), run)));
+
+    let mut checks = Vec::new();
+    for check in registry.checks() {
+        checks.push(LastRun::of(check, stored.remove(&check.identity().full_name())));
+    }
+    checks.extend(stored.into_values());
+    checks
+}
+
+/// Responds with the Rust file that defines a property of a check. A request cannot name a file itself.
+pub(super) fn source(registry: &Registry, traces: &Path, check: &str, property: &str) -> HttpResponse {
+    let place = place(registry, traces, check, property).unwrap_or_default();
+    let location = place.rsplit_once(".rs:").and_then(|(stem, line)| Some((stem, line.parse::<u32>().ok()?)));
+    let Some((stem, line)) = location else {
+        return HttpResponse::missing(format!("The source of {property} in {check} is not known here."));
+    };
+
+    // The compiler records paths relative to the workspace's root.
+    let file = format!("{stem}.rs");
+    let here = std::env::current_dir().unwrap_or_default();
+    match here.ancestors().find_map(|root| std::fs::read_to_string(root.join(&file)).ok()) {
+        Some(text) => HttpResponse::value(&json!({ "file": file, "line": line, "text": text })),
+        None => HttpResponse::missing(format!(
+            "{property} is defined at {place}. To see that file, start the explorer in its workspace."
+        )),
+    }
+}
+
+fn place(registry: &Registry, traces: &Path, check: &str, property: &str) -> Option<String> {
+    if let Some(live) = drive::named(registry, check) {
+        return live.claims().into_iter().find(|claim| claim.id == property).map(|claim| claim.place);
+    }
+
+    let stored = LastRun::load_all(traces).into_iter().find(|run| run.name == check)?;
+    stored.place(property).map(str::to_owned)
+}
