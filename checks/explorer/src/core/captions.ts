@@ -1,7 +1,7 @@
 // The sentence beside each step of the vertical diagram, and its line breaks.
 
 import type { Message, Trace } from "./itf.ts";
-import { isLiveness } from "./lasso.ts";
+import { isLiveness, postponed } from "./lasso.ts";
 import { changeLines } from "./variables.ts";
 import { actorName, message, stepWords, verdictStep } from "./words.ts";
 
@@ -58,7 +58,9 @@ function verdicts(trace: Trace, i: number): Phrase[] {
 
 function looping(trace: Trace, i: number): Phrase[] {
   if (trace.loop === undefined || i !== trace.length - 1) return [];
-  return phrases("goal", [trace.loop === i ? "stays here forever" : `↺\u00a0again from step ${trace.loop + 1}, forever`]);
+  const ending = trace.loop === i ? "stays here forever" : `↺\u00a0again from step ${trace.loop + 1}, forever`;
+  const timers = postponed(trace).filter(({ label }) => label.endsWith("timer fires"));
+  return [...phrases("goal", [ending]), ...phrases("fails", few(timers.map(({ label }) => label.replace(/fires$/, "never fires"))))];
 }
 
 /** Breaks a caption into lines of at most `width`, as `measure` counts it. A word that is too long is split. */

@@ -1,6 +1,7 @@
 // Infinite runs: the loop of a lasso, and the actors that are starved in it.
 
 import type { Trace } from "./itf.ts";
+import { offerWords } from "./words.ts";
 
 export interface Lasso {
   /** The index of the loop's first state, to which the trace's last state leads back. */
@@ -24,6 +25,36 @@ export function lasso(trace: Trace): Lasso | null {
   const repeats = span === 0 ? `The run ${trace.foreign ? "stutters" : "stays"} in state ${trace.loop} forever` : span === 1 ? `Step ${trace.loop + 1} repeats forever` : `Steps ${trace.loop + 1} to ${trace.length - 1} repeat forever`;
   const out = starved.length === 0 ? "" : `; ${starved.join(", ")} ${starved.length === 1 ? "never acts" : "never act"} again`;
   return { from: trace.loop, to: trace.length - 1, starved, sentence: `${repeats}${out}.` };
+}
+
+/** An action that is enabled in a loop, and never taken. */
+export interface Postponed {
+  label: string;
+  /** The states of the loop in which it is enabled. */
+  states: number[];
+}
+
+/** What never happens in the loop of a lasso although it could: timers first, and faults last. */
+export function postponed(trace: Trace): Postponed[] {
+  if (trace.loop === undefined) return [];
+
+  // The last state repeats the one in which the loop begins.
+  const first = Math.min(trace.loop + 1, trace.length - 1);
+  const taken = trace.steps.slice(trace.loop + 1);
+  const found = new Map<string, Postponed>();
+
+  for (let state = first; state < trace.length; state++) {
+    for (const action of trace.alternatives[state] ?? []) {
+      const label = offerWords(trace, action);
+      const happens = taken.some((step) => step.token === action.token || offerWords(trace, step) === label);
+      if (happens || !action.effect || action.outside) continue;
+
+      found.set(label, { label, states: [...new Set(found.get(label)?.states).add(state)] });
+    }
+  }
+
+  const rank = ({ label }: Postponed): number => (/\b(crash|restart|los[et]|duplicat)/.test(label) ? 2 : label.includes("timer") ? 0 : 1);
+  return [...found.values()].sort((one, other) => rank(one) - rank(other));
 }
 
 /** Whether a property of this kind is about whole runs, so that no search for one state can violate it. */

@@ -1,12 +1,13 @@
 // The URL of a view. The fragment after `#` holds everything that determines what is on screen.
 
-export type Page = "runs" | "trace" | "compare" | "model" | "space" | "defects";
+export type Page = "home" | "verified" | "source" | "runs" | "trace" | "compare" | "model" | "space" | "defects";
 
 /** One view of the page. Absent fields mean the default. */
 export interface View {
   page: Page;
-  /** The trace id or model name; empty for the trace embedded in the page. */
+  /** The trace id, or the name of a model or a protocol; empty for the trace embedded in the page. */
   id: string;
+  /** The second trace of a comparison, or the property whose source is shown. */
   other?: string;
   /** The file stem of the check that wrote the trace. If this trace is gone, the stem finds the check's latest run. */
   check?: string;
@@ -88,8 +89,14 @@ export function formatView(v: View): string {
 
 function pathOf(v: View): string {
   switch (v.page) {
-    case "runs":
+    case "home":
       return "/";
+    case "verified":
+      return v.id === "" ? "/verified" : `/verified/${part(v.id)}`;
+    case "source":
+      return `/source/${part(v.id)}/${part(v.other ?? "")}`;
+    case "runs":
+      return "/runs";
     case "trace":
       return v.id === "" ? "" : `/t/${part(v.id)}${v.check === undefined ? "" : `/${part(v.check)}`}`;
     case "compare":
@@ -113,6 +120,8 @@ export function parseView(hash: string, embedded = false): View {
   const [path = "", query = ""] = bare ? ["", text] : splitOnce(text, "?");
   const view = page(path, embedded);
   const q = new Map<string, string>(query.split("&").filter((p) => p !== "").map((p) => splitOnce(p, "=") as [string, string]));
+  // Only the list of runs has filters, so a link to the root with a filter means that list.
+  if (view.page === "home" && ["q", ...LIST_KEYS].some((key) => q.has(key))) view.page = "runs";
   const step = number(q.get("s"));
   const base = number(q.get("base"));
   const zoom = number(q.get("z"));
@@ -155,8 +164,9 @@ function page(path: string, embedded: boolean): View {
   if (kind === "t") return { ...emptyView("trace", read(id)), ...(rest === "" ? {} : { check: read(rest) }) };
   if (kind === "x") return { ...emptyView("compare", read(id)), other: read(rest) };
   if (kind === "m") return { ...emptyView("model", read(id)), path: rest === "" ? [] : rest.split(".").map(read) };
-  if (kind === "space") return emptyView("space", read(id));
+  if (kind === "space" || kind === "verified" || kind === "runs") return emptyView(kind, read(id));
+  if (kind === "source") return { ...emptyView(kind, read(id)), other: read(rest) };
   // `report` is an alias of `defects`, so that existing links keep working.
   if (kind === "defects" || kind === "report") return emptyView("defects");
-  return path === "" && embedded ? emptyView("trace") : emptyView("runs");
+  return path === "" && embedded ? emptyView("trace") : emptyView("home");
 }

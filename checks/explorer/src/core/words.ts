@@ -86,6 +86,12 @@ export function actorName(trace: Trace, id: string | undefined): string {
   return trace.actors.find((a) => a.id === id)?.name ?? id;
 }
 
+/** An action's label, prefixed with the actor's name if the label omits it. */
+export function offerWords(t: Trace, a: { label: string; actor?: string | undefined }): string {
+  const name = a.actor === undefined ? "" : actorName(t, a.actor);
+  return name === "" || a.label.toLowerCase().startsWith(name.toLowerCase()) ? a.label : `${name}: ${a.label}`;
+}
+
 const byId = new WeakMap<Trace, Map<string, Message>>();
 
 /** The message with an id. */

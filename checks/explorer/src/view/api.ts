@@ -1,5 +1,9 @@
 // The page's requests to the explorer's server. An exported page has no server and makes no requests.
 
+import type { Overview } from "../core/overview.ts";
+import type { Graph } from "../core/space.ts";
+import type { Check } from "../core/trace.ts";
+
 export interface ListedRun {
   /** The property's own explanation of the violation. */
   reason?: string;
@@ -77,19 +81,6 @@ export interface Verified {
   sentence: string;
 }
 
-/** The first states of a model, in breadth-first order. */
-export interface Graph {
-  model: string;
-  says: string;
-  nodes: { level: number; parent: number | null; token: string; breaks: string[]; end: boolean }[];
-  edges: { from: number; to: number; kind: string }[];
-  levels: number[];
-  /** True if the graph is truncated: more states exist. */
-  cut: boolean;
-  kinds: string[];
-  claims: { id: string; text: string; kind: string }[];
-}
-
 /** Which check detects which known defect. */
 export interface Defects {
   title: string;
@@ -103,6 +94,7 @@ export interface Found {
   verdict: "caught" | "escapes" | "missed";
   properties: string[];
   scope: string;
+  bounds?: string;
   steps?: number;
   file?: string;
 }
@@ -122,6 +114,13 @@ const post = <T>(path: string, body: unknown, signal?: AbortSignal): Promise<T> 
 const part = encodeURIComponent;
 
 export const runs = (): Promise<Runs> => get("/api/runs");
+export const overview = (): Promise<Overview> => get("/api/overview");
+
+/** The name by which the server knows a check and its model; empty for a trace without a model. */
+export const checkName = (check: Check): string => (check.model === "" ? "" : [check.protocol, check.kind, check.model, check.scope].join("/"));
+
+/** The file that defines a property. */
+export const source = (check: string, property: string): Promise<{ file: string; line: number; text: string }> => get(`/api/source/${part(check)}/${part(property)}`);
 
 /**
  * A cache of recently read traces; an id always maps to the same text. It lets an overwritten trace be
@@ -136,7 +135,8 @@ export const traceText = async (id: string): Promise<string> => {
   const r = await fetch(`/api/t/${part(id)}`, { cache: "no-store" });
   const text = await r.text();
   if (!r.ok) throw new Error(text);
-  read.set(id, text);
+  // A file name, unlike an id, may later refer to another text.
+  if (!id.endsWith(".json")) read.set(id, text);
   if (read.size > KEPT) read.delete(read.keys().next().value as string);
   return text;
 };

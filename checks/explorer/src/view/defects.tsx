@@ -5,7 +5,7 @@ import { useEffect } from "preact/hooks";
 import { count } from "../core/words.ts";
 import * as api from "./api.ts";
 import { Glyph } from "./glyph.tsx";
-import { go, problem } from "./store.ts";
+import { problem } from "./store.ts";
 
 const data = signal<api.Defects | null>(null);
 const ids = signal(new Map<string, string>());
@@ -27,9 +27,6 @@ export function DefectsPage() {
   return (
     <main class="runs">
       <div class="headline">
-        <button class="back" onClick={() => go({ page: "runs", id: "" })}>
-          ‹ all runs
-        </button>
         <h1>{r?.title ?? "Known defects"}</h1>
       </div>
       {r === null ? (
@@ -38,14 +35,12 @@ export function DefectsPage() {
         <>
           <p class="muted about">{r.says}</p>
           <p class={missed > 0 ? "tone-violated" : "tone-ok"}>{missed > 0 ? `✗ ${count(missed, "defect")} of ${r.defects.length} missed.` : `✓ All ${r.defects.length} defects are detected where expected.`}</p>
-          <div class="scroll defects" tabIndex={0} role="group" aria-label="defects by layer">
+          <div class="defects">
             <table>
               <thead>
                 <tr>
                   <th>defect</th>
-                  {r.layers.map((l) => (
-                    <th key={l}>{l}</th>
-                  ))}
+                  <th>checks, by model</th>
                 </tr>
               </thead>
               <tbody>
@@ -54,9 +49,14 @@ export function DefectsPage() {
                     <th scope="row">
                       <b>{d.id}</b> {d.what}
                     </th>
-                    {r.layers.map((l) => (
-                      <td key={l}>{d.found[l]?.map((f) => <Found key={f.scope} f={f} />) ?? <span class="muted">·</span>}</td>
-                    ))}
+                    <td>
+                      {r.layers.filter((layer) => layer in d.found).map((layer) => (
+                        <div key={layer} class="layer">
+                          <b>{layer}</b>
+                          <div>{d.found[layer]?.map((f) => <Found key={f.scope} f={f} />)}</div>
+                        </div>
+                      ))}
+                    </td>
                   </tr>
                 ))}
               </tbody>
@@ -77,9 +77,8 @@ function Found({ f }: { f: api.Found }) {
   const id = ids.value.get(f.file ?? "");
   return (
     <p>
-      <span class="tone-ok">
-        <Glyph name="tick" />
-      </span>{" "}
+      {/* Only a source mutant has bounds here. It did not run on this machine. */}
+      {f.bounds === undefined ? <span class="tone-ok"><Glyph name="tick" /></span> : <span class="muted">recorded:</span>}{" "}
       {id === undefined ? words : <a class="steplink" href={`#/t/${id}`}>{words}</a>}
       {more.length > 0 && `, also ${more.join(", ")}`} {where}
     </p>

@@ -18,6 +18,9 @@ export interface Window {
 /** If columns are narrower than this, the diagram shows only the density of events, not each step. */
 export const DENSE = 12;
 
+/** Matches the faults that bring an actor back. */
+export const RESTART = /restart|recover|resume/;
+
 /** Converts (along, across) coordinates to (x, y). */
 export const point = (s: Scene, along: number, across: number): [number, number] => (s.vertical ? [across, along] : [along, across]);
 
@@ -268,7 +271,7 @@ function Event({ s, t, i, bad }: { s: Scene; t: Trace; i: number; bad: boolean }
     <g class={`event ${kind}${bad ? ` ${lost}` : ""}${dim}`}>
       {(s.vertical || s.tier > 0) && <line class="leader" {...line(s, a, across, a, s.vertical ? s.axis + s.plan.across + 6 : s.axis)} />}
       {(bad || led) && <circle class={bad ? "halo" : "halo led"} cx={cx} cy={cy} r={bad ? 10.5 : 9} />}
-      {step.fault === undefined ? <circle class="dot" cx={cx} cy={cy} r={kind === "local" ? 5 : 4.5} /> : <path class="dot" d={/restart|recover|resume/.test(step.fault) ? `M${cx - 4} ${cy - 6}L${cx + 6} ${cy}L${cx - 4} ${cy + 6}Z` : `M${cx - 6} ${cy - 6}l12 12m0 -12l-12 12`} />}
+      {step.fault === undefined ? <circle class="dot" cx={cx} cy={cy} r={kind === "local" ? 5 : 4.5} /> : <path class="dot" d={RESTART.test(step.fault) ? `M${cx - 4} ${cy - 6}L${cx + 6} ${cy}L${cx - 4} ${cy + 6}Z` : `M${cx - 6} ${cy - 6}l12 12m0 -12l-12 12`} />}
     </g>
   );
 }

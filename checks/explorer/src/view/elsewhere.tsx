@@ -3,7 +3,7 @@
 
 import { signal } from "@preact/signals";
 import type { Alternative, Trace } from "../core/itf.ts";
-import { actorName, count } from "../core/words.ts";
+import { count, offerWords } from "../core/words.ts";
 import { Ahead } from "./ahead.tsx";
 import * as api from "./api.ts";
 import { go, live, say, select, step, view } from "./store.ts";
@@ -18,15 +18,6 @@ export function offers(t: Trace, i: number): { at: number; list: Alternative[] }
 }
 
 /**
- * The full name of the model that can replay a trace. It includes the check's kind and scope, because several
- * models may have the same short name.
- */
-export function liveName(t: Trace): string {
-  const c = t.check;
-  return c.model === "" ? "" : [c.protocol, c.kind, c.model, c.scope].join("/");
-}
-
-/**
  * Sorts actions for their digit shortcuts: first those that violate a property, then the action taken, then
  * those that change the state.
  */
@@ -38,7 +29,7 @@ export function ordered(list: Alternative[]): Alternative[] {
 /** The alternatives panel. */
 export function Elsewhere({ t, i }: { t: Trace; i: number }) {
   const { at, list } = offers(t, i);
-  const model = liveName(t);
+  const model = api.checkName(t.check);
   if (list.length === 0) {
     const end = live.value && i === t.length - 1;
     return (
@@ -118,12 +109,6 @@ function families(t: Trace, sorted: Alternative[]): Family[] {
   return [...out.values()].map((f, k) => ({ f, k })).sort((x, y) => who(x.f) - who(y.f) || x.k - y.k).map(({ f }) => f);
 }
 
-/** An action's label, prefixed with the actor's name if the label omits it. */
-export function offerWords(t: Trace, a: Alternative): string {
-  const name = a.actor === undefined ? "" : actorName(t, a.actor);
-  return name === "" || a.label.toLowerCase().startsWith(name.toLowerCase()) ? a.label : `${name}: ${a.label}`;
-}
-
 // The group name of an action: the actor's name and the words before the part that varies. For example,
 // `replica 1 crashes after 2 outputs` and `replica 1 crashes after 3 outputs` form one group.
 function variant(t: Trace, label: string): string {
@@ -140,7 +125,7 @@ function Offer({ a, n, at, t }: { a: Alternative; n: number; at: number; t: Trac
   );
   return (
     <li class={a.taken ? "taken" : a.breaks.length > 0 ? "breaks" : a.effect ? "" : "idle"}>
-      {live.value || (api.served && liveName(t) !== "" && !a.taken) ? (
+      {live.value || (api.served && api.checkName(t.check) !== "" && !a.taken) ? (
         <button class="offer" onClick={() => take(t, at, a)}>
           {words}
         </button>
@@ -168,7 +153,7 @@ export function take(t: Trace, at: number, a: Alternative): void {
   const before = live.value ? tokens.slice(0, tokens.length - (t.length - 1 - at)) : tokens.slice(0, at + 1);
   if (!live.value) rememberBranch(tokens);
   else if (before.length < tokens.length) rememberBranch(tokens);
-  go({ page: "model", id: live.value ? view.value.id : liveName(t), path: [...before, a.token], step: undefined as never });
+  go({ page: "model", id: live.value ? view.value.id : api.checkName(t.check), path: [...before, a.token], step: undefined as never });
 }
 
 /** The paths that the user branched away from, newest last. `[` and `]` switch between them. */

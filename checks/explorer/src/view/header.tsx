@@ -10,9 +10,14 @@ import { VerdictMark } from "./glyph.tsx";
 import { Renewed } from "./renewed.tsx";
 import { SearchBox } from "./searchbox.tsx";
 import { ShareMenu } from "./share.tsx";
-import { asLanes, clear, go, live, loop, notices, select, sheet, step, theme, trace, verified, vertical, view, visit } from "./store.ts";
+import { asLanes, go, live, loop, notices, select, sheet, step, trace, verified, vertical, view } from "./store.ts";
 import { embedded } from "./embedded.ts";
-import { served } from "./api.ts";
+import { checkName, served } from "./api.ts";
+import { postponed } from "../core/lasso.ts";
+import { boundsText } from "../core/overview.ts";
+import { overview } from "./library.ts";
+import { Link, ThemeButton } from "./navigation.tsx";
+import { placeOf, PropertyId } from "./source.tsx";
 
 /** The verdict, its explanation and the toolbar. */
 export function Header() {
@@ -21,11 +26,8 @@ export function Header() {
   return (
     <header class="top">
       <div class="toolbar">
-        {served && (
-          <button class="back" onClick={() => visit("runs")}>
-            ‹ all runs
-          </button>
-        )}
+        {served && <Link page="verified" id={t.check.protocol}>‹ overview</Link>}
+        {served && <Link page="runs">all runs</Link>}
         <span class="crumbs">
           {t.foreign ? t.source : [t.check.protocol, t.check.model].filter((name) => name !== "").join(" / ")}
           {t.check.scope !== "" && <span class="scope"> / {t.check.scope}</span>}
@@ -75,7 +77,7 @@ function Title({ t }: { t: Trace }) {
     <h1>
       {t.check.verdict !== "" && <VerdictMark verdict={verdict(t.check.verdict)} />}{" "}
       <span class="claim">{claimWords(t)}</span>
-      {id !== "" && id !== claimWords(t) && <span class="id">{id}</span>}
+      {id !== "" && id !== claimWords(t) && <PropertyId check={checkName(t.check)} id={id} />}
     </h1>
   );
 }
@@ -103,6 +105,9 @@ function Sentence({ t }: { t: Trace }) {
       <div class="sentence">
         <Broken t={t} />
         <p class="muted">You can take any enabled action. The URL encodes the run: copy it to return here or to share it.</p>
+        <dl class="facts">
+          <Origin t={t} />
+        </dl>
       </div>
     );
   }
@@ -118,6 +123,7 @@ function Sentence({ t }: { t: Trace }) {
       <dl class="facts">
         {c.unmet !== undefined && <Fact name="Unexpected" kind="tone-violated">{sentence(c.unmet)}</Fact>}
         {loop.value !== null && <Fact name="Forever" kind="forever">{loop.value.sentence} {t.fairness.length > 0 && <details class="fairness"><summary>fairness</summary>Assumed: {t.fairness.join(", ")}.</details>}</Fact>}
+        <Never t={t} />
         {t.waits.length > 0 && <Fact name="Waiting"><details open={because(t) === ""}><summary>what each node waits for</summary>{t.waits.map(sentence).join(" ")}</details></Fact>}
         {sign !== undefined && (
           <Fact name="Earlier">
@@ -131,8 +137,54 @@ function Sentence({ t }: { t: Trace }) {
           {c.expect === "violated" && c.unmet === undefined && " The check is meant to find this violation."}
           {point(t)}
         </Fact>
+        <Origin t={t} />
       </dl>
     </div>
+  );
+}
+
+/** What stays possible in a loop, and never happens. */
+function Never({ t }: { t: Trace }) {
+  const lines = postponed(t).map(({ label, states }) => (
+    <div key={label}>
+      <b>{label}</b>, although it is enabled after <Linked t={t} text={states.slice(0, 3).map((state) => `step ${state}`).join(", ")} />
+      {states.length > 3 && ` and ${states.length - 3} more`}.
+    </div>
+  ));
+  if (lines.length === 0) return null;
+
+  return (
+    <Fact name="Never happens" kind="postponed">
+      {lines.slice(0, 2)}
+      {lines.length > 2 && (
+        <details>
+          <summary>{lines.length - 2} more</summary>
+          {lines.slice(2)}
+        </details>
+      )}
+    </Fact>
+  );
+}
+
+/** The check behind a run: the source of its property, its state space and its bounds. */
+function Origin({ t }: { t: Trace }) {
+  const check = checkName(t.check);
+  const place = placeOf(check, t.check.property);
+  const isExplorable = overview.value?.explorable.includes(check);
+  const bounds = boundsText(t.check.config ?? {});
+  if (!place && !isExplorable && !bounds) return null;
+
+  return (
+    <Fact name="Check" kind="links">
+      {place && <Link page="source" id={check} settings={{ other: t.check.property }}>{place}</Link>}
+      {isExplorable && <Link page="space" id={check}>state space</Link>}
+      {bounds && (
+        <details class="inline">
+          <summary>bounds</summary>
+          {bounds}
+        </details>
+      )}
+    </Fact>
   );
 }
 
@@ -209,14 +261,5 @@ export function Notices() {
         ×
       </button>
     </div>
-  );
-}
-
-function ThemeButton() {
-  const dark = theme.value === "dark";
-  return (
-    <button aria-label={dark ? "light colours" : "dark colours"} title={dark ? "light colours" : "dark colours"} onClick={() => (view.value.theme === undefined ? go({ theme: dark ? "light" : "dark" }, "scrub") : clear("theme"))}>
-      {dark ? "☀︎" : "☾︎"}
-    </button>
   );
 }

@@ -5,7 +5,7 @@ import { offers, ordered, switchBranch, take } from "./elsewhere.tsx";
 import { necessary } from "./panels.tsx";
 import { nextHit } from "./searchbox.tsx";
 import { copyLink, copyMarkdown } from "./share.tsx";
-import { clear, copy, flipSteps, go, live, move, rangeEnd, say, second, select, sheet, step, trace, vertical, view, zoom } from "./store.ts";
+import { clear, copy, flipSteps, go, live, move, rangeEnd, say, second, select, sheet, step, trace, vertical, view, visit, zoom } from "./store.ts";
 import { togglePlay } from "./strip.tsx";
 import { focused, togglePin } from "./tree.tsx";
 import { compareNearest } from "./compare.tsx";
@@ -83,6 +83,7 @@ function upOneLevel(): void {
   else if (view.value.filter !== undefined) clear("filter");
   else if (view.value.range !== undefined) clear("range");
   else if ((view.value.query ?? "") !== "") clear("query");
+  else if (["verified", "source", "space"].includes(view.value.page)) visit("verified");
   else if (view.value.page !== "runs" && view.value.id !== "") go({ page: "runs", id: "", pins: [], highlights: [] });
 }
 

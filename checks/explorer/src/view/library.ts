@@ -1,11 +1,13 @@
-// Keeps the list of stored runs up to date. If a check overwrites the displayed run, that run stays on
+// Keeps the overview and the list of stored runs up to date. If a check overwrites the displayed run, that run stays on
 // screen, and a notice offers the newer one.
 
 import { signal } from "@preact/signals";
+import type { Overview } from "../core/overview.ts";
 import * as api from "./api.ts";
 import { go, problem, trace, view } from "./store.ts";
 
 export const runs = signal<api.Runs | null>(null);
+export const overview = signal<Overview | null>(null);
 /** The error message, if the list of runs cannot be fetched. */
 export const failed = signal("");
 /** Set when the displayed run is stale: its check has written a newer run, or its file was deleted. */
@@ -20,6 +22,8 @@ export async function follow(): Promise<void> {
     const leave = (): void => hidden.abort();
     document.addEventListener("visibilitychange", leave);
     try {
+      // The overview comes first, because the server needs no trace for it.
+      overview.value = await api.overview();
       const next = await api.runs();
       failed.value = "";
       runs.value = next;
@@ -47,6 +51,9 @@ export function compareWithList(): void {
     renewed.value = null;
     return;
   }
+  const named = list.runs.find((run) => run.file === id);
+  if (named !== undefined) return go({ id: named.id }, "scrub");
+
   const own = list.runs.find((run) => run.id === id);
   if (own !== undefined) {
     renewed.value = null;

@@ -1,7 +1,8 @@
 // The entry point: routes by URL, applies the colour scheme and accepts dropped files.
 
-import { effect } from "@preact/signals";
+import { computed, effect } from "@preact/signals";
 import { render } from "preact";
+import { hasRun } from "../core/overview.ts";
 import { moment } from "../core/words.ts";
 import { served } from "./api.ts";
 import { ComparePage } from "./compare.tsx";
@@ -11,22 +12,26 @@ import { embedded } from "./embedded.ts";
 import { Foreign } from "./foreign.tsx";
 import { Header, Notices } from "./header.tsx";
 import { listen } from "./keys.ts";
-import { compareWithList, follow } from "./library.ts";
+import { Legend } from "./legend.tsx";
+import { compareWithList, follow, overview, runs } from "./library.ts";
+import { Navigation } from "./navigation.tsx";
 import { Panels } from "./panels.tsx";
 import { Problem, RunsPage, Welcome } from "./runs.tsx";
 import { scene } from "./scene.ts";
 import { Sheet } from "./sheet.tsx";
+import { SourcePage } from "./source.tsx";
 import { SpacePage } from "./space.tsx";
 import { Stage } from "./stage.tsx";
 import { openFile, problem, step, theme, toast, trace, view } from "./store.ts";
 import { Strip } from "./strip.tsx";
+import { VerifiedPage } from "./verified.tsx";
 
 function RunPage() {
   const t = trace.value;
   if (t === null) return null;
   document.title = `${t.title}: ${moment(t, step.value)}`;
   return (
-    <main class="one-run">
+    <main class={scene.value === null ? "one-run" : "one-run docked"}>
       <Header />
       <BranchStrip />
       {scene.value === null ? (
@@ -35,21 +40,33 @@ function RunPage() {
           <Foreign t={t} />
         </>
       ) : (
-        <>
-          <Stage />
-          <Strip />
+        <div class="workspace">
+          <div class="diagram">
+            <Stage />
+            <Legend t={t} />
+            <Strip />
+          </div>
           <Panels />
-        </>
+        </div>
       )}
     </main>
   );
 }
 
+/** The home page is the overview, unless the folder has only traces, such as those of another tool. */
+const currentPage = computed(() => {
+  if (view.value.page !== "home") return view.value.page;
+  const hasOnlyTraces = !overview.value?.checks.some(hasRun) && (runs.value?.runs.length ?? 0) > 0;
+  return hasOnlyTraces || !served ? "runs" : "verified";
+});
+
 function Page() {
-  const page = view.value.page;
+  const page = currentPage.value;
   if (problem.value !== "") return <Problem text={problem.value} />;
   if (page === "trace" || page === "model") return trace.value === null ? !embedded && !served ? <Welcome /> : <main class="runs"><p class="muted">Loading …</p></main> : <RunPage />;
   if (page === "compare") return <ComparePage />;
+  if (page === "verified") return <VerifiedPage />;
+  if (page === "source") return <SourcePage />;
   if (page === "space") return <SpacePage />;
   if (page === "defects") return <DefectsPage />;
   return <RunsPage />;
@@ -58,6 +75,7 @@ function Page() {
 function App() {
   return (
     <>
+      {served && !["trace", "model"].includes(currentPage.value) && <Navigation current={currentPage.value} />}
       {trace.value === null && <Notices />}
       <Page />
       <Sheet />

@@ -11,25 +11,27 @@ import * as api from "./api.ts";
 import { compareNearest } from "./compare.tsx";
 import { Elsewhere } from "./elsewhere.tsx";
 import { everyProperty } from "./scene.ts";
+import { PropertyId } from "./source.tsx";
 import { Changed, changedTitle, Modes, Variables } from "./state.tsx";
 import { Difference, Whole } from "./tree.tsx";
-import { causes, clear, go, live, say, second, select, step, trace, verdictCone, view } from "./store.ts";
+import { causes, clear, go, inspecting, live, say, second, select, step, trace, verdictCone, view } from "./store.ts";
 
-/** The three panels under the diagram. They stay closed until the reader selects a step or asks for them. */
+/** The inspector. For a live model it begins with the actions to take. */
 export function Panels() {
   const t = trace.value;
-  if (t === null) return null;
+  if (t === null || !inspecting.value) return null;
+
   const i = step.value;
-  const v = view.value;
-  if (!live.value && !t.foreign && (v.step ?? v.diff ?? v.filter ?? second.value) === null) {
-    return (
-      <p class="inspect">
-        <button onClick={() => select(i)}>inspect step {i}</button> <span class="muted">Select any step to see what it changes, why it happens, and what else could happen.</span>
-      </p>
-    );
-  }
+  const alternatives = (
+    <section aria-labelledby="h-else">
+      <h2 id="h-else">{live.value ? "What can happen next" : "What else could happen"}</h2>
+      <Elsewhere t={t} i={i} />
+    </section>
+  );
+
   return (
-    <div class="panels">
+    <aside class="panels" aria-label="inspector">
+      {live.value && alternatives}
       <section aria-labelledby="h-changed">
         <h2 id="h-changed">{changedTitle(i)}</h2>
         <Modes />
@@ -43,11 +45,8 @@ export function Panels() {
         <Why t={t} i={i} />
         <Properties t={t} i={i} />
       </section>
-      <section aria-labelledby="h-else">
-        <h2 id="h-else">What else could happen</h2>
-        <Elsewhere t={t} i={i} />
-      </section>
-    </div>
+      {!live.value && alternatives}
+    </aside>
   );
 }
 
@@ -63,7 +62,7 @@ function Properties({ t, i }: { t: Trace; i: number }) {
       </button>
       {t.properties.map((p) => (
         <p key={p.name}>
-          <b>{p.name}</b> {p.text}: <span class={value(p.kind, p.values[i]) === "fails" ? "tone-violated" : "muted"}>{[value(p.kind, p.values[i]), p.why[i] ?? []].flat().join("; ")}</span>
+          <PropertyId check={api.checkName(t.check)} id={p.name} /> {p.text}: <span class={value(p.kind, p.values[i]) === "fails" ? "tone-violated" : "muted"}>{[value(p.kind, p.values[i]), p.why[i] ?? []].flat().join("; ")}</span>
         </p>
       ))}
     </details>

@@ -1,4 +1,4 @@
-// The home page: the stored runs and the models, to search, filter and browse. Unexpected results come first.
+// The list of the stored runs and the models, to search, filter and browse. Unexpected results come first.
 
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
@@ -54,7 +54,7 @@ export function OpenFile({ children }: { children?: preact.ComponentChildren }) 
   return (
     <label class="open-file">
       {children ?? "open a trace file"}
-      <input type="file" accept=".json,.itf" onChange={(e) => e.currentTarget.files?.[0] && void openFile(e.currentTarget.files[0])} />
+      <input type="file" onChange={(e) => e.currentTarget.files?.[0] && void openFile(e.currentTarget.files[0])} />
     </label>
   );
 }
@@ -83,7 +83,6 @@ export function RunsPage() {
             <input id="search" type="search" placeholder="words, ids or a file name  /" aria-label="find a run" value={view.value.query ?? ""} onInput={(e) => go({ query: e.currentTarget.value }, "scrub")} />
           </form>
           <OpenFile />
-          {list.defects && <button onClick={() => go({ page: "defects", id: "" })}>known defects by layer</button>}
         </div>
       </div>
       <p class="sum">{summary(list)} <span class="muted">{list.folder}</span></p>

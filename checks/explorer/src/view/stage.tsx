@@ -1,7 +1,7 @@
 // The scrollable diagram. The lane names stay fixed while the diagram scrolls, and only the part near the
 // viewport is rendered.
 
-import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { computed, signal } from "@preact/signals";
 import { columnOf } from "../core/fold.ts";
 import type { Trace } from "../core/itf.ts";
@@ -85,7 +85,7 @@ function scrolled(el: HTMLElement, s: Scene): void {
 }
 
 function useResize(outer: { current: HTMLDivElement | null }): void {
-  useEffect(() => {
+  useLayoutEffect(() => {
     const el = outer.current;
     const measure = (): void => {
       const next = { width: el?.clientWidth ?? innerWidth, height: el?.clientHeight ?? innerHeight, narrow: innerWidth < 700 };

@@ -64,6 +64,20 @@ export const hiddenVars = computed(() => (JSON.parse(hideKey.value) as string[] 
 /** The variables that are shown, those that change first. */
 export const shownVars = computed(() => [...(trace.value?.vars ?? []).filter((name) => !constantVars.value.includes(name)), ...constantVars.value].filter((name) => !hiddenVars.value.includes(name)));
 
+/** From this width on, the inspector fits beside the diagram. `styles/inspector.css` has the same limit. */
+const wideQuery = matchMedia("(min-width: 1100px)");
+const isWide = signal(wideQuery.matches);
+wideQuery.addEventListener("change", () => (isWide.value = wideQuery.matches));
+
+/** Set once the user has opened or closed the inspector. */
+export const inspectorChoice = signal<boolean | null>(null);
+
+/** Whether the inspector is open. In a narrow window it waits until a step is selected. */
+export const inspecting = computed(() => {
+  const hasSelection = (view.value.step ?? view.value.diff ?? view.value.filter ?? second.value) !== null;
+  return inspectorChoice.value ?? (isWide.value || live.value || hasSelection);
+});
+
 /** The selected step. */
 export const step = computed(() => {
   const t = trace.value;
@@ -115,7 +129,7 @@ export const MEASURED = 400;
 export const zoom = computed(() => {
   const set = zoomWanted.value;
   if (set !== undefined) return Math.max(3, Math.min(120, set));
-  if (vertical.value) return live.value ? 30 : Math.max(26, Math.min(40, Math.floor(480 / columns.value.length)));
+  if (vertical.value) return live.value ? 30 : Math.max(26, Math.min(52, Math.floor(400 / columns.value.length)));
   const fit = Math.floor((room.value.width - 240) / Math.max(1, columns.value.length));
   const t = trace.value;
   // In a short run, columns are as wide as the labels need. In a long run, labels are truncated and the panel
@@ -166,9 +180,9 @@ function flushAddress(): void {
 addEventListener("pagehide", flushAddress);
 
 /** Opens another page, with no settings of this one but the theme. */
-export function visit(page: View["page"], id = ""): void {
+export function visit(page: View["page"], id = "", settings: Partial<View> = {}): void {
   const reset = Object.fromEntries(Object.keys(view.value).filter((key) => key !== "theme").map((key) => [key, undefined]));
-  go({ ...reset, ...emptyView(page, id) });
+  go({ ...reset, ...emptyView(page, id), ...settings });
 }
 
 /** Removes the given optional fields from the view, so that they take their defaults. */

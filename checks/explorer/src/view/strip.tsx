@@ -6,7 +6,8 @@ import type { Trace } from "../core/itf.ts";
 import { moment, verdictStep } from "../core/words.ts";
 import { Glyph } from "./glyph.tsx";
 import { changeSize } from "../core/variables.ts";
-import { clear, flipSteps, hits, kept, loop, move, playing, range, room, select, step, theme, trace } from "./store.ts";
+import { scene } from "./scene.ts";
+import { clear, flipSteps, hits, inspecting, inspectorChoice, kept, loop, move, playing, range, room, select, step, theme, trace } from "./store.ts";
 
 /** The minimap slider and the playback controls. */
 export function Strip() {
@@ -31,6 +32,11 @@ export function Strip() {
         </button>
       )}
       <Slider t={t} last={last} />
+      {scene.value !== null && (
+        <button aria-expanded={inspecting.value} onClick={() => (inspectorChoice.value = !inspecting.value)}>
+          {inspecting.value ? "hide inspector" : `inspect step ${step.value}`}
+        </button>
+      )}
     </div>
   );
 }

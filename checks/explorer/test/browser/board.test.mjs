@@ -2,11 +2,9 @@
 // accessibility, and the absence of external requests.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { after, before, test } from "node:test";
-import { board, fixture, groupOf, keep, launch, names, open, pageFile, scratch, serve, skip } from "./lib.mjs";
+import { board, fixture, groupOf, keep, launch, names, open, pageFile, scratch, serious, serve, skip } from "./lib.mjs";
 
-const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 let browser;
 before(async () => {
   if (!skip) browser = await launch();
@@ -38,12 +36,6 @@ async function on(name, url, options, act) {
   } finally {
     await opened.close();
   }
-}
-
-async function serious(page) {
-  await page.evaluate(axe);
-  const found = await page.evaluate(async () => (await globalThis.axe.run(document, { resultTypes: ["violations"] })).violations.filter((v) => v.impact === "serious" || v.impact === "critical").map((v) => `${v.id}: ${v.nodes.map((n) => `${n.target.join(" ")} ${n.any.map((a) => a.message).join(" ")}`).slice(0, 3).join(" | ")}`));
-  assert.deepEqual(found, [], "serious findings of axe-core");
 }
 
 for (const name of names) {
@@ -313,12 +305,12 @@ test("the table of defects shows caught, escaping and missed defects, and links 
   const server = await serve({ defects });
   try {
     await on("defects", server.url, {}, async (page) => {
-      await page.getByRole("button", { name: "known defects by layer" }).click();
+      await page.getByRole("link", { name: "Known defects" }).click();
       await page.waitForSelector(".defects table");
       assert.match(await text(page, "main"), /1 defect of 2 missed/);
       const rows = await page.locator(".defects tbody tr").allInnerTexts();
       assert.match(rows[0], /P01 quorums do not intersect[\s\S]*PX-S1 in 18 steps[\s\S]*escapes/);
-      assert.match(rows[1], /·[\s\S]*MISSED: PX-S1/);
+      assert.match(rows[1], /core[\s\S]*MISSED: PX-S1/);
       await serious(page);
       await page.getByRole("link", { name: /PX-S1 in 18/ }).click();
       await page.waitForSelector("[role=slider]");
@@ -522,7 +514,7 @@ function model(url, req, json) {
   if (url.pathname.endsWith("/graph")) {
     const nodes = Array.from({ length: 15 }, (_, i) => ({ level: Math.floor(Math.log2(i + 1)), parent: i === 0 ? null : (i - 1) >> 1, token: i === 0 ? "init" : `t${i}`, breaks: i === 12 ? ["PX-S1"] : [], end: i > 6 }));
     const edges = nodes.slice(1).map((n, i) => ({ from: n.parent, to: i + 1, kind: i % 2 ? "Vote" : "Campaign" }));
-    return json({ model: "single-decree", says: "a small one", nodes, edges, levels: [1, 2, 4, 8], cut: false, kinds: ["Campaign", "Vote", "Crash"], claims: [{ id: "PX-S1", text: "agreement", kind: "always" }] });
+    return json({ model: "single-decree", says: "a small one", nodes, edges, steps: [], levels: [1, 2, 4, 8], cut: false, kinds: ["Campaign", "Vote", "Crash"], claims: [{ id: "PX-S1", text: "agreement", kind: "always" }] });
   }
   let body = "";
   req.on("data", (d) => (body += d));
@@ -566,11 +558,11 @@ test("the state-space page counts violating and terminal states, and lists unuse
   const server = await serve({ model });
   try {
     const opened = await open(browser, `${server.url}#/space/single-decree`);
-    await opened.page.waitForSelector("canvas.graph");
+    await opened.page.waitForSelector(".graph");
     assert.match(await text(opened.page, ".sentence"), /All 15 states.*1 state violates a property.*8 states are terminal/s);
     assert.match(await text(opened.page, "#h-cover + table tbody tr"), /Crash\s+NEVER/);
     await serious(opened.page);
-    await opened.page.locator("canvas.graph").click({ position: { x: 1, y: 1 } });
+    await opened.page.locator(".graph").click({ position: { x: 1, y: 1 } });
     assert.deepEqual(opened.seen.errors, []);
     await opened.close();
   } finally {
@@ -587,7 +579,7 @@ test("no served page has a serious accessibility violation in light, dark, wide 
     for (const page of ["#/", "#/defects", "#/space/single-decree", "#/m/single-decree/init", "#/x/paxos-agreement/paxos-witness"]) {
       for (const [width, colorScheme] of [[1280, "dark"], [420, "light"], [420, "dark"]]) {
         const opened = await open(browser, `${server.url}${page}`, { width, colorScheme });
-        await opened.page.waitForSelector(".run, .defects, canvas.graph, [role=slider], .aligned");
+        await opened.page.waitForSelector(".run, .defects, .graph, [role=slider], .aligned");
         assert.ok((await opened.page.evaluate(() => document.documentElement.scrollWidth)) <= width, `${page} fits into ${width}`);
         await serious(opened.page);
         assert.deepEqual(opened.seen.errors, [], page);

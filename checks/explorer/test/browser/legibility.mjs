@@ -24,6 +24,8 @@ export function illegibleText() {
 
   // Text for screen readers is hidden by clipping, on purpose.
   function isShown(element) {
+    if (element.matches("details:not([open])")) return false;
+
     const style = getComputedStyle(element);
     return element.checkVisibility({ visibilityProperty: true }) && style.clipPath === "none" && style.clip === "auto";
   }
@@ -59,8 +61,7 @@ export function illegibleText() {
     const lines = boxesOf(node, 0, node.data.trimEnd().length);
     if (lines.some((line) => AXES.some((axis) => isClipped(line, node.parentElement, axis)))) {
       found.add(`clipped: ${text}`);
-    }
-    if (lines.length > 1) {
+    } else if (lines.length > 1) {
       for (const word of brokenWords(node)) found.add(`broken: ${word}`);
     }
   }

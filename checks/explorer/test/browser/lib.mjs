@@ -1,7 +1,9 @@
 // Shared by the browser tests: the page with an embedded trace, a browser with background networking
 // disabled, and a mock server.
 import { chromium } from "playwright-core";
+import assert from "node:assert/strict";
 import { createServer } from "node:http";
+import { createRequire } from "node:module";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -59,6 +61,8 @@ export async function open(browser, url, { width = 1400, height = 900, colorSche
   return { page, seen, close: () => context.close() };
 }
 
+const NO_CHECKS = { program: "quorate", omitted: [], protocols: [], summaries: [], checks: [], explorable: [], mutants: [] };
+
 /** A mock explorer server that serves the fixtures, for features that need a server. */
 export async function serve(extra = {}) {
   const verified = extra.verified ?? (() => ({ verified: true, sentence: "replayed" }));
@@ -70,6 +74,7 @@ export async function serve(extra = {}) {
     const json = (v) => res.writeHead(200, { "content-type": "application/json" }).end(JSON.stringify(v));
     if (url.pathname === "/") return res.writeHead(200, { "content-type": "text/html" }).end(readFileSync(board));
     if (url.pathname === "/api/runs") return json({ folder: "target/quorate/traces", version, runs, untraced: extra.untraced ?? [], models: extra.models ?? [], defects: extra.defects !== undefined });
+    if (url.pathname === "/api/overview") return json(extra.overview ?? NO_CHECKS);
     if (url.pathname === "/api/defects" && extra.defects) return json(extra.defects);
     if (url.pathname === "/api/open" && extra.opened) return json({ id: extra.opened });
     if (url.pathname === "/api/events") {
@@ -79,7 +84,9 @@ export async function serve(extra = {}) {
     const [, , kind, id, what] = url.pathname.split("/");
     if (kind === "t" && what === "nearest") return json({ id: "paxos-witness" });
     if (kind === "t" && ids.has(id)) return json(fixture(ids.get(id)));
-    if (kind === "verify" && fixtures[id]) return json(verified(id));
+    if (kind === "t" && extra.traces?.[id]) return json(extra.traces[id]);
+    if (kind === "source" && extra.source) return json(extra.source);
+    if (kind === "verify" && (fixtures[id] || extra.traces?.[id])) return json(verified(id));
     if (kind === "m" && extra.model) return extra.model(url, req, json);
     return res.writeHead(404).end(`There is no trace ${id ?? url.pathname} here.`);
   });
@@ -146,4 +153,13 @@ export function clutter() {
 export async function keep(page, name) {
   mkdirSync(failures, { recursive: true });
   await page.screenshot({ path: join(failures, `${name}.png`) }).catch(() => {});
+}
+
+const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
+
+/** Fails on a serious or critical finding of axe-core. */
+export async function serious(page) {
+  await page.evaluate(axe);
+  const found = await page.evaluate(async () => (await globalThis.axe.run(document, { resultTypes: ["violations"] })).violations.filter((v) => v.impact === "serious" || v.impact === "critical").map((v) => `${v.id}: ${v.nodes.map((n) => `${n.target.join(" ")} ${n.any.map((a) => a.message).join(" ")}`).slice(0, 3).join(" | ")}`));
+  assert.deepEqual(found, [], "serious findings of axe-core");
 }

@@ -51,10 +51,9 @@ test("a reason stands alone and links its steps; a guess is labelled and has no 
     assert.deepEqual(await texts(".reason"), ["Slot 0 was decided as x at step 9 and as y at step 18."]);
     assert.match((await texts("header"))[0], /A random run of 18 steps, shortened from 90/);
     assert.doesNotMatch((await texts("header"))[0], /guess|shortest|known to be wrong/);
-    assert.deepEqual(await texts(".panels"), []);
     await page.locator(".reason button").first().click();
     await page.waitForSelector("[aria-valuenow='9']");
-    await page.waitForSelector(".panels");
+    assert.deepEqual(await texts("#h-changed"), ["What changed at step 9"]);
   });
 });
 

@@ -35,7 +35,8 @@ test("every view round-trips through its URL", () => {
 test("the URL of an embedded trace has no id", () => {
   assert.deepEqual(parseView("#s=11", true), { page: "trace", id: "", step: 11, pins: [], highlights: [] });
   assert.equal(parseView("", true).page, "trace");
-  assert.equal(parseView("").page, "runs");
+  assert.equal(parseView("").page, "home");
+  assert.equal(parseView("#/?protocol=lock").page, "runs", "a link with a filter opens the list");
 });
 
 test("#/report is an alias of the defects page", () => {

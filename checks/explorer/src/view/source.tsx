@@ -1,0 +1,53 @@
+// The source of a property: links to it, and the page that shows its file.
+
+import { computed } from "@preact/signals";
+import { useEffect } from "preact/hooks";
+import * as api from "./api.ts";
+import { overview } from "./library.ts";
+import { Link } from "./navigation.tsx";
+import { useRequest } from "./request.ts";
+import { view } from "./store.ts";
+
+const checksByName = computed(() => new Map(overview.value?.checks.map((check) => [check.name, check])));
+
+/** The file and line that define a property of a check, if the server knows them. */
+export function placeOf(check: string, id: string): string | undefined {
+  return checksByName.value.get(check)?.properties.find((property) => property.id === id)?.place ?? undefined;
+}
+
+/** A property's id, as a link to its source if the server can find that. */
+export function PropertyId({ check, id }: { check: string; id: string }) {
+  const place = placeOf(check, id);
+  if (place === undefined && !overview.value?.explorable.includes(check)) return <span class="id">{id}</span>;
+
+  return (
+    <Link class="id" page="source" id={check} settings={{ other: id }} title={place ?? "show the source"}>
+      {id}
+    </Link>
+  );
+}
+
+export function SourcePage() {
+  const { id: check, other: property = "" } = view.value;
+  const source = useRequest(() => api.source(check, property), [check, property]);
+
+  useEffect(() => {
+    document.title = `Quorate: source of ${property}`;
+    document.querySelector(".source mark")?.scrollIntoView({ block: "center" });
+  }, [source]);
+
+  if (source === null) return <main class="page muted">Loading …</main>;
+  return (
+    <main class="page">
+      <div class="headline">
+        <button onClick={() => history.back()}>‹ back</button>
+        <h1>
+          {property} <code>{`${source.file}:${source.line}`}</code>
+        </h1>
+      </div>
+      <pre class="source" tabIndex={0}>
+        {source.text.split("\n").map((line, index) => (index + 1 === source.line ? <mark key={index}>{line}</mark> : <span key={index}>{line}</span>))}
+      </pre>
+    </main>
+  );
+}

@@ -1,0 +1,208 @@
+// "What is verified": all protocols at a glance, or one protocol with its properties and bounds.
+
+import { computed } from "@preact/signals";
+import { useEffect } from "preact/hooks";
+import { claimsOf, firstTrace, groupBy, hasRun, resultsOf, statusOf, subjectKey, subjectsOf, type CheckRecord, type Subject } from "../core/overview.ts";
+import { count, sentence } from "../core/words.ts";
+import { failed, overview } from "./library.ts";
+import { Link, TraceLink } from "./navigation.tsx";
+import { Prose, StatusMark, Tally } from "./status.tsx";
+import { view } from "./store.ts";
+import { SubjectCard } from "./subject.tsx";
+
+interface Protocol {
+  name: string;
+  says: string;
+  subjects: Subject[];
+  checks: CheckRecord[];
+}
+
+/** The protocols that have checks. */
+const protocols = computed<Protocol[]>(() => {
+  if (overview.value === null) return [];
+  const declared = overview.value.protocols;
+  const all = subjectsOf(overview.value);
+  const names = new Set([...declared.map(({ name }) => name), ...overview.value.checks.map((check) => check.protocol)]);
+
+  return [...names].map((name) => {
+    const subjects = all.filter((subject) => subject.protocol === name || subject.also_in === name);
+    const says = declared.find((protocol) => protocol.name === name)?.says ?? "";
+    return { name, says, subjects, checks: subjects.flatMap((subject) => subject.checks) };
+  });
+});
+
+const byHeading = (protocol: Protocol) => [...groupBy(protocol.subjects, (subject) => subject.heading)];
+const nameIn = (protocol: Protocol, subject: Subject): string => (subject.protocol === protocol.name ? subject.model : `${subject.protocol} ${subject.model}`);
+
+export function VerifiedPage() {
+  const { id, subject } = view.value;
+  const selected = protocols.value.find(({ name }) => name === id);
+  const title = selected === undefined ? "What is verified" : `What is verified: ${id}`;
+
+  useEffect(() => {
+    document.title = title;
+    if (subject !== undefined) document.getElementById(subject)?.scrollIntoView();
+  }, [title, subject]);
+
+  if (overview.value === null) return <main class="page muted">{failed.value || "Loading …"}</main>;
+  const checks = selected?.checks ?? overview.value.checks;
+
+  return (
+    <main class="page verified">
+      <h1>{title}</h1>
+      {failed.value !== "" && <p class="tone-violated">The server does not respond: {failed.value}</p>}
+      <Progress checks={checks} />
+      <Unexpected checks={checks} />
+      {selected === undefined ? <AllProtocols /> : <OneProtocol protocol={selected} />}
+    </main>
+  );
+}
+
+/** Says how much has run and when, and how to run the rest. */
+function Progress({ checks }: { checks: CheckRecord[] }) {
+  const { program = "", omitted = [] } = overview.value ?? {};
+  const times = checks.flatMap(resultsOf).map((result) => result.written * 1000);
+  const format = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "short" });
+  const period = times.length === 0 ? "" : ` (${format.formatRange(Math.min(...times), Math.max(...times))})`;
+
+  const flags: Record<string, string> = { quick: " --quick", deep: " --deep" };
+  const notRun = checks.filter((check) => !hasRun(check));
+  const tiers = [...groupBy(notRun, (check) => check.tier)];
+  const rest = [...tiers.map(([tier, own]) => `${count(own.length, "check")} of the ${tier} tier: \`${program} check${flags[tier] ?? ""}\``), ...omitted];
+
+  return (
+    <div class="progress">
+      <p>
+        Results of <b>{count(checks.length - notRun.length, "check")}</b> that ran here{period}. A property is <i>complete</i> if it holds in every
+        state within the stated bounds. That is not a proof for larger systems.
+      </p>
+      {rest.length > 0 && (
+        <details open={times.length === 0}>
+          <summary>How to run the other checks</summary>
+          {rest.map((line) => (
+            <p key={line}>
+              <Prose text={line} />
+            </p>
+          ))}
+        </details>
+      )}
+    </div>
+  );
+}
+
+function Unexpected({ checks }: { checks: CheckRecord[] }) {
+  const claims = claimsOf(checks).filter(({ property }) => property.result?.unmet);
+  if (claims.length === 0) return null;
+
+  return (
+    <section class="problems">
+      <h2>{count(claims.length, "unexpected result")}</h2>
+      {claims.map(({ check, property }) => (
+        <p key={check.name + property.id}>
+          <StatusMark status={statusOf({ check, property })} /> <b>{[check.protocol, check.model, check.scope].join(" / ")}</b>{" "}
+          <TraceLink file={property.result?.trace}>{property.text || property.id}</TraceLink>: {property.result?.unmet}
+        </p>
+      ))}
+    </section>
+  );
+}
+
+function AllProtocols() {
+  return (
+    <>
+      <div class="tiles">
+        {protocols.value.map(({ name, says, subjects, checks }) => (
+          <Link key={name} class="tile" page="verified" id={name}>
+            <b>{name} ›</b>
+            <span class="muted">{says && sentence(says)}</span>
+            <Tally checks={checks} isPartial={subjects.some((subject) => subject.checks.length === 0)} />
+          </Link>
+        ))}
+      </div>
+
+      {protocols.value.map((protocol) => (
+        <section key={protocol.name} class="protocol">
+          <header>
+            <h2>{protocol.name}</h2>
+            <Link page="verified" id={protocol.name}>
+              properties and bounds ›
+            </Link>
+          </header>
+          <Start protocol={protocol} />
+          {byHeading(protocol).map(([heading, subjects], index) => (
+            <details key={heading} open={index < 2 || subjects.some((subject) => subject.checks.some(hasRun))}>
+              <summary>{heading}</summary>
+              {subjects.map((subject) => (
+                <div key={subjectKey(subject)} class="subject-row">
+                  <SubjectLink protocol={protocol} subject={subject} />
+                  <span>{subject.says && <Prose text={sentence(subject.says)} />}</span>
+                  <Tally checks={subject.checks} />
+                </div>
+              ))}
+            </details>
+          ))}
+        </section>
+      ))}
+    </>
+  );
+}
+
+function OneProtocol({ protocol }: { protocol: Protocol }) {
+  const groups = byHeading(protocol);
+
+  return (
+    <div class="with-contents">
+      <nav class="contents" aria-label="subjects">
+        {groups.map(([heading, subjects]) => (
+          <div key={heading}>
+            <b>{heading}</b>
+            {subjects.map((subject) => (
+              <span key={subjectKey(subject)}>
+                <SubjectLink protocol={protocol} subject={subject} /> {!subject.checks.some(hasRun) && <span class="muted">not run</span>}
+              </span>
+            ))}
+          </div>
+        ))}
+      </nav>
+
+      <div>
+        <Start protocol={protocol} />
+        {groups.map(([heading, subjects]) => (
+          <section key={heading}>
+            <h2>{heading}</h2>
+            {subjects.map((subject) => (
+              <SubjectCard key={subjectKey(subject)} name={nameIn(protocol, subject)} subject={subject} />
+            ))}
+          </section>
+        ))}
+      </div>
+    </div>
+  );
+}
+
+function SubjectLink({ protocol, subject }: { protocol: Protocol; subject: Subject }) {
+  return (
+    <Link page="verified" id={protocol.name} settings={{ subject: subjectKey(subject) }}>
+      {nameIn(protocol, subject)}
+    </Link>
+  );
+}
+
+/** Recommends the first trace to read. */
+function Start({ protocol }: { protocol: Protocol }) {
+  const claim = firstTrace(protocol.subjects);
+  if (claim === undefined) return null;
+
+  const { check, property } = claim;
+  const verb = property.result?.verdict === "violated" ? "violates" : "reaches";
+  const shortName = property.text.split(":")[0] || property.id;
+  return (
+    <p class="start">
+      <b>Start here:</b>{" "}
+      <TraceLink file={property.result?.trace}>
+        {check.model} {verb} “{shortName}” in {count(property.result?.steps ?? 0, "step")}
+      </TraceLink>
+      . {check.says && sentence(check.defect === null ? check.says : `planted defect: ${check.says}`)}
+    </p>
+  );
+}
