@@ -16,10 +16,12 @@ const article = find((r) => r.model === "naive-n1" && r.property === "PX-S1");
 const agreement = find((r) => r.model === "single-decree" && r.property === "PX-S1" && r.group === "planted");
 const mismatch = find((r) => r.file.includes("p03-duel")) ?? find((r) => r.property === "refines" && r.verdict === "violated");
 const shots = [
-  ["runs", base === undefined ? undefined : `${base}#/`],
-  ["article", ofTrace(article), 640],
+  ["runs", base === undefined ? undefined : `${base}#/runs`],
+  ["verified", base && `${base}#/verified/lock`, 900],
+  ["space", base && `${base}#/space/naive-n1?s=6`],
+  ["article", ofTrace(article), 700],
   ["agreement", ofTrace(agreement) ?? ofFixture("paxos-agreement")],
-  ["refinement", ofTrace(mismatch, `?s=${runs.find((r) => r.id === mismatch)?.at}`) ?? ofFixture("paxos-refinement"), 1100],
+  ["refinement", ofTrace(mismatch, `?s=${runs.find((r) => r.id === mismatch)?.at}`) ?? ofFixture("paxos-refinement"), 900],
 ];
 
 mkdirSync(out, { recursive: true });
@@ -29,8 +31,9 @@ for (const [name, url, height = 800] of shots) {
     console.log(`${name}: skipped, the server has no matching trace`);
     continue;
   }
-  const { page, seen, close } = await open(browser, url, { width: 1280, height });
-  await page.waitForSelector("[role=slider], .filters, .graph, .defects");
+  const { page, seen, close } = await open(browser, url, { width: 1366, height });
+  await page.waitForSelector("[role=slider], .filters, .neighbours .tree, .claims");
+  await page.getByText("replaying …").waitFor({ state: "detached" });
   await page.waitForTimeout(900);
   await page.screenshot({ path: join(out, `${name}.png`) });
   if (seen.errors.length > 0) throw new Error(`${name}: ${seen.errors.join("; ")}`);

@@ -126,8 +126,14 @@ const centre = (s: Scene, a: number, c: number): { cx: number; cy: number } => {
   return { cx, cy };
 };
 
-/** Truncates a text to about `n` characters. */
-export const clip = (text: string, n: number): string => (text.length <= n ? text : n < 3 ? "" : `${text.slice(0, Math.floor(n) - 1)}…`);
+/** Truncates a text to about `length` characters, at the end of a word if there is one. */
+export function clip(text: string, length: number): string {
+  if (text.length <= length) return text;
+  if (length < 3) return "";
+
+  const space = text.lastIndexOf(" ", length - 1);
+  return `${text.slice(0, space > 0 ? space : length - 1)}…`;
+}
 
 /** Draws messages from send to delivery. Lost ones end in a cross, in-flight ones in an open ring. */
 export const Messages = memo(function Messages({ s, t, w }: { s: Scene; t: Trace; w: Window }) {

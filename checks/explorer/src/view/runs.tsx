@@ -67,7 +67,7 @@ export function RunsPage() {
     document.title = "Quorate: runs";
   }, []);
   if (!api.served) return <Welcome />;
-  if (list === null) return <main class="runs">{failed.value === "" ? <p class="muted">Loading …</p> : <p class="tone-violated">{failed.value}</p>}</main>;
+  if (list === null) return <main class="runs">{failed.value === "" ? <p class="muted">Reading the traces …</p> : <p class="tone-violated">{failed.value}</p>}</main>;
   const found = ranked(list.runs, q, (r) => ({ names: [r.id, r.file, r.property, r.protocol, r.model, r.scope], texts: [r.kind, r.says, r.text, r.description, r.verdict] }));
   const failures = ranked(list.untraced, q, (f) => ({ names: [f.property, f.protocol, f.model, f.scope], texts: [f.kind, f.text, f.reason] })).map((f) => ({ ...f, group: "failure", subject: list.models.find((m) => m.protocol === f.protocol && m.model === f.model)?.subject ?? "" }));
   const models = ranked(list.models, q, (m) => ({ names: [m.name, m.protocol, m.model, m.scope], texts: [m.says] })).filter((m) => passes(m));

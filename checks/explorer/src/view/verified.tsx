@@ -4,7 +4,7 @@ import { computed } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { claimsOf, firstTrace, groupBy, hasRun, resultsOf, statusOf, subjectKey, subjectsOf, type CheckRecord, type Subject } from "../core/overview.ts";
 import { count, sentence } from "../core/words.ts";
-import { failed, overview } from "./library.ts";
+import { failed, overview, runs } from "./library.ts";
 import { Link, TraceLink } from "./navigation.tsx";
 import { Prose, StatusMark, Tally } from "./status.tsx";
 import { view } from "./store.ts";
@@ -92,17 +92,27 @@ function Progress({ checks }: { checks: CheckRecord[] }) {
 
 function Unexpected({ checks }: { checks: CheckRecord[] }) {
   const claims = claimsOf(checks).filter(({ property }) => property.result?.unmet);
-  if (claims.length === 0) return null;
+
+  // A test that calls the harness directly writes a trace, but no results.
+  const files = new Set(claims.map(({ property }) => property.result?.trace));
+  const failures = runs.value?.runs.filter((run) => run.group === "failure" && !files.has(run.file)) ?? [];
+  const others = failures.filter((run) => ["", run.protocol].includes(view.value.id));
+  if (claims.length + others.length === 0) return null;
 
   return (
     <section class="problems">
-      <h2>{count(claims.length, "unexpected result")}</h2>
+      <h2>{count(claims.length + others.length, "unexpected result")}</h2>
       {claims.map(({ check, property }) => (
         <p key={check.name + property.id}>
           <StatusMark status={statusOf({ check, property })} /> <b>{[check.protocol, check.model, check.scope].join(" / ")}</b>{" "}
           <TraceLink file={property.result?.trace}>{property.text || property.id}</TraceLink>: {property.result?.unmet}
         </p>
       ))}
+      {others.length > 0 && (
+        <Link page="runs" settings={{ result: "failure" }}>
+          {count(others.length, "trace")} without a stored result
+        </Link>
+      )}
     </section>
   );
 }
@@ -200,9 +210,10 @@ function Start({ protocol }: { protocol: Protocol }) {
     <p class="start">
       <b>Start here:</b>{" "}
       <TraceLink file={property.result?.trace}>
+        {check.defect !== null && "a defect planted in "}
         {check.model} {verb} “{shortName}” in {count(property.result?.steps ?? 0, "step")}
       </TraceLink>
-      . {check.says && sentence(check.defect === null ? check.says : `planted defect: ${check.says}`)}
+      . {check.says && sentence(check.says)}
     </p>
   );
 }

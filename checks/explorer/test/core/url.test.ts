@@ -4,7 +4,7 @@ import { formatView, parseView, type View } from "../../src/core/url.ts";
 import { Random } from "./random.ts";
 
 function anyView(r: Random): View {
-  const page = r.pick(["runs", "trace", "compare", "model", "space", "defects"] as const);
+  const page = r.pick(["verified", "runs", "trace", "compare", "model", "space", "defects"] as const);
   const odd = (): string => r.pick(["3f9c2a", "a b", "x/y", "ü&=?#,", "servers.s1.epoch", 'q="é"', "100%", "a+b"]);
   const id = page === "runs" || page === "defects" ? "" : odd();
   const v: View = { page, id, pins: Array.from({ length: r.below(3) }, odd), highlights: Array.from({ length: r.below(3) }, () => r.below(99)) };
