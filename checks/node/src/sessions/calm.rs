@@ -128,6 +128,7 @@ impl Calm {
             .members()
             .any(|node| newest.state().leader() == Some(node.id()) && inspect::leadership(node).is_some());
         is_led
+            && !self.members().any(inspect::is_pacing)
             && self
                 .members()
                 .all(|node| node.is_ready() && node.pending() == 0 && node.zxid() == newest.zxid())

@@ -22,10 +22,10 @@ fn slow_commit() -> Checked {
     }
 
     let prelude =
-        Prelude::new(nodes, None).session(u32::MAX, &[Connect(LEADER)], &[Write, Write, Write, Write]);
-    let scope = with_ticks(prelude.scope("slow-commit").fifo(0), &[(LEADER, 5)]);
+        Prelude::new(nodes, None).session(u32::MAX, &[Connect(LEADER)], &[Write, Write, Write]);
+    let scope = with_ticks(prelude.scope("slow-commit").fifo(0), &[(LEADER, 6)]);
     Checked {
-        says: "a client pipelines four writes, and the leader groups them after a slow commit",
+        says: "a client pipelines three writes, and the leader groups them after a slow commit",
         model: scope.world().claim(lives),
     }
 }

@@ -92,6 +92,11 @@ pub fn has_room(node: &Node, proposed: usize) -> bool {
     proposed < node.config.reaps_per_tick as usize && node.replica.admit(expiry.weight()).is_ok()
 }
 
+/// Whether the node leads, and holds new commands back because its last commit was slow.
+pub fn is_pacing(node: &Node) -> bool {
+    node.term.as_ref().is_some_and(|term| term.pacing.is_slow)
+}
+
 /// The period of the node's clock.
 pub fn tick_ms(node: &Node) -> u32 {
     node.config.tick_ms

@@ -1,7 +1,8 @@
 //! A leader times its commits, and groups commands while they are slow.
 //!
 //! A client sends its next write just after a commit. If the next sync has already begun by then, each write waits for two. So a slow
-//! leader holds commands back until the first tick after a commit, and proposes them together. The proposers' windows bound their number.
+//! leader holds commands back until the answered clients have sent their next ones, and proposes them together.
+//! The proposers' windows bound their number.
 
 use super::Node;
 use super::entry::{Entry, EntryKind, Proposal};
@@ -13,14 +14,20 @@ use std::collections::VecDeque;
 /// A held command waits for at most this many commits, even if the log never becomes idle.
 const MAX_MISSED_COMMITS: u32 = 2;
 
+/// After a slow commit, the leader waits for further commands for at most this fraction of its duration.
+const LINGER_DIVISOR: u64 = 4;
+
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Pacing {
     /// The first slot in flight at the last tick, and the ticks for which it had been the first.
     oldest: Option<(Slot, u64)>,
-    /// Whether a slot is in flight, and the commit before it was slow.
-    is_slow: bool,
+    /// Whether the last commit was slow, and the log has not come to rest since.
+    pub(super) is_slow: bool,
     held: VecDeque<Proposal>,
     missed_commits: u32,
+    /// The commands that were in flight or held during a slow commit, and the ticks left to wait for as many again.
+    expected: usize,
+    linger_ticks: u64,
 }
 
 impl Node {
@@ -38,42 +45,61 @@ impl Node {
 
     /// Times the commit in flight, or else begins the next one.
     pub(super) fn tick_pacing(&mut self) {
-        let Some(term) = &mut self.term else { return };
+        let in_flight = self.slots_in_flight();
         let chosen = self.replica.chosen();
+        let Some(term) = &mut self.term else { return };
+        let pacing = &mut term.pacing;
 
-        if let Some((slot, ticks)) = &mut term.pacing.oldest
-            && *slot == chosen
-        {
-            *ticks += 1;
-            // Probes are answered without a sync, so only this shows that no quorum has working disks.
-            if *ticks >= self.config.sync_limit_ticks() && self.config.log.quorum_check {
-                self.replica.resign(&mut self.from_log);
+        match pacing.oldest.take() {
+            Some((slot, ticks)) if slot == chosen => {
+                pacing.oldest = Some((slot, ticks + 1));
+                if self.config.is_slow(ticks + 1) {
+                    pacing.expected = in_flight + pacing.held.len();
+                }
+
+                // Probes are answered without a sync, so only this shows that no quorum has working disks.
+                if ticks + 1 >= self.config.sync_limit_ticks() && self.config.log.quorum_check {
+                    self.replica.resign(&mut self.from_log);
+                }
+                return;
             }
-            return;
+            Some((_, latency)) => {
+                self.latencies.commit.record(latency, &self.config);
+                pacing.is_slow = self.config.is_slow(latency);
+                pacing.linger_ticks = if pacing.is_slow { latency / LINGER_DIVISOR } else { 0 };
+            }
+            None => {}
         }
 
-        let mut pacing = std::mem::take(&mut term.pacing);
-        let latency = pacing.oldest.map_or(0, |(_, ticks)| ticks);
-        let was_slow = self.config.is_slow(latency);
-        self.latencies.commit.record(latency, &self.config);
-
-        if !pacing.held.is_empty() {
-            pacing.missed_commits += 1;
-            if !was_slow || !self.is_committing() || pacing.missed_commits >= MAX_MISSED_COMMITS {
-                pacing.missed_commits = 0;
-                self.propose_together(&mut pacing.held);
-            }
-        }
-
-        pacing.oldest = self.is_committing().then_some((chosen, 0));
-        pacing.is_slow = was_slow && self.is_committing();
-        if let Some(term) = &mut self.term {
-            term.pacing = pacing;
+        if in_flight == 0 && pacing.linger_ticks > 0 && pacing.held.len() < pacing.expected {
+            pacing.linger_ticks -= 1;
+        } else {
+            self.begin_group();
         }
     }
 
-    fn is_committing(&self) -> bool {
-        self.replica.proposed().is_some_and(|(_, next)| next > self.replica.chosen())
+    /// Proposes the held commands, unless they can still wait for a slow commit in flight. Then starts timing.
+    fn begin_group(&mut self) {
+        let Some(term) = &mut self.term else { return };
+        let Pacing { is_slow, mut held, mut missed_commits, .. } = std::mem::take(&mut term.pacing);
+
+        if !held.is_empty() {
+            missed_commits += 1;
+            if !is_slow || self.slots_in_flight() == 0 || missed_commits >= MAX_MISSED_COMMITS {
+                missed_commits = 0;
+                self.propose_together(&mut held);
+            }
+        }
+
+        let oldest = (self.slots_in_flight() > 0).then_some((self.replica.chosen(), 0));
+        let is_slow = is_slow && oldest.is_some();
+        if let Some(term) = &mut self.term {
+            term.pacing = Pacing { oldest, is_slow, held, missed_commits, ..Pacing::default() };
+        }
+    }
+
+    fn slots_in_flight(&self) -> usize {
+        self.replica.proposed().map_or(0, |(_, next)| next.since(self.replica.chosen()) as usize)
     }
 
     /// Takes the commands for which the replica has room, and proposes them in as few messages as possible.

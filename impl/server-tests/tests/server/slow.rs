@@ -13,7 +13,7 @@ fn connect(server: &Server, timeout_ms: i32) -> Client {
 }
 
 fn proxied(settings: &str) -> (Cluster, Network) {
-    let mut cluster = Cluster::configure(3, 0, settings);
+    let mut cluster = Cluster::configure(3, 0, &format!("cluster_id = \"slow\"\n{settings}"));
     let network = Network::interpose(&cluster);
     cluster.start_all();
     (cluster, network)

@@ -131,7 +131,7 @@ fn failovers(plan: &Plan) -> Result<String> {
 
 /// In a new cluster: the time from the leader's fault until a follower's client has written under another leader.
 fn fail_over(program: &Path, fault: Fault, disks: &[SlowDisk; SERVERS]) -> Duration {
-    let mut cluster = Cluster::configure(SERVERS, 0, "");
+    let mut cluster = Cluster::configure(SERVERS, 0, "cluster_id = \"stress\"");
     let network = Network::interpose(&cluster);
     for (server, disk) in cluster.servers.iter_mut().zip(disks) {
         disk.delay(Duration::ZERO);

@@ -42,6 +42,17 @@ fn with_slow_syncs_writes_go_on_and_sessions_open_without_an_election() {
 }
 
 #[test]
+fn clients_that_are_more_than_a_tick_away_share_each_slow_sync() {
+    let mut cluster = writing(2_500, 10_000);
+    cluster.latency_ms = 70;
+    cluster.run(10_000);
+
+    cluster.writes = 0;
+    cluster.run(30_000);
+    assert!(cluster.writes >= 30, "{} writes", cluster.writes);
+}
+
+#[test]
 fn with_slow_syncs_a_lost_leader_is_replaced() {
     let mut cluster = writing(2_500, 40_000);
     let [leader, follower, other] = cluster.roles();
