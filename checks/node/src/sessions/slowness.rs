@@ -21,8 +21,7 @@ fn slow_commit() -> Checked {
         config.log.batch = 2;
     }
 
-    let prelude =
-        Prelude::new(nodes, None).session(u32::MAX, &[Connect(LEADER)], &[Write, Write, Write]);
+    let prelude = Prelude::new(nodes, None).session(u32::MAX, &[Connect(LEADER)], &[Write, Write, Write]);
     let scope = with_ticks(prelude.scope("slow-commit").fifo(0), &[(LEADER, 6)]);
     Checked {
         says: "a client pipelines three writes, and the leader groups them after a slow commit",

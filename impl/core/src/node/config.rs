@@ -1,6 +1,5 @@
 //! The settings of a node.
 
-use super::Timing;
 use super::identity::Schemes;
 use crate::{lock, paxos};
 use serde::{Deserialize, Serialize};
@@ -122,6 +121,27 @@ impl Default for Limits {
             answer_bytes: count,
         };
         Limits { tree, sweep: 4096 }
+    }
+}
+
+/// The durations of a node's timers, in milliseconds. The nodes of a cluster need not agree on them.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Timing {
+    /// The period of a leader's heartbeats.
+    pub heartbeat_ms: u32,
+    /// The time after which a leader repeats an unacknowledged proposal.
+    pub resend_ms: u32,
+    /// The shortest election timeout. The program draws each one between this and twice as much.
+    pub election_ms: u32,
+    /// The upper bound of the adapted timeouts. A node without a quorum releases its clients after this time, and a leader that commits
+    /// nothing steps down. Twice `election_ms` applies if that is longer.
+    pub sync_limit_ms: u32,
+}
+
+impl Default for Timing {
+    fn default() -> Timing {
+        Timing { heartbeat_ms: 100, resend_ms: 250, election_ms: 1_000, sync_limit_ms: 10_000 }
     }
 }
 

@@ -95,7 +95,7 @@ pub use agent::message::{CatalogReply, CatalogRequest, Consistency, Probe};
 pub use agent::standalone::{HostAgent, HostConfig, HostEffect, Registrations, SyncStatus};
 pub use change::{Edit, MembershipReply, MembershipRequest, Refusal};
 pub use client::{Body, ClientRequest, ConnectRequest, ConnectResponse, Error, Read, WatchKind};
-pub use config::{Config, ConfigError, Limits};
+pub use config::{Config, ConfigError, Limits, Timing};
 pub use durable::{Checkpoint, Durable, Write};
 pub use entry::Entry;
 pub use history::FORMAT;
@@ -111,7 +111,6 @@ pub use seed::{Seed, SeedError};
 pub use snapshot::Chunk;
 pub use state::State;
 pub use statement::{Fault, PeerHealth};
-pub use timing::Timing;
 
 use crate::lock::{SessionId, Zxid};
 use crate::paxos::{self, Replica};

@@ -1,4 +1,4 @@
-//! The settings of the timers, and how they adapt to slow disks and links.
+//! How the timers adapt to slow disks and links.
 //!
 //! A node measures three latencies in ticks. A timeout is three times the recent peak of the latencies that it waits for, at least its
 //! setting, and at most the sync limit. The tick never adapts, so sessions and leases keep their durations.
@@ -18,27 +18,6 @@ use serde::{Deserialize, Serialize};
 
 /// A timeout is this multiple of a latency.
 const MARGIN: u64 = 3;
-
-/// The durations of a node's timers, in milliseconds. The nodes of a cluster need not agree on them.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Timing {
-    /// The period of a leader's heartbeats.
-    pub heartbeat_ms: u32,
-    /// The time after which a leader repeats an unacknowledged proposal.
-    pub resend_ms: u32,
-    /// The shortest election timeout. The program draws each one between this and twice as much.
-    pub election_ms: u32,
-    /// The upper bound of the adapted timeouts. A node without a quorum releases its clients after this time, and a leader that commits
-    /// nothing steps down. Twice `election_ms` applies if that is longer.
-    pub sync_limit_ms: u32,
-}
-
-impl Default for Timing {
-    fn default() -> Timing {
-        Timing { heartbeat_ms: 100, resend_ms: 250, election_ms: 1_000, sync_limit_ms: 10_000 }
-    }
-}
 
 impl Config {
     fn sync_limit_ms(&self) -> u32 {

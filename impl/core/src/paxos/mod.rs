@@ -240,7 +240,6 @@
 
 mod acceptor;
 mod admission;
-#[cfg(not(feature = "loom"))]
 mod compaction;
 mod contact;
 pub mod counters;
