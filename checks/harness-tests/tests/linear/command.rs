@@ -4,6 +4,7 @@ use crate::linear::workload::{Workload, json_lines};
 use quorate::registry::Registry;
 use quorate::simulate::Random;
 use quorate::trace::{Harness, Trace};
+use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
 /// A folder in which `linearize` runs.
@@ -20,8 +21,24 @@ impl Folder {
         for entry in std::fs::read_dir(self.0.path()).unwrap() {
             std::fs::remove_file(entry.unwrap().path()).unwrap();
         }
-        let (folder, file) = (self.0.path().to_str().unwrap(), self.0.path().join("history"));
-        std::fs::write(&file, history).unwrap();
+        self.check(&self.write("history", history), spec, options)
+    }
+
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.0.path().join(name)
+    }
+
+    /// Writes a file, with the folders above it.
+    pub(crate) fn write(&self, name: &str, contents: impl AsRef<[u8]>) -> PathBuf {
+        let file = self.path(name);
+        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+        std::fs::write(&file, contents).unwrap();
+        file
+    }
+
+    /// Checks the history at `file`. Returns the exit code and the output.
+    pub(crate) fn check(&self, file: &Path, spec: &str, options: &[&str]) -> (u8, String) {
+        let folder = self.0.path().to_str().unwrap();
         let arguments = ["quorate", "linearize", file.to_str().unwrap(), "--spec", spec, "--traces", folder];
         let mut out = Vec::new();
         let code =
@@ -37,7 +54,7 @@ impl Folder {
     }
 }
 
-const STALE_READ: &str = "\
+pub(crate) const STALE_READ: &str = "\
 0 :invoke :write 1
 0 :ok :write 1
 2 :invoke :write 9
@@ -56,7 +73,7 @@ fn a_stale_read_is_reported_with_its_lines_and_marked_in_the_trace() {
     let (code, text) = folder.linearize(STALE_READ, "register", &[]);
     let expected = "\
 history: 5 operations by 3 processes; 4 ok, 0 failed, 1 unknown
-Skipped 1 nemesis event.
+The trace shows 1 nemesis event.
 Not linearizable: no order explains read → 1 by process 0 (lines 7 to 8).
 One order of the earlier responses ends in this state: 2
 These responses are impossible together, whatever the outcomes of the other operations:

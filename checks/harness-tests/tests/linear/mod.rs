@@ -9,4 +9,6 @@ mod objects;
 mod processes;
 mod random;
 mod recorded;
+mod stores;
+mod timeline;
 mod workload;

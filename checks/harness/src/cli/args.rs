@@ -226,7 +226,7 @@ Exit codes:
 
 #[derive(Args, Debug)]
 pub(super) struct LinearizeArgs {
-    /// The history: JSON Lines, or Jepsen's history.edn, history.txt or jepsen.log
+    /// The history: a file in JSON, EDN or Jepsen's log format, a folder of Jepsen's store, or `-` for standard input
     pub(super) file: PathBuf,
     /// The object that the clients used
     #[arg(long, value_enum, value_name = "NAME")]
@@ -237,6 +237,9 @@ pub(super) struct LinearizeArgs {
     /// The maximum number of search steps for each key; beyond it the result is "unknown"
     #[arg(long, value_name = "STEPS", default_value_t = 10_000_000, value_parser = clap::value_parser!(u64).range(1..))]
     pub(super) budget: u64,
+    /// The search's memory, in GB or with a unit; beyond it the result is "unknown" [default: half of the available]
+    #[arg(long, value_name = "SIZE", value_parser = gigabytes)]
+    pub(super) memory: Option<f64>,
     /// The folder to which the trace is written
     #[arg(long, value_name = "DIR", default_value = crate::registry::TRACES)]
     pub(super) traces: PathBuf,

@@ -5,12 +5,16 @@ use super::out::Out;
 use super::paint::Paint;
 use super::{Failure, fail};
 use crate::linear::recorded::{
-    Conclusion, Contradiction, Recording, TRACE_KIND, Value, Verdict, decide, parse_value, to_trace,
+    Budget, Conclusion, Contradiction, Input, Recording, Specification, TRACE_KIND, Value, Verdict, decide,
+    parse_value, source_of, to_trace,
 };
 use crate::plural::plural;
-use crate::trace::{CheckInfo, Trace, TraceError};
-use indicatif::HumanCount;
+use crate::trace::{CheckInfo, Trace};
+use indicatif::{DecimalBytes, HumanCount};
 use std::path::{Path, PathBuf};
+
+/// The memory budget on a system that does not tell its limit.
+const FALLBACK_MEMORY_BYTES: u64 = 4_000_000_000;
 
 /// Prints the verdict, and writes its trace.
 pub(super) fn linearize(
@@ -20,10 +24,15 @@ pub(super) fn linearize(
     paint: Paint,
 ) -> Result<u8, Failure> {
     let initial = initial(args)?;
-    let recording = read(args, initial.clone())?;
-    print_contents(&recording, args, out);
-    let conclusion = decide(&recording, args.budget);
-    let summary = summary(&recording, &conclusion);
+    let budget = budget(args);
+    let input = Input::read(&args.file, budget.bytes)
+        .map_err(|error| fail(format!("{}: {error}", args.file.display())))?;
+    let recording = Recording::parse(&input.text, input.is_lossy, args.spec, initial.clone())
+        .map_err(|invalid| fail(format!("{}:{}: {}", input.path.display(), invalid.line, invalid.cause)))?;
+    print_contents(&recording, &input.path, out);
+
+    let conclusion = decide(&recording, budget);
+    let summary = conclusion.verdict.summary(&recording);
     let code = match &conclusion.verdict {
         Verdict::Linearizable => {
             out.line(paint.good(&summary));
@@ -40,19 +49,17 @@ pub(super) fn linearize(
             }
             1
         }
-        Verdict::Unknown { .. } => {
-            out.line(paint.warn(&summary));
-            out.line(format!("The budget is {} for each key; `--budget` raises it.", steps(args.budget)));
-            3
-        }
-        Verdict::Vacuous => {
+        Verdict::Unknown { .. } | Verdict::Vacuous => {
             out.line(paint.warn(&summary));
             3
         }
     };
+    print_keys(&recording, &conclusion, out);
+    print_spent_budget(&conclusion, budget, out);
     out.line(paint.faint(&format!("The search took {}.", steps(conclusion.steps))));
-    let path = trace_path(args);
-    let trace = to_trace(&recording, &conclusion, about(program, args), &summary);
+
+    let path = trace_path(args, &input);
+    let trace = to_trace(&recording, &conclusion, about(program, args, &input.path), &input.id);
     trace.save(&path).map_err(|error| fail(error.to_string()))?;
     let path = path.display().to_string();
     let is_plain = path.chars().all(|c| c.is_alphanumeric() || "/\\._-:".contains(c));
@@ -71,20 +78,12 @@ fn initial(args: &LinearizeArgs) -> Result<Value, Failure> {
     }
 }
 
-fn read(args: &LinearizeArgs, initial: Value) -> Result<Recording, Failure> {
-    let file = args.file.display();
-    let text = Trace::text(&args.file).map_err(|error| match error {
-        TraceError::Io { .. } => fail(error.to_string()),
-        _ => fail(format!("{file}:{}: expected text in UTF-8 or UTF-16", first_invalid_line(&args.file))),
-    })?;
-    Recording::parse(&text, args.spec, initial)
-        .map_err(|invalid| fail(format!("{file}:{}: {}", invalid.line, invalid.cause)))
-}
-
-/// The first line of a file that is not UTF-8.
-fn first_invalid_line(file: &Path) -> usize {
-    let bytes = std::fs::read(file).unwrap_or_default();
-    bytes.split(|byte| *byte == b'\n').position(|line| str::from_utf8(line).is_err()).unwrap_or(0) + 1
+fn budget(args: &LinearizeArgs) -> Budget {
+    let bytes = match args.memory {
+        Some(gigabytes) => (gigabytes * 1e9) as u64,
+        None => FALLBACK_MEMORY_BYTES,
+    };
+    Budget { steps: args.budget, bytes }
 }
 
 fn steps(count: u64) -> String {
@@ -92,7 +91,7 @@ fn steps(count: u64) -> String {
 }
 
 /// Says what was read and what was skipped, so that a file that was misunderstood is noticed.
-fn print_contents(recording: &Recording, args: &LinearizeArgs, out: &mut Out<'_>) {
+fn print_contents(recording: &Recording, file: &Path, out: &mut Out<'_>) {
     let number = |count: usize| HumanCount(count as u64);
     let outcomes = recording.outcomes();
     let [ok, failed, unknown] = outcomes.map(number);
@@ -105,39 +104,49 @@ fn print_contents(recording: &Recording, args: &LinearizeArgs, out: &mut Out<'_>
         0 => String::new(),
         count => format!(" on {}", plural(number(count), "key")),
     };
-    let file = args.file.display();
+    let file = file.display();
     out.line(format!(
         "{file}: {operations} by {processes}{keys}; {ok} ok, {failed} failed, {unknown} unknown"
     ));
-    let skipped = [(recording.nemesis_events, "nemesis event"), (recording.other_lines, "other line")];
-    let skipped = skipped.into_iter().filter(|(count, _)| *count > 0);
-    let skipped: Vec<String> = skipped.map(|(count, noun)| plural(number(count), noun)).collect();
-    if !skipped.is_empty() {
-        out.line(format!("Skipped {}.", skipped.join(" and ")));
+
+    if recording.fault_count() > 0 {
+        out.line(format!("The trace shows {}.", plural(number(recording.fault_count()), "nemesis event")));
+    }
+    if recording.other_lines > 0 {
+        out.line(format!("Skipped {}.", plural(number(recording.other_lines), "other line")));
+    }
+    if recording.spec == Specification::OwnedMutex {
+        out.line("There are no fencing tokens, so the lock is judged as a mutex.");
+        out.line("Only its holder may release it; `--spec mutex` lets any process do so.");
     }
 }
 
-/// The verdict in one sentence.
-fn summary(recording: &Recording, conclusion: &Conclusion) -> String {
-    match &conclusion.verdict {
-        Verdict::Linearizable => {
-            "Linearizable: one order of the operations explains every response.".to_owned()
+/// Lists the keys that are refuted or undecided, if there are several.
+fn print_keys(recording: &Recording, conclusion: &Conclusion, out: &mut Out<'_>) {
+    if conclusion.others.is_empty() {
+        return;
+    }
+
+    let refuted = conclusion.findings().filter(|finding| finding.verdict.is_refutation()).count();
+    let undecided = conclusion.findings().count() - refuted;
+    out.line(format!("Of {} keys: {refuted} not linearizable, {undecided} unknown.", recording.key_count()));
+
+    for Conclusion { verdict, .. } in conclusion.findings() {
+        if let Some(key) = verdict.operation().and_then(|id| recording.key(id)) {
+            out.line(format!("  key {}: {}", key.brief(), verdict.summary(recording)));
         }
-        Verdict::NotLinearizable(Contradiction { last, is_earliest: true, .. }) => {
-            format!("Not linearizable: no order explains {}.", recording.describe(*last))
-        }
-        Verdict::NotLinearizable(Contradiction { last, .. }) => {
-            format!("Not linearizable: no order explains all responses up to {}.", recording.describe(*last))
-        }
-        Verdict::Unknown { keys, stuck } => {
-            let others = if *keys > 1 {
-                format!(", and for {}", plural(keys - 1, "other key"))
-            } else {
-                String::new()
-            };
-            format!("Unknown: the budget ran out at {}{others}.", recording.describe(*stuck))
-        }
-        Verdict::Vacuous => "Vacuous: no operation succeeded, so there is nothing to check.".to_owned(),
+    }
+}
+
+/// Names each limit that left a key undecided.
+fn print_spent_budget(conclusion: &Conclusion, budget: Budget, out: &mut Out<'_>) {
+    let verdicts = || conclusion.findings().map(|finding| &finding.verdict);
+
+    if verdicts().any(|verdict| matches!(verdict, Verdict::Unknown { is_out_of_memory: false, .. })) {
+        out.line(format!("The budget is {} for each key; `--budget` raises it.", steps(budget.steps)));
+    }
+    if verdicts().any(|verdict| matches!(verdict, Verdict::Unknown { is_out_of_memory: true, .. })) {
+        out.line(format!("The memory budget is {}; `--memory` raises it.", DecimalBytes(budget.bytes)));
     }
 }
 
@@ -145,7 +154,9 @@ fn print_contradiction(recording: &Recording, contradiction: &Contradiction, out
     if contradiction.is_earliest {
         out.line(format!("One order of the earlier responses ends in this state: {}", contradiction.state));
     } else {
-        out.line("The budget ran out before the earliest contradiction was found; `--budget` raises it.");
+        out.line(
+            "The budget ran out before the earliest contradiction was found; see `--budget` and `--memory`.",
+        );
     }
     match contradiction.core.as_slice() {
         [] => {}
@@ -161,22 +172,37 @@ fn print_contradiction(recording: &Recording, contradiction: &Contradiction, out
     }
 }
 
-fn trace_path(args: &LinearizeArgs) -> PathBuf {
-    let name = args.file.file_name().unwrap_or_default().to_string_lossy();
-    let name = name.replace(|c: char| !c.is_alphanumeric(), "-");
-    args.traces.join(format!("linearize-{}-{name}.itf.json", args.spec.name()))
+/// The trace is named after the file. If the trace of another history has that name, the input's id is added.
+fn trace_path(args: &LinearizeArgs, input: &Input) -> PathBuf {
+    let name = match &*input.path.file_name().unwrap_or_default().to_string_lossy() {
+        "-" => "stdin".to_owned(),
+        name => name.replace(|c: char| !c.is_alphanumeric(), "-"),
+    };
+    let stem = format!("linearize-{}-{name}", args.spec.name());
+    let plain = args.traces.join(format!("{stem}.itf.json"));
+
+    let is_taken = Trace::load(&plain).is_ok_and(|earlier| source_of(&earlier) != Some(input.id.as_str()));
+    if is_taken { args.traces.join(format!("{stem}-{}.itf.json", input.id)) } else { plain }
 }
 
 /// Describes the check, with the command that repeats it.
-fn about(program: &str, args: &LinearizeArgs) -> CheckInfo {
-    let (file, budget) = (args.file.display().to_string(), args.budget.to_string());
-    let command = [program, "linearize", &file, "--spec", args.spec.name(), "--budget", &budget];
-    let initial = args.initial.iter().flat_map(|initial| ["--initial", initial]);
+fn about(program: &str, args: &LinearizeArgs, file: &Path) -> CheckInfo {
+    let file = file.display().to_string();
+    let budget = args.budget.to_string();
+    let memory = args.memory.map(|gigabytes| gigabytes.to_string());
+
+    let mut command = vec![program, "linearize", &file, "--spec", args.spec.name(), "--budget", &budget];
+    for (flag, value) in [("--initial", &args.initial), ("--memory", &memory)] {
+        if let Some(value) = value {
+            command.extend([flag, value.as_str()]);
+        }
+    }
+
     CheckInfo {
         kind: TRACE_KIND.to_owned(),
         model: args.spec.name().to_owned(),
         engine: "quorate linearize".to_owned(),
-        replay: command.into_iter().chain(initial).map(str::to_owned).collect(),
+        replay: command.into_iter().map(str::to_owned).collect(),
         scope: file,
         ..CheckInfo::default()
     }
@@ -185,14 +211,20 @@ fn about(program: &str, args: &LinearizeArgs) -> CheckInfo {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::linear::recorded::Specification;
 
     /// The error for a file with these contents, without the file's folder.
     fn error(contents: &[u8], spec: Specification, initial: Option<&str>) -> String {
         let folder = tempfile::tempdir().unwrap();
         let (file, traces) = (folder.path().join("history.txt"), folder.path().to_owned());
         std::fs::write(&file, contents).unwrap();
-        let args = LinearizeArgs { file, spec, initial: initial.map(str::to_owned), budget: 100, traces };
+        let args = LinearizeArgs {
+            file,
+            spec,
+            initial: initial.map(str::to_owned),
+            budget: 100,
+            memory: None,
+            traces,
+        };
         let mut printed = Vec::new();
         let result = linearize("quorate", &args, &mut Out::new(&mut printed, Paint::off()), Paint::off());
         let Err(Failure(message)) = result else { panic!("expected an error") };

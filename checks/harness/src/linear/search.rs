@@ -21,6 +21,9 @@ const ITEMS_PER_STEP: usize = 32;
 /// The number of steps after which [`search_both`] decides which search continues.
 const TURN: u64 = 1_000;
 
+/// The estimated overhead of a configuration's small allocations.
+const ALLOCATION_BYTES: usize = 128;
+
 /// The result of a search.
 pub(super) enum Found {
     /// An order that explains every response. It contains the operations of unknown outcome that took effect.
@@ -89,6 +92,8 @@ struct Search<'a, 'h, S: Rules, O, R> {
     longest: (usize, usize),
     /// The configurations examined, plus the other work if the rules are [`Rules::METERED`].
     steps: u64,
+    /// An estimate of the memory that the configurations so far hold outside `seen` and `trail`.
+    configuration_bytes: usize,
     /// Configurations to examine, by priority. Among equals, the last one added comes first.
     open: BTreeMap<Priority, Vec<Configuration<S::State>>>,
 }
@@ -118,13 +123,21 @@ pub(super) fn search<O, R>(
 
 /// Runs the exact search, and gives the fast search a turn whenever the exact one makes no progress. The result is
 /// that of the exact search, unless the fast one refutes first. Subtracts the steps of both from `left`.
-pub(super) fn search_both<O, R>(rules: &impl Rules, part: &Part<'_, O, R>, left: &mut u64) -> Found {
+///
+/// A search that is cut while steps are left has reached `max_bytes`.
+pub(super) fn search_both<O, R>(
+    rules: &impl Rules,
+    part: &Part<'_, O, R>,
+    left: &mut u64,
+    max_bytes: u64,
+) -> Found {
     let mut exact = Search::new(rules, part, Unknowns::Once);
     let mut fast = (!part.maybe.is_empty()).then(|| Search::new(rules, part, Unknowns::Often));
     loop {
         let before = exact.longest.0;
         let ending = exact.take_turn(left);
-        if ending != Ending::Paused || *left == 0 {
+        let bytes = exact.bytes() + fast.as_ref().map_or(0, Search::bytes);
+        if ending != Ending::Paused || *left == 0 || bytes > max_bytes {
             return exact.found(ending);
         }
         match fast.as_mut().filter(|_| exact.longest.0 == before).map(|fast| fast.take_turn(left)) {
@@ -151,8 +164,17 @@ enum Ending {
 impl<'a, 'h, S: Rules, O, R> Search<'a, 'h, S, O, R> {
     fn new(rules: &'a S, part: &'a Part<'h, O, R>, unknowns: Unknowns) -> Self {
         let (seen, open) = (HashMap::with_hasher(FixedState::default()), BTreeMap::new());
-        let mut search =
-            Search { rules, part, unknowns, seen, trail: Vec::new(), longest: (0, 0), steps: 0, open };
+        let mut search = Search {
+            rules,
+            part,
+            unknowns,
+            seen,
+            trail: Vec::new(),
+            longest: (0, 0),
+            steps: 0,
+            configuration_bytes: 0,
+            open,
+        };
         let (done, taken, state) = (Done::default(), Taken::default(), rules.init());
         search.meet(Configuration { done, taken, state, at: 0, row: 0, answered: false });
         search
@@ -190,6 +212,13 @@ impl<'a, 'h, S: Rules, O, R> Search<'a, 'h, S, O, R> {
         let ending = self.run(before + TURN.min(*left));
         *left = left.saturating_sub(self.steps - before);
         ending
+    }
+
+    /// An upper estimate of the memory in use. A table that doubles briefly needs three times its size.
+    fn bytes(&self) -> u64 {
+        let seen = self.seen.capacity() * size_of::<((Done, S::State), Vec<Taken>)>();
+        let trail = self.trail.capacity() * size_of::<(usize, OperationId)>();
+        (3 * (seen + trail) + self.configuration_bytes) as u64
     }
 
     fn found(&self, ending: Ending) -> Found {
@@ -279,7 +308,8 @@ impl<'a, 'h, S: Rules, O, R> Search<'a, 'h, S, O, R> {
     fn meet(&mut self, configuration: Configuration<S::State>) {
         let key = (configuration.done.clone(), configuration.state.clone());
         let known = self.seen.entry(key).or_default();
-        let items = known.len() + configuration.done.gaps() + self.rules.size(&configuration.state);
+        let state_size = self.rules.size(&configuration.state);
+        let items = known.len() + configuration.done.gaps() + state_size;
         let is_new = !known.iter().any(|taken| taken.is_subset(&configuration.taken));
         if is_new {
             // Most lists never get a second entry.
@@ -292,6 +322,11 @@ impl<'a, 'h, S: Rules, O, R> Search<'a, 'h, S, O, R> {
             self.trail.pop();
             return;
         }
+
+        self.configuration_bytes += ALLOCATION_BYTES
+            + size_of_val(&configuration)
+            + size_of::<u32>() * configuration.done.gaps()
+            + size_of::<u64>() * (configuration.taken.words() + state_size);
         if configuration.done.len() > self.longest.0 {
             self.longest = (configuration.done.len(), configuration.at);
         }

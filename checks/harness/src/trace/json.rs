@@ -11,7 +11,7 @@ use serde_json::{Map, Number, Value, json};
 pub(super) const LEVELS: usize = 1_000;
 
 /// Decodes the bytes of a file as UTF-8 or UTF-16.
-pub(super) fn text(bytes: Vec<u8>) -> Result<String, TraceError> {
+pub(crate) fn text(bytes: Vec<u8>) -> Result<String, TraceError> {
     let wide = |bytes: &[u8], to_unit: fn([u8; 2]) -> u16| {
         let units = bytes.chunks_exact(2).map(|pair| to_unit([pair[0], pair[1]]));
         let text = char::decode_utf16(units).collect::<Result<String, _>>();

@@ -88,6 +88,7 @@ pub use format::{
     Minimised, Operation, PICKS, PropertyRow, SCHEMA, Span, Step, Trace,
 };
 pub(crate) use growth::explain_growth;
+pub(crate) use json::text as decode_text;
 pub(crate) use lasso::{ending, loop_heading};
 pub(crate) use markdown::markdown;
 pub use marks::{Mark, MarksFn};

@@ -1,6 +1,7 @@
 //! The built-in specifications' names and operations, and how a record is interpreted as one of them.
 
 use super::event::{Event, Invalid, Kind, Record};
+use super::mutex;
 use super::value::Value;
 use std::fmt::{self, Display};
 
@@ -16,8 +17,13 @@ pub(crate) enum Specification {
     Kv,
     /// First in, first out: enqueue, dequeue
     Queue,
-    /// Mutual exclusion with increasing fencing tokens: acquire, release
+    /// Mutual exclusion with increasing fencing tokens, if it has any: acquire, release
     Lock,
+    /// A lock without tokens that any process may release: acquire, release
+    Mutex,
+    /// What `Lock` means for a history without tokens: only the holder may release.
+    #[value(skip)]
+    OwnedMutex,
 }
 
 impl Specification {
@@ -28,13 +34,19 @@ impl Specification {
             Specification::CasRegister => "cas-register",
             Specification::Kv => "kv",
             Specification::Queue => "queue",
-            Specification::Lock => "lock",
+            Specification::Lock | Specification::OwnedMutex => "lock",
+            Specification::Mutex => "mutex",
         }
     }
 
     /// Whether the object is a register or a set of registers, and so has an initial value.
     pub(crate) fn has_registers(self) -> bool {
-        !matches!(self, Specification::Queue | Specification::Lock)
+        matches!(self, Specification::Register | Specification::CasRegister | Specification::Kv)
+    }
+
+    /// Whether the object is a lock without tokens.
+    pub(super) fn is_mutex(self) -> bool {
+        matches!(self, Specification::Mutex | Specification::OwnedMutex)
     }
 
     /// Whether any specification has this function.
@@ -48,7 +60,7 @@ impl Specification {
             Specification::CasRegister => &["read", "write", "cas", "get", "put"],
             Specification::Kv => &["get", "put", "cas", "append", "delete", "read", "write"],
             Specification::Queue => &["enqueue", "dequeue"],
-            Specification::Lock => &["acquire", "release"],
+            Specification::Lock | Specification::Mutex | Specification::OwnedMutex => &["acquire", "release"],
         }
     }
 }
@@ -113,7 +125,8 @@ pub(super) fn interpret(spec: Specification, record: &Record, client: u64) -> Re
         );
         return Err(invocation.invalid(cause));
     }
-    let is_tuple = spec == Specification::Kv && invocation.key.is_none();
+    let has_pairs = spec == Specification::Kv || spec.is_mutex() && mutex::has_only_key(invocation);
+    let is_tuple = has_pairs && invocation.key.is_none();
     let (key, argument) = key_and_value(invocation, is_tuple)?;
     let success = record.completion.as_ref().filter(|completion| completion.kind == Kind::Ok);
     let mut result = None;
@@ -131,6 +144,7 @@ pub(super) fn interpret(spec: Specification, record: &Record, client: u64) -> Re
         result = value;
     }
     let call = match function {
+        _ if spec.is_mutex() => Ok(mutex::call(spec, invocation)),
         "read" | "get" => read(invocation, argument),
         "delete" => Ok(Call::Write(Value::Nil)),
         "dequeue" => Ok(Call::Dequeue),
@@ -219,7 +233,10 @@ fn response(call: &Call, result: Option<&Value>) -> Result<Value, String> {
     let result = result.ok_or("the field `value`, with the result, is missing")?;
     match call {
         Call::Acquire(_) => token(result).map(Value::Integer).ok_or_else(|| {
-            format!("expected an integer fencing token as the result, found {}", result.brief())
+            format!(
+                "expected an integer fencing token as the result, found {}; `--spec mutex` ignores tokens",
+                result.brief()
+            )
         }),
         _ => Ok(result.clone()),
     }

@@ -8,6 +8,7 @@ use super::queue::{QueueRules, schedule};
 use super::recording::Recording;
 use super::register::RegisterRules;
 use super::value::Value;
+use super::verdict::{Conclusion, Contradiction, Verdict};
 use crate::linear::history::OperationId;
 use crate::linear::merge;
 use crate::linear::part::Part;
@@ -23,44 +24,15 @@ const MAX_CORE_ATTEMPTS: usize = 200;
 /// The search for a core may use the budget divided by this number.
 const CORE_SHARE: u64 = 10;
 
-/// The result of checking a recording.
-pub(crate) struct Conclusion {
-    pub(crate) verdict: Verdict,
-    /// A linearization of the history. If none was found, a linearization of a prefix of the reported key's operations.
-    pub(super) order: Vec<OperationId>,
-    /// The order ignores the responses after this time.
-    pub(super) until: u64,
-    /// The search steps that led to the verdict, without those that explain it.
+/// The limits of one search.
+#[derive(Clone, Copy)]
+pub(crate) struct Budget {
     pub(crate) steps: u64,
+    pub(crate) bytes: u64,
 }
 
-pub(crate) enum Verdict {
-    Linearizable,
-    NotLinearizable(Contradiction),
-    /// The budget ran out for this many keys. The first of them got as far as the operation `stuck`.
-    Unknown {
-        keys: usize,
-        stuck: OperationId,
-    },
-    /// No operation succeeded.
-    Vacuous,
-}
-
-/// Why a history is not linearizable.
-pub(crate) struct Contradiction {
-    /// No order explains the responses up to and including that of this operation.
-    pub(crate) last: OperationId,
-    /// Whether the responses before that of `last` are known to be linearizable.
-    pub(crate) is_earliest: bool,
-    /// The object's state after [`Conclusion::order`].
-    pub(crate) state: String,
-    /// A few operations whose responses contradict each other, whatever the outcomes of all others. Empty if none
-    /// were found.
-    pub(crate) core: Vec<OperationId>,
-}
-
-/// Decides `recording`. Each search takes at most `budget` steps.
-pub(crate) fn decide(recording: &Recording, budget: u64) -> Conclusion {
+/// Decides `recording`. Each search stays within `budget`.
+pub(crate) fn decide(recording: &Recording, budget: Budget) -> Conclusion {
     // Treating all equal times as concurrent allows too many orders, so a refutation is final.
     let loose = decide_by_key(recording, budget);
     let (Verdict::Linearizable, Some(in_file_order)) = (&loose.verdict, &recording.in_file_order) else {
@@ -82,76 +54,91 @@ pub(crate) fn decide(recording: &Recording, budget: u64) -> Conclusion {
 }
 
 /// Checks all keys together, and keeps the order of each process.
-fn decide_in_process_order(recording: &Recording, budget: u64) -> Conclusion {
+fn decide_in_process_order(recording: &Recording, budget: Budget) -> Conclusion {
     let ids: Vec<_> = recording.history.operations().map(|(id, _)| id).collect();
-    let all = Operations { recording, ids: &ids, keeps_process_order: true };
-    let mut left = budget;
-    let found = all.solve(Part::new(&recording.history, &ids), &mut left);
-    let steps = budget - left;
-
-    let (verdict, order) = match found {
-        Found::Order(order) => (Verdict::Linearizable, order),
-        Found::Nothing { longest } => return Conclusion { steps, ..all.explain(longest, budget) },
-        Found::Cut { longest } => {
-            (Verdict::Unknown { keys: 1, stuck: all.first_unexplained(&longest) }, longest)
-        }
-    };
-    Conclusion { verdict, order, until: u64::MAX, steps }
+    Operations { recording, ids: &ids, budget, keeps_process_order: true }.decide()
 }
 
-/// Checks each key with at most `budget` steps. Explaining a refutation takes about as many again.
-fn decide_by_key(recording: &Recording, budget: u64) -> Conclusion {
-    let (mut orders, mut cut, mut steps) = (Vec::new(), Vec::new(), 0);
+/// Checks each key within `budget`. Explaining a refutation takes about as many steps again.
+fn decide_by_key(recording: &Recording, budget: Budget) -> Conclusion {
+    let mut orders = Vec::new();
+    let mut findings = Vec::new();
+    let mut steps = 0;
     for ids in recording.keys.values() {
-        let key = Operations { recording, ids, keeps_process_order: false };
-        let mut left = budget;
-        let found = key.solve(Part::new(&recording.history, ids), &mut left);
-        steps += budget - left;
-        match found {
-            Found::Order(order) => {
-                key.replay(&order, u64::MAX);
-                orders.push(order);
-            }
-            Found::Nothing { longest } => {
-                return Conclusion { steps, ..key.explain(longest, budget) };
-            }
-            Found::Cut { longest } => cut.push((key.first_unexplained(&longest), longest)),
+        let key = Operations { recording, ids, budget, keeps_process_order: false };
+        let conclusion = key.decide();
+        steps += conclusion.steps;
+
+        if matches!(conclusion.verdict, Verdict::Linearizable) {
+            key.replay(&conclusion.order, u64::MAX);
+            orders.push(conclusion.order);
+        } else {
+            findings.push(conclusion);
         }
     }
-    let keys = cut.len();
-    let (verdict, order) = match cut.into_iter().next() {
-        Some((stuck, order)) => (Verdict::Unknown { keys, stuck }, order),
-        None if recording.outcomes()[0] == 0 => (Verdict::Vacuous, Vec::new()),
-        None => (Verdict::Linearizable, merge(&recording.history, orders)),
+
+    findings.shared_sort_by_key(|finding| !finding.verdict.is_refutation());
+    let first = if !findings.is_empty() {
+        findings.remove(0)
+    } else if recording.outcomes()[0] == 0 {
+        Conclusion::new(Verdict::Vacuous, Vec::new())
+    } else {
+        Conclusion::new(Verdict::Linearizable, merge(&recording.history, orders))
     };
-    Conclusion { verdict, order, until: u64::MAX, steps }
+    Conclusion { steps, others: findings, ..first }
+}
+
+/// Where a list of responses stops being linearizable.
+struct Boundary {
+    /// This many of the first responses have no order.
+    count: usize,
+    /// Whether one response fewer is known to have an order.
+    is_exact: bool,
+    /// An order of earlier responses, which ignores those after the time `until`.
+    order: Vec<OperationId>,
+    until: u64,
 }
 
 /// Operations that are checked together.
 struct Operations<'r> {
     recording: &'r Recording,
     ids: &'r [OperationId],
+    budget: Budget,
     /// Whether the order of each process is enforced apart from time. If not, the operations must have one key.
     keeps_process_order: bool,
 }
 
 impl Operations<'_> {
+    fn decide(&self) -> Conclusion {
+        let mut left = self.budget.steps;
+        let conclusion = match self.solve(Part::new(&self.recording.history, self.ids), &mut left) {
+            Found::Order(order) => Conclusion::new(Verdict::Linearizable, order),
+            Found::Nothing { longest } => self.explain(longest),
+            Found::Cut { longest } => {
+                let stuck = self.first_unexplained(&longest);
+                Conclusion::new(Verdict::Unknown { is_out_of_memory: left > 0, stuck }, longest)
+            }
+        };
+        Conclusion { steps: self.budget.steps - left, ..conclusion }
+    }
+
     /// Searches for an order of `part`, and subtracts the steps from `left`.
     fn solve(&self, part: Part<'_, Call, Value>, left: &mut u64) -> Found {
+        let bytes = self.budget.bytes;
         if self.keeps_process_order {
-            return process_order::solve(self.recording, part, left);
+            return process_order::solve(self.recording, part, left, bytes);
         }
 
         let part = &part;
         match self.recording.spec {
             Specification::Lock if !tokens_increase(part) => Found::Nothing { longest: Vec::new() },
-            Specification::Lock => search_both(&LockRules::new(part), part, left),
+            Specification::Lock => search_both(&LockRules::new(part), part, left, bytes),
             Specification::Queue => {
-                schedule(part, left).unwrap_or_else(|| search_both(&QueueRules::new(part), part, left))
+                schedule(part, left).unwrap_or_else(|| search_both(&QueueRules::new(part), part, left, bytes))
             }
             _ => match RegisterRules::new(part, &self.recording.initial) {
                 rules if rules.observes_unwritten_value() => Found::Nothing { longest: Vec::new() },
-                rules => search_both(&rules, part, left),
+                rules => search_both(&rules, part, left, bytes),
             },
         }
     }
@@ -189,12 +176,12 @@ impl Operations<'_> {
     }
 
     /// Finds the earliest response that cannot be explained, and an order for the responses before it.
-    fn explain(&self, mut order: Vec<OperationId>, budget: u64) -> Conclusion {
-        let responses = self.responses();
+    fn boundary(&self, responses: &[OperationId], mut order: Vec<OperationId>) -> Boundary {
         // The first `good` responses have an order, and the first `bad` have none. The boundary is usually near
         // `good`, so the stride starts small.
-        let (mut good, mut bad) = (self.explained(&responses, &order), responses.len());
-        let (mut stride, mut left) = (1, budget);
+        let (mut good, mut bad) = (self.explained(responses, &order), responses.len());
+        let mut stride = 1;
+        let mut left = self.budget.steps;
         let mut until = u64::MAX;
         while bad - good > 1 {
             let count = good + stride.min((bad - good) / 2);
@@ -207,14 +194,40 @@ impl Operations<'_> {
                 Found::Cut { .. } => break,
             }
         }
+        Boundary { count: bad, is_exact: bad - good == 1, order, until }
+    }
 
-        let key = |id: &OperationId| &self.recording.sources[id.index()].key;
-        order.retain(|id| key(id) == key(&responses[bad - 1]));
+    /// Explains a refutation. `longest` is the longest partial linearization that the search found.
+    fn explain(&self, longest: Vec<OperationId>) -> Conclusion {
+        let responses = self.responses();
+        let Boundary { count, is_exact, mut order, until } = self.boundary(&responses, longest);
+        let last = responses[count - 1];
+
+        order.retain(|id| self.recording.key(*id) == self.recording.key(last));
         let state = self.replay(&order, until).describe(|client| self.recording.process_name(client));
-        let core = self.core(&responses[..bad], budget / CORE_SHARE);
-        let contradiction =
-            Contradiction { last: responses[bad - 1], is_earliest: bad - good == 1, state, core };
-        Conclusion { verdict: Verdict::NotLinearizable(contradiction), order, until, steps: 0 }
+        let core = self.core(&responses[..count], self.budget.steps / CORE_SHARE);
+
+        let has_failed = self.recording.history[last].response().is_none();
+        let observer = if is_exact && has_failed { self.observer(last) } else { None };
+
+        let contradiction = Contradiction { last, is_earliest: is_exact, observer, state, core };
+        Conclusion { until, ..Conclusion::new(Verdict::NotLinearizable(contradiction), order) }
+    }
+
+    /// The first success that has no explanation once `failed`, and the operations that failed before it, are removed.
+    fn observer(&self, failed: OperationId) -> Option<OperationId> {
+        let history = &self.recording.history;
+        let end = history[failed].settled()?;
+        let is_settled = |id: &OperationId| history[*id].settled().is_some_and(|at| at <= end);
+
+        let mut ids = self.ids.to_vec();
+        ids.retain(|id| !is_settled(id) || history[*id].response().is_some());
+        let rest = Operations { ids: &ids, ..*self };
+        let mut successes = rest.responses();
+        successes.retain(is_settled);
+
+        let boundary = rest.boundary(&successes, Vec::new());
+        boundary.is_exact.then(|| successes[boundary.count - 1])
     }
 
     /// A small subset of the contradictory `responses` that is contradictory too, or nothing.

@@ -1,7 +1,11 @@
 //! The events of a history file, and the operations that they form.
 
+use super::axis::LogClock;
 use super::value::Value;
 use std::collections::BTreeMap;
+
+/// This many characters of the value of a nemesis event are kept.
+const MAX_FAULT_CHARS: usize = 500;
 
 /// A defect of a history file.
 #[derive(Debug)]
@@ -29,6 +33,21 @@ pub(super) enum Kind {
 pub(super) struct Time(i128, u64);
 
 impl Time {
+    pub(super) const ZERO: Time = Time::whole(0);
+
+    pub(super) const fn whole(time: i128) -> Time {
+        Time(time, 0)
+    }
+
+    pub(super) fn floor(self) -> i128 {
+        self.0
+    }
+
+    /// The time from `origin` to this one, rounded.
+    pub(super) fn since(self, origin: Time) -> f64 {
+        (self.0 - origin.0) as f64 + f64::from_bits(self.1) - f64::from_bits(origin.1)
+    }
+
     /// The time of the event with this index, in a file without timestamps.
     pub(super) fn of_position(position: usize) -> Time {
         Time(position as i128, 0)
@@ -63,6 +82,23 @@ pub(super) struct Record {
     pub(super) completion: Option<Event>,
 }
 
+impl Record {
+    pub(super) fn events(&self) -> impl Iterator<Item = &Event> {
+        std::iter::once(&self.invocation).chain(&self.completion)
+    }
+}
+
+/// An event of the nemesis, Jepsen's fault injector.
+#[derive(Clone)]
+pub(super) struct Fault {
+    pub(super) line: usize,
+    pub(super) position: usize,
+    /// The event's own time, or else that of the event before it.
+    pub(super) time: Option<Time>,
+    pub(super) function: String,
+    pub(super) value: String,
+}
+
 /// Looks up a field of a JSON object or an EDN map.
 pub(super) type Fields<'a> = &'a dyn Fn(&str) -> Result<Option<Value>, String>;
 
@@ -70,13 +106,16 @@ pub(super) type Fields<'a> = &'a dyn Fn(&str) -> Result<Option<Value>, String>;
 #[derive(Default)]
 pub(super) struct Records {
     pub(super) list: Vec<Record>,
-    /// The number of events of Jepsen's fault injector.
-    pub(super) nemesis_events: usize,
+    pub(super) faults: Vec<Fault>,
+    /// Whether the file is in EDN, in which Jepsen counts nanoseconds.
+    pub(super) is_edn: bool,
+    pub(super) log_clock: Option<LogClock>,
     /// The number of lines of a log that are not events.
     pub(super) other_lines: usize,
     /// Whether some process invokes an operation at the time of its previous completion.
     pub(super) has_tie_in_process: bool,
     events: usize,
+    latest_time: Option<Time>,
     /// The index in `list` of each process's latest operation.
     latest: BTreeMap<Value, usize>,
 }
@@ -91,7 +130,7 @@ impl Records {
         let required = |name: &str| fields(name)?.ok_or_else(|| format!("the field `{name}` is missing"));
         let process = required("process")?;
         if process.name() == Some("nemesis") {
-            self.nemesis_events += 1;
+            self.fault(line, fields);
             return Ok(());
         }
         if !matches!(process, Value::Integer(_) | Value::Text(_) | Value::Keyword(_)) {
@@ -114,6 +153,7 @@ impl Records {
             is_whole: false,
         };
         self.events += 1;
+        self.latest_time = event.time.or(self.latest_time);
         if kind == Kind::Invoke {
             return self.invoke(event);
         }
@@ -121,6 +161,29 @@ impl Records {
             Some(start) => self.whole(event, start, time(fields, "end")?),
             None => self.complete(event),
         }
+    }
+
+    /// Adds a nemesis event. No verdict depends on it, so a field that cannot be read is left out.
+    fn fault(&mut self, line: usize, fields: Fields<'_>) {
+        let text = |name: &str| match fields(name) {
+            Ok(None | Some(Value::Nil)) | Err(_) => String::new(),
+            Ok(Some(value)) => value.name().map_or_else(|| value.to_string(), str::to_owned),
+        };
+        let mut value = text("value");
+        if let Some((end, _)) = value.char_indices().nth(MAX_FAULT_CHARS) {
+            value.replace_range(end.., "…");
+        }
+
+        let own_time = ["time", "start"].into_iter().find_map(|name| time(fields, name).ok()?);
+        self.latest_time = own_time.or(self.latest_time);
+        self.faults.push(Fault {
+            line,
+            position: self.events,
+            time: self.latest_time,
+            function: text("f"),
+            value,
+        });
+        self.events += 1;
     }
 
     fn whole(&mut self, event: Event, start: Time, end: Option<Time>) -> Result<(), String> {

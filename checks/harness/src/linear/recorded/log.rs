@@ -9,9 +9,10 @@
 //! 2026-01-05 10:00:00,123{GMT}   INFO   [jepsen worker 3] jepsen.util: 3   :ok   :read   4
 //! ```
 //!
-//! The timestamps are not used. Jepsen logs an invocation before it sends the request, and a completion after it
+//! The timestamps are only shown. Jepsen logs an invocation before it sends the request, and a completion after it
 //! has the response, so the order of the lines is exact.
 
+use super::axis::LogClock;
 use super::call::Specification;
 use super::event::{Invalid, Records};
 use super::syntax::leading_edn;
@@ -24,6 +25,7 @@ const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 pub(super) fn read(text: &str) -> Result<Records, Invalid> {
     let has_loggers = text.lines().filter_map(logged).any(|message| process(message).is_some());
     let mut records = Records::default();
+    let mut prefixes = Vec::new();
     for (line, whole) in (1..).zip(text.lines()).filter(|(_, whole)| !whole.trim().is_empty()) {
         let message = if has_loggers { logged(whole).unwrap_or_default() } else { whole };
         let Some(process) = process(message) else {
@@ -40,15 +42,22 @@ pub(super) fn read(text: &str) -> Result<Records, Invalid> {
         if !kind.starts_with(':') || function.is_empty() || rest.trim().is_empty() {
             return Err(malformed(line, message));
         }
+
+        prefixes.push(&whole[..whole.len() - message.len()]);
         records.add(line, &|name| match name {
             "process" => Ok(Some(process.clone())),
             "type" => Ok(Some(Value::Keyword(kind[1..].into()))),
             "f" => Ok(Some(Value::Text(function.trim_matches('"').into()))),
+            "value" if process.name() == Some("nemesis") => {
+                Ok((rest.trim() != "nil").then(|| Value::Text(rest.trim().into())))
+            }
             // The values of the other types are not used.
             "value" if [":invoke", ":ok"].contains(&kind) => Ok(Some(leading_edn(rest)?.0)),
             _ => Ok(None),
         })?;
     }
+
+    records.log_clock = LogClock::read(&prefixes);
     Ok(records)
 }
 

@@ -33,10 +33,15 @@ pub(super) fn is_respected(recording: &Recording, order: &[OperationId]) -> bool
 }
 
 /// Searches for an order of `part` that keeps the order of each process, and subtracts the steps from `left`.
-pub(super) fn solve(recording: &Recording, mut part: Part<'_, Call, Value>, left: &mut u64) -> Found {
+pub(super) fn solve(
+    recording: &Recording,
+    mut part: Part<'_, Call, Value>,
+    left: &mut u64,
+    max_bytes: u64,
+) -> Found {
     // Equal calls are not interchangeable, because they may differ in key and predecessor.
     part.groups = (0..part.maybe.len()).map(|index| vec![index]).collect();
-    search_both(&ProcessRules::new(recording, &part), &part, left)
+    search_both(&ProcessRules::new(recording, &part), &part, left, max_bytes)
 }
 
 struct ProcessRules<'a> {

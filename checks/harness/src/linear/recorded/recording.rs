@@ -1,17 +1,21 @@
 //! A history file, read for one specification.
 
+use super::axis::Axis;
 use super::call::{Call, Interpreted, Specification, interpret};
-use super::event::{Event, Invalid, Kind, Record, Records, Time};
+use super::event::{Event, Fault, Invalid, Kind, Record, Records, Time};
 use super::log;
+use super::mutex;
 use super::syntax::{self, Notation};
 use super::value::{Value, shortened};
 use crate::linear::history::{History, OperationId, Outcome};
 use crate::sorting::SharedSort;
 use std::collections::BTreeMap;
 
+const NOT_TEXT: &str = "expected text in UTF-8 or UTF-16";
+
 /// A history, with what is needed to find its operations in the file again.
 pub(crate) struct Recording {
-    pub(super) spec: Specification,
+    pub(crate) spec: Specification,
     /// The value of each register before the first write.
     pub(super) initial: Value,
     /// A client is an index into `processes`.
@@ -24,8 +28,8 @@ pub(crate) struct Recording {
     /// The same operations under the same ids, with events of equal time in the order of the file. `None` unless a
     /// process invokes an operation at the time of its previous completion.
     pub(super) in_file_order: Option<Box<Recording>>,
-    /// The number of skipped events of Jepsen's fault injector.
-    pub(crate) nemesis_events: usize,
+    pub(super) faults: Vec<Fault>,
+    pub(super) axis: Axis,
     /// The number of skipped lines of a log.
     pub(crate) other_lines: usize,
 }
@@ -36,6 +40,9 @@ pub(super) struct Source {
     pub(super) key: Option<Value>,
     pub(super) invocation_line: usize,
     pub(super) completion_line: Option<usize>,
+    /// The coordinates of the invocation and the completion on the [`Axis`].
+    pub(super) start: f64,
+    pub(super) end: Option<f64>,
     /// Whether one entry describes the whole operation. Such operations of one process may overlap.
     pub(super) is_whole: bool,
 }
@@ -49,9 +56,22 @@ enum Ties {
 }
 
 impl Recording {
-    /// Parses a history in any of the formats.
-    pub(crate) fn parse(text: &str, spec: Specification, initial: Value) -> Result<Recording, Invalid> {
-        let file = records(text)?;
+    /// Parses a history in any of the formats. With `is_lossy`, U+FFFD stands for bytes that were not UTF-8.
+    pub(crate) fn parse(
+        text: &str,
+        is_lossy: bool,
+        spec: Specification,
+        initial: Value,
+    ) -> Result<Recording, Invalid> {
+        let file = records(text, is_lossy)?;
+        if is_lossy {
+            check_encoding(&file.list)?;
+        }
+
+        let lacks_tokens = spec == Specification::Lock && mutex::has_no_tokens(&file.list);
+        let spec = if lacks_tokens { Specification::OwnedMutex } else { spec };
+        let initial = if spec.is_mutex() { mutex::free() } else { initial };
+
         let mut recording = Recording::new(&file, spec, initial.clone(), Ties::Concurrent)?;
         if file.has_tie_in_process {
             recording.in_file_order =
@@ -61,7 +81,8 @@ impl Recording {
     }
 
     fn new(file: &Records, spec: Specification, initial: Value, ties: Ties) -> Result<Recording, Invalid> {
-        let Records { list: ref records, nemesis_events, other_lines, .. } = *file;
+        let records = &file.list;
+        let axis = Axis::new(file);
         let mut clients: BTreeMap<&Value, u64> =
             records.iter().map(|record| (&record.invocation.process, 0)).collect();
         clients.values_mut().zip(0..).for_each(|(client, index)| *client = index);
@@ -82,6 +103,8 @@ impl Recording {
                 sources.push(Source {
                     function: record.invocation.function.clone(),
                     key: meaning.key.clone(),
+                    start: axis.at(event.position, event.time).unwrap_or_default(),
+                    end: record.completion.as_ref().and_then(|end| axis.at(end.position, end.time)),
                     is_whole: record.invocation.is_whole,
                     invocation_line: record.invocation.line,
                     completion_line: record.completion.as_ref().map(|completion| completion.line),
@@ -104,8 +127,9 @@ impl Recording {
             sources,
             keys,
             in_file_order: None,
-            nemesis_events,
-            other_lines,
+            faults: file.faults.clone(),
+            axis,
+            other_lines: file.other_lines,
         })
     }
 
@@ -125,6 +149,16 @@ impl Recording {
     /// The number of processes.
     pub(crate) fn process_count(&self) -> usize {
         self.processes.len()
+    }
+
+    /// The number of nemesis events.
+    pub(crate) fn fault_count(&self) -> usize {
+        self.faults.len()
+    }
+
+    /// An operation's key, if it has one.
+    pub(crate) fn key(&self, id: OperationId) -> Option<&Value> {
+        self.sources[id.index()].key.as_ref()
     }
 
     /// The number of keys; 0 if the operations name none.
@@ -148,8 +182,8 @@ impl Recording {
     pub(super) fn label(&self, id: OperationId) -> String {
         let source = &self.sources[id.index()];
         let key = source.key.as_ref().map_or_else(String::new, |key| format!(" {}", key.brief()));
-        let arguments =
-            if source.function == "delete" { String::new() } else { self.history[id].asked.to_string() };
+        let is_implied = source.function == "delete" || self.spec.is_mutex();
+        let arguments = if is_implied { String::new() } else { self.history[id].asked.to_string() };
         format!("{}{key}{arguments}", source.function)
     }
 
@@ -174,7 +208,7 @@ impl Recording {
 }
 
 /// The operations of a file; there is at least one.
-fn records(text: &str) -> Result<Records, Invalid> {
+fn records(text: &str, is_lossy: bool) -> Result<Records, Invalid> {
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let records = match Notation::of(&text) {
         Some(notation) => syntax::read(&text, notation)?,
@@ -185,13 +219,26 @@ fn records(text: &str) -> Result<Records, Invalid> {
     }
     let (line, cause) = match (1..).zip(text.lines()).find(|(_, line)| !line.trim().is_empty()) {
         None => (1, "the file is empty".to_owned()),
-        Some((line, _)) if records.nemesis_events > 0 => (line, "all events are the nemesis's".to_owned()),
+        Some((line, _)) if !records.faults.is_empty() => (line, "all events are the nemesis's".to_owned()),
+        Some((line, _)) if is_lossy => (line, NOT_TEXT.to_owned()),
         Some((line, first)) => {
             let expected = "JSON objects, EDN maps or a Jepsen log with operations";
             (line, format!("expected {expected}, found `{}`", shortened(first.trim())))
         }
     };
     Err(Invalid { line, cause })
+}
+
+/// Fails if a field that the verdict depends on has lost bytes, because different values might then compare equal.
+fn check_encoding(records: &[Record]) -> Result<(), Invalid> {
+    for event in records.iter().flat_map(Record::events) {
+        let value = event.value.as_ref().filter(|_| matches!(event.kind, Kind::Invoke | Kind::Ok));
+        let mut fields = [Some(&event.process), event.key.as_ref(), value].into_iter().flatten();
+        if fields.any(|field| field.to_string().contains(char::REPLACEMENT_CHARACTER)) {
+            return Err(event.invalid(NOT_TEXT.to_owned()));
+        }
+    }
+    Ok(())
 }
 
 /// The invocations and definite completions in the order of time, each with the index of its record.

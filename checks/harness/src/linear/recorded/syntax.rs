@@ -67,6 +67,7 @@ impl<'t> Cursor<'t> {
 /// Reads the entries of `text`.
 pub(super) fn read(text: &str, notation: Notation) -> Result<Records, Invalid> {
     let mut records = Records::default();
+    records.is_edn = notation == Notation::Edn;
     let mut cursor = Cursor { rest: text, line: 1 };
     cursor.advance(text);
     let first_line = cursor.line;

@@ -5,8 +5,8 @@ use super::{Recording, Value};
 
 /// Each operation as `label → result, invoked..settled`, in logical time.
 fn operations(text: &str, spec: Specification) -> Vec<String> {
-    let recording =
-        Recording::parse(text, spec, Value::Nil).unwrap_or_else(|error| panic!("{error:?} in\n{text}"));
+    let recording = Recording::parse(text, false, spec, Value::Nil)
+        .unwrap_or_else(|error| panic!("{error:?} in\n{text}"));
     let operations = recording.history.operations().map(|(id, operation)| {
         let end = operation.settled().map_or_else(String::new, |at| at.to_string());
         format!("{} → {}, {}..{end}", recording.label(id), recording.result(id), operation.invoked)
@@ -16,7 +16,7 @@ fn operations(text: &str, spec: Specification) -> Vec<String> {
 
 #[track_caller]
 fn assert_rejected(text: &str, spec: Specification, line: usize, cause: &str) {
-    let Err(error) = Recording::parse(text, spec, Value::Nil) else {
+    let Err(error) = Recording::parse(text, false, spec, Value::Nil) else {
         panic!("expected an error for\n{text}")
     };
     assert!(error.line == line && error.cause.contains(cause), "{error:?} for\n{text}");
@@ -121,7 +121,7 @@ fn a_token_is_an_integer_or_in_a_map() {
     let text = "0 :invoke :acquire nil\n0 :ok :acquire {:node \"n1\", :fence 4}\n1 :invoke :release 4";
     assert_eq!(operations(text, Lock), ["acquire → 4, 0..1", "release 4 → unknown, 2.."]);
     assert_rejected(
-        "0 :invoke :acquire nil\n0 :ok :acquire nil",
+        "0 :invoke :acquire nil\n0 :ok :acquire nil\n0 :invoke :release 4",
         Lock,
         2,
         "expected an integer fencing token",

@@ -1,10 +1,11 @@
 //! Turns the result for a recording into a trace. Each process is a lane and each operation a bar. The steps are
 //! invocations, linearization points and responses.
 
-use super::decide::{Conclusion, Verdict};
 use super::object::Object;
 use super::recording::Recording;
+use super::timeline::timeline;
 use super::value::Value;
+use super::verdict::{Conclusion, Verdict};
 use crate::linear::history::OperationId;
 use crate::sorting::{SharedSort, inserted};
 use crate::trace::states::States;
@@ -18,6 +19,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) const TRACE_KIND: &str = "history";
 /// A trace shows this many operations before its end, and those of the core.
 const MAX_SHOWN: usize = 200;
+/// The field of [`Harness::extra`] that holds the timeline.
+const TIMELINE: &str = "history";
 const PROPERTY: &str = "linearizable";
 
 /// What happens in a step. At equal times, steps are in this order.
@@ -28,21 +31,24 @@ enum Moment {
     Response,
 }
 
-/// The trace for `conclusion`. `about` names the file and the command; `summary` is the verdict in one sentence.
+/// The `source` with which [`to_trace`] made `trace`.
+pub(crate) fn source_of(trace: &Trace) -> Option<&str> {
+    trace.harness.as_ref()?.extra.get(TIMELINE)?["source"].as_str()
+}
+
+/// The trace for `conclusion`. `about` names the file and the command; `source` identifies the history.
 pub(crate) fn to_trace(
     recording: &Recording,
     conclusion: &Conclusion,
     about: CheckInfo,
-    summary: &str,
+    source: &str,
 ) -> Trace {
-    let (end, core) = match &conclusion.verdict {
-        Verdict::NotLinearizable(contradiction) => (Some(contradiction.last), contradiction.core.as_slice()),
-        Verdict::Unknown { stuck, .. } => (Some(*stuck), [].as_slice()),
-        Verdict::Linearizable | Verdict::Vacuous => (None, [].as_slice()),
-    };
+    let summary = conclusion.verdict.summary(recording);
+    let end = conclusion.verdict.operation();
+    let named = conclusion.verdict.named();
     let end_time = end.and_then(|id| recording.history[id].settled()).unwrap_or(u64::MAX);
     let mut shown = latest(recording, end, end_time);
-    shown.extend(core.iter().copied().chain(end));
+    shown.extend(&named);
     let mut builder = Builder::new(recording, &shown);
     for (_, moment, id) in
         moments(recording, &conclusion.order, &shown).take_while(|(time, ..)| *time <= end_time)
@@ -55,16 +61,15 @@ pub(crate) fn to_trace(
         }
     }
     let Builder { states, mut steps, mut ops, .. } = builder;
-    let (mut check, row) = judged(&conclusion.verdict, steps.len(), about, summary);
+    let (mut check, row) = judged(&conclusion.verdict, steps.len(), about, &summary);
     if let Some(at) = check.at {
-        for (_, op) in ops.iter_mut().filter(|(id, _)| core.contains(id) || Some(**id) == end) {
+        for (_, op) in ops.iter_mut().filter(|(id, _)| named.contains(id)) {
             op.refused = Some(true);
             steps[at].causes.push(op.ret.filter(|ret| *ret < at).unwrap_or(op.call));
         }
     }
     if shown.len() < recording.history.len() {
-        check.says =
-            format!("this trace shows {} of the {} operations", shown.len(), recording.history.len());
+        check.says = format!("the steps show {} of the {} operations", shown.len(), recording.history.len());
     }
     let clients: BTreeSet<u64> = shown.iter().map(|id| recording.history[*id].client).collect();
     let lane = |client| Lane {
@@ -81,11 +86,12 @@ pub(crate) fn to_trace(
         ops: ops.into_values().collect(),
         ..Harness::default()
     };
+    harness.extra.insert(TIMELINE.to_owned(), timeline(recording, conclusion, source));
     harness.check.signature = signature(&harness);
     Trace {
         source: harness.check.scope.clone(),
         status: if harness.check.at.is_some() { "violation" } else { "example" }.to_owned(),
-        description: summary.to_owned(),
+        description: summary,
         vars: [recording.spec.name(), ACTION_TAKEN, PICKS].map(str::to_owned).to_vec(),
         states,
         harness: Some(harness),
