@@ -3,6 +3,7 @@
 //! For CPU seconds, memory and two threads, see the program `engine_peers`.
 
 mod overview;
+mod validation;
 
 use criterion::{BenchmarkGroup, Criterion, Throughput, measurement::WallTime};
 use quorate::engine::{Options, search, search_encoded, search_packed, search_typed};
@@ -75,5 +76,6 @@ fn main() {
     overview::run("engine", |criterion| {
         two_phase_commit(criterion);
         paxos_register(criterion);
+        validation::bench(criterion);
     });
 }

@@ -1,7 +1,7 @@
 //! The criterion groups of benches, and what each group measures.
 
 /// The name of each group in criterion, and the work that it times.
-pub(super) const GROUPS: [(&str, &str); 9] = [
+pub(super) const GROUPS: [(&str, &str); 10] = [
     (
         "node/latency",
         "One operation at a follower of three servers in one thread. Nothing is encoded or synced.",
@@ -16,6 +16,7 @@ pub(super) const GROUPS: [(&str, &str); 9] = [
         "engine/paxos-3",
         "A complete search of stateright's Paxos register with 3 clients: 1,194,428 large states.",
     ),
+    ("engine/validate", "Trace validation of three files with unlogged steps, by the number of events."),
     (
         "paxos/decided",
         "Three replicas in one thread decide 10,000 commands, by the number in flight. Nothing is synced.",

@@ -26,6 +26,7 @@ mod lock;
 mod origin;
 mod peers;
 mod probes;
+mod recorder;
 mod replies;
 mod seeding;
 mod server;

@@ -4,6 +4,7 @@ use crate::commands::{Arguments, Command};
 use crate::config::{CommandLine, Config};
 use crate::engine::{self, Engine, Handle};
 use crate::listeners::Listeners;
+use crate::recorder::Recorder;
 use crate::replies::Budget;
 use crate::startup::{self, Opened};
 use crate::{admin, consul, dns, files::Files, founding, http, peers, probes, tls, zookeeper};
@@ -119,6 +120,10 @@ async fn serve(config: Config) -> Result<()> {
     }
 
     let Opened { storage, durable, node, links } = startup::open(&config, &origin)?;
+    let recorder = match &config.trace_events {
+        Some(path) => Some(Recorder::start(path, storage.identity(), &durable)?),
+        None => None,
+    };
     let member = config.consul.member(storage.identity().cluster);
     let (event_sender, event_receiver) = mpsc::channel(PEER_EVENTS);
     let (probe_sender, probe_receiver) = mpsc::unbounded_channel();
@@ -132,6 +137,7 @@ async fn serve(config: Config) -> Result<()> {
         events: event_receiver,
         member: member.clone(),
         probes: probe_sender,
+        recorder,
     })?;
     let handle = engine.new_handle();
     let signals = early_signals.map_or_else(Signals::register, Ok)?;

@@ -37,6 +37,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("checks/distributed", "checks/harness"),
     ("checks/foreign", "checks/harness checks/spec"),
     ("checks/models", "checks/harness checks/spec impl/flat impl/machine model"),
+    ("checks/server", "checks/harness model"),
     ("checks/faults", "checks/harness impl/core impl/machine"),
     ("checks/paxos", PROTOCOL_CHECKS),
     ("checks/lock", PROTOCOL_CHECKS),
@@ -56,6 +57,7 @@ const ALLOWED: &[(&str, &str)] = &[
 const ALLOWED_IN_TESTS: &[(&str, &str)] = &[
     // The fault test gives the histories of real processes to the harness's linearizability checker.
     ("impl/server-tests", "checks/harness"),
+    ("impl/server-tests", "checks/server"),
     ("impl/server-tests", "checks/skip"),
     ("checks/harness-tests", "checks/skip"),
     ("ci/gate", "checks/skip"),

@@ -85,6 +85,8 @@ mod state;
 mod statement;
 mod timing;
 mod transit;
+#[doc(hidden)]
+pub mod tree_step;
 mod watch;
 #[cfg(test)]
 mod work_tests;

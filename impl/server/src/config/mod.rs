@@ -44,6 +44,7 @@ pub(crate) struct Config {
     pub(crate) joins: bool,
     /// Whether a setting applies only because the cluster is [new](crate::origin).
     pub(crate) relies_on_new_cluster: bool,
+    pub(crate) trace_events: Option<PathBuf>,
     pub(crate) zk_addr: Option<Address>,
     pub(crate) zk_admin_addr: Option<Address>,
     pub(crate) http_addr: Option<Address>,
@@ -113,6 +114,7 @@ impl Config {
             cluster_name: options.cluster_id.clone(),
             joins: options.join,
             relies_on_new_cluster: opt_in.relies_on_new_cluster || options.java.relies_on_new_cluster,
+            trace_events: options.trace_events.clone(),
             zk_addr,
             zk_admin_addr: options.zk_admin_addr.clone(),
             consul: agent::settings(options, &peers, http_addr.as_ref())?,

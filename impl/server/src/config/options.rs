@@ -151,6 +151,9 @@ pub(super) struct Options {
     /// The log entries kept behind a snapshot, so that a server that lags by fewer needs no snapshot [default: 8192]
     #[arg(long, value_name = "N")]
     pub(super) retained_entries: Option<u32>,
+    /// Record syncs, messages and replies in this file, for `quorate validate`
+    #[arg(long, value_name = "FILE")]
+    pub(super) trace_events: Option<PathBuf>,
     /// The address on which to answer DNS queries for .consul, over UDP and TCP [default: none]
     #[arg(long, value_name = "HOST:PORT")]
     pub(super) dns_addr: Option<Address>,
@@ -325,6 +328,7 @@ impl Options {
             container_ms: self.container_ms.or(file.container_ms),
             snapshot_bytes: self.snapshot_bytes.or(file.snapshot_bytes),
             retained_entries: self.retained_entries.or(file.retained_entries),
+            trace_events: self.trace_events.or(file.trace_events),
             dns_addr: self.dns_addr.or(file.dns_addr),
             http_token_file: self.http_token_file.or(file.http_token_file),
             acl_file: self.acl_file.or(file.acl_file),

@@ -1,5 +1,6 @@
 //! The storage thread. Whatever is queued while it syncs goes into its next commit.
 
+use crate::recorder::EventFile;
 use crate::storage::{DiskClock, Stats, Storage, StorageError};
 use quorate_core::node::Write;
 use quorate_core::paxos;
@@ -35,13 +36,13 @@ pub(super) struct Disk {
 
 impl Disk {
     /// Starts the storage thread. Returns its queue, and the receiver of its results.
-    pub(super) fn spawn(storage: Storage) -> io::Result<(Disk, Commits)> {
+    pub(super) fn spawn(storage: Storage, events: Option<EventFile>) -> io::Result<(Disk, Commits)> {
         let (queue, batches) = mpsc::channel();
         let (done, commits) = unbounded_channel();
         let clock = storage.clock();
         thread::Builder::new()
             .name("storage".to_owned())
-            .spawn(move || commit_all(storage, &batches, &done))?;
+            .spawn(move || commit_all(storage, &batches, &done, events.as_ref()))?;
         Ok((Disk { batch: Vec::new(), queue, backlog: 0, clock }, commits))
     }
 
@@ -73,6 +74,7 @@ fn commit_all(
     mut storage: Storage,
     batches: &mpsc::Receiver<Vec<Write>>,
     done: &UnboundedSender<Result<Commit, StorageError>>,
+    events: Option<&EventFile>,
 ) {
     loop {
         let mut writes = match storage.wait_for_writes(batches) {
@@ -94,6 +96,9 @@ fn commit_all(
         });
 
         let has_failed = result.is_err();
+        if !has_failed && let Some(events) = events {
+            events.record_sync(&writes);
+        }
         if done.send(result).is_err() || has_failed {
             return;
         }

@@ -25,6 +25,7 @@ pub(crate) use reads::Reads;
 pub(crate) use status::{Histogram, Role, Status};
 
 use crate::peers::{Event, Links};
+use crate::recorder::Recorder;
 use crate::storage::{Storage, StorageError};
 use disk::{Commit, Commits, Disk};
 use outputs::Outputs;
@@ -90,6 +91,7 @@ pub(crate) struct Parts {
     pub(crate) member: Member,
     /// Takes the health probes that are due.
     pub(crate) probes: UnboundedSender<Probe>,
+    pub(crate) recorder: Option<Recorder>,
 }
 
 pub(crate) struct Engine {
@@ -118,11 +120,11 @@ pub(crate) struct Engine {
 impl Engine {
     /// Recovers the node, and replays its log.
     pub(crate) fn start(parts: Parts) -> Result<Engine, EngineError> {
-        let Parts { mut config, storage, durable, links, reads, events, member, probes } = parts;
+        let Parts { mut config, storage, durable, links, reads, events, member, probes, recorder } = parts;
         config.audit_nonce = Some(getrandom::u64().map_err(EngineError::Random)?);
         config.event_zxids = true;
         let initial = MembershipRequest::Start(links.settings().initial(storage.identity()).into());
-        let (disk, commits) = Disk::spawn(storage)?;
+        let (disk, commits) = Disk::spawn(storage, recorder.as_ref().map(Recorder::file))?;
         let (handle, commands) = Handle::new(links.clone());
 
         let now = Instant::now();
@@ -140,6 +142,7 @@ impl Engine {
             calls: Default::default(),
             probes,
             notices: Vec::new(),
+            recorder,
             status,
         };
 
@@ -378,6 +381,7 @@ impl Engine {
     fn receive(&mut self, from: NodeId, messages: Vec<Message>) {
         self.outputs.has_armed_election = false;
         for message in messages {
+            self.outputs.record(|recorder| recorder.receive(self.driver.machine(), from, &message));
             self.driver.message(from, message, &mut self.outputs);
         }
 
@@ -436,6 +440,7 @@ impl Engine {
         // The empty buffer keeps its capacity for the next batch.
         self.outputs.notices = notices;
 
+        self.outputs.record(|recorder| recorder.follow(self.driver.machine()));
         self.outputs.disk.flush();
         self.outputs.timers.adapt(self.driver.machine().timing(), self.outputs.now);
 

@@ -4,6 +4,7 @@ use super::disk::Disk;
 use super::status::Status;
 use super::timers::{ELECTION, Timers};
 use crate::peers::Links;
+use crate::recorder::Recorder;
 use quorate_core::node::{ClientRequest, Message, Node, Notice, Probe, Timer, Write};
 use quorate_core::paxos;
 use quorate_machine::{Connection, NodeId, RequestId, Shell};
@@ -27,6 +28,7 @@ pub(super) struct Outputs {
     /// The notices of the current batch, without those of chosen entries.
     pub(super) notices: Vec<Notice>,
     pub(super) status: Status,
+    pub(super) recorder: Option<Recorder>,
 }
 
 pub(super) struct Client {
@@ -42,6 +44,13 @@ struct Unanswered {
 }
 
 impl Outputs {
+    /// Records an event, if the server has `--trace-events`.
+    pub(super) fn record(&mut self, event: impl FnOnce(&mut Recorder)) {
+        if let Some(recorder) = &mut self.recorder {
+            event(recorder);
+        }
+    }
+
     pub(super) fn open(&mut self, connection: Connection, messages: UnboundedSender<Message>) {
         self.clients.insert(connection, Client { messages, unanswered: VecDeque::new() });
     }
@@ -63,6 +72,8 @@ impl Outputs {
             Message::Closed(_) => self.remove_client(connection),
             _ => {}
         }
+
+        self.record(|recorder| recorder.request(message));
         Some(connection.client)
     }
 
@@ -84,6 +95,10 @@ impl Outputs {
             self.status.outstanding -= 1;
         }
 
+        if let Some(recorder) = &mut self.recorder {
+            recorder.reply(connection, &message);
+        }
+
         let is_last = matches!(message, Message::Closed(_));
         // If the receiver is gone, its `Closed` is on the way.
         let _ = client.messages.send(message);
@@ -100,11 +115,15 @@ impl Shell<Node> for Outputs {
         match (message.connection(), message) {
             (Some(connection), reply @ (Message::CatalogReply(..) | Message::MembershipReply(..))) => {
                 if let Some(caller) = self.calls.remove(&connection) {
+                    self.record(|recorder| recorder.reply(connection, &reply));
                     let _ = caller.send(reply);
                 }
             }
             (Some(connection), message) => self.send_to_client(connection, message),
-            (None, message) => self.links.send(to, message),
+            (None, message) => {
+                self.record(|recorder| recorder.send(to, &message));
+                self.links.send(to, message);
+            }
         }
     }
 
@@ -120,6 +139,7 @@ impl Shell<Node> for Outputs {
     /// Forwards a probe at once, and keeps other notices for the end of the batch. The engine has
     /// no use for chosen entries.
     fn publish(&mut self, notice: Notice) {
+        self.record(|recorder| recorder.notice(&notice));
         match notice {
             Notice::Log(paxos::Notice::Chosen { .. }) => {}
             Notice::Probe(probe) => {

@@ -12,7 +12,7 @@ const SERVER_TIMEOUT: Duration = Duration::from_secs(5);
 /// Three servers that have joined the catalog, and a client of each.
 fn start() -> (Cluster, Network, Vec<Rest>) {
     let settings = format!("cluster_id = 'agents'\nserver_timeout_ms = {}", SERVER_TIMEOUT.as_millis());
-    let mut cluster = Cluster::configure(3, 0, &settings);
+    let mut cluster = Cluster::configure(3, 0, &format!("{settings}\n{}", super::recording::SETTING));
     let network = Network::interpose(&cluster);
     cluster.start_all();
 
@@ -39,7 +39,7 @@ fn lock(client: &mut Rest) -> String {
 
 #[test]
 fn a_server_that_only_sends_loses_its_instances_and_its_locks() {
-    let (cluster, network, mut clients) = start();
+    let (mut cluster, network, mut clients) = start();
     let leader = cluster.leader();
     let deaf = (leader + 1) % 3;
     let passing =
@@ -61,11 +61,12 @@ fn a_server_that_only_sends_loses_its_instances_and_its_locks() {
     wait_until("the probed instance to return", || passing(&mut clients[leader]) == 1);
     clients[deaf].put("agent/check/pass/service:reporting", "");
     wait_until("the reporting instance to return", || passing(&mut clients[leader]) == 2);
+    super::recording::validate(&mut cluster.servers);
 }
 
 #[test]
 fn a_deposed_leader_cannot_fail_a_server() {
-    let (cluster, network, mut clients) = start();
+    let (mut cluster, network, mut clients) = start();
     let leader = cluster.leader();
     let follower = (leader + 1) % 3;
 
@@ -80,4 +81,5 @@ fn a_deposed_leader_cannot_fail_a_server() {
     network.heal();
     write(&mut clients[leader]);
     assert_eq!(clients[follower].get("kv/lock?consistent")[0]["Session"], session);
+    super::recording::validate(&mut cluster.servers);
 }

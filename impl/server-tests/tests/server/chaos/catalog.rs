@@ -118,8 +118,8 @@ impl Shared {
 fn consuls_watches_and_locks_hold_under_faults() {
     let mut rng = seeded();
     let plans = if is_full_tier() { Plan::random(52, &mut rng) } else { Plan::short() };
-    let mut cluster =
-        Cluster::configure(SERVERS, 0, "cluster_id = 'chaos'\nsnapshot_bytes = 4096\nretained_entries = 4");
+    let settings = "cluster_id = 'chaos'\nsnapshot_bytes = 4096\nretained_entries = 4";
+    let mut cluster = Cluster::configure(SERVERS, 0, &format!("{settings}\n{}", super::recording::SETTING));
     let network = Network::interpose(&cluster);
     cluster.start_all();
     let shared = Arc::new(Shared {
@@ -161,6 +161,7 @@ fn consuls_watches_and_locks_hold_under_faults() {
         "{:?} changes, {:?} grants, {installs} snapshots installed",
         shared.acknowledged, shared.lock_index
     );
-    drop((stop, cluster));
+    drop(stop);
+    super::recording::validate(&mut cluster.servers);
     clients.into_iter().for_each(|client| _ = client.join().unwrap());
 }

@@ -11,7 +11,8 @@ use std::net::SocketAddr;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
-const SETTINGS: &str = "snapshot_bytes = 16384\nretained_entries = 16\nmax_session_timeout_ms = 120000";
+const SETTINGS: &str = "snapshot_bytes = 16384\nretained_entries = 16\nmax_session_timeout_ms = 120000\n\
+                        trace_events = 'events.jsonl'";
 
 #[derive(Clone, Copy, Debug)]
 enum Change {
@@ -147,4 +148,7 @@ fn changes_under_load_and_kills_keep_writes_sessions_and_locks() {
         rounds += 1;
     }
     println!("{rounds} rounds, {} with a kill during the change: {tally:#?}", operator.interruptions);
+
+    operator.spare.append(&mut operator.cluster.servers);
+    super::recording::validate(&mut operator.spare);
 }

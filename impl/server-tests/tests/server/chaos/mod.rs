@@ -11,6 +11,7 @@
 //! | `registers.rs` | pipelined reads and writes; linearizability, and the order within a session |
 //! | `lock.rs` | contenders for a lock; their fencing tokens rise |
 //! | `audit.rs` | the replicas are equal, and hold every acknowledged write exactly once |
+//! | `recording.rs` | the servers' events are a run of the models |
 //! | `catalog.rs` | the same faults under Consul's clients: blocking queries and locks |
 //! | `members.rs` | the same clients while the membership changes, and servers are killed |
 
@@ -20,6 +21,7 @@ mod catalog;
 mod faults;
 mod lock;
 mod members;
+mod recording;
 mod registers;
 mod session;
 
@@ -28,6 +30,7 @@ use audit::Audit;
 use fastrand::Rng;
 use faults::{Fault, Length, Plan};
 use lock::Lock;
+use quorate::spec::Kind;
 use quorate_server_fixtures::cluster::{Cluster, wait_until};
 use quorate_server_fixtures::network::Network;
 use registers::{Round, Worker};
@@ -68,7 +71,8 @@ impl Drop for Stop<'_> {
 impl Run {
     fn start(rng: &mut Rng) -> Run {
         let settings = format!(
-            "cluster_id = \"chaos\"\nmin_session_timeout_ms = 1000\nsnapshot_bytes = 16384\nretained_entries = {RETAINED_ENTRIES}"
+            "cluster_id = \"chaos\"\nmin_session_timeout_ms = 1000\nsnapshot_bytes = 16384\nretained_entries = {RETAINED_ENTRIES}\n{}",
+            recording::SETTING
         );
         let mut cluster = Cluster::configure(SERVERS, 0, &settings);
         let network = Network::interpose(&cluster);
@@ -128,6 +132,9 @@ impl Run {
             ("broken connections", workers.chain(&self.contenders).map(|session| session.breaks).sum()),
             ("lock grants", self.lock.grants() as u64),
         ]);
+
+        // These clients create no containers.
+        assert_eq!(recording::validate(&mut self.cluster.servers).never_taken, [Kind("Reap")]);
         self.tally
     }
 }

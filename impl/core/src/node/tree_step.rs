@@ -1,0 +1,72 @@
+//! What an entry does to the tree, for a recording of a server's run. Not a stable interface.
+
+use super::client::Body;
+use super::entry::{Command, Entry, EntryKind};
+use super::operation::Operation;
+use super::state::{Applied, State};
+use crate::lock::{self, Change, SessionId};
+use crate::paxos::Value;
+
+/// The role of an executed entry.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum TreeStep<'a> {
+    /// It has opened a session.
+    Open,
+    /// It has removed this session.
+    Close(SessionId),
+    /// The same, because the session has expired.
+    Expire(SessionId),
+    /// It has begun a leader's term.
+    Lead,
+    /// It has removed this container.
+    Reap(&'a str),
+    /// It is a write of this session, and has this result.
+    Write(SessionId, &'a [Operation], Body),
+    /// It is another command with a result for a client.
+    Answer,
+    /// Anything else.
+    Other,
+}
+
+/// Executes the value of the next slot. Returns its role, and its changes of nodes.
+pub fn execute<'a>(state: &mut State, value: &'a Value<Entry>) -> (TreeStep<'a>, Vec<Change>) {
+    let mut command = None;
+    let mut container = None;
+    match value {
+        Value::Command(Entry(EntryKind::Client { proposal, .. })) => command = Some(&*proposal.command),
+        Value::Command(Entry(EntryKind::Reap { path, .. })) => {
+            let is_container = state.tree.node(path).is_some_and(|node| node.kind == lock::Kind::Container);
+            container = is_container.then_some(path.as_str());
+        }
+        _ => {}
+    }
+
+    let mut changes = Vec::new();
+    let step = match (state.execute(value, &mut changes), command) {
+        (Applied::Attached { session, .. }, _) if session.0 == state.zxid().0 => TreeStep::Open,
+        (Applied::Ended { session, is_gone: true, has_expired: true }, _) => TreeStep::Expire(session),
+        (Applied::Ended { session, is_gone: true, .. }, _) => TreeStep::Close(session),
+        (Applied::Led(_), _) => TreeStep::Lead,
+        (Applied::Answered(body), Some(Command::Write { caller, operation })) => {
+            TreeStep::Write(caller.session, std::slice::from_ref(operation), body)
+        }
+        (Applied::Answered(body), Some(Command::Multi { caller, operations })) => {
+            TreeStep::Write(caller.session, operations, body)
+        }
+        (Applied::Answered(_), _) => TreeStep::Answer,
+        _ if changes.is_empty() => TreeStep::Other,
+        _ => container.map_or(TreeStep::Other, TreeStep::Reap),
+    };
+    (step, changes.into_iter().map(|(change, _)| change).collect())
+}
+
+/// The operation on the tree.
+pub fn on_tree(operation: &Operation) -> &lock::Operation {
+    operation.on_tree()
+}
+
+/// The paths of the nodes that exist before the first entry, besides the root.
+pub fn initial_paths() -> &'static [&'static str] {
+    &super::operation::RESERVED
+}
