@@ -5,13 +5,18 @@
 use super::client::Body;
 use super::entry::Command;
 use super::state::{Applied, State};
-use crate::catalog::{self, Record, Refusal};
+use crate::catalog::{self, Inventory, Record, Refusal};
 use crate::lock::{self, Create, acl_weight};
 use quorate_machine::Weigh;
 use std::sync::Arc;
 
 /// A check's output of up to this length can always be stored, so that health stays current.
 const FREE_OUTPUT_BYTES: usize = 8192;
+
+/// A session, or the value that a lock is released with, can always be stored up to this weight.
+const FREE_RECORD_BYTES: u64 = 2048;
+/// A known host reports its health by sending its whole inventory, which can always grow to this weight.
+const FREE_INVENTORY_BYTES: u64 = 64 << 10;
 
 impl State {
     /// The size that the quota counts: paths, keys and data, and a fixed amount for each node, record and session.
@@ -73,23 +78,34 @@ impl State {
         }
     }
 
-    /// Like [`State::grows_tree`]. Sessions, servers and the results of checks do not count.
+    /// Like [`State::grows_tree`]. Servers and the results of checks do not count.
     fn grows_catalog(&self, operation: &catalog::Operation) -> bool {
         let record = match operation {
-            catalog::Operation::Put(Record::Session(_), _) => return false,
+            catalog::Operation::Put(Record::Session(_), _) | catalog::Operation::Release(..)
+                if operation.weight() <= FREE_RECORD_BYTES =>
+            {
+                return false;
+            }
             catalog::Operation::Put(record, _) => record.clone(),
             catalog::Operation::Acquire(entry, _) | catalog::Operation::Release(entry, _) => {
                 Record::Entry(Arc::clone(entry))
             }
             catalog::Operation::Define(check) => Record::Check(Arc::clone(check)),
-            // A known host reports its health in this way, and its inventory has a limit of its own.
-            catalog::Operation::SyncHost(inventory, _) => {
-                return self.catalog.replaced_by(&Record::Node(Arc::clone(&inventory.node))).is_none();
-            }
+            catalog::Operation::SyncHost(inventory, _) => return self.grows_host(inventory),
             _ => return false,
         };
 
         self.catalog.replaced_by(&record).is_none_or(|old| counted_weight(&record) > counted_weight(old))
+    }
+
+    fn grows_host(&self, inventory: &Inventory) -> bool {
+        let node = Record::Node(Arc::clone(&inventory.node));
+        let Some(old_node) = self.catalog.replaced_by(&node) else { return true };
+
+        let old_records = self.catalog.records_of(&inventory.node.name);
+        let old: u64 = old_records.iter().chain([old_node]).map(counted_weight).sum();
+        let new: u64 = inventory.records.iter().chain([&node]).map(counted_weight).sum();
+        new > old.max(FREE_INVENTORY_BYTES)
     }
 }
 

@@ -12,7 +12,7 @@
 //! A leader's own disk does not count, so a leader whose disk hangs yields as quickly as the other disks allow.
 
 use super::message::Peer;
-use super::{Config, Node};
+use super::{Config, Node, Timing};
 use crate::paxos::ReplicaRole;
 use serde::{Deserialize, Serialize};
 

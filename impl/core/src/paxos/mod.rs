@@ -240,6 +240,7 @@
 
 mod acceptor;
 mod admission;
+#[allow(dead_code, reason = "only `node` uses it, and the build for loom omits that module")]
 mod compaction;
 mod contact;
 pub mod counters;

@@ -54,7 +54,9 @@ fn a_full_catalog_keeps_its_sessions_locks_and_health() {
     wait_until("the quota", || cluster[0].metric("quorate_quota_bytes") == Some(1000));
 
     let mut rest = Rest::new(cluster[0].http_addr());
+    let large_session = format!(r#"{{"Name": "{}"}}"#, "x".repeat(3000));
     let growth = [
+        ("session/create", large_session.as_str()),
         ("kv/other", "a"),
         ("kv/leader", "longer"),
         ("agent/service/register", r#"{"Name": "db"}"#),
@@ -66,9 +68,9 @@ fn a_full_catalog_keeps_its_sessions_locks_and_health() {
     }
 
     let session = rest.put("session/create", "{}");
-    for verb in ["acquire", "release"] {
+    for (verb, value) in [("acquire", "b"), ("release", "longer")] {
         let path = format!("kv/leader?{verb}={}", session["ID"].as_str().unwrap());
-        assert_eq!(rest.put(&path, "b"), true);
+        assert_eq!(rest.put(&path, value), true);
     }
 
     rest.put("agent/check/pass/service:web?note=fine", "");
