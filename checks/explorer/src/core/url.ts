@@ -40,11 +40,16 @@ export interface View {
   subject?: string;
   result?: string;
   by?: string;
+  /** For a recorded history: the key (empty for all), the selected operation, and the visible time as `FROM~TO`. */
+  key?: string;
+  op?: string | undefined;
+  time?: string | undefined;
   theme?: "light" | "dark";
   highlights: number[];
 }
 
 const LIST_KEYS = ["protocol", "subject", "result", "by"] as const;
+const TEXT_KEYS = [...LIST_KEYS, "key", "op", "time"] as const;
 
 export const emptyView = (page: Page = "runs", id = ""): View => ({ page, id, pins: [], highlights: [] });
 
@@ -80,7 +85,7 @@ export function formatView(v: View): string {
   if (v.range !== undefined) q.push(`r=${v.range.join("-")}`);
   if (v.lanes !== undefined) q.push(`lanes=${write(v.lanes)}`);
   if (v.hide !== undefined) q.push(`hide=${list(v.hide)}`);
-  for (const key of LIST_KEYS) if (v[key] !== undefined) q.push(`${key}=${write(v[key])}`);
+  for (const key of TEXT_KEYS) if (v[key] !== undefined) q.push(`${key}=${write(v[key])}`);
   if (v.theme !== undefined) q.push(`theme=${v.theme}`);
   if (v.highlights.length > 0) q.push(`hl=${v.highlights.join(",")}`);
   if (path === "") return q.join("&");
@@ -148,7 +153,7 @@ export function parseView(hash: string, embedded = false): View {
     ...(range === undefined ? {} : { range: [Math.min(...range), Math.max(...range)] as [number, number] }),
     ...(q.has("lanes") ? { lanes: read(q.get("lanes") as string) } : {}),
     ...(q.has("hide") ? { hide: readList(q.get("hide") as string) } : {}),
-    ...Object.fromEntries(LIST_KEYS.filter((key) => q.has(key)).map((key) => [key, read(q.get(key) as string)])),
+    ...Object.fromEntries(TEXT_KEYS.filter((key) => q.has(key)).map((key) => [key, read(q.get(key) as string)])),
     ...(theme === "light" || theme === "dark" ? { theme } : {}),
     highlights: readList(q.get("hl") ?? "").map(Number).filter(Number.isInteger),
   };

@@ -7,10 +7,11 @@ import { plain } from "../core/debug.ts";
 import { isEnd } from "../core/culprits.ts";
 import { briefly, isGuessed } from "../core/places.ts";
 import { VerdictMark } from "./glyph.tsx";
+import { recorded } from "./historystore.ts";
 import { Renewed } from "./renewed.tsx";
 import { SearchBox } from "./searchbox.tsx";
 import { ShareMenu } from "./share.tsx";
-import { asLanes, go, live, loop, notices, select, sheet, step, trace, verified, vertical, view } from "./store.ts";
+import { asLanes, clear, go, live, loop, notices, select, sheet, step, trace, verified, vertical, view } from "./store.ts";
 import { embedded } from "./embedded.ts";
 import { checkName, served } from "./api.ts";
 import { postponed } from "../core/lasso.ts";
@@ -35,6 +36,7 @@ export function Header() {
         <Badge loud={false} />
         <div class="tools">
           <SearchBox />
+          {recorded.value && <button onClick={() => clear("step")}>timeline</button>}
           {t.actors.length > 0 && (
             <button class="wide-only" title="rotate the diagram (v)" onClick={() => go({ orientation: vertical.value ? "h" : "v" }, "scrub")}>
               rotate

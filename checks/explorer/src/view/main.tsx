@@ -11,6 +11,8 @@ import { BranchStrip } from "./elsewhere.tsx";
 import { embedded } from "./embedded.ts";
 import { Foreign } from "./foreign.tsx";
 import { Header, Notices } from "./header.tsx";
+import { HistoryPage } from "./history.tsx";
+import { recorded } from "./historystore.ts";
 import { listen } from "./keys.ts";
 import { Legend } from "./legend.tsx";
 import { compareWithList, follow, overview, runs } from "./library.ts";
@@ -29,6 +31,8 @@ import { VerifiedPage } from "./verified.tsx";
 function RunPage() {
   const t = trace.value;
   if (t === null) return null;
+  if (recorded.value && view.value.step === undefined) return <HistoryPage trace={t} history={recorded.value} />;
+
   document.title = `${t.title}: ${moment(t, step.value)}`;
   return (
     <main class={scene.value === null ? "one-run" : "one-run docked"}>

@@ -47,7 +47,7 @@ function saveItf(): void {
 }
 
 // Saves a copy of this page, with its styles and script, and with the open trace embedded.
-async function savePage(): Promise<void> {
+export async function savePage(): Promise<void> {
   const t = trace.value;
   if (t === null) return;
   const rust_test = await test(t).catch(() => undefined);
