@@ -1,5 +1,6 @@
 //! The node machine, in scripted clusters.
 
+mod access;
 mod admission;
 mod audit;
 mod cluster;

@@ -7,7 +7,7 @@ use quorate_core::node::{Body, ClientRequest, Config, Edit, Operation, Request, 
 use quorate_machine::NodeId;
 
 /// Restarts three nodes with changed settings, as releases that read this format.
-fn restart(fleet: &mut Fleet, format: u32, change: fn(&mut Config)) {
+pub(crate) fn restart(fleet: &mut Fleet, format: u32, change: fn(&mut Config)) {
     change(&mut fleet.inner.config);
     for node in 0..3 {
         fleet.inner.config.audit_nonce = Some(fleet.inner.written.len() as u64);

@@ -1,6 +1,6 @@
 //! Three real nodes in memory, whose writes the tests store.
 
-use super::catalog;
+use super::{catalog, identities};
 use fastrand::Rng;
 use quorate_core::lock::{Data, Lifetime, Permissions, SessionId};
 use quorate_core::node::{
@@ -228,6 +228,8 @@ pub(super) fn every_variant() -> Vec<Write> {
     (nodes.cluster.config.snapshot_bytes, nodes.cluster.config.snapshot_percent) = (1, 0);
     nodes.restart(RECORDED);
     nodes.cluster.config = config;
+    nodes.cluster.config.skip_acl = true;
+    nodes.cluster.config.is_new_cluster = true;
     nodes.restart(RECORDED);
     nodes.cluster.deliver_all();
     nodes.elect(RECORDED);
@@ -275,6 +277,11 @@ fn every_command(nodes: &mut Nodes) {
     let delete = Operation::delete("/a/s-0000000000".to_owned(), Some(0));
     nodes.call(second, ClientRequest::Multi(vec![check, sequential(), sequential(), delete]));
     nodes.call(second, ClientRequest::Close);
+
+    let third = nodes.connect(0, None, 40_000);
+    for request in identities::requests() {
+        nodes.call(third, request);
+    }
 }
 
 fn every_transaction(nodes: &mut Nodes) {
