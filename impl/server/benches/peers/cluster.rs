@@ -43,6 +43,7 @@ pub(crate) struct Server {
 impl Server {
     fn start(addresses: Addresses, configure: impl FnOnce(&Path) -> Result<Command>) -> Result<Server> {
         // The system's temporary directory may be in memory, where a sync costs nothing.
+        fs::create_dir_all(env!("CARGO_TARGET_TMPDIR"))?;
         let dir = TempDir::with_prefix_in("peers-", env!("CARGO_TARGET_TMPDIR"))?;
         let mut command = configure(dir.path())?;
         let log = File::create(dir.path().join("log"))?;
@@ -75,18 +76,22 @@ impl Server {
 
     /// The resident memory, in units of 10^6 bytes.
     pub(crate) fn resident_mb(&self) -> Result<f64> {
-        let status = fs::read_to_string(format!("/proc/{}/status", self.process.id()))?;
-        let kib = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"));
-        Ok(kib.context("a server has ended")?.trim().parse::<f64>()? * 1024.0 / 1e6)
+        self.memory_mb("VmRSS:")
     }
 
-    /// The time that all its threads have run, in user mode and in the kernel.
-    fn cpu_time(&self) -> Result<Duration> {
-        let stat = fs::read_to_string(format!("/proc/{}/stat", self.process.id()))?;
-        // `utime` and `stime` are the fields 14 and 15, and the name in parentheses is field 2.
-        let fields = stat.rsplit(')').next().unwrap_or_default().split_whitespace();
-        fields.skip(11).take(2).map(|ticks| Ok(CPU_TICK * ticks.parse()?)).sum()
+    fn memory_mb(&self, field: &str) -> Result<f64> {
+        let status = fs::read_to_string(format!("/proc/{}/status", self.process.id()))?;
+        let kib = status.lines().find_map(|line| line.strip_prefix(field)?.strip_suffix("kB"));
+        Ok(kib.context("a server has ended")?.trim().parse::<f64>()? * 1024.0 / 1e6)
     }
+}
+
+/// The time that all threads of a process have run, in user mode and in the kernel.
+pub(crate) fn cpu_time(process: u32) -> Result<Duration> {
+    let stat = fs::read_to_string(format!("/proc/{process}/stat"))?;
+    // `utime` and `stime` are the fields 14 and 15, and the name in parentheses is field 2.
+    let fields = stat.rsplit(')').next().unwrap_or_default().split_whitespace();
+    fields.skip(11).take(2).map(|ticks| Ok(CPU_TICK * ticks.parse()?)).sum()
 }
 
 impl Drop for Server {
@@ -165,7 +170,40 @@ impl Cluster {
 
     /// The CPU time of all servers together.
     pub(crate) fn cpu_time(&self) -> Result<Duration> {
-        self.servers.iter().map(Server::cpu_time).sum()
+        self.servers.iter().map(|server| cpu_time(server.process.id())).sum()
+    }
+
+    /// Waits, for five seconds at most, until snapshots and garbage collection would no longer slow another cluster down.
+    pub(crate) async fn wait_until_idle(&self) -> Result<()> {
+        for _ in 0..50 {
+            let before = self.cpu_time()?;
+            tokio::time::sleep(10 * CPU_TICK).await;
+            if self.cpu_time()? - before <= CPU_TICK {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// A number that rises with each snapshot on the disk of a server.
+    pub(crate) fn newest_snapshot(&self, index: usize) -> Result<Option<u64>> {
+        let (folder, prefix) = match self.system {
+            System::ZooKeeper => ("data/version-2", "snapshot."),
+            _ => ("quorated-data", "snapshot-"),
+        };
+
+        let mut newest = None;
+        for file in fs::read_dir(self.servers[index].dir.path().join(folder))? {
+            if let Some(number) = file?.file_name().to_string_lossy().strip_prefix(prefix) {
+                newest = newest.max(u64::from_str_radix(number, 16).ok());
+            }
+        }
+        Ok(newest)
+    }
+
+    /// The most resident memory that any server has had.
+    pub(crate) fn peak_mb(&self) -> Result<f64> {
+        self.servers.iter().try_fold(0.0, |peak, server| Ok(server.memory_mb("VmHWM:")?.max(peak)))
     }
 
     /// The mean resident memory of a server.

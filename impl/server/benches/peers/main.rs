@@ -3,6 +3,7 @@
 //! | arguments after `cargo bench --bench peers --` | run |
 //! |---|---|
 //! | `--summary` | the tables of `docs/performance.md`, in about five minutes |
+//! | `--summary data` | a large tree, listings, large values and a lock beside ZooKeeper, in about five minutes; without `--summary`, `quorated` alone |
 //! | `consul` | Consul's API beside three servers of Consul, for `docs/performance-http.md`, in two minutes |
 //! | `agents` | a host's agent beside Consul's, and 100 to 1,000 simulated agents, for `docs/agent.md`, in two minutes |
 //! | `stress` | slow syncs beside ZooKeeper, and four kinds of failover, for `docs/operations-timers.md`, in five minutes |
@@ -10,12 +11,15 @@
 //! | `--test` | every step with every system, too briefly to measure anything |
 //!
 //! The words `load`, `failover` and `scale` select parts. Progress goes to standard error. `docs/benchmarks.md` describes the method.
+//! `QUORATE_PROGRAM` names another `quorated` to measure.
 
 mod cluster;
 mod compare;
 mod consul;
+mod data;
 mod etcd;
 mod load;
+mod lock;
 mod protocol;
 mod scale;
 mod session;
@@ -51,6 +55,24 @@ const SMOKE_TEST: (compare::Plan, scale::Plan) = (
     scale::Plan { nodes: 2_000, ephemerals: 200, cycles: 1, writes: 0, restarts: 1 },
 );
 
+const DATA: data::Plan = data::Plan {
+    jvm_warm_up: Duration::from_secs(60),
+    round: Duration::from_secs(1),
+    rounds: 5,
+    parents: 500,
+    writes: 90_000,
+    requires_snapshots: true,
+};
+const DATA_BRIEF: data::Plan = data::Plan { rounds: 1, writes: DATA.rounds * DATA.writes, ..DATA };
+const DATA_SMOKE_TEST: data::Plan = data::Plan {
+    jvm_warm_up: Duration::ZERO,
+    round: Duration::from_millis(100),
+    rounds: 1,
+    parents: 3,
+    writes: 200,
+    requires_snapshots: false,
+};
+
 const CONSUL: consul::Plan =
     consul::Plan { round: Duration::from_secs(1), rounds: 5, instances: [1_000, 10_000], interval: "10s" };
 const CONSUL_SMOKE_TEST: consul::Plan =
@@ -71,7 +93,9 @@ async fn run(arguments: &[String]) -> Result<()> {
     // `cargo bench WORD` passes its filter to every bench.
     let has_filter = arguments.iter().any(|argument| !argument.starts_with('-'));
     let [load, failover, scale] = PARTS.map(|part| !has_filter || has(part));
-    if has("--list") || !(load || failover || scale || has("consul") || has("agents") || has("stress")) {
+    if has("--list")
+        || !(load || failover || scale || has("data") || has("consul") || has("agents") || has("stress"))
+    {
         return Ok(());
     }
     if !cfg!(target_os = "linux") {
@@ -80,17 +104,20 @@ async fn run(arguments: &[String]) -> Result<()> {
     }
     // `cargo test` passes no `--bench`.
     let is_smoke_test = has("--test") || !has("--bench");
-    let ((comparison, scaling), systems) = if is_smoke_test {
+    let ((comparison, scaling), data_plan, systems) = if is_smoke_test {
         println!("A smoke test: these figures mean nothing.\n");
-        (SMOKE_TEST, &System::ALL[..])
+        (SMOKE_TEST, DATA_SMOKE_TEST, &System::ALL[..])
     } else if has("--summary") || has("consul") || has("agents") || has("stress") {
-        (MEASUREMENT, &System::ALL[..])
+        (MEASUREMENT, DATA, &System::ALL[..])
     } else {
         println!("A brief run without peers. `cargo bench --bench peers -- --summary` compares with them.\n");
-        (BRIEF, &[System::Quorated][..])
+        (BRIEF, DATA_BRIEF, &[System::Quorated][..])
     };
     if load || failover {
         println!("{}", compare::run(&comparison, systems, load, failover).await?);
+    }
+    if has("data") || (is_smoke_test && !has_filter) {
+        println!("{}", data::run(data_plan, systems).await?);
     }
     if has("consul") || (is_smoke_test && !has_filter) {
         println!("{}", consul::run(if is_smoke_test { &CONSUL_SMOKE_TEST } else { &CONSUL }).await?);

@@ -2,8 +2,10 @@
 
 use anyhow::Result;
 
-/// The value of every write.
+/// The value of an ordinary write.
 pub(crate) const VALUE: [u8; 100] = [b'v'; 100];
+
+pub(crate) static LARGE_VALUE: [u8; 100_000] = [b'v'; 100_000];
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Request {
@@ -11,8 +13,12 @@ pub(crate) enum Request {
     CreateEphemeral,
     /// Replaces the value of a key that exists.
     Write,
+    /// Like `Write`, with [`LARGE_VALUE`].
+    WriteLarge,
     /// Reads a value from the state of the connected server.
     Read,
+    /// Lists the children of a node.
+    List,
     /// Ends the session.
     Close,
 }

@@ -132,13 +132,14 @@ struct Mark {
 }
 
 async fn next_snapshot(cluster: &Cluster, index: usize, writers: &mut Writers) -> Result<Mark> {
-    let (old, mut poller) = (metrics(cluster, index).await?.value("quorate_snapshot_slot")?, poller());
+    let old = cluster.newest_snapshot(index)?;
+    let mut poller = poller();
     loop {
         poller.tick().await;
         // A writer ends early only with an error.
         writers.running.try_join_next().transpose()?.transpose()?;
-        let page = metrics(cluster, index).await?;
-        if page.value("quorate_snapshot_slot")? != old {
+        if cluster.newest_snapshot(index)? > old {
+            let page = metrics(cluster, index).await?;
             let (zxid, written_bytes) =
                 (page.value("quorate_zxid")?, page.value("quorate_written_bytes_total")?);
             return Ok(Mark { at: Instant::now(), zxid, written_bytes });

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-const READ_BYTES: usize = 16 << 10;
+const READ_BYTES: usize = 32 << 10;
 
 pub(crate) struct Session {
     stream: TcpStream,

@@ -81,7 +81,7 @@ impl System {
         if !matches!(self, System::Consul) {
             let flags =
                 format!("--node-name host --servers {} --http-addr {extra} --dns-addr {dns}", server.extra);
-            let mut command = Command::new(env!("CARGO_BIN_EXE_quorated"));
+            let mut command = quorated()?;
             command.arg("agent").args(flags.split(' '));
             return Ok(command);
         }
@@ -112,7 +112,7 @@ impl System {
                     "id = {id}\nzk_addr = \"{client}\"\nhttp_addr = \"{extra}\"\ndns_addr = \"{dns}\"\n"
                 );
                 fs::write(dir.join("quorated.toml"), own + &members.concat())?;
-                command = Command::new(env!("CARGO_BIN_EXE_quorated"));
+                command = quorated()?;
                 command.args(["--config", "quorated.toml"]);
             }
             System::ZooKeeper => {
@@ -171,6 +171,13 @@ impl System {
         let answer = query(server.client, "srvr").await.ok()?;
         Some(answer.lines().find_map(|line| line.strip_prefix("Mode: "))? == "leader")
     }
+}
+
+/// The program that `QUORATE_PROGRAM` names, or else the one that cargo has built with this bench.
+fn quorated() -> Result<Command> {
+    let program = std::env::var("QUORATE_PROGRAM").unwrap_or(env!("CARGO_BIN_EXE_quorated").to_owned());
+    let path = fs::canonicalize(&program).with_context(|| format!("cannot find the program {program}"))?;
+    Ok(Command::new(path))
 }
 
 fn java(class: &str) -> Command {

@@ -1,6 +1,6 @@
 //! A minimal ZooKeeper client, for ZooKeeper and for `quorated`.
 
-use crate::protocol::{Frame, Protocol, Request, VALUE};
+use crate::protocol::{Frame, LARGE_VALUE, Protocol, Request, VALUE};
 use anyhow::{Context, Result, ensure};
 use quorate_wire::zookeeper::{
     Access, Connect, Connected, Header, Operation, Reply, append_frame, opcode, open,
@@ -37,6 +37,8 @@ impl Protocol for Client {
             Request::CreateEphemeral => create(1),
             Request::Write => Operation::SetData { path, data, version: -1 },
             Request::Read => Operation::GetData { path, watch: false },
+            Request::WriteLarge => Operation::SetData { path, data: Some(&LARGE_VALUE), version: -1 },
+            Request::List => Operation::GetChildren { path, watch: false, with_stat: true },
             Request::Close => Operation::CloseSession,
         };
         self.last_xid += 1;
@@ -60,7 +62,8 @@ impl Protocol for Client {
             (reply.xid, reply.error) == (request.xid, 0),
             "expected a success of {request:?}, got {reply:?}"
         );
-        ensure!(request.code != opcode::GET_DATA || frame.len() > VALUE.len(), "a read returned no value");
+        let is_read = matches!(request.code, opcode::GET_DATA | opcode::GET_CHILDREN2);
+        ensure!(!is_read || frame.len() > VALUE.len(), "a read returned no value");
         Ok(Some(Frame { bytes, reply: Some(reply.xid as u32) }))
     }
 }
