@@ -78,6 +78,7 @@ const DEEP: Plan = &[&[&[
     Step::new("patroni", server::patroni),
     Step::new("prometheus", server::prometheus),
     Step::new("traefik", server::traefik),
+    Step::shell("soak", "cargo test --workspace --locked --test soak"),
     Step::in_parts("fuzz", server::fuzzers, server::fuzz),
     Step::in_parts("claims", mutants::claims::models, mutants::claims::run_model),
     Step::in_parts("mutants", mutants::programs, mutants::run_program)
