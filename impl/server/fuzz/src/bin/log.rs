@@ -12,6 +12,8 @@ use std::fs;
 
 const FILE_HEADER: usize = 96;
 const BATCH_HEADER: usize = 28;
+/// The length in a sync mark, which has no records.
+const MARK_LENGTH: u64 = u64::MAX;
 
 /// The data directories of the storage tests. They hold every variant of every stored type.
 const DIRECTORIES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../src/storage/tests/data");
@@ -35,7 +37,9 @@ fn repair(file: &mut [u8]) -> Vec<&[u8]> {
         }
         let records;
         (records, rest) = after.split_at_mut(number(header, 8).min(after.len() as u64) as usize);
-        header[16..20].copy_from_slice(&crc32fast::hash(records).to_le_bytes());
+        if number(header, 8) != MARK_LENGTH {
+            header[16..20].copy_from_slice(&crc32fast::hash(records).to_le_bytes());
+        }
         let check = u64::from(crc32fast::hash(&header[..20])) ^ salt;
         header[20..].copy_from_slice(&check.to_le_bytes());
         batches.push(&*records);

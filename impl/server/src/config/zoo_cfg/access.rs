@@ -22,7 +22,9 @@ impl File {
         self.take_sasl_users(options, flags, jvm_flags)?;
         options.require_auth = self.take_required_schemes()?;
         options.super_users = self.take_super_users()?;
-        options.java.tolerates_failed_sasl = self.take_switch("allowSaslFailedClients");
+        options.java.tolerates_failed_sasl = self
+            .take_with("allowSaslFailedClients", |text| Ok(text.eq_ignore_ascii_case("true")))?
+            == Some(true);
 
         options.skip_acl = match self.take::<String>("skipACL")?.as_deref() {
             Some("yes") => self.opt_in.allows(Feature::SkipAcl, "skipACL"),
