@@ -143,8 +143,11 @@ pub(super) fn interpret(spec: Specification, record: &Record, client: u64) -> Re
         }
         result = value;
     }
+
+    let owner = (spec == Specification::OwnedMutex).then_some(&invocation.process);
     let call = match function {
-        _ if spec.is_mutex() => Ok(mutex::call(spec, invocation)),
+        "acquire" if spec.is_mutex() => Ok(Call::Cas(mutex::free(), mutex::held(owner))),
+        "release" if spec.is_mutex() => Ok(Call::Cas(mutex::held(owner), mutex::free())),
         "read" | "get" => read(invocation, argument),
         "delete" => Ok(Call::Write(Value::Nil)),
         "dequeue" => Ok(Call::Dequeue),

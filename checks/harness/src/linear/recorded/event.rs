@@ -1,6 +1,6 @@
 //! The events of a history file, and the operations that they form.
 
-use super::axis::LogClock;
+use super::log_clock::LogClock;
 use super::value::Value;
 use std::collections::BTreeMap;
 

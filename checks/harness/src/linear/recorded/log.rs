@@ -12,9 +12,9 @@
 //! The timestamps are only shown. Jepsen logs an invocation before it sends the request, and a completion after it
 //! has the response, so the order of the lines is exact.
 
-use super::axis::LogClock;
 use super::call::Specification;
 use super::event::{Invalid, Records};
+use super::log_clock::LogClock;
 use super::syntax::leading_edn;
 use super::value::{Value, shortened};
 

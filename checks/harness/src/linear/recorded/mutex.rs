@@ -1,6 +1,5 @@
 //! A lock without tokens. It is checked as a register: acquire and release are each a compare-and-set.
 
-use super::call::{Call, Specification};
 use super::event::{Event, Kind, Record};
 use super::value::Value;
 
@@ -9,13 +8,12 @@ pub(super) fn free() -> Value {
     Value::Literal("free".into())
 }
 
-/// The compare-and-set for an acquire or a release.
-pub(super) fn call(spec: Specification, invocation: &Event) -> Call {
-    let held = match spec {
-        Specification::OwnedMutex => Value::Literal(format!("held by process {}", invocation.process).into()),
-        _ => Value::Literal("held".into()),
-    };
-    if invocation.function == "acquire" { Call::Cas(free(), held) } else { Call::Cas(held, free()) }
+/// The register's value while the mutex is held. It names the `owner` if no other process may release the mutex.
+pub(super) fn held(owner: Option<&Value>) -> Value {
+    match owner {
+        Some(process) => Value::Literal(format!("held by process {process}").into()),
+        None => Value::Literal("held".into()),
+    }
 }
 
 /// Whether the event's value is `[key nil]`, as Jepsen writes independent keys.
