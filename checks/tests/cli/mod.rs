@@ -2,6 +2,8 @@
 
 mod checking;
 mod exported;
+#[cfg(target_os = "linux")]
+mod histories;
 mod page;
 mod quorate;
 mod reasons;

@@ -81,7 +81,8 @@ fn initial(args: &LinearizeArgs) -> Result<Value, Failure> {
 fn budget(args: &LinearizeArgs) -> Budget {
     let bytes = match args.memory {
         Some(gigabytes) => (gigabytes * 1e9) as u64,
-        None => FALLBACK_MEMORY_BYTES,
+        // The other half is for the program, the parsed history and the trace.
+        None => quorate_memory::limit().map_or(FALLBACK_MEMORY_BYTES, |limit| limit / 2),
     };
     Budget { steps: args.budget, bytes }
 }
