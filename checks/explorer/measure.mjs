@@ -23,16 +23,16 @@ const seen = async (whole) => {
   for (let at = 0; at === 0 || at < stage.scrollWidth; at += stage.clientWidth / 2) {
     stage.scrollLeft = at;
     await new Promise((done) => requestAnimationFrame(() => setTimeout(done, 0)));
-    for (const dot of document.querySelectorAll(".event .dot")) {
+    for (const dot of stage.querySelectorAll(".event .dot")) {
       const { x, y } = middle(dot);
       dots.set(`${Math.round(x)} ${Math.round(y)}`, { x, y });
     }
-    for (const way of document.querySelectorAll(".message path.way:not(.twin)")) {
+    for (const way of stage.querySelectorAll(".message path.way:not(.twin)")) {
       const length = way.getTotalLength();
       ways.set(way.parentNode.dataset.message, Array.from({ length: Math.ceil(length / 1.5) + 1 }, (_, k) => way.getPointAtLength(Math.min(length, k * 1.5))));
     }
-    for (const text of document.querySelectorAll(".label text")) labels.set(`${Math.round(middle(text).x)} ${text.textContent}`, text.textContent);
-    document.querySelectorAll(".bar.op").forEach((bar) => ops.add(bar.outerHTML));
+    for (const text of stage.querySelectorAll(".label text")) labels.set(`${Math.round(middle(text).x)} ${text.textContent}`, text.textContent);
+    stage.querySelectorAll(".bar.op").forEach((bar) => ops.add(bar.outerHTML));
   }
   const near = (a, b, d) => Math.hypot(a.x - b.x, a.y - b.y) < d;
   const through = [...ways.values()].filter((points) => {

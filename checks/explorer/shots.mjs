@@ -3,7 +3,7 @@
 import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { fixture, launch, open, pageFile } from "./test/browser/lib.mjs";
+import { board, fixture, launch, open, pageFile } from "./test/browser/lib.mjs";
 
 const out = join(dirname(fileURLToPath(import.meta.url)), "docs");
 const base = process.argv[2]?.replace(/#.*$/, "");
@@ -14,12 +14,12 @@ const ofFixture = (name, more = "") => `${pageFile(name, fixture(name))}#${more}
 
 const article = find((r) => r.model === "naive-n1" && r.property === "PX-S1");
 const agreement = find((r) => r.model === "single-decree" && r.property === "PX-S1" && r.group === "planted");
-const mismatch = find((r) => r.file.includes("p03-duel")) ?? find((r) => r.property === "refines" && r.verdict === "violated");
+const mismatch = find((r) => r.file.includes("p01-duel")) ?? find((r) => r.property === "refines" && r.verdict === "violated");
 const shots = [
   ["runs", base === undefined ? undefined : `${base}#/runs`],
   ["verified", base && `${base}#/verified/lock`, 900],
   ["space", base && `${base}#/space/naive-n1?s=6`],
-  ["article", ofTrace(article), 700],
+  ["article", ofTrace(article), 720],
   ["agreement", ofTrace(agreement) ?? ofFixture("paxos-agreement")],
   ["refinement", ofTrace(mismatch, `?s=${runs.find((r) => r.id === mismatch)?.at}`) ?? ofFixture("paxos-refinement"), 900],
 ];
@@ -31,7 +31,10 @@ for (const [name, url, height = 800] of shots) {
     console.log(`${name}: skipped, the server has no matching trace`);
     continue;
   }
-  const { page, seen, close } = await open(browser, url, { width: 1366, height });
+  const { page, seen, close } = await open(browser, "about:blank", { width: 1366, height });
+  // The server may have been compiled with an earlier build of the page.
+  if (base !== undefined) await page.route(base, (route) => route.fulfill({ path: board }));
+  await page.goto(url);
   await page.waitForSelector("[role=slider], .filters, .neighbours .tree, .claims");
   await page.getByText("replaying …").waitFor({ state: "detached" });
   await page.waitForTimeout(900);

@@ -23,6 +23,7 @@ export function DefectsPage() {
     );
   }, []);
   const r = data.value;
+  const checked = r?.defects.filter((defect) => !("source" in defect.found)).length;
   const missed = r?.defects.filter((d) => Object.values(d.found).some((found) => found?.some((f) => f.verdict === "missed"))).length ?? 0;
   return (
     <main class="runs">
@@ -34,7 +35,7 @@ export function DefectsPage() {
       ) : (
         <>
           <p class="muted about">{r.says}</p>
-          <p class={missed > 0 ? "tone-violated" : "tone-ok"}>{missed > 0 ? `✗ ${count(missed, "defect")} of ${r.defects.length} missed.` : `✓ All ${r.defects.length} defects are detected where expected.`}</p>
+          <p class={missed > 0 ? "tone-violated" : "tone-ok"}>{missed > 0 ? `✗ ${count(missed, "defect")} of ${r.defects.length} missed.` : `✓ All ${checked} defects that were checked here are detected where expected.`}</p>
           <div class="defects">
             <table>
               <thead>

@@ -32,7 +32,7 @@ export function Link({ page, id = "", settings, isCurrent, children, ...attribut
 
 /** A link to a trace file, or plain text if there is none. It works before the server has read the traces. */
 export function TraceLink({ file, children }: { file: string | null | undefined; children: ComponentChildren }) {
-  const id = runs.value === null ? file : runs.value.runs.find((run) => run.file === file)?.id;
+  const id = runs.value?.runs.find((run) => run.file === file)?.id ?? file;
   if (!id) return <>{children}</>;
 
   return (

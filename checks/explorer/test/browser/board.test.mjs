@@ -240,7 +240,7 @@ test("the first screen names the values that violate the property, with the step
     for (const one of evidence) assert.ok(head.includes(one.value) !== one.value.includes("{") && head.includes(`step ${one.since}`), `${one.path} in ${head}`);
     assert.match(head, /learner 1 › learned is x/);
     assert.deepEqual(await page.locator(".lane-name.culprit").allInnerTexts(), ["acceptor 2", "acceptor 3", "learner 1"]);
-    assert.equal(await page.locator(".halo.led").count(), 2, "the steps that wrote them are marked");
+    assert.equal(await page.locator(".picture .halo.led").count(), 2, "the steps that wrote them are marked");
   });
 });
 
@@ -533,7 +533,7 @@ test("a live model supports digit keys, undo and branches, and its URL encodes t
   try {
     await on("live", `${server.url}#/m/single-decree/`, {}, async (page) => {
       assert.match(await text(page, "h1"), /EXPLORING\s+single-decree/);
-      assert.ok((await page.locator(".ghost").count()) >= 1, "the enabled actions are drawn on the lanes");
+      assert.ok((await page.locator(".picture .ghost").count()) >= 1, "the enabled actions are drawn on the lanes");
       await page.keyboard.press("1");
       await at(page, /#\/m\/single-decree\/[0-9a-f]{4}$/);
       await page.keyboard.press("1");

@@ -129,7 +129,7 @@ function listed(id, t) {
 
 /** Runs in the page. Lists clipped text, text that touches an arrow, a ring or other text, and messages without a sender. */
 export function clutter() {
-  const all = (selector) => [...document.querySelectorAll(selector)];
+  const all = (selector) => [...document.querySelectorAll(selector)].filter((el) => !el.closest(".legend"));
   const meets = (a, b) => a.x < b.x + b.width && b.x < a.x + a.width && a.y + 2 < b.y + b.height && b.y + 2 < a.y + a.height;
   const found = all("h1, .reason, .name span").filter((el) => el.scrollWidth > el.clientWidth + 1 || el.scrollHeight > el.clientHeight + 2).map((el) => `clipped: ${el.textContent}`);
   const texts = all(".caption text, .label text");
