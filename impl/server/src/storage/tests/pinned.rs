@@ -19,7 +19,7 @@ use std::sync::LazyLock;
 use std::{fmt::Debug, fs, io::Cursor};
 
 /// The prefix of the directories that `QUORATE_PIN=data` writes.
-const NEWEST: &str = "v1-hosts";
+const NEWEST: &str = "v1-policy";
 
 static PINNED: LazyLock<Vec<(PathBuf, Files)>> = LazyLock::new(|| {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/storage/tests/data");
@@ -117,6 +117,9 @@ fn describe_state(durable: &Durable) -> Vec<String> {
         // Servers of different releases compare this hash.
         let chunks = state.to_snapshot().chunks.into_iter().map(|chunk| format!("{chunk:?}"));
         lines.extend(chunks.filter(|chunk| chunk.starts_with("Chunk(History")));
+    }
+    if let Some(quota) = state.quota() {
+        lines.push(format!("{} stored bytes, quota {quota}", state.stored_bytes()));
     }
     lines.extend(catalog::describe(state.catalog()));
     lines

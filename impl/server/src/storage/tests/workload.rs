@@ -54,6 +54,7 @@ impl Nodes {
         let mut nodes = Nodes { cluster: Cluster::on(config, (0..3).map(disk).collect()), connections: 0 };
         for node in 0..3 {
             nodes.connect_peers(node);
+            nodes.describe_members(node);
         }
         nodes.cluster.deliver_all();
         if config.audit_nonce.is_some() {
@@ -132,12 +133,18 @@ impl Nodes {
         self.cluster.deliver_all();
     }
 
-    fn change_members(&mut self, node: u16, edits: Vec<Edit>) {
-        let initial = Membership::initial((1..=3).map(|id| Server::new(id, true, format!("h{id}:2888"))));
+    fn call_cluster(&mut self, node: u16, request: MembershipRequest) {
         let on = Connection { client: NodeId(101), number: 0 };
-        for request in [MembershipRequest::Start(initial.into()), MembershipRequest::Change(edits)] {
-            self.cluster.deliver((on.client, NodeId(node), Message::MembershipCall(on, request.into())));
-        }
+        self.cluster.deliver((on.client, NodeId(node), Message::MembershipCall(on, request.into())));
+    }
+
+    fn describe_members(&mut self, node: u16) {
+        let initial = Membership::initial((1..=3).map(|id| Server::new(id, true, format!("h{id}:2888"))));
+        self.call_cluster(node, MembershipRequest::Start(initial.into()));
+    }
+
+    fn change_members(&mut self, node: u16, edits: Vec<Edit>) {
+        self.call_cluster(node, MembershipRequest::Change(edits));
         self.cluster.deliver_all();
         self.elect(node);
     }
@@ -195,6 +202,8 @@ pub(super) fn every_variant() -> Vec<Write> {
     (config.log.batch, config.log.chosen_every, config.limits.sweep, config.min_session_ms) = (1, 1, 1, 400);
     config.audit_nonce = Some(1);
     config.peer_wait_ticks = 0;
+    config.quota_bytes = Some(1 << 20);
+    config.lists_members = true;
     let mut nodes = Nodes::new(config);
     every_command(&mut nodes);
     every_transaction(&mut nodes);
@@ -228,13 +237,15 @@ pub(super) fn every_variant() -> Vec<Write> {
     (nodes.cluster.config.snapshot_bytes, nodes.cluster.config.snapshot_percent) = (1, 0);
     nodes.restart(RECORDED);
     nodes.cluster.config = config;
+    nodes.cluster.config.quota_bytes = Some(1);
     nodes.cluster.config.skip_acl = true;
     nodes.cluster.config.is_new_cluster = true;
     nodes.restart(RECORDED);
     nodes.cluster.deliver_all();
     nodes.elect(RECORDED);
     let client = nodes.connect(RECORDED, Some(client.2), 20_000);
-    nodes.write(client, [create("/after", data("z"), Lifetime::Persistent)]);
+    nodes.write(client, [create("/over-quota", data("z"), Lifetime::Persistent)]);
+    nodes.write(client, [Operation::set("/learned".to_owned(), data("z"), None)]);
     nodes.change_members(RECORDED, vec![Edit::Retain(vec![2])]);
 
     let mut writes = nodes.recorded();
