@@ -6,6 +6,7 @@
 
 mod disk;
 mod faults;
+mod growth;
 mod handle;
 mod health;
 mod notices;
@@ -27,6 +28,7 @@ pub(crate) use status::{Histogram, Role, Status};
 use crate::peers::{Event, Links};
 use crate::recorder::Recorder;
 use crate::storage::{Storage, StorageError};
+use crate::zookeeper::keep_alive;
 use disk::{Commit, Commits, Disk};
 use outputs::Outputs;
 use periods::Period;
@@ -398,6 +400,10 @@ impl Engine {
         match timer {
             ELECTION => self.suspect_leader(),
             Timer::Tick => {
+                for connection in self.reads.tick(self.driver.machine()) {
+                    self.handle_command(Command::Client(keep_alive(connection), self.outputs.now));
+                }
+
                 self.outputs.links.observe(self.driver.machine());
                 self.outputs.status.observe_members(&self.outputs.links);
                 self.outputs.status.observe_disk(&self.outputs.disk.clock);

@@ -3,11 +3,12 @@
 //! A large read waits here, with the later requests of its connection behind it. Connections take turns. To the node,
 //! this is only a delay in the network.
 
+use super::growth::Growth;
 use super::work::Work;
 use crate::replies::{Budget, SMALL_BYTES};
 use quorate_core::node::{ClientRequest, Message, Node};
 use quorate_machine::Connection;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use tokio::time::Instant;
 
 pub(crate) struct Reads {
@@ -19,18 +20,31 @@ pub(crate) struct Reads {
     turns: VecDeque<Connection>,
     /// Whether the last batch ended before every connection had had its turn.
     has_more: bool,
-}
-
-fn weight(node: &Node, message: &Message) -> u64 {
-    match message {
-        Message::Call { on, request, .. } => node.read_weight(*on, request),
-        _ => 0,
-    }
+    growth: Growth,
+    /// The connections that have had a request queued since the last tick.
+    active: BTreeSet<Connection>,
 }
 
 impl Reads {
     pub(crate) fn new(budget: Budget, connection_bytes: u64) -> Reads {
-        Reads { budget, connection_bytes, queues: BTreeMap::new(), turns: VecDeque::new(), has_more: false }
+        Reads {
+            budget,
+            connection_bytes,
+            queues: BTreeMap::new(),
+            turns: VecDeque::new(),
+            has_more: false,
+            growth: Growth::default(),
+            active: BTreeSet::new(),
+        }
+    }
+
+    fn weight(&self, node: &Node, message: &Message) -> u64 {
+        match message {
+            Message::Call { on, request, .. } => {
+                node.read_weight(*on, request) + self.growth.excess(*on, request, node)
+            }
+            _ => 0,
+        }
     }
 
     /// Returns a client's message if the node may get it at once, and queues it otherwise.
@@ -47,16 +61,19 @@ impl Reads {
                 queue.retain(|queued| !is_read(queued));
             }
             queue.push_back(message);
+            self.active.insert(connection);
             return None;
         }
 
-        let bytes = weight(node, &message);
+        let bytes = self.weight(node, &message);
         if bytes <= SMALL_BYTES {
             work.add_bytes(bytes);
+            self.growth.record(&message, node);
             return Some(message);
         }
 
         self.queues.insert(connection, VecDeque::from([message]));
+        self.active.insert(connection);
         self.schedule(connection, bytes);
         None
     }
@@ -79,7 +96,7 @@ impl Reads {
 
         for _ in 0..self.turns.len() {
             let connection = self.turns[0];
-            let bytes = weight(node, &self.queues[&connection][0]);
+            let bytes = self.weight(node, &self.queues[&connection][0]);
 
             if bytes > SMALL_BYTES {
                 if self.waits_for_itself(connection, node) {
@@ -111,12 +128,24 @@ impl Reads {
         let connection = self.turns.pop_front()?;
         let mut queue = self.queues.remove(&connection)?;
         let message = queue.pop_front()?;
+        self.growth.record(&message, node);
 
         if let Some(next) = queue.front() {
-            self.schedule(connection, weight(node, next));
+            self.schedule(connection, self.weight(node, next));
             self.queues.insert(connection, queue);
         }
         Some((connection, message))
+    }
+
+    /// Returns the connections whose sessions must be kept alive: the node sees no queued request, and the pings of
+    /// a paused connection go unread. A silent connection that has unread replies of its own is left to expire.
+    pub(super) fn tick(&mut self, node: &Node) -> Vec<Connection> {
+        self.growth.prune(node);
+
+        let active = std::mem::take(&mut self.active);
+        let is_alive =
+            |connection: &Connection| active.contains(connection) || self.budget.used_by(*connection) == 0;
+        self.turns.iter().copied().filter(is_alive).collect()
     }
 
     /// Returns when a waiting read may be possible without another input.

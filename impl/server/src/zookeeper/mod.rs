@@ -37,6 +37,7 @@ pub(crate) mod waiting;
 mod words;
 
 pub(crate) use auth::{Authentication, Users};
+pub(crate) use session::keep_alive;
 pub(crate) use settings::Settings;
 pub(crate) use statistics::metrics_page;
 pub(crate) use table::Table;

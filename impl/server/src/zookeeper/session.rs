@@ -115,6 +115,11 @@ pub(super) async fn serve(
     }
 }
 
+/// A ping on behalf of a client, which does not get the reply.
+pub(crate) fn keep_alive(connection: Connection) -> Message {
+    Message::Call { on: connection, xid: xid::KEEP_ALIVE, request: ClientRequest::Ping }
+}
+
 async fn sleep_until(deadline: Option<Instant>) {
     match deadline {
         Some(deadline) => tokio::time::sleep_until(deadline.into()).await,
@@ -258,13 +263,7 @@ impl Session<'_> {
         match self.phase {
             Phase::Closed => self.waiting_since = Some(Instant::now()),
             // The client's pings wait behind its unread requests. It takes its replies, so it is alive.
-            Phase::Paused if count.is_some() => {
-                self.port.engine.send(Message::Call {
-                    on: self.connection,
-                    xid: xid::KEEP_ALIVE,
-                    request: ClientRequest::Ping,
-                });
-            }
+            Phase::Paused if count.is_some() => self.port.engine.send(keep_alive(self.connection)),
             _ => {}
         }
     }

@@ -4,7 +4,7 @@ use super::peak_memory;
 use quorate_server_fixtures::client::*;
 use quorate_server_fixtures::cluster::{Cluster, DEADLINE, Server, wait_until};
 use quorate_server_fixtures::rest::{Rest, request};
-use quorate_wire::zookeeper::Operation;
+use quorate_wire::zookeeper::{Connect, Operation};
 use std::io::{self, Write};
 
 fn metric(server: &Server, name: &str, protocol: &str) -> u64 {
@@ -153,4 +153,78 @@ fn replies_above_the_whole_budget_reach_all_clients_that_read() {
             scope.spawn(read_both);
         }
     });
+}
+
+/// A server whose node `/large` has 1 MB.
+fn start_with_large_node(settings: &str) -> Cluster {
+    let cluster = Cluster::start_with(1, settings);
+    Client::connect(cluster[0].zk_addr()).ok(create("/large", &vec![7; 1_000_000], PERSISTENT));
+    cluster
+}
+
+fn connect_for_five_seconds(server: &Server) -> Client {
+    let client = Client::connect_with(server.zk_addr(), &Connect { timeout_ms: 5_000, ..new_session() });
+    assert_eq!(client.session.timeout_ms, 5_000);
+    client
+}
+
+fn request_large_node(client: &mut Client, times: usize) {
+    for _ in 0..times {
+        client.send(get("/large"));
+    }
+    client.flush().unwrap();
+}
+
+#[test]
+fn a_session_outlives_its_wait_for_the_budget() {
+    let cluster = start_with_large_node("max_total_buffered_bytes = 1");
+    let server = &cluster[0];
+
+    // Each of these holds the whole budget for at least 2 s.
+    let mut stalled: Vec<Client> = (0..4).map(|_| Client::connect(server.zk_addr())).collect();
+    for client in &mut stalled {
+        client.send(Operation::MultiRead(vec![get("/large"); 10]));
+        client.flush().unwrap();
+    }
+
+    // The second request pauses the connection, so no ping would be read.
+    let mut reader = connect_for_five_seconds(server);
+    request_large_node(&mut reader, 2);
+    for _ in 0..2 {
+        assert_eq!(reader.receive().unwrap().error(), 0);
+    }
+
+    reader.ok(set("/large", b""));
+    wait_until("all to be closed", || metric(server, "stalled_connections_total", "zookeeper") >= 4);
+}
+
+#[test]
+fn a_session_that_waits_for_its_own_unread_replies_expires() {
+    let cluster = start_with_large_node("");
+    let mut observer = Client::connect(cluster[0].zk_addr());
+    let mut silent = connect_for_five_seconds(&cluster[0]);
+    silent.ok(create("/alive", b"", EPHEMERAL));
+
+    request_large_node(&mut silent, 100);
+    wait_until("the session to expire", || observer.call(exists("/alive")).error() == -101);
+}
+
+#[test]
+fn reads_behind_a_pending_write_take_only_their_share_of_the_budget() {
+    let cluster = Cluster::start(1);
+    let server = &cluster[0];
+    let pending_bytes = || metric(server, "pending_reply_bytes", "zookeeper");
+
+    let mut writer = Client::connect(server.zk_addr());
+    writer.send(create("/large", &vec![7; 1_000_000], PERSISTENT));
+    request_large_node(&mut writer, 500);
+
+    wait_until("the writer to have its share", || pending_bytes() >= 8 << 20);
+    assert!(pending_bytes() < 16 << 20, "{} bytes are charged", pending_bytes());
+    Client::connect(server.zk_addr()).ok(get("/large"));
+
+    // The writer is still served, beyond the replies that were charged.
+    for _ in 0..30 {
+        assert_eq!(writer.receive().unwrap().error(), 0);
+    }
 }
