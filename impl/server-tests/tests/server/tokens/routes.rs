@@ -5,7 +5,7 @@ use super::{REGISTER, SECRET, WEB, client, secret, start, start_agent, token};
 use crate::reference::{self, Consul};
 use quorate_core::catalog::{Inventory, Node, Operation, Query};
 use quorate_core::node::{CatalogRequest, Consistency};
-use quorate_server_fixtures::cluster::{Cluster, DEADLINE, Server};
+use quorate_server_fixtures::cluster::{Cluster, DEADLINE, Port, Server, http_get};
 use quorate_server_fixtures::rest::Rest;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -89,11 +89,11 @@ fn rows() -> Vec<Row> {
 }
 
 fn logged_routes(process: &Server) -> BTreeSet<String> {
-    process.wait_for_log("serving HTTP routes=");
+    process.wait_for_log("/v1/{*path}");
 
     let mut routes = BTreeSet::new();
     for line in process.log().lines().filter(|line| line.contains(" routes=")) {
-        // The fallbacks only answer 404.
+        // The fallbacks only answer 404, except that of ZooKeeper's admin port, which has its own test.
         let router = line.split("fallback_router").next().unwrap();
         let quoted = router.split('"').skip(1).step_by(2);
         routes.extend(quoted.filter(|text| text.contains('/')).map(str::to_owned));
@@ -240,7 +240,10 @@ fn try_every_route(process: &Server, node: &'static str) {
 }
 
 fn start_with_tokens() -> Cluster {
-    start(&(token("web", WEB) + &token("wide", WIDE)), "admin_token_file = 'admin'")
+    start(
+        &(token("web", WEB) + &token("wide", WIDE)),
+        "admin_token_file = 'admin'\nzk_admin_addr = '127.0.0.1:0'",
+    )
 }
 
 #[test]
@@ -256,6 +259,39 @@ fn no_route_of_an_agent_lends_its_own_rights() {
 
     try_every_route(&agent, "host-1");
     assert!(!cluster[0].log().contains(SECRET));
+}
+
+#[test]
+fn the_admin_port_shows_no_secret_and_nothing_of_the_catalog() {
+    let port = Port::reserve();
+    let settings = format!(
+        "admin_token_file = 'admin'\nsuper_digest = 'super:{SECRET}'\nzk_admin_addr = '{}'",
+        port.addr()
+    );
+    let cluster = start(&token("web", WEB), &settings);
+    let mut subject = Subject::new(cluster[0].http_addr(), "server-1");
+    let before = subject.contents();
+
+    let (_, index) = http_get(port.addr(), "/commands").unwrap();
+    let commands: Vec<&str> = index.split('"').skip(1).step_by(2).collect();
+    assert!(commands.contains(&"/commands/configuration"), "{index}");
+    for command in commands {
+        let (_, text) = http_get(port.addr(), command).unwrap();
+        assert!(text.contains(r#""error" : null"#), "{command}: {text}");
+        for hidden in [SECRET, MARK, FAR_ID, "hidden", &subject.session] {
+            assert!(!text.contains(hidden), "{command}: {text}");
+        }
+    }
+
+    // The port has none of the other routes.
+    subject.address = port.addr();
+    for row in rows() {
+        for token in [None, Some("root")] {
+            let (status, text) = subject.send(row.method, &row, token);
+            assert!(matches!(status, 404 | 405), "{row:?}: {text}");
+        }
+    }
+    assert_eq!(subject.contents(), before);
 }
 
 #[test]
