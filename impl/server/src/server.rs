@@ -93,7 +93,7 @@ fn block_on(task: impl Future<Output = Result<()>>) -> Result<()> {
 }
 
 /// Runs the server until it is stopped or fails.
-async fn serve(config: Config) -> Result<()> {
+async fn serve(mut config: Config) -> Result<()> {
     // SIGHUP asks for a reload, and must not end a server that has nothing to reload.
     let _hangup = signal(SignalKind::hangup())?;
 
@@ -120,6 +120,9 @@ async fn serve(config: Config) -> Result<()> {
     }
 
     let Opened { storage, durable, node, links } = startup::open(&config, &origin)?;
+    listeners.require_deferred_ports()?;
+    config.consul.znodes.is_new_cluster = origin.is_new_cluster;
+
     let recorder = match &config.trace_events {
         Some(path) => Some(Recorder::start(path, storage.identity(), &durable)?),
         None => None,

@@ -57,7 +57,7 @@ pub(crate) fn open(config: &Config, origin: &Origin) -> Result<Opened> {
     // The cluster id must match only if the user has named the cluster.
     let open = if config.cluster_name.is_some() { Storage::open_exact } else { Storage::open };
     let (storage, durable) = open(&config.data_dir, &origin.identity).map_err(advise)?;
-    if config.relies_on_new_cluster && !origin.is_new_cluster {
+    if !config.implied_features.is_empty() && !origin.is_new_cluster {
         drop(storage);
         info!(
             "an earlier release has founded this cluster; starting again without the settings that need --opt-in"

@@ -2,6 +2,7 @@
 
 use super::opt_in::{Feature, OptIn};
 use super::options::Options;
+use crate::consul::ZnodePolicy;
 use crate::text::{self, Secret};
 use crate::zookeeper::{Authentication, Users};
 use anyhow::{Context, Result, bail, ensure};
@@ -61,6 +62,19 @@ pub(super) fn authentication(options: &Options, opt_in: &mut OptIn) -> Result<Au
         required,
         tolerates_failed_sasl: options.java.tolerates_failed_sasl,
     })
+}
+
+/// `has_plain_port` says whether ZooKeeper clients can connect without TLS.
+pub(super) fn znode_policy(options: &Options, has_plain_port: bool, opt_in: &OptIn) -> ZnodePolicy {
+    let needs_certificate =
+        options.zk_client_ca_file.is_some() && !options.java.client_tls.is_certificate_optional;
+    let has_open_port = has_plain_port || (options.zk_tls_addr.is_some() && !needs_certificate);
+
+    ZnodePolicy {
+        has_opted_in: opt_in.is_granted(Feature::UiZnodes),
+        serves_anonymous_clients: has_open_port && options.require_auth.as_ref().is_none_or(Vec::is_empty),
+        is_new_cluster: false,
+    }
 }
 
 /// The `user_NAME` options in a section of a JAAS file. As in ZooKeeper, their login module does not matter.

@@ -2,7 +2,7 @@
 
 use super::options::Options;
 use crate::address::Address;
-use crate::consul::{Access, AclFile, Browsers, Settings};
+use crate::consul::{Access, AclFile, Browsers, Settings, ZnodePolicy};
 use crate::{peers, text};
 use anyhow::{Context, Result, ensure};
 use std::time::Duration;
@@ -38,6 +38,7 @@ pub(super) fn settings(
         datacenter,
         access,
         browsers: browsers(options, http),
+        znodes: ZnodePolicy::default(),
         max_connections,
         server_timeout_ms,
         min_session_ttl_ms: options.min_session_ttl_ms.unwrap_or(10_000).into(),

@@ -1,11 +1,12 @@
 //! The settings that only a `zoo.cfg` or the JVM flags can give.
 
+use super::opt_in::Feature;
 use crate::{tls, zookeeper::Users};
 
 #[derive(Clone, PartialEq, Debug, Default)]
 pub(super) struct JavaOptions {
-    /// Whether a setting was taken only because the cluster is new.
-    pub(super) relies_on_new_cluster: bool,
+    /// The features that apply only because the cluster is new.
+    pub(super) implied_features: Vec<Feature>,
     pub(super) sasl_users: Users,
     pub(super) has_sasl_provider: bool,
     pub(super) has_x509_provider: bool,

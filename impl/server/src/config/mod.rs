@@ -14,6 +14,7 @@ mod timing;
 mod zoo_cfg;
 
 pub(crate) use host::HostFlags;
+pub(crate) use opt_in::Feature;
 pub(crate) use options::CommandLine;
 
 use crate::address::Address;
@@ -42,8 +43,8 @@ pub(crate) struct Config {
     pub(crate) cluster_name: Option<String>,
     /// The setting `join`.
     pub(crate) joins: bool,
-    /// Whether a setting applies only because the cluster is [new](crate::origin).
-    pub(crate) relies_on_new_cluster: bool,
+    /// The features that apply only because the cluster is [new](crate::origin).
+    pub(crate) implied_features: Vec<Feature>,
     pub(crate) trace_events: Option<PathBuf>,
     pub(crate) zk_addr: Option<Address>,
     pub(crate) zk_admin_addr: Option<Address>,
@@ -102,6 +103,9 @@ impl Config {
         let http_addr = options.http_addr.clone().or_else(|| this_server?.http_addr.clone());
         let dns_addr = options.dns_addr.clone().or_else(|| this_server?.dns_addr.clone());
 
+        let mut consul = agent::settings(options, &peers, http_addr.as_ref())?;
+        consul.znodes = access::znode_policy(options, zk_addr.is_some(), &opt_in);
+
         Ok(Config {
             data_dir,
             identity: storage::Identity {
@@ -113,11 +117,11 @@ impl Config {
             },
             cluster_name: options.cluster_id.clone(),
             joins: options.join,
-            relies_on_new_cluster: opt_in.relies_on_new_cluster || options.java.relies_on_new_cluster,
+            implied_features: [opt_in.implied, options.java.implied_features.clone()].concat(),
             trace_events: options.trace_events.clone(),
             zk_addr,
             zk_admin_addr: options.zk_admin_addr.clone(),
-            consul: agent::settings(options, &peers, http_addr.as_ref())?,
+            consul,
             http_addr,
             dns_addr,
             is_http_optional,

@@ -9,7 +9,7 @@ use tracing::warn;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Feature {
+pub(crate) enum Feature {
     JvmFlags,
     SkipAcl,
     SuperUsers,
@@ -17,14 +17,15 @@ pub(super) enum Feature {
     AdminPort,
     MetricsPort,
     PeerPort,
+    UiZnodes,
 }
 
 #[derive(Default)]
 pub(super) struct OptIn {
     pub(super) is_new_cluster: bool,
     granted: Vec<Feature>,
-    /// Whether a setting applies only because the cluster is new.
-    pub(super) relies_on_new_cluster: bool,
+    /// The features that apply only because the cluster is new.
+    pub(super) implied: Vec<Feature>,
 }
 
 impl OptIn {
@@ -32,17 +33,21 @@ impl OptIn {
         OptIn {
             is_new_cluster: origin::is_new_cluster(data_dir),
             granted: granted.unwrap_or_default().to_vec(),
-            relies_on_new_cluster: false,
+            implied: Vec::new(),
         }
+    }
+
+    pub(super) fn is_granted(&self, feature: Feature) -> bool {
+        self.granted.contains(&feature)
     }
 
     /// Whether `setting`, which the configuration has, takes effect. Warns if it does not.
     pub(super) fn allows(&mut self, feature: Feature, setting: &str) -> bool {
-        if self.granted.contains(&feature) {
+        if self.is_granted(feature) {
             return true;
         }
         if self.is_new_cluster {
-            self.relies_on_new_cluster = true;
+            self.implied.push(feature);
             return true;
         }
 

@@ -113,6 +113,20 @@ fn the_timers_are_settings() {
 }
 
 #[test]
+fn an_invalid_value_of_a_key_that_earlier_releases_ignore_is_no_error() {
+    for line in [
+        "syncLimit=5 # ticks",
+        "syncLimit=-1",
+        "admin.serverPort=8 # web",
+        "admin.serverPort=8\nadmin.commandURL=*",
+    ] {
+        let config = zoo("", line);
+        assert_eq!(config.node.timing, node::Timing::default(), "{line}");
+        assert_eq!(config.zk_admin_addr, None, "{line}");
+    }
+}
+
+#[test]
 fn tick_time_sets_the_session_timeouts_and_only_short_sessions_change_the_tick() {
     let timing = |text| {
         let node = zoo("", text).node;

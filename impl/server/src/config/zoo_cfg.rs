@@ -77,7 +77,7 @@ pub(super) fn read(path: &Path, flags: &Options) -> Result<Options> {
     options.no_read_only = file.take_with("readonlymode.enabled", parse_bool)? == Some(false);
 
     file.log_unused_keys();
-    options.java.relies_on_new_cluster = file.opt_in.relies_on_new_cluster;
+    options.java.implied_features = file.opt_in.implied;
     Ok(options)
 }
 
@@ -206,9 +206,10 @@ impl File {
 
         options.http_addr = self.take_address("metricsProvider.httpHost", "metricsProvider.httpPort")?;
         if options.http_addr.is_none() {
-            options.http_addr = self.take_default_metrics_address()?;
+            options.http_addr =
+                or_default(self.take_default_metrics_address(), "the metrics port stays closed");
         }
-        self.take_admin_server(options)?;
+        or_default(self.take_admin_server(options), "the admin port stays closed");
 
         if self.take_with("quorumListenOnAllIPs", parse_bool)? == Some(true) {
             options.peer_addr = this_server.map(|this_server| Address::wildcard(this_server.peer_addr.port));
@@ -256,7 +257,8 @@ impl File {
             Some(self.take_timeout("minSessionTimeout", tick.saturating_mul(2))?);
         options.max_session_timeout_ms =
             Some(self.take_timeout("maxSessionTimeout", tick.saturating_mul(20))?);
-        options.sync_limit_ms = self.take("syncLimit")?.map(|ticks| tick.saturating_mul(ticks));
+        options.sync_limit_ms =
+            or_default(self.take("syncLimit"), "using the default").map(|ticks| tick.saturating_mul(ticks));
 
         options.max_connections = self.take("maxCnxns")?;
         options.max_connections_per_ip = self.take("maxClientCnxns")?;
@@ -287,6 +289,14 @@ impl File {
             info!("{}: quorated has no use for {}", self.path.display(), needless.join(", "));
         }
     }
+}
+
+/// Turns an error into a warning, for a key that releases up to 0.1.2 accept with any value.
+fn or_default<T: Default>(result: Result<T>, consequence: &str) -> T {
+    result.unwrap_or_else(|error| {
+        warn!("{error:#}; {consequence}");
+        T::default()
+    })
 }
 
 fn begins_with_any(key: &str, prefixes: &str) -> bool {

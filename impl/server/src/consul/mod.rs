@@ -31,7 +31,7 @@ mod selectors;
 mod settings;
 mod ui;
 
-pub(crate) use access::{Access, AclFile, Browsers};
+pub(crate) use access::{Access, AclFile, Browsers, ZnodePolicy};
 pub(crate) use settings::Settings;
 
 use crate::engine::Handle;

@@ -1,6 +1,6 @@
 //! The settings of the API, and this server's entry in the catalog.
 
-use super::access::{Access, Browsers};
+use super::access::{Access, Browsers, ZnodePolicy};
 use crate::address::Address;
 use crate::peers;
 use quorate_core::catalog::{Member, Name, Node, Service};
@@ -18,6 +18,7 @@ pub(crate) struct Settings {
     pub(crate) datacenter: String,
     pub(crate) access: Access,
     pub(crate) browsers: Browsers,
+    pub(crate) znodes: ZnodePolicy,
     pub(crate) max_connections: u32,
     pub(crate) server_timeout_ms: u32,
     pub(crate) min_session_ttl_ms: u64,

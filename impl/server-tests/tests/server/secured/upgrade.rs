@@ -1,8 +1,10 @@
 //! A cluster that an earlier release has founded takes a formerly ignored setting only after `--opt-in`.
 
-use super::deployment::{append, configure, skips_acl, start};
-use quorate_server_fixtures::client::{Client, PERSISTENT, create};
+use super::deployment::{append, configure, skips_acl, spawn, start};
+use quorate_server_fixtures::client::{Client, PERSISTENT, create, new_session};
+use quorate_server_fixtures::cluster::wait_until;
 use quorate_server_fixtures::operator::quorated;
+use std::net::TcpListener;
 
 const SKIP_ACL: &str = "-Dzookeeper.skipACL=yes";
 
@@ -30,6 +32,7 @@ fn an_old_cluster_keeps_its_access_control_until_it_opts_in() {
     cluster[0].wipe();
     start(&mut cluster, "-Dzookeeper.enforce.auth.enabled=true -Dzookeeper.enforce.auth.schemes=digest");
     assert!(!skips_acl(&cluster[0]));
+    assert!(cluster[0].get("/ui/state?view=znodes").unwrap().1.contains("--opt-in ui-znodes"));
 
     for server in &mut cluster.servers {
         server.kill();
@@ -64,4 +67,42 @@ fn a_restored_cluster_is_as_new_as_that_of_its_backup() {
         start(&mut cluster, SKIP_ACL);
         assert_eq!(skips_acl(&cluster[0]), backup == "new");
     }
+}
+
+#[test]
+fn taken_monitoring_ports_stop_an_emptied_server_only_in_a_new_cluster() {
+    let mut cluster = configure(3, "");
+    start(&mut cluster, "");
+
+    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = taken.local_addr().unwrap().port();
+    append(
+        &cluster[0],
+        &format!("admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort={port}"),
+    );
+    cluster[0].wipe();
+    spawn(&mut cluster[0], "");
+    assert_eq!(cluster[0].wait_for_exit().code(), Some(1));
+    cluster[0].wait_for_log("error: cannot listen");
+
+    for server in &mut cluster.servers[1..] {
+        server.kill();
+        std::fs::remove_file(server.data_dir().join("origin.toml")).unwrap();
+        spawn(server, "");
+    }
+
+    // If this fails, another program has taken the default port for metrics.
+    let _metrics = TcpListener::bind("127.0.0.1:7000");
+    let server = &mut cluster[0];
+    append(
+        server,
+        "metricsProvider.className=a.PrometheusMetricsProvider\nmetricsProvider.httpHost=127.0.0.1",
+    );
+    server.args = ["--zoo-cfg", "zoo.cfg", "--id", "1"].map(String::from).into();
+    server.wipe();
+    spawn(server, "");
+
+    server.wait_for_log("--opt-in admin-port");
+    server.wait_for_log("--opt-in metrics-port");
+    wait_until("the server to serve", || Client::try_connect(server.zk_addr(), &new_session()).is_ok());
 }

@@ -27,8 +27,8 @@ impl File {
             }
         }
 
-        options.zk_admin_addr = self.take_address("admin.serverAddress", "admin.serverPort")?;
         options.commands_path = self.take_with("admin.commandURL", parse_path)?;
+        options.zk_admin_addr = self.take_address("admin.serverAddress", "admin.serverPort")?;
         Ok(())
     }
 

@@ -9,6 +9,7 @@
 //! | `scope.rs` | which level a scope gives for a name |
 //! | `reads.rs`, `writes.rs` | what a query shows; whether a transaction may run |
 //! | `browsers.rs` | which web pages may send requests without a token |
+//! | `znodes.rs` | who sees ZooKeeper's tree on the page |
 
 mod browsers;
 mod file;
@@ -17,12 +18,14 @@ mod scope;
 #[cfg(test)]
 mod tests;
 mod writes;
+mod znodes;
 
 pub(crate) use browsers::Browsers;
 pub(crate) use file::AclFile;
 pub(super) use reads::View;
 pub(crate) use scope::{Level, Resource, Scope};
 pub(super) use writes::{Owners, Rejection};
+pub(crate) use znodes::ZnodePolicy;
 
 use super::reply::Reply;
 use std::sync::Arc;

@@ -42,7 +42,7 @@ pub(super) fn list(view: &View) -> Value {
     let consul = keys.into_iter().map(|key| (key, None));
     let zookeeper = paths.iter().map(|path| (path.as_str(), view.tree()));
     let mut list = view.page(consul.chain(zookeeper), |(name, tree)| match tree {
-        Some(tree) => json!(queue_row(tree, name, 0, LISTED_CONTENDERS)),
+        Some(tree) => json!(queue_row(view, tree, name, 0, LISTED_CONTENDERS)),
         None => json!(of_key(view, name)),
     });
 
@@ -83,7 +83,7 @@ fn session_name(view: &View, entry: &Entry) -> String {
 /// The lock at a node, if it is one, with the requested page of its queue.
 pub(super) fn of_znode(view: &View, path: &str) -> Option<Value> {
     let tree = view.tree().filter(|tree| is_readable(tree, path))?;
-    queue_row(tree, path, view.offset, view.limit).filter(|lock| lock["queue"]["total"] != 0)
+    queue_row(view, tree, path, view.offset, view.limit).filter(|lock| lock["queue"]["total"] != 0)
 }
 
 /// The parents of the contenders that match the search, and that anybody can find.
@@ -97,7 +97,7 @@ fn find_queues(view: &View, tree: &Tree) -> BTreeSet<String> {
             continue;
         }
 
-        let Contender { session, name, .. } = describe_node(tree, path.as_str(), owner);
+        let Contender { session, name, .. } = describe_node(view, path.as_str(), owner);
         if view.finds([path.parent(), &session, &name]) && is_discoverable(tree, path.as_str()) {
             parents.insert(path.parent().to_owned());
         }
@@ -106,7 +106,7 @@ fn find_queues(view: &View, tree: &Tree) -> BTreeSet<String> {
 }
 
 /// The lock is held by the readers at the front of the queue, or else by the first writer.
-fn queue_row(tree: &Tree, lock: &str, offset: usize, limit: usize) -> Option<Value> {
+fn queue_row(view: &View, tree: &Tree, lock: &str, offset: usize, limit: usize) -> Option<Value> {
     let mut queue = Vec::new();
     if tree.node(lock)?.children <= MAX_QUEUE {
         for (path, node) in tree.children(lock) {
@@ -125,7 +125,7 @@ fn queue_row(tree: &Tree, lock: &str, offset: usize, limit: usize) -> Option<Val
 
     let contenders = page(queue.iter().enumerate(), offset, limit, |(index, (position, owner, path))| {
         let holds = index < holders.len();
-        json!(Contender { holds, shared: position.is_shared, ..describe_node(tree, path.as_str(), *owner) })
+        json!(Contender { holds, shared: position.is_shared, ..describe_node(view, path.as_str(), *owner) })
     });
     Some(
         json!({ "name": lock, "api": "ZooKeeper", "holders": holders, "waiters": waiters, "queue": contenders }),
@@ -133,9 +133,10 @@ fn queue_row(tree: &Tree, lock: &str, offset: usize, limit: usize) -> Option<Val
 }
 
 /// A recipe keeps its client's name in the node's data, and takes the zxid of its creation as the fencing token.
-fn describe_node(tree: &Tree, path: &str, owner: SessionId) -> Contender {
+fn describe_node(view: &View, path: &str, owner: SessionId) -> Contender {
     let mut contender = Contender { session: format!("{:#x}", owner.0), ..Contender::default() };
-    if is_readable(tree, path)
+    if let Some(tree) = view.browsable_tree()
+        && is_readable(tree, path)
         && let Some(node) = tree.node(path)
     {
         let now_ms = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;

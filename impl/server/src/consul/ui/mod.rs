@@ -92,6 +92,7 @@ fn select(view: &View, members: &Members) -> Result<Value, Reply> {
             "item": znodes::one(view),
             "lock": locks::of_znode(view, view.path),
             "children": znodes::browse(view),
+            "refusal": view.znode_refusal,
         }),
         Some(other) => {
             let views = "overview, members, services, service, locks, sessions, keys or znodes";

@@ -26,6 +26,8 @@ pub(super) struct View<'r> {
     pub(super) call: &'r Call,
     pub(super) shared: &'r Shared,
     state: &'r State,
+    /// Why the caller sees neither ZooKeeper's nodes nor their data.
+    pub(super) znode_refusal: Option<String>,
     /// The service, key, prefix or ZooKeeper node that is shown.
     pub(super) path: &'r str,
     /// The key or path at which a scan begins.
@@ -51,6 +53,7 @@ impl<'r> View<'r> {
             call,
             shared,
             state,
+            znode_refusal: call.settings.znodes.refusal(&call.scope, call.token.is_some()),
             path: call.get("path").unwrap_or_default(),
             from,
             search: call.get("search").unwrap_or_default().to_lowercase(),
@@ -59,14 +62,19 @@ impl<'r> View<'r> {
         })
     }
 
-    /// Whether the token may see the members and ZooKeeper's data.
+    /// Whether the token may see the members, and ZooKeeper's sessions and locks.
     pub(super) fn is_operator(&self) -> bool {
         self.call.scope.reads_operator()
     }
 
-    /// ZooKeeper's tree, if the token may see it. Its access lists still apply.
+    /// ZooKeeper's tree, for its sessions and the queues of its locks. Its access lists still apply.
     pub(super) fn tree(&self) -> Option<&'r Tree> {
         self.is_operator().then(|| self.state.tree())
+    }
+
+    /// The tree, if the caller may also see its nodes and their data.
+    pub(super) fn browsable_tree(&self) -> Option<&'r Tree> {
+        self.tree().filter(|_| self.znode_refusal.is_none())
     }
 
     /// The whole catalog, including what the token may not read.

@@ -5,7 +5,7 @@ use quorate_core::lock::{Kind, Tree};
 use serde_json::{Value, json};
 
 pub(super) fn one(view: &View) -> Option<Value> {
-    let tree = view.tree()?;
+    let tree = view.browsable_tree()?;
     let stat = tree.node(view.path)?.stat();
     let mut item = row(tree, view.path, VALUE_BYTES)?;
     if !is_readable(tree, view.path) {
@@ -30,7 +30,8 @@ pub(super) fn one(view: &View) -> Option<Value> {
 /// A page of a node's children, or of all nodes whose paths match the search.
 pub(super) fn browse(view: &View) -> Value {
     let mut scan = view.scan();
-    let Some(tree) = view.tree().filter(|tree| view.is_search() || is_readable(tree, view.path)) else {
+    let Some(tree) = view.browsable_tree().filter(|tree| view.is_search() || is_readable(tree, view.path))
+    else {
         return scan.finish();
     };
 

@@ -3,13 +3,15 @@
 use super::scene::{self, EPHEMERAL_SEQUENTIAL};
 use super::{browse, state};
 use crate::consul::{session, start};
+use crate::tls::authority::{Authority, LOOPBACK};
 use quorate_server_fixtures::client::{Client, PERSISTENT, acl, create};
-use quorate_server_fixtures::cluster::Cluster;
+use quorate_server_fixtures::cluster::{Cluster, Server};
 use quorate_server_fixtures::rest::Rest;
 use quorate_wire::zookeeper::Operation;
 use serde_json::json;
 
 const ROOT: &str = "root-0123456789abcdef";
+const OPERATOR: &str = "operator-0123456789abcdef";
 const WEB: &str = "web-0123456789abcdef";
 
 #[test]
@@ -92,4 +94,91 @@ fn every_view_shows_only_what_the_token_may_read() {
     assert_eq!(overview["counts"], counts);
     assert_eq!(["members", "services", "locks"].map(|list| &overview[list]["total"]), [0, 1, 1]);
     assert_eq!(state(server, &format!("view=locks&search=hidden&token={WEB}"))["locks"]["total"], 0);
+}
+
+/// Whether the views show the nodes and data that contain `private`. All must agree, and show the lock's queue.
+fn shows_znodes(server: &Server, token: &str) -> bool {
+    let view = |query| state(server, &format!("{query}&token={token}"));
+    let is_shown = view("view=znodes&path=/")["refusal"].is_null();
+
+    for query in [
+        "",
+        "view=overview",
+        "view=locks",
+        "view=znodes&path=/",
+        "view=znodes&path=/private",
+        "view=znodes&search=priv",
+    ] {
+        assert_eq!(view(query).to_string().contains("private"), is_shown, "{query}");
+    }
+    assert_eq!(view("view=locks&search=private")["locks"]["total"], u64::from(is_shown));
+    assert_eq!(view("view=locks")["locks"]["rows"][0]["queue"]["total"], 1);
+    is_shown
+}
+
+#[track_caller]
+fn assert_hidden_because(server: &Server, cause: &str) {
+    let refusal = state(server, "view=znodes&path=/")["refusal"].to_string();
+    assert!(refusal.contains(cause) && refusal.contains("--opt-in ui-znodes"), "{refusal}");
+}
+
+fn restart(server: &mut Server, args: &[&str]) {
+    server.kill();
+    server.add_args(args);
+    server.start();
+    server.wait_until_ready();
+}
+
+#[test]
+fn an_old_or_authenticating_cluster_shows_znodes_only_to_operators_until_it_opts_in() {
+    for is_old in [true, false] {
+        let settings = "acl_file = 'acl.toml'\nhttp_token_file = 'root'";
+        let tokens = format!(
+            "[anonymous]\noperator = 'read'\n[tokens.operator]\nsecret = '{OPERATOR}'\noperator = 'read'"
+        );
+        let mut cluster = Cluster::configure(1, 0, settings);
+        cluster[0].write("acl.toml", tokens);
+        cluster[0].write("root", ROOT);
+        cluster.start_all();
+
+        let server = &mut cluster[0];
+        let mut client = Client::connect(server.zk_addr());
+        client.ok(create("/private", b"private", PERSISTENT));
+        client.ok(create("/lock-", b"private", EPHEMERAL_SEQUENTIAL));
+        let shown = |server: &Server| ["", ROOT, OPERATOR].map(|token| shows_znodes(server, token));
+        assert_eq!(shown(server), [true; 3]);
+
+        if is_old {
+            std::fs::remove_file(server.data_dir().join("origin.toml")).unwrap();
+            restart(server, &[]);
+            assert_hidden_because(server, "founded");
+        } else {
+            restart(server, &["--require-auth", "digest"]);
+            assert_hidden_because(server, "authentication");
+        }
+        assert_eq!(shown(server), [false, false, true]);
+
+        restart(server, &["--opt-in", "ui-znodes"]);
+        assert_eq!(shown(server), [true; 3]);
+    }
+}
+
+#[test]
+fn mutual_tls_on_every_port_hides_znodes() {
+    let Some(authority) = Authority::new("ours") else { return };
+    let mut server = Server::new(1);
+    authority.equip(&server, LOOPBACK);
+    let config = format!(
+        "http_addr = '{}'\nzk_tls_addr = '127.0.0.1:0'\n\
+         tls_cert_file = 'own.pem'\ntls_key_file = 'own.pem'\nzk_client_ca_file = 'ca.pem'",
+        server.http_addr()
+    );
+    server.write("tls.toml", config);
+    server.args.clear();
+
+    restart(&mut server, &["--config", "tls.toml"]);
+    assert_hidden_because(&server, "authentication");
+
+    restart(&mut server, &["--zk-addr", "127.0.0.1:0"]);
+    assert_eq!(browse(&server, "view=znodes&path=/"), ["/zookeeper"]);
 }

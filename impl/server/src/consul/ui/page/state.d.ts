@@ -80,6 +80,8 @@ export interface Item {
 export interface Branch {
   item: Item | null;
   lock: Lock | null;
+  /** Why ZooKeeper's nodes are hidden. */
+  refusal?: string | null;
   children: { rows: Item[]; next: string | null; resume: string | null };
 }
 

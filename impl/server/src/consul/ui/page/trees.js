@@ -36,11 +36,11 @@ export async function treeView(tree, loader) {
   const { search } = loader.query;
   const { title, root } = TREES[tree];
   const path = loader.query.path || root;
-  const { item, lock, children, operator } = await loader.scan(tree, { ...loader.query, path });
+  const { item, lock, children, refusal } = await loader.scan(tree, { ...loader.query, path });
 
   const pages = treePager(tree, loader, children.next);
   const top = heading("h1", breadcrumbs(tree, path), item?.label && badge("neutral", item.label));
-  if (tree === "znodes" && !operator) return [top, card(note("This token may not read ZooKeeper's nodes."))];
+  if (refusal) return [top, card(note(refusal)), ...(lock ? queueSection(lock) : [])];
   if (search) return [heading("h1", title, quiet(`that contain “${search}”`)), card(matchTable(tree, children.rows), pages)];
   if (item?.label === "restricted") return [top, card(note("This node's access list does not let everybody read it."))];
 
