@@ -72,6 +72,7 @@ pub(super) fn read(path: &Path, flags: &Options) -> Result<Options> {
     options.data_dir = Some(data_dir);
 
     file.take_addresses(&mut options, flags)?;
+    or_default(file.take_admin_server(&mut options), "the admin port stays closed");
     file.take_limits(&mut options)?;
     options.reconfig = file.take_with("reconfigEnabled", parse_bool)? == Some(true);
     options.no_read_only = file.take_with("readonlymode.enabled", parse_bool)? == Some(false);
@@ -209,7 +210,6 @@ impl File {
             options.http_addr =
                 or_default(self.take_default_metrics_address(), "the metrics port stays closed");
         }
-        or_default(self.take_admin_server(options), "the admin port stays closed");
 
         if self.take_with("quorumListenOnAllIPs", parse_bool)? == Some(true) {
             options.peer_addr = this_server.map(|this_server| Address::wildcard(this_server.peer_addr.port));
