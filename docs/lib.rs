@@ -67,6 +67,10 @@ struct TimeAndChance;
 struct Tutorial;
 
 #[cfg(doctest)]
+#[doc = include_str!("tutorial-part-2.md")]
+struct TutorialPart2;
+
+#[cfg(doctest)]
 #[doc = include_str!("validation.md")]
 struct Validation;
 
