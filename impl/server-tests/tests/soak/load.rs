@@ -126,7 +126,9 @@ impl<'a> Load<'a> {
         let session = client.put("session/create", settings);
         let id = session["ID"].as_str().unwrap();
 
-        assert_eq!(client.put(&format!("kv/locks/{}?acquire={id}", self.round), "holder"), true);
+        // The keys repeat, because each deleted key leaves a tombstone, which is data.
+        let key = self.round % 200;
+        assert_eq!(client.put(&format!("kv/locks/{key}?acquire={id}"), "holder"), true);
         client.put(&format!("session/destroy/{id}"), "");
     }
 
