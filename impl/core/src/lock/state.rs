@@ -125,7 +125,14 @@ impl Tree {
         let name_start = path::prefix(parent).len() + 1;
 
         let children = self.nodes.keys_from(|other| other.order_of_children(parent)).take(count);
-        children.map(move |child| &child.as_str()[name_start..])
+        let mut names = Vec::with_capacity(count);
+        names.extend(children.map(Path::as_str));
+
+        // Only this short loop reads the paths, so that many of their cache misses overlap.
+        for name in &mut names {
+            *name = &name[name_start..];
+        }
+        names.into_iter()
     }
 
     /// Whether a lock name or a watched path is within `Limits::path_bytes`.

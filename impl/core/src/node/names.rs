@@ -36,7 +36,7 @@ impl Names {
 
 impl<'a> FromIterator<&'a str> for Names {
     fn from_iter<I: IntoIterator<Item = &'a str>>(names: I) -> Names {
-        // With all names at hand, the buffer gets its exact size, and their cache misses overlap.
+        // With all names at hand, the buffer gets its exact size.
         let names = Vec::from_iter(names);
         let name_bytes: usize = names.iter().map(|name| size_of::<u32>() + name.len()).sum();
 

@@ -41,18 +41,23 @@ impl<K: Key> FirstKeys<K> {
 
     /// The index of the page that holds a key, or would hold it.
     pub(super) fn nearest(&self, key: &K) -> usize {
-        let head = key.head();
-        let low = count_below(&self.heads, head);
-        let is_shared = self.heads.get(low) == Some(&head);
-        let high =
-            if is_shared { low + self.heads[low..].partition_point(|other| *other == head) } else { low };
-        let after = low + self.keys[low..high].partition_point(|first| first <= key);
+        let after = self.count_up_to(key.head(), |first| first <= key);
         debug_assert_eq!(
             after,
             self.keys.partition_point(|first| first <= key),
             "`Key::head` must preserve the order of keys"
         );
         after.saturating_sub(1)
+    }
+
+    /// The number of first keys that are not greater than a key with this prefix.
+    #[inline]
+    pub(super) fn count_up_to(&self, head: u128, is_not_greater: impl Fn(&K) -> bool) -> usize {
+        let low = count_below(&self.heads, head);
+        let is_shared = self.heads.get(low) == Some(&head);
+        let high =
+            if is_shared { low + self.heads[low..].partition_point(|other| *other == head) } else { low };
+        low + self.keys[low..high].partition_point(is_not_greater)
     }
 
     pub(super) fn set(&mut self, page: usize, key: K) {

@@ -18,6 +18,11 @@ use std::{fmt, iter, mem};
 
 /// A key that can be looked up by its text. It must hash as that text does.
 pub(crate) trait TextKey: Key + Clone + Weigh {
+    fn text(&self) -> &str;
+
+    /// The [prefix](Key::head) of the key that has this text.
+    fn head_of(text: &str) -> u128;
+
     /// Compares this key with the key that has this text.
     fn compare(&self, text: &str) -> Ordering;
 }
@@ -187,8 +192,9 @@ impl<K: TextKey, V: Clone + Weigh> OverlaidPages<K, V> {
 
     /// The page of a key, and its index there.
     fn position(&self, text: &str) -> Option<(usize, usize)> {
-        let page = self.base.nearest(&|key| key.compare(text));
-        let index = self.base.pages.get(page)?.0.index_where(&text, |key| key.compare(text).is_eq())?;
+        let page =
+            self.base.firsts.count_up_to(K::head_of(text), |key| key.compare(text).is_le()).checked_sub(1)?;
+        let index = self.base.pages.get(page)?.0.index_where(&text, |key| key.text() == text)?;
         Some((page, index))
     }
 }

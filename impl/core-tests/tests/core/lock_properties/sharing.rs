@@ -3,7 +3,7 @@
 use quorate_core::lock::{
     Caller, Chunk, Command, Create, Data, Grant, Lifetime, Operation, Operations, Path, SessionId, Tree,
 };
-use quorate_core::pages::Pages;
+use quorate_core::pages::{Key, Pages};
 use quorate_core_tests::runner::{Draw, check, ensure};
 use quorate_machine::Replicated;
 
@@ -25,6 +25,21 @@ fn write(tree: &mut Tree, path: String, data: Option<Data>) {
 /// The chunks after the head and the one page of sessions.
 fn node_chunks(tree: &Tree) -> Vec<Chunk> {
     (2..Tree::chunks(tree)).map(|index| Tree::chunk(tree, index)).collect()
+}
+
+#[test]
+fn the_integer_prefix_of_a_path_preserves_its_order() {
+    let names = ["a", "a!", "a0", "é", "fourteen-bytes", "fourteen-bytes!", "more-than-sixteen-bytes"];
+    let mut texts = vec!["/".to_owned()];
+    for parent in names {
+        texts.push(format!("/{parent}"));
+        texts.extend(names.map(|name| format!("/{parent}/{name}")));
+        texts.extend(names.map(|name| format!("/a/{parent}/{name}")));
+    }
+
+    let mut paths: Vec<Path> = texts.into_iter().map(|text| Path::try_from(text).unwrap()).collect();
+    paths.sort();
+    assert!(paths.is_sorted_by_key(Key::head));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Node paths, ordered so that siblings are adjacent.
 
 use crate::lock::error::Error;
-use crate::pages::{Key, TextKey};
+use crate::pages::{Key, TextKey, head};
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize, Serializer};
 use std::{cmp::Ordering, fmt, sync::Arc};
@@ -122,9 +122,28 @@ impl Serialize for Path {
     }
 }
 
-impl Key for Path {}
+impl Key for Path {
+    fn head(&self) -> u128 {
+        Path::head_of(&self.0)
+    }
+}
 
 impl TextKey for Path {
+    #[inline]
+    fn text(&self) -> &str {
+        &self.0
+    }
+
+    /// The first bytes of the path, with a zero for its last slash. No path has a zero, so the parent decides first.
+    fn head_of(text: &str) -> u128 {
+        let (before, _) = split(text);
+        let mut bytes = head(text).to_be_bytes();
+        if let Some(last_slash) = bytes.get_mut(before.len()) {
+            *last_slash = 0;
+        }
+        u128::from_be_bytes(bytes)
+    }
+
     #[inline]
     fn compare(&self, text: &str) -> Ordering {
         self.order(text)
