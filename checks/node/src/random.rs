@@ -83,6 +83,7 @@ pub(crate) fn settings() -> Config {
     (config.tick_ms, config.min_session_ms, config.max_session_ms) = (1, 8, 8);
     (config.ready_ticks, config.connect_ticks, config.retry_ticks, config.window) = (6, 6, 1, 3);
     (config.snapshot_bytes, config.snapshot_percent, config.capture_chunks) = (2_000, 0, 2);
+    config.compaction_bytes = 600;
     config.limits.sweep = 1;
     config.timing.election_ms = 5;
     config.timing.sync_limit_ms = 10;

@@ -71,6 +71,7 @@ pub const TIERED: &[Tiered] = &[
     (Quick, crash),
     (Full, deletion),
     (Full, install),
+    (Full, compaction),
     (Full, sweep),
 ];
 
@@ -353,6 +354,23 @@ pub fn install() -> Checked {
         scope.timer(Member::Server(Timer::Log(TimerKind::Heartbeat)), 1),
         "the leader takes a snapshot after every entry, so an observer with clients may have to install one",
         &[write_order, replies, own_writes, monotonic, watch, durability, checkpoint, reaches_install],
+    )
+}
+
+/// The leader's snapshot is only in memory, so its disk has the whole log.
+pub(crate) fn compaction() -> Checked {
+    let mut nodes = settings(1, 1);
+    for config in &mut nodes {
+        config.log.heartbeats = true;
+        config.compaction_bytes = 1;
+    }
+
+    let scope = scope("compaction", nodes, &[at(FOLLOWER, &[Write])]);
+    let scope = scope.timer(Member::Server(Timer::Log(TimerKind::Heartbeat)), 1);
+    checked(
+        with_crash(scope, &[LEADER, FOLLOWER]),
+        "servers compact their logs in memory after every entry, an observer may install such a snapshot, and one crashes",
+        &[write_order, replies, durability, reaches_install],
     )
 }
 
