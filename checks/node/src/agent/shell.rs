@@ -96,6 +96,8 @@ pub struct Step {
     pub(super) before: AgentStatus,
     pub(super) after: AgentStatus,
     pub(super) is_ready: bool,
+    /// Whether the node leads, and has heard no quorum for the configured `ready_ticks`.
+    is_overdue_leader: bool,
     pub(super) leads: bool,
     pub(super) has_proposals: bool,
 }
@@ -107,7 +109,7 @@ impl Step {
 
     /// Whether the agent's clock must advance.
     pub(super) fn counts_tick(&self) -> bool {
-        self.stimulus == Stimulus::Tick && self.is_ready
+        self.stimulus == Stimulus::Tick && self.is_ready && !self.is_overdue_leader
     }
 }
 
@@ -317,6 +319,7 @@ fn describe(
 
     step.after = node.agent_status();
     step.is_ready = node.is_ready();
+    step.is_overdue_leader = quorate_core::node::inspect::is_overdue_leader(node);
     step.leads = node.leader() == Some(node.id()) && node.state().leader() == Some(node.id());
     step.has_proposals = node.pending() > 0;
 }

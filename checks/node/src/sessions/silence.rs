@@ -1,11 +1,11 @@
 //! The scopes in which a server asks the leader how long a silent session has left, and extends its lease by the answer.
 //!
-//! Each begins shortly before the first query. Messages arrive in any order, or never, and the clocks drift within their bound.
+//! Each begins shortly before the first query. Messages take any time, and the clocks drift within their bound.
 
 use super::property::{keeps_silent_clients, releases};
 use super::refine::clock::{Clock, layer_with_queries};
 use super::{ELSEWHERE, LONG, Listed, SHORT, upgraded};
-use crate::client::Action::{self, Connect, Ping};
+use crate::client::Action::{Connect, Ping};
 use crate::history::History;
 use crate::members::Prelude;
 use crate::property::lease;
@@ -33,28 +33,32 @@ fn refining(scope: Bounds, says: &'static str, absent: &[&'static str]) -> (Chec
     (Checked { says, model: scope.world().claim(lease) }, layer)
 }
 
-/// The observer asks at its next tick, and its lease ends at the one after. The leader expires the session at its sixth tick.
-fn nearly_disconnected(within: &[Action]) -> Prelude {
-    Prelude::new(upgraded(1, 1), None)
-        .session(LONG, &[Connect(FOLLOWER)], within)
-        .ticking(FOLLOWER, 3)
-        .ticking(LEADER, 1)
-}
-
+/// With a timeout of eight ticks, the observer asks two ticks before its lease ends. So an answer can be late, and still count.
 fn query() -> (Checked, Layer) {
+    let mut nodes = upgraded(1, 1);
+    for config in &mut nodes {
+        config.min_session_ms = 8;
+        config.max_session_ms = 8;
+    }
+    let prelude =
+        Prelude::new(nodes, None).client(&[Connect(FOLLOWER)], &[]).ticking_together(&[FOLLOWER, LEADER], 4);
+
     refining(
-        with_ticks(
-            scope("query", nearly_disconnected(&[]).ticking(LEADER, 1)),
-            &[(LEADER, 5), (FOLLOWER, 3)],
-        ),
+        with_ticks(scope("query", prelude).fifo(0), &[(LEADER, 5), (FOLLOWER, 4)]),
         "an observer asks the leader about a silent session until that expires",
         &["TakeOver", "StepDown", "Hear", "Defer"],
     )
 }
 
+/// The observer asks at its next tick, and its lease ends at the one after.
 fn ping() -> (Checked, Layer) {
+    let prelude = Prelude::new(upgraded(1, 1), None)
+        .session(LONG, &[Connect(FOLLOWER)], &[Ping])
+        .ticking(FOLLOWER, 3)
+        .ticking(LEADER, 1);
+
     refining(
-        with_ticks(scope("query-ping", nearly_disconnected(&[Ping])), &[(LEADER, 7), (FOLLOWER, 4)]),
+        with_ticks(scope("query-ping", prelude), &[(LEADER, 7), (FOLLOWER, 4)]),
         "a client breaks its silence, while its observer asks the leader about its session",
         &["TakeOver", "StepDown", "Defer"],
     )

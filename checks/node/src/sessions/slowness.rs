@@ -19,12 +19,15 @@ fn slow_commit() -> Checked {
     for config in &mut nodes {
         config.timing.election_ms = 3;
         config.log.batch = 2;
+        // The first lease outlasts the scope, which has no heartbeats.
+        config.max_session_ms = 10;
     }
 
-    let prelude = Prelude::new(nodes, None).session(u32::MAX, &[Connect(LEADER)], &[Write, Write, Write]);
+    let prelude =
+        Prelude::new(nodes, None).session(u32::MAX, &[Connect(LEADER)], &[Write, Write, Write, Write]);
     let scope = with_ticks(prelude.scope("slow-commit").fifo(0), &[(LEADER, 6)]);
     Checked {
-        says: "a client pipelines three writes, and the leader groups them after a slow commit",
+        says: "a client pipelines four writes, and the leader groups them after a slow commit",
         model: scope.world().claim(lives),
     }
 }

@@ -97,6 +97,11 @@ pub fn is_pacing(node: &Node) -> bool {
     node.term.as_ref().is_some_and(|term| term.pacing.is_slow)
 }
 
+/// Whether the node leads, and is ready only because its timeout has adapted. Its agent's clock stands still meanwhile.
+pub fn is_overdue_leader(node: &Node) -> bool {
+    node.heartbeats.is_overdue() && leadership(node).is_some()
+}
+
 /// The period of the node's clock.
 pub fn tick_ms(node: &Node) -> u32 {
     node.config.tick_ms

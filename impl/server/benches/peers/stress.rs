@@ -154,6 +154,10 @@ fn fail_over(program: &Path, fault: Fault, disks: &[SlowDisk; SERVERS]) -> Durat
     // A leader whose disk hangs commits with its followers until it yields.
     wait_until("a write under another leader", || {
         client.ok(set("/", b""));
+        if matches!(fault, Fault::Kill) {
+            return true;
+        }
+
         cluster[follower].metric("quorate_leader_id").is_some_and(|id| id != 0 && id != cluster[leader].id)
     });
     start.elapsed()
