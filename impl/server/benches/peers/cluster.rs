@@ -175,9 +175,11 @@ impl Cluster {
 
     /// Waits, for five seconds at most, until snapshots and garbage collection would no longer slow another cluster down.
     pub(crate) async fn wait_until_idle(&self) -> Result<()> {
+        let mut poller = poller();
         for _ in 0..50 {
             let before = self.cpu_time()?;
-            tokio::time::sleep(10 * CPU_TICK).await;
+            poller.reset_after(10 * CPU_TICK);
+            poller.tick().await;
             if self.cpu_time()? - before <= CPU_TICK {
                 break;
             }
