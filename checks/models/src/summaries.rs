@@ -94,7 +94,7 @@ const TUTORIAL: &[Summary] = &[
 const LIBRARY: &[Summary] = &[
     Summary::code("paxos", "server", "replicates a state machine of your own; it refines `agreed`"),
     Summary::code("paxos", "sequencer", "the stand-in for Paxos in checks of services; it refines `agreed`"),
-    Summary::code("lock", "locks", "the native locks; they refine `native`"),
+    Summary::code("lock", "locks", "native locks, not the server's; they refine `native`"),
     Summary::code("lock", "service", "the native locks together with the data tree"),
     Summary::model("lock", "native", "mutexes, semaphores and read/write locks, with lock-delay"),
 ];

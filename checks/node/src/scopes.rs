@@ -31,7 +31,16 @@ impl Checked {
     pub fn bounds(&self) -> String {
         let scope = self.model.scope();
         let Setup { nodes, wiring, .. } = &scope.config.server;
-        let (log, mut text) = (&nodes[0].log, scope.to_string());
+        let log = &nodes[0].log;
+
+        // The world counts clients as replicas, and does not see the requests in their scripts.
+        let mut text = scope
+            .to_string()
+            .replacen(" replicas", " processes (servers and clients)", 1)
+            .replace(", no requests", "")
+            .replace("Server(Tick) fires", "clock ticks")
+            .replace(", no cuts", ", no link is cut")
+            .replace("connections, 0 cut", "client connections that never break");
         text += &format!("; voters: {}, observers: {}, server 0 is elected", log.replicas, log.observers);
         text.extend((!wiring.has_heartbeats).then_some(", nodes send no heartbeats"));
         text.extend(wiring.dead_link.map(|[one, other]| format!(", no link between {one} and {other}")));

@@ -74,7 +74,8 @@ function Progress({ checks }: { checks: CheckRecord[] }) {
     <div class="progress">
       <p>
         Results of <b>{count(checks.length - notRun.length, "check")}</b> that ran here{period}. A property is <i>complete</i> if it holds in every
-        state within the stated bounds. That is not a proof for larger systems.
+        state within the stated bounds. That is not a proof for larger systems. Code <i>refines</i> a model if each of its steps is a step of the
+        model, or a <i>stutter</i>, which changes nothing there. Totals count distinct properties and defects, each once for all its scopes and models.
       </p>
       {rest.length > 0 && (
         <details open={times.length === 0}>
@@ -193,7 +194,7 @@ function OneProtocol({ protocol }: { protocol: Protocol }) {
 function SubjectLink({ protocol, subject }: { protocol: Protocol; subject: Subject }) {
   return (
     <Link page="verified" id={protocol.name} settings={{ subject: subjectKey(subject) }}>
-      {nameIn(protocol, subject)}
+      <span title={subject.says}>{nameIn(protocol, subject)}</span>
     </Link>
   );
 }
