@@ -401,7 +401,9 @@ impl Engine {
             ELECTION => self.suspect_leader(),
             Timer::Tick => {
                 for connection in self.reads.tick(self.driver.machine()) {
-                    self.handle_command(Command::Client(keep_alive(connection), self.outputs.now));
+                    if self.outputs.take_keep_alive(connection) {
+                        self.handle_command(Command::Client(keep_alive(connection), self.outputs.now));
+                    }
                 }
 
                 self.outputs.links.observe(self.driver.machine());

@@ -5,13 +5,17 @@ use super::status::Status;
 use super::timers::{ELECTION, Timers};
 use crate::peers::Links;
 use crate::recorder::Recorder;
-use quorate_core::node::{ClientRequest, Message, Node, Notice, Probe, Timer, Write};
+use quorate_core::node::{ClientRequest, ConnectResponse, Message, Node, Notice, Probe, Timer, Write};
 use quorate_core::paxos;
 use quorate_machine::{Connection, NodeId, RequestId, Shell};
 use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
+
+/// The most pings that the engine sends for a waiting client within its session timeout.
+const KEEP_ALIVES_PER_TIMEOUT: u32 = 10;
 
 pub(super) struct Outputs {
     /// The time at which the current batch of inputs began.
@@ -35,6 +39,9 @@ pub(super) struct Client {
     messages: UnboundedSender<Message>,
     /// The requests other than pings that wait for their replies, oldest first.
     unanswered: VecDeque<Unanswered>,
+    /// `None` until the handshake is answered.
+    session_timeout: Option<Duration>,
+    kept_alive_at: Instant,
 }
 
 struct Unanswered {
@@ -52,7 +59,21 @@ impl Outputs {
     }
 
     pub(super) fn open(&mut self, connection: Connection, messages: UnboundedSender<Message>) {
-        self.clients.insert(connection, Client { messages, unanswered: VecDeque::new() });
+        let client =
+            Client { messages, unanswered: VecDeque::new(), session_timeout: None, kept_alive_at: self.now };
+        self.clients.insert(connection, client);
+    }
+
+    /// Returns whether a waiting client is due for a keep-alive ping, and if so starts the next interval.
+    pub(super) fn take_keep_alive(&mut self, connection: Connection) -> bool {
+        let Some(client) = self.clients.get_mut(&connection) else { return false };
+        let Some(timeout) = client.session_timeout else { return false };
+
+        let is_due = self.now >= client.kept_alive_at + timeout / KEEP_ALIVES_PER_TIMEOUT;
+        if is_due {
+            client.kept_alive_at = self.now;
+        }
+        is_due
     }
 
     /// Starts timing a client's request, or unregisters its connection if that has ended. Returns
@@ -87,6 +108,13 @@ impl Outputs {
     /// a closed connection is dropped.
     fn send_to_client(&mut self, connection: Connection, message: Message) {
         let Some(client) = self.clients.get_mut(&connection) else { return };
+        if let Message::Connected(_, response) = message
+            && let ConnectResponse::Open { timeout_ms, .. } | ConnectResponse::ReadOnly { timeout_ms, .. } =
+                response
+        {
+            client.session_timeout = Some(Duration::from_millis(timeout_ms.into()));
+        }
+
         if let Message::Reply { xid, .. } = &message
             && let Some(request) = client.unanswered.pop_front_if(|request| request.xid == *xid)
         {
