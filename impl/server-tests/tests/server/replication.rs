@@ -95,6 +95,8 @@ fn an_observer_serves_clients_and_makes_no_quorum() {
     cluster.start_all();
     assert_eq!(count(&cluster[2]), 20);
 
+    // A slow start may also have lacked a quorum.
+    let log_lengths = [0, 1, 2].map(|at| cluster[at].log().len());
     cluster[1].kill();
     let unreachable = format!("unreachable: server 2 ({}: Connection refused", cluster[1].peer_addr());
     for at in [0, 2] {
@@ -103,7 +105,7 @@ fn an_observer_serves_clients_and_makes_no_quorum() {
             &["no quorum: 1 of 2 voters are available, and 2 are needed", &unreachable],
         );
         assert_eq!(cluster[at].get("/healthz").unwrap().0, 200);
-        assert_eq!(cluster[at].log().matches("not ready: no quorum").count(), 1);
+        assert_eq!(cluster[at].log()[log_lengths[at]..].matches("not ready: no quorum").count(), 1);
     }
     cluster.start_all();
     assert_eq!(count(&cluster[2]), 20);

@@ -148,9 +148,9 @@ fn cluster_numbers(port: &Port, status: &Status) -> Vec<(&'static str, u64)> {
     vec![
         quorum_size,
         ("learners", connected),
+        ("synced_followers", health.voting_peers() as u64),
         // ZooKeeper's name for the learners up to 3.5.
         ("followers", connected),
-        ("synced_followers", health.voting_peers() as u64),
         ("synced_observers", observers),
         ("pending_syncs", status.pending_syncs),
         ("leader_uptime", leading_since.elapsed().as_millis() as u64),

@@ -7,13 +7,15 @@ use crate::zookeeper::installed::{SUPER, ZooKeeper};
 use quorate_server_fixtures::client::{
     Answer, Client, EPHEMERAL, PERSISTENT, acl, create, delete, exists, get,
 };
-use quorate_server_fixtures::cluster::{Cluster, Port, Server, wait_until};
+use quorate_server_fixtures::cluster::{Cluster, Port, Server, wait_for, wait_until};
 use quorate_server_fixtures::operator::{assert_fails, files, quorated, seed};
 use quorate_wire::zookeeper::{Operation, opcode};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use workload::{dump, super_user, write};
+
+const CONFIG: &str = "/zookeeper/config";
 
 fn import(voters: usize, source: &Path, flags: &str) -> Cluster {
     let settings = format!("super_digest = '{}'\ncontainer_ms = 3600000", SUPER.1);
@@ -45,14 +47,25 @@ fn a_client_reads_the_same_data_access_lists_and_stats() {
     let rounds = if is_full_tier() { 1000 } else { 20 };
     let Some(zookeeper) = ZooKeeper::start_with(&format!("snapCount={}", rounds * 50)) else { return };
     write(zookeeper.addr(), rounds, &mut seeded());
-    let (expected, dir) = (dump(zookeeper.addr()), zookeeper.kill());
+    let mut expected = dump(zookeeper.addr());
+    let dir = zookeeper.kill();
     let data = dir.path().join("data/version-2");
     let (before, snapshots) = (files(&data), named(&data, "snapshot."));
     println!("{} nodes, {} snapshots", expected.len(), snapshots.len());
     assert!(expected.len() > rounds * 100 && snapshots.len() > 1);
 
     let cluster = import(3, &dir.path().join("data"), "");
+
+    // Unlike the standalone source, a cluster lists its members.
+    let listed = wait_for("the list of members", || {
+        dump(cluster[2].zk_addr())
+            .remove(CONFIG)
+            .filter(|[node, _]| node.data().unwrap().starts_with(b"server.1="))
+    });
+    let standalone = expected.insert(CONFIG.into(), listed).unwrap();
     assert_same(&cluster[2], &expected);
+    expected.insert(CONFIG.into(), standalone);
+
     assert!(files(&data) == before, "the source has changed");
     let mut client = Client::connect(cluster[0].zk_addr());
     client.ok(create("/round-0/next-", b"", 2));
@@ -169,7 +182,7 @@ fn the_log_of_an_ensemble_is_followed_across_epochs() {
     assert!(zxid >> 32 >= 2, "{zxid:#x}");
     let (mut expected, dir) = (dump(second.addr()), second.kill());
     let server = &import(1, &dir.path().join("data"), "")[0];
-    let (path, config) = dump(server.zk_addr()).remove_entry("/zookeeper/config").unwrap();
+    let (path, config) = dump(server.zk_addr()).remove_entry(CONFIG).unwrap();
     assert_eq!(config[0].stat().data_length, 0);
     assert_ne!(expected.insert(path, config).unwrap()[0].stat().data_length, 0);
     assert_same(server, &expected);

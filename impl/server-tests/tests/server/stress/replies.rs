@@ -27,6 +27,8 @@ fn write_overtakes_listings(leader: &Server, clients: &mut [Client], writer: &mu
         client.send(Operation::Sync("/"));
     }
     for client in clients.iter_mut() {
+        // A reply may come after all others, which takes long on a loaded machine.
+        client.stream.get_ref().set_read_timeout(Some(5 * DEADLINE)).unwrap();
         client.send(children("/parent"));
         client.flush().unwrap();
     }

@@ -97,6 +97,9 @@ impl ZooKeeper {
             .stderr(Stdio::null())
             .spawn();
         let server = ZooKeeper { _process: Process(process.unwrap()), port, dir };
+
+        // On a loaded machine, each of these two steps can take most of a deadline.
+        wait_until("ZooKeeper to listen", || dial(server.addr()).is_ok());
         wait_until("ZooKeeper to serve", || server.is_serving().unwrap_or(false));
         server
     }

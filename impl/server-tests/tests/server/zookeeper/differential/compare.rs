@@ -100,7 +100,7 @@ impl Comparison {
         our_stats.into_iter().zip(their_stats).try_for_each(|stats| self.stats(stats.into()))
     }
 
-    fn write(&mut self, [ours, theirs]: Both<i64>) -> Result<(), String> {
+    pub(super) fn write(&mut self, [ours, theirs]: Both<i64>) -> Result<(), String> {
         let last = self.zxids.last_key_value().unwrap();
         if ours <= *last.0 || theirs <= *last.1 {
             return Err(format!("a write has the zxids {:?}, after {last:?}", (ours, theirs)));

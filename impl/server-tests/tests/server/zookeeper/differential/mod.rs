@@ -12,7 +12,7 @@ use crate::environment::{is_full_tier, seed};
 use compare::Comparison;
 use draw::{Draw, Request, WatchClass};
 use quorate_server_fixtures::client::{
-    Answer, Client, EVENT_XID, PING_XID, expect_end, get, new_session, set,
+    Answer, Client, EVENT_XID, PING_XID, exists, expect_end, get, new_session, set,
 };
 use quorate_server_fixtures::cluster::{Cluster, wait_until};
 use quorate_wire::zookeeper::{Connect, Operation, opcode};
@@ -69,14 +69,16 @@ fn random_requests_get_zookeepers_replies_and_events() {
 
 impl Run {
     /// The standalone ZooKeeper lists no members, so it gets our list.
-    fn copy_members(&self) {
+    fn copy_members(&mut self) {
         const CONFIG: &str = "/zookeeper/config";
         let mut ours = Client::connect(self.cluster[0].zk_addr());
         wait_until("the list of members", || ours.ok(get(CONFIG)).data() != Some(&[]));
 
         let mut theirs = Client::connect(self.zookeeper.addr());
         theirs.ok(Operation::Auth { scheme: "digest", credentials: Some(SUPER.0.as_bytes()) });
-        theirs.ok(set(CONFIG, ours.ok(get(CONFIG)).data().unwrap()));
+        let list = ours.ok(get(CONFIG));
+        let copy = theirs.ok(set(CONFIG, list.data().unwrap()));
+        self.comparison.write([ours.ok(exists(CONFIG)).stat().mzxid, copy.stat().mzxid]).unwrap();
 
         ours.ok(Operation::CloseSession);
         theirs.ok(Operation::CloseSession);
