@@ -1,8 +1,8 @@
-//! Rolling upgrades from the release that introduced the data directory, and from the last one without sync marks.
+//! Rolling upgrades from the release that introduced the data directory, the last one without sync marks, and the last one of format 1.
 //!
 //! This is a program of its own, which only `cargo test --workspace --test first_release` builds. It builds those releases' `quorated`
-//! from the git history, unless `QUORATE_FIRST_RELEASE` and `QUORATE_UNMARKED_RELEASE` give their paths. The argument `first` or
-//! `unmarked` selects one release.
+//! from the git history, unless `QUORATE_FIRST_RELEASE`, `QUORATE_UNMARKED_RELEASE` and `QUORATE_FORMAT_1_RELEASE` give their paths.
+//! The argument `first`, `unmarked` or `format-1` selects one release.
 
 use quorate_server_fixtures::client::{Client, set};
 use quorate_server_fixtures::cluster::{Cluster, Server, program, wait_for, wait_until};
@@ -15,11 +15,13 @@ use std::process::Command;
 
 const FIRST: &str = "093f4ee486fef3f3c9b9aaf53928545ce15e44d0";
 const UNMARKED: &str = "036c67290af3df9bdb13c1e0ccd42d2d3b6b9447";
+const FORMAT_1: &str = "473da84db6edfa741e9caec42743dc9e7849f40c";
 
 fn main() {
     let selected = std::env::args().nth(1);
+    let is_selected = |name| selected.as_deref().is_none_or(|selected| selected == name);
 
-    if selected.as_deref() != Some("unmarked") {
+    if is_selected("first") {
         let old = release("QUORATE_FIRST_RELEASE", FIRST);
         a_rolling_upgrade_under_load_loses_no_write_and_no_session(&old);
         println!("A rolling upgrade from the first release has lost no write and no session");
@@ -28,7 +30,7 @@ fn main() {
         println!("The membership has changed only without the first release");
     }
 
-    if selected.as_deref() != Some("first") {
+    if is_selected("unmarked") {
         let old = release("QUORATE_UNMARKED_RELEASE", UNMARKED);
         a_rolling_upgrade_under_load_loses_no_write_and_no_session(&old);
         println!("A rolling upgrade from the release without marks has lost no write and no session");
@@ -41,6 +43,14 @@ fn main() {
         the_old_release_reads_a_mark(&old);
         old_directories_and_backups_open(&old);
         println!("That release has read a mark, and its directory and its backup have opened");
+    }
+
+    if is_selected("format-1") {
+        let old = release("QUORATE_FORMAT_1_RELEASE", FORMAT_1);
+        a_rolling_upgrade_under_load_loses_no_write_and_no_session(&old);
+        jvm_flags_do_not_disturb_a_rolling_upgrade(&old);
+        old_directories_and_backups_open(&old);
+        println!("A rolling upgrade from format 1 has kept its writes, sessions and access control");
     }
 }
 
@@ -127,7 +137,8 @@ fn a_rolling_upgrade_under_load_loses_no_write_and_no_session(old: &Path) {
     assert!(cluster.servers.iter().all(|server| audit(server.zk_addr()) >= acknowledged));
 
     let server = &mut cluster[0];
-    wait_until("the new format", || server.metric("quorate_format") >= Some(1));
+    wait_until("the new format", || server.metric("quorate_format") >= Some(2));
+    assert_eq!(server.metric("quorate_quota_bytes"), Some(0));
     quorated(server.dir(), &format!("snapshot save backup --addr {}", server.http_addr())).unwrap();
     Rest::new(server.http_addr()).put("kv/newer", "record");
     server.stop();

@@ -20,6 +20,7 @@ pub(crate) const MAIN: Page = Page {
     flags: "--measure",
     benches: &[
         ("server", "cargo bench --bench peers -- --summary"),
+        ("data", "cargo bench --bench peers -- --summary data"),
         ("engine", "cargo run --profile bench --bin engine_peers"),
         ("paxos", "cargo bench --bench paxos -- --summary"),
         ("lock", "cargo bench --bench lock -- --summary"),

@@ -1,7 +1,7 @@
 //! Writes with slow syncs beside ZooKeeper, and four kinds of failover beside the `quorated` that `QUORATE_BASELINE` names.
 
 use crate::cluster::SERVERS;
-use crate::system::{Addresses, System};
+use crate::system::{Addresses, System, quorated};
 use crate::table::{median, number, render};
 use anyhow::Result;
 use quorate_server_fixtures::client::{Client, new_session, set};
@@ -102,7 +102,7 @@ fn measure_slow_syncs(system: System, plan: &Plan) -> Result<Vec<String>> {
 
 fn failovers(plan: &Plan) -> Result<String> {
     let mut head = vec!["failover in ms, median (slowest), after".to_owned(), "quorated".to_owned()];
-    let mut programs = vec![PathBuf::from(env!("CARGO_BIN_EXE_quorated"))];
+    let mut programs = vec![PathBuf::from(quorated()?.get_program())];
     if let Some(baseline) = std::env::var_os("QUORATE_BASELINE") {
         head.push("baseline".to_owned());
         programs.push(std::fs::canonicalize(baseline)?);

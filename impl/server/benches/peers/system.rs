@@ -174,7 +174,7 @@ impl System {
 }
 
 /// The program that `QUORATE_PROGRAM` names, or else the one that cargo has built with this bench.
-fn quorated() -> Result<Command> {
+pub(crate) fn quorated() -> Result<Command> {
     let program = std::env::var("QUORATE_PROGRAM").unwrap_or(env!("CARGO_BIN_EXE_quorated").to_owned());
     let path = fs::canonicalize(&program).with_context(|| format!("cannot find the program {program}"))?;
     Ok(Command::new(path))
