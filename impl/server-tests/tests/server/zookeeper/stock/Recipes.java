@@ -179,7 +179,7 @@ public class Recipes {
     static void recipes(String hosts) throws Exception {
         for (int first = 0; first < 3; first++) CLIENTS.add(connect(hosts, first));
         Rest semaphore = semaphore(), cache = cache(), latch = latch(), mutex = mutex();
-        Rest config = () -> check(CLIENTS.get(0).getConfig().forEnsemble().length == 0, "a configuration");
+        Rest config = () -> check(new String(CLIENTS.get(0).getConfig().forEnsemble()).contains("server.3="), "no list of members");
         System.out.println("kill");
         INPUT.readLine();
         waitUntil(() -> STATES.contains(ConnectionState.RECONNECTED));
