@@ -52,6 +52,7 @@ fn a_full_catalog_keeps_its_sessions_locks_and_health() {
     cluster[0].add_args(&["--quota-bytes", "1kB"]);
     cluster.start_all();
     wait_until("the quota", || cluster[0].metric("quorate_quota_bytes") == Some(1000));
+    cluster[0].wait_for_log("of the quota of 1000 bytes is used");
 
     let mut rest = Rest::new(cluster[0].http_addr());
     let large_session = format!(r#"{{"Name": "{}"}}"#, "x".repeat(3000));

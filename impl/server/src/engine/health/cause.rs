@@ -14,12 +14,13 @@ pub(crate) enum Cause {
     NoLeader,
     NoVote,
     SlowDisk,
+    Quota,
     OlderRelease,
 }
 
 impl Cause {
     /// The causes that a server can find in itself.
-    pub(crate) const OWN: [Cause; 10] = [
+    pub(crate) const OWN: [Cause; 11] = [
         Cause::Stopping,
         Cause::Forgotten,
         Cause::Diverged,
@@ -30,6 +31,7 @@ impl Cause {
         Cause::NoLeader,
         Cause::NoVote,
         Cause::SlowDisk,
+        Cause::Quota,
     ];
 
     /// The stable name in metrics and JSON.
@@ -46,13 +48,14 @@ impl Cause {
             Cause::NoLeader => "no_leader",
             Cause::NoVote => "no_vote",
             Cause::SlowDisk => "slow_disk",
+            Cause::Quota => "quota",
             Cause::OlderRelease => "older_release",
         }
     }
 
     /// Whether a member stays ready despite it.
     pub(crate) fn is_warning(self) -> bool {
-        matches!(self, Cause::SlowDisk | Cause::OlderRelease)
+        matches!(self, Cause::SlowDisk | Cause::Quota | Cause::OlderRelease)
     }
 
     /// Whether no quorum can count on such a member, even if it has a vote.

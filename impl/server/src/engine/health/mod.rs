@@ -36,6 +36,13 @@ impl Health {
         let peers = links.iter().map(|peer| MemberHealth::of_peer(peer, report_of(peer), configuration));
 
         let mut health = Health { own, problem: None, peers: peers.collect() };
+        // Every member stores the same data.
+        for member in health.peers.iter_mut().chain([&mut health.own]) {
+            if member.problem.is_none() {
+                member.problem = quota_warning(status);
+            }
+        }
+
         health.problem = health.explain_own(status, links);
         health
     }
@@ -110,6 +117,13 @@ impl Health {
         }
         problem
     }
+}
+
+fn quota_warning(status: &Status) -> Option<Problem> {
+    let quota = status.quota.filter(|quota| status.stored_bytes >= quota / 10 * 9)?;
+    let text =
+        format!("90 % or more of the quota of {quota} bytes is used: delete data, or raise --quota-bytes");
+    Some(Problem::new(Cause::Quota, text))
 }
 
 fn describe_outage(peer: &MemberHealth) -> Option<String> {
