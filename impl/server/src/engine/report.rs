@@ -19,6 +19,7 @@ pub(super) struct Report {
     last_leader: Option<u64>,
     not_ready_reason: Condition,
     refusal: Condition,
+    quota: Condition,
     faulty_peers: Condition,
 }
 
@@ -72,6 +73,11 @@ impl Report {
         }
         if let Some(refusal) = self.refusal.update(explain_refusal(status), now) {
             warn!("{refusal}");
+        }
+
+        let quota = health.problem.as_ref().filter(|problem| problem.cause == Cause::Quota);
+        if let Some(warning) = self.quota.update(quota.map(|problem| problem.text.clone()), now) {
+            warn!("{warning}");
         }
     }
 }
