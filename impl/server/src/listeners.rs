@@ -97,7 +97,10 @@ impl Listeners {
 
     /// Fails if a port is missing. It is called once the cluster is known to need all configured ports.
     pub(crate) fn require_deferred_ports(&mut self) -> Result<()> {
-        self.deferred_error.take().map_or(Ok(()), Err)
+        match self.deferred_error.take() {
+            Some(error) => Err(error),
+            None => Ok(()),
+        }
     }
 
     /// Prints the one line of standard output, such as `listening zookeeper=127.0.0.1:2181 http=127.0.0.1:8500`.

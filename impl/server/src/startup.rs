@@ -51,8 +51,10 @@ pub(crate) struct Opened {
 
 /// Opens the data directory. Its members take precedence over those of the configuration.
 pub(crate) fn open(config: &Config, origin: &Origin) -> Result<Opened> {
-    origin::record(&config.data_dir, origin)
-        .map_err(|error| error.downcast().map_or_else(|other| other, advise))?;
+    origin::record(&config.data_dir, origin).map_err(|error| match error.downcast() {
+        Ok(known) => advise(known),
+        Err(other) => other,
+    })?;
 
     // The cluster id must match only if the user has named the cluster.
     let open = if config.cluster_name.is_some() { Storage::open_exact } else { Storage::open };

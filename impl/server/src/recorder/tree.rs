@@ -118,7 +118,10 @@ pub(super) fn reply(digests: Digests, body: &Body) -> Value {
         Body::Stat(stat) | Body::Data(_, stat) | Body::Acl(_, stat) => json!({ "node": node(stat) }),
         Body::Children(names, stat) => listing(digests, names.iter().map(String::as_str), stat),
         Body::Listing(names, stat) => listing(digests, names.iter(), stat),
-        _ => result(digests, body).map_or_else(|| json!({}), |result| json!({ "result": result })),
+        _ => match result(digests, body) {
+            Some(result) => json!({ "result": result }),
+            None => json!({}),
+        },
     }
 }
 

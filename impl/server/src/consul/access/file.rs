@@ -217,7 +217,8 @@ impl AclFile {
     async fn read(&self) -> Result<String, String> {
         let path = self.path.clone();
         let task = tokio::task::spawn_blocking(move || text::read(&path));
-        task.await.map_err(|error| error.to_string())?.map_err(|error| format!("{error:#}"))
+        let loaded = task.await.map_err(|error| error.to_string())?;
+        loaded.map_err(|error| format!("{error:#}"))
     }
 
     async fn apply(self: &Arc<Self>, contents: Result<String, String>) -> Result<()> {

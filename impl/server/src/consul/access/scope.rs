@@ -95,8 +95,11 @@ impl Scope {
     }
 
     pub(super) fn new(rules: BTreeMap<Resource, Rules>) -> Scope {
+        let mut hasher = blake3::Hasher::new();
+        hasher.update(format!("{rules:?}").as_bytes());
+
         let mut digest = [0; 8];
-        blake3::Hasher::new().update(format!("{rules:?}").as_bytes()).finalize_xof().fill(&mut digest);
+        hasher.finalize_xof().fill(&mut digest);
         Scope { is_unrestricted: false, rules, digest: u64::from_le_bytes(digest) }
     }
 

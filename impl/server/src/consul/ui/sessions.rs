@@ -22,5 +22,6 @@ pub(super) fn list(view: &View) -> Value {
         [&format!("{:#x}", id.0), "ZooKeeper", "", "", &timeout].map(str::to_owned)
     });
 
-    view.page(consul.chain(zookeeper).filter(|cells| view.finds(cells)), |cells| json!(cells))
+    let found = consul.chain(zookeeper).filter(|cells| view.finds(cells));
+    view.page(found, |cells| json!(cells))
 }
