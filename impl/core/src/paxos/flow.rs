@@ -156,7 +156,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             let was_quiet = std::mem::replace(&mut progress.quiet, true);
 
             if was_quiet && progress.matched < next {
-                progress.sent = progress.matched;
+                self.rewind(peer);
                 effects.send(peer, Message::Commit { ballot, chosen });
                 self.send_backlog(peer, 1, effects);
             }

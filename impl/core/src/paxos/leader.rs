@@ -63,23 +63,22 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return;
         }
 
-        // Borrowed again, because `free_slots` needed the whole replica.
-        let Replica { config, role: Role::Leader(leader), .. } = self else { return };
-        leader.weight += command.weight();
-        // The no-op is only a placeholder, which the command overwrites.
-        push_in_place(&mut leader.queue, || Value::Noop, Value::Command(command));
+        self.stage(command);
 
+        let Replica { config, role: Role::Leader(leader), .. } = self else { return };
         let is_heavy = config.message_bytes > 0 && leader.weight >= u64::from(config.message_bytes);
         if (leader.queue.len() >= batch || is_heavy) && self.free_slots() > 0 {
             self.flush(effects);
         }
     }
 
-    /// Queues a command that has passed `admit`. The caller must call `flush` before the next input.
+    /// Queues a command that has passed `admit`. Unless a batch is forming, `flush` must follow before the next input.
+    #[inline(always)]
     pub(crate) fn stage(&mut self, command: C) {
         if let Role::Leader(leader) = &mut self.role {
             leader.weight += command.weight();
-            leader.queue.push(Value::Command(command));
+            // The no-op is only a placeholder, which the command overwrites.
+            push_in_place(&mut leader.queue, || Value::Noop, Value::Command(command));
         }
     }
 
