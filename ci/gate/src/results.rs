@@ -49,6 +49,17 @@ pub(crate) fn compare(root: &Path, json: &Path) -> Result<()> {
     fail_on(&problems)
 }
 
+/// Fails if a limit cut a search whose results are in the file `json`. `quorate check` itself accepts that in the deep tier.
+pub(crate) fn require_uncut(json: &Path) -> Result<()> {
+    let mut problems = Vec::new();
+    for (check, row) in summarise(json)? {
+        if row.contains("bounded=") {
+            problems.push(format!("{check}: a limit cut the search; make the scope smaller"));
+        }
+    }
+    fail_on(&problems)
+}
+
 /// Whether the trace in `file` violates its property without a reason. A panic is its own reason.
 fn lacks_reason(file: &Path) -> Result<bool> {
     let text = fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
@@ -130,7 +141,7 @@ fn differences(pinned: &Table, found: &Table) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{FILE, compare, pin};
+    use super::{FILE, compare, pin, require_uncut};
     use crate::fixture::{Fixture, assert_fails};
 
     fn result(scope: &str, property: &str, verdict: &str) -> String {
@@ -139,6 +150,17 @@ mod tests {
             "property": property, "verdict": verdict, "unique_states": 120,
         });
         format!("{line}\n")
+    }
+
+    #[test]
+    fn a_cut_search_fails() {
+        let fixture = Fixture::new();
+        let check = |json: &str| require_uncut(&fixture.write("run.json", json).root.join("run.json"));
+        let complete = result("a", "S1", "complete");
+
+        check(&complete).unwrap();
+        assert_fails(check(&(complete + &result("b", "S1", "bounded"))), "tree/b: a limit cut the search");
+        assert_fails(check(""), "contains no result");
     }
 
     #[test]

@@ -5,7 +5,7 @@ use super::words::Change;
 use super::{Event, Options};
 use crate::scope::{Sampled, sampled};
 use crate::shared::{Weights, draw};
-use quorate::engine::{Limits, Stop};
+use quorate::engine::Stop;
 use quorate::foreign::{Replayed, ReplayedState};
 use quorate::registry::{Expect, Registry, Search};
 use quorate::simulate::Random;
@@ -157,6 +157,12 @@ pub fn contested() -> Cluster {
     }
 }
 
+/// Like [`contested`], with two voters and three campaigns: small enough for a complete search.
+fn contested_by_two() -> Cluster {
+    let budgets = Budgets { campaigns: 3, ..contested().budgets };
+    Cluster { removed_leaders_stop: true, ..two_voters(budgets, &[Change::Remove(2), Change::Learn(2)]) }
+}
+
 fn searched(scope: &str, says: &str, cluster: Cluster) -> Search<Replayed<Cluster>> {
     let Budgets { campaigns, proposals, reads, changes, .. } = cluster.budgets;
     let bounds = [("campaigns", campaigns), ("commands", proposals), ("reads", reads), ("changes", changes)];
@@ -232,7 +238,6 @@ pub fn register(registry: &mut Registry) {
     let expect = Expect::Violated { steps: None };
     let leased = Sampled { property: "fresh-reads", seeds: 0..1_000, expect, triggered: &[], ..leased };
     registry.add(sampled(leased, cluster, pick).in_tier(Tier::Full));
-    let says = "three voters: two candidates, a command, a voter that is removed or made a learner";
-    let limits = Limits { depth: Some(13), ..Limits::default() };
-    registry.add(searched("contested", says, contested()).limits(limits).deep());
+    let says = "two voters: three campaigns, a command, a voter that is removed or made a learner";
+    registry.add(searched("contested", says, contested_by_two()).deep());
 }

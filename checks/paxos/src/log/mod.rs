@@ -36,10 +36,7 @@ use super::{
     refine::claim::{Refining, form, refining},
 };
 use history::Scope;
-use quorate::{
-    engine::Limits,
-    registry::{Registry, Search},
-};
+use quorate::registry::{Registry, Search};
 use quorate_core::paxos::TimerKind;
 use scopes::Named;
 
@@ -62,16 +59,12 @@ pub fn register_searches(registry: &mut Registry) {
         registry.add(complete(named).rust(USES, &format!("refining(scopes::{function}())")).in_tier(tier));
     }
     for named in scopes::deep() {
-        registry.add(complete(named).deep().limits(DEEP));
+        registry.add(complete(named).deep());
     }
     for case in defects::all() {
         registry.add(case.check);
     }
 }
-
-/// The resource limits of one search under `--deep`.
-const DEEP: Limits =
-    Limits { seconds: Some(240.0), bytes: Some(6 << 30), states: None, depth: None, process: None };
 
 /// The complete search of a scope.
 #[inline]

@@ -3,10 +3,12 @@
 //! Each is the smallest scope that catches its planted defects. The table in `defects.rs` says which scope
 //! catches which defect, and which defects escape if one bound is lowered.
 
+mod deep;
 mod disks;
 mod mechanisms;
 mod properties;
 
+pub use deep::deep;
 pub use disks::*;
 pub use mechanisms::*;
 
@@ -286,52 +288,6 @@ pub fn tiered() -> Vec<(Tier, Named)> {
                 &DISKS_OF_ONE_LEADER,
             ),
         ),
-    ]
-}
-
-/// Larger scopes, for `--deep`. If a resource limit ends a search early, its result says so.
-pub fn deep() -> Vec<Named> {
-    let named = |mut scope: Scope, name, says, properties| {
-        scope.name = name;
-        Named { scope, says, properties }
-    };
-    let crash = || campaigns(crash(), 3);
-    let free = Scope { foretold: false, ..crash() };
-    let twice = Scope { crashes: 2, ..crash() };
-    vec![
-        named(two_slots(), "two-slots", "two leaders fill two slots and announce what is chosen", &WITH_NOOP),
-        named(
-            crash(),
-            "crash-of-3-ballots",
-            "three campaigns for one slot, and a crash that loses unsynced writes",
-            &WITH_CRASH,
-        ),
-        named(campaigns(duel(), 4), "duel-of-4-ballots", "four ballots for one slot", &SAFETY),
-        named(
-            campaigns(holes(), 3),
-            "holes-of-3-ballots",
-            "three leaders and two slots in flight",
-            &WITH_NOOP,
-        ),
-        named(
-            free,
-            "crash-at-any-time",
-            "three campaigns for one slot, and a crash of any replica, not chosen in advance",
-            &WITH_CRASH,
-        ),
-        named(
-            twice,
-            "two-crashes",
-            "three campaigns for one slot, and two crashes that lose unsynced writes",
-            &WITH_CRASH,
-        ),
-        named(
-            campaigns(new_disks(), 2),
-            "new-disks-of-2-ballots",
-            "new replicas admit each other, one may lose its disk, and two campaign",
-            &DISKS,
-        ),
-        named_mechanism(polite_quorum_check()),
     ]
 }
 

@@ -1,7 +1,7 @@
 //! The parts of the deep gate's steps `check` and `test`.
 
 use crate::job::{Job, quote};
-use crate::{listing, tree};
+use crate::{listing, results, tree};
 use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 
@@ -35,8 +35,10 @@ pub(super) fn check(job: &mut Job<'_>, part: &str) -> Result<()> {
         Some((protocol, scope)) => format!("{protocol} --deep --scope {}", quote(scope)?),
         None => part.trim_end_matches("/full").to_owned(),
     };
-    let json = quote(format!("{RESULTS}/{}.json", part.replace('/', "-")))?;
-    job.run(&format!("{QUORATE} check {selection} --json {json}")).map(drop)
+    let json = format!("{RESULTS}/{}.json", part.replace('/', "-"));
+    job.run(&format!("{QUORATE} check {selection} --json {}", quote(&json)?))?;
+
+    results::require_uncut(&job.root.join(json))
 }
 
 /// Each package that has a test program, and the doc tests.
