@@ -100,14 +100,14 @@ fn audit_accepts_a_correct_hash_and_detects_a_broken_one() {
 #[test]
 fn an_unknown_protocol_or_property_is_an_error_that_lists_the_valid_names() {
     let folder = Folder::new();
-    let ran = folder.run(&["check", "raft"]).exits(2);
+    let ran = folder.run(&["check", "zab"]).exits(2);
     assert!(
-        ran.stderr.contains("unknown protocol raft; expected one of paxos, lock, balance, node, calibration"),
+        ran.stderr.contains("unknown protocol zab; expected one of paxos, lock, balance, node, calibration"),
         "{}",
         ran.stderr
     );
-    let ran = folder.run(&["list", "raft"]).exits(2);
-    assert!(ran.stderr.contains("unknown protocol raft"), "{}", ran.stderr);
+    let ran = folder.run(&["list", "zab"]).exits(2);
+    assert!(ran.stderr.contains("unknown protocol zab"), "{}", ran.stderr);
     let ran = folder.run(&["check", "calibration", "--property", "PX-S1"]).exits(2);
     assert!(
         ran.stderr.contains("no selected check has the property PX-S1; other checks of "),
