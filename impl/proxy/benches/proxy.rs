@@ -127,12 +127,33 @@ fn errors(folder: &Path, which: usize, signal: &str, seconds: u32) -> f64 {
     })
 }
 
-fn main() {
-    let is_missing = |program: &&str| Command::new(program).arg("-v").output().is_err();
-    if let Some(program) = ["taskset", "haproxy", "nginx", "wrk"].into_iter().find(is_missing) {
-        return println!("skipped: {program} is not installed");
+/// What this bench needs and this machine lacks.
+fn missing() -> Vec<&'static str> {
+    let mut missing = vec!["taskset", "haproxy", "nginx", "wrk"];
+    missing.retain(|program| Command::new(program).arg("-v").output().is_err());
+
+    if std::thread::available_parallelism().is_ok_and(|cores| cores.get() < 2) {
+        missing.push("a second core");
     }
-    let is_full = std::env::args().any(|argument| argument == "--summary");
+    missing
+}
+
+fn main() {
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let has = |word: &str| arguments.iter().any(|argument| argument == word);
+    // `cargo bench WORD` passes its filter to every bench.
+    let has_filter = arguments.iter().any(|argument| !argument.starts_with('-'));
+    if has("--list") || (has_filter && !has("proxy")) {
+        return;
+    }
+
+    let missing = missing();
+    if !missing.is_empty() {
+        println!("Skipped the proxy beside HAProxy and nginx: this machine lacks {}.", missing.join(", "));
+        return;
+    }
+
+    let is_full = has("--summary");
     let (rounds, seconds, hang_seconds) = if is_full { (9, 2, 12) } else { (1, 1, 1) };
     let folder = tempfile::tempdir().expect("a temporary folder can be made");
     let (folder, mut samples) = (folder.path(), [const { Vec::new() }; 3]);

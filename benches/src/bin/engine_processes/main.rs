@@ -1,6 +1,6 @@
 //! Compares a search on two processes with the same search in one process with one thread. Linux only.
 //!
-//! `cargo run --profile bench --bin engine_processes [ROUNDS [SCOPE…]]` prints the medians of interleaved rounds, and
+//! `cargo run --release --bin engine_processes [ROUNDS [SCOPE…]]` prints the medians of interleaved rounds, and
 //! fails if the results differ. With the arguments `check` or `worker`, it is the program that is measured.
 
 use quorate::prelude::*;

@@ -21,7 +21,7 @@ pub(crate) const MAIN: Page = Page {
     benches: &[
         ("server", "cargo bench --bench peers -- --summary"),
         ("data", "cargo bench --bench peers -- --summary data"),
-        ("engine", "cargo run --profile bench --bin engine_peers"),
+        ("engine", "cargo run --release --bin engine_peers"),
         ("paxos", "cargo bench --bench paxos -- --summary"),
         ("lock", "cargo bench --bench lock -- --summary"),
         ("balance", "cargo bench --bench balance -- --summary"),
@@ -33,7 +33,7 @@ pub(crate) const HTTP: Page = Page {
     flags: "--measure --http",
     benches: &[
         ("consul", "cargo bench --bench peers -- consul"),
-        ("proxy", "cargo bench -p quorate-proxy -- --summary"),
+        ("proxy", "cargo bench --bench proxy -- --summary"),
     ],
 };
 

@@ -30,6 +30,7 @@ mod table;
 mod zookeeper;
 
 use anyhow::{Result, bail};
+use std::path::Path;
 use std::time::Duration;
 use system::System;
 
@@ -83,9 +84,16 @@ async fn main() -> Result<()> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     // Dropping the run kills the servers and deletes their directories.
     tokio::select! {
-        result = run(&arguments) => result,
+        result = run(&arguments) => result?,
         _ = tokio::signal::ctrl_c() => bail!("interrupted"),
     }
+
+    // Plain `cargo bench` runs this bench last, so the page of the earlier ones has scrolled away.
+    let plots = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("criterion").join("index.html");
+    if arguments == ["--bench"] && plots.exists() {
+        println!("The plots of the libraries and the engine: {}", plots.display());
+    }
+    Ok(())
 }
 
 async fn run(arguments: &[String]) -> Result<()> {
@@ -110,7 +118,8 @@ async fn run(arguments: &[String]) -> Result<()> {
     } else if has("--summary") || has("consul") || has("agents") || has("stress") {
         (MEASUREMENT, DATA, &System::ALL[..])
     } else {
-        println!("A brief run without peers. `cargo bench --bench peers -- --summary` compares with them.\n");
+        println!("Skipped ZooKeeper, etcd and Consul: this is a brief run.");
+        println!("To compare with them, run `cargo bench --bench peers -- --summary`, or `-- consul`.\n");
         (BRIEF, DATA_BRIEF, &[System::Quorated][..])
     };
     if load || failover {
