@@ -28,10 +28,6 @@ pub fn wait_past(ms: u64) {
     wait_for(|| began.elapsed() >= Duration::from_millis(ms));
 }
 
-pub fn is_full_tier() -> bool {
-    std::env::var("QUORATE_TIER").is_ok_and(|tier| tier == "full" || tier == "deep")
-}
-
 /// A loopback address that nothing else uses, even after its server has died.
 pub fn unused_address() -> String {
     static PORT: AtomicU16 = AtomicU16::new(18_080);

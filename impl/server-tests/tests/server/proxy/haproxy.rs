@@ -1,8 +1,9 @@
 //! The proxy beside HAProxy. Both have the same checks and timeouts, and serve the same three nginx processes at
 //! the same time. The full tier runs every fault, and `--nocapture` shows the counts.
 
+use crate::environment::is_full_tier;
 use crate::zookeeper::installed::succeeds;
-use quorate_server_fixtures::proxy::{Process, is_full_tier, route, unused_address, wait_for, wait_past};
+use quorate_server_fixtures::proxy::{Process, route, unused_address, wait_for, wait_past};
 use quorate_server_fixtures::wire::{GET, POST, Wire, outcome};
 use quorate_skip::require;
 use rustix::process::Signal;

@@ -1,7 +1,8 @@
 //! Requests and bodies that take their time.
 
+use crate::environment::is_full_tier;
 use quorate_server_fixtures::instances::Instance;
-use quorate_server_fixtures::proxy::{Process, is_full_tier, route, wait_past};
+use quorate_server_fixtures::proxy::{Process, route, wait_past};
 use quorate_server_fixtures::wire::{Wire, outcome, scripted};
 
 #[test]
