@@ -21,6 +21,9 @@ pub(super) const PROGRAMS: [Program; 2] = [
     Program { package: "quorate-server", directory: "impl/server" },
 ];
 
+/// What the installed `quorate` checks: a refinement by shipped code, and a defect, whose trace the explorer then serves.
+const CHECKS: [&str; 2] = ["paxos --scope short-duel", "naive-n1 --quick"];
+
 /// Packages every member of the workspace, and builds each from its package alone.
 pub(super) fn package(job: &mut Job<'_>) -> Result<()> {
     let scratch = tempfile::tempdir()?;
@@ -78,29 +81,31 @@ fn unpack(job: &mut Job<'_>, scratch: &Path) -> Result<BTreeMap<String, PathBuf>
         }
         unpacked.insert(package.name.to_string(), path);
     }
-    // Packaging drops the build profiles, and an unoptimised search would take an hour. So copy the profiles
-    // from the end of the root manifest.
+    // Packaging drops the build profiles. With those of the root manifest, both installations share their dependencies.
     let manifest = fs::read_to_string(job.root.join("Cargo.toml"))?;
     config += manifest.find("\n[profile.").map_or("", |start| &manifest[start..]);
     fs::write(scratch.join("config.toml"), config)?;
     Ok(unpacked)
 }
 
-/// Installs and runs the programs. `source` gives the arguments of `cargo install` for a package. All installations use the
-/// debug profile and one target directory, so third-party crates are built only once.
+/// Installs and runs the programs. `source` gives the arguments of `cargo install` for a package. All installations are
+/// unoptimised and share a target directory: this step tests what the sources contain, and `check` runs the release build.
 fn install_and_try(job: &mut Job<'_>, source: impl Fn(&str) -> Result<String>, prefix: &Path) -> Result<()> {
     fs::create_dir_all(prefix.join("empty"))?;
     let prefix = quote(prefix)?;
     for program in PROGRAMS {
         let source = source(program.package)?;
         job.run(&format!(
-            "cargo install --locked --debug --root {prefix} --target-dir target/quorate/install {source}"
+            "CARGO_PROFILE_DEV_OPT_LEVEL=0 cargo install --locked --debug --root {prefix} \
+             --target-dir target/quorate/install {source}"
         ))?;
     }
     let bin = format!("cd {prefix}/empty && exec ../bin");
     job.serve(&format!("{bin}/quorated --zk-addr 127.0.0.1:0 --http-addr 127.0.0.1:0"), Protocol::ZooKeeper)?;
-    job.serve(&format!("{bin}/quorate explore --port 0"), Protocol::Http)?;
-    job.run(&format!("{bin}/quorate check --quick")).map(drop)
+    for selection in CHECKS {
+        job.run(&format!("{bin}/quorate check {selection}"))?;
+    }
+    job.serve(&format!("{bin}/quorate explore --port 0"), Protocol::Http)
 }
 
 #[cfg(all(test, unix))]
