@@ -1,4 +1,7 @@
 //! The mixed load. Each round uses new names and connections, and leaves as much data as it found.
+//!
+//! Each Consul session and instance leaves a tombstone, of which the catalog keeps up to 65,536. Half an hour makes a tenth of
+//! those, which add about 1.5 MB of memory and 0.2 MB on disk.
 
 use quorate_server_fixtures::client::{
     Client, EPHEMERAL, PERSISTENT, children, create, delete, four_letters, get, new_session, set,
