@@ -76,6 +76,11 @@ impl Node {
             Effect::Send { to, message: message @ paxos::Message::Alive { .. } } => {
                 effects.send(self.cluster.node_of(to), self.tag_paxos(message));
             }
+            // An observer discards entries behind a gap. So they must not count as in transit, and must not wait for a sync,
+            // where later ones could overtake them. A quorum has them on disk.
+            Effect::Send { to, message } if self.is_push_to_observer(to, &message) => {
+                effects.send(self.cluster.node_of(to), self.tag_paxos(message));
+            }
             Effect::Send { to, message } => self.send_once(to, message),
             // Entering the snapshot's configuration writes the checkpoint.
             Effect::Persist(paxos::Write::Snapshot { .. }) if self.has_later_snapshot() => {}

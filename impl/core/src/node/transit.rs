@@ -207,6 +207,14 @@ impl Node {
         self.send_paxos(replica, message);
     }
 
+    /// Whether the message gives an observer the newest chosen entries. The last message of its catch-up counts too.
+    pub(super) fn is_push_to_observer(&self, replica: NodeId, message: &LogMessage) -> bool {
+        let Message::Learn { first, entries, chosen } = message else { return false };
+
+        let is_observer = !self.replica.config().members().votes(replica);
+        is_observer && first.after(entries.len()) == *chosen
+    }
+
     /// If a peer asks for entries and none are in transit, its proposals resume at the gap. It could not acknowledge later ones.
     pub(super) fn resume_at_gap(&mut self, peer: NodeId, message: &LogMessage) {
         if let Message::CatchUp { .. } = message

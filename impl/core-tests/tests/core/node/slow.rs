@@ -182,3 +182,30 @@ fn a_gap_within_a_connection_is_filled_without_repeating_all_that_follows() {
     let bytes = catch_up_bytes(Config::new(3), false);
     assert!(bytes < 14_000_000, "{bytes} bytes");
 }
+
+#[test]
+fn an_observer_keeps_up_with_steady_writes_even_after_a_gap() {
+    const OBSERVER: u16 = 2;
+
+    for gap_ms in [0, 50] {
+        let mut config = Config::new(2);
+        config.log.observers = 1;
+        let mut cluster = Timed::new(config, FORMAT);
+        let [leader, ..] = cluster.roles();
+        for node in [0, 1, 0, 1] {
+            let client = cluster.connect(node, 40_000);
+            cluster.keep_writing(client);
+        }
+
+        cluster.host(OBSERVER).is_cut_off = true;
+        cluster.run(gap_ms);
+        cluster.host(OBSERVER).is_cut_off = false;
+        cluster.run(1_000);
+
+        for _ in 0..100 {
+            let executed = cluster.node(leader).zxid();
+            cluster.run(20);
+            assert!(cluster.node(OBSERVER).zxid() >= executed, "it lags after a gap of {gap_ms} ms");
+        }
+    }
+}
