@@ -6,6 +6,10 @@ use super::untyped::{Action, Untyped};
 use crate::guard::quietly;
 use crate::trace::{CheckInfo, Recorder, verify};
 use crate::verdict::Run;
+use std::time::{Duration, Instant};
+
+/// The time after which no more steps are removed. Each attempt replays the run, so thousands of slow steps would take hours.
+const TIME_LIMIT: Duration = Duration::from_secs(120);
 
 impl AnyLive {
     /// Shortens `run` by removing the steps that its finding does not need. Also searches up to `states` states
@@ -27,8 +31,12 @@ impl AnyLive {
         let goes = |kept: &[Action]| {
             quietly(|| Recorder::new(&self.model, self.form).take_possible(&run.init, kept)).ok()
         };
-        let kept =
-            crate::trace::minimise(&actions, |kept| goes(kept).is_some_and(|run| shows(&run).is_some()));
+
+        let deadline = Instant::now() + TIME_LIMIT;
+        let kept = crate::trace::minimise(&actions, |kept| {
+            Instant::now() < deadline && goes(kept).is_some_and(|run| shows(&run).is_some())
+        });
+
         let mut method = "drop-one";
         let Some(mut short) = goes(&kept).filter(|short| shows(short).is_some()) else { return whole(about) };
         let goal = Goal { properties: vec![property.clone()], depth: short.len().saturating_sub(1) };
