@@ -1,7 +1,7 @@
 //! The properties of servers whose disks may forget. Unlike the others, they keep their meaning after the log has forked.
 
 use crate::history::{Party, Rule};
-use crate::members::recovery::{self, ELECTION_TICKS, TICKS};
+use crate::members::recovery::{self, ELECTION_TICKS, TICKS, keeps_majority, newest_known};
 use crate::start::{Model, State};
 use quorate::world::{Event, Member};
 use quorate_core::node::{Fault, Node};
@@ -49,7 +49,11 @@ pub(super) fn emptied_voter_returns(claims: &mut Claims<Model>) {
         "if faults stop after a minority has lost its disks, every voter votes again without a command";
     claims
         .always_step("ND-L21", text, |model, _, event, after| {
-            if matches!(event, Event::Wipe { .. }) { once_calm(model, after, all_vote) } else { Ok(()) }
+            if matches!(event, Event::Wipe { .. }) {
+                once_calm(model, after, |nodes| all_vote(after, nodes))
+            } else {
+                Ok(())
+            }
         })
         .when_step(|_, _, event, _| matches!(event, Event::Wipe { .. }));
 }
@@ -113,7 +117,11 @@ fn judges_fairly(world: &State, node: &Node) -> Result<(), String> {
 }
 
 /// Judges a copy of the servers after it has run without faults.
-fn once_calm(model: &Model, world: &State, judge: fn(&[&Node]) -> Result<(), String>) -> Result<(), String> {
+fn once_calm(
+    model: &Model,
+    world: &State,
+    judge: impl Fn(&[&Node]) -> Result<(), String>,
+) -> Result<(), String> {
     let mut cluster = recovery::copy(model, world);
     for tick in 0..TICKS {
         recovery::tick(&mut cluster, tick % ELECTION_TICKS);
@@ -150,7 +158,13 @@ fn serve_one_history(nodes: &[&Node]) -> Result<(), String> {
     }
 }
 
-fn all_vote(nodes: &[&Node]) -> Result<(), String> {
+fn all_vote(world: &State, nodes: &[&Node]) -> Result<(), String> {
+    // A scope that does not follow the membership loses only one disk.
+    let follows_membership = world.ghost().changes.is_some();
+    if follows_membership && !keeps_majority(world, newest_known(world, nodes.iter().copied())) {
+        return Ok(());
+    }
+
     match nodes.iter().find(|node| !node.progress().votes) {
         Some(node) => Err(format!("server {} does not vote", node.id())),
         None => Ok(()),

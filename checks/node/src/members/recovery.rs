@@ -6,7 +6,7 @@ use crate::history::Party;
 use crate::server::Server;
 use crate::start::{Model, State};
 use quorate::world::{Event, Member};
-use quorate_core::node::{Body, Message, Timer};
+use quorate_core::node::{Body, Membership, Message, Node, Timer};
 use quorate_core::paxos::{ReplicaRole, TimerKind};
 use quorate_flat::Set;
 use quorate_machine::{Effect, Machine, NodeId, cluster::Cluster};
@@ -33,22 +33,32 @@ fn recover(model: &Model, world: &State) -> Result<(), String> {
     let (mut cluster, mut served, mut verdict) = (copy(model, world), Set::new(), Ok(()));
     for period in 0..TICKS / ELECTION_TICKS {
         (0..ELECTION_TICKS).for_each(|phase| tick(&mut cluster, phase));
-        let known = cluster.nodes().filter_map(|server| cluster.machine(server).node().state().membership());
-        let newest =
-            known.max_by_key(|it| it.number()).unwrap_or(&world.ghost().changes().memberships[0]).clone();
-        let lost = voters(&newest).filter(|(server, disk)| world.node(*server).disks_lost() != *disk).count();
+        let nodes = cluster.nodes().map(|server| cluster.machine(server).node());
+        let newest = newest_known(world, nodes).clone();
         let number = newest.number();
         let stuck = newest.members().iter().map(|member| member.node).find(|server| {
             let key = (number, *server);
             !(served.contains(&key) || (takes_write(&mut cluster, *server, period) && served.insert(key)))
         });
-        let Some(server) = stuck.filter(|_| lost * 2 < voters(&newest).count()) else { return Ok(()) };
+        let Some(server) = stuck.filter(|_| keeps_majority(world, &newest)) else { return Ok(()) };
         let own = cluster.machine(server.0).node().progress().configuration;
         verdict = Err(format!(
             "after {TICKS} ticks without faults, server {server} takes no write; it is in configuration {own}, and the newest is {number}"
         ));
     }
     verdict
+}
+
+/// The newest configuration that one of the nodes knows. A later one may have been lost with the disk of the only server that knew it.
+pub(crate) fn newest_known<'a>(world: &'a State, nodes: impl Iterator<Item = &'a Node>) -> &'a Membership {
+    let known = nodes.filter_map(|node| node.state().membership());
+    known.max_by_key(|membership| membership.number()).unwrap_or(&world.ghost().changes().memberships[0])
+}
+
+/// Whether most voters still have the disks with which they may vote.
+pub(crate) fn keeps_majority(world: &State, membership: &Membership) -> bool {
+    let lost = voters(membership).filter(|(server, disk)| world.node(*server).disks_lost() != *disk);
+    lost.count() * 2 < voters(membership).count()
 }
 
 /// The servers of a world, with all links and without the messages in flight. Those that are down start from their disks.
