@@ -1,7 +1,7 @@
 //! Bounded liveness of sessions: a copy of the world goes on without faults, and its clocks tick together.
 //!
-//! The messages in flight are lost. The cluster first *settles*: every member is ready, and waits for no command. From then on every
-//! session can reach a quorum.
+//! The messages in flight are lost. The cluster first *settles*: every member is ready, and waits for no command or vote. From then on
+//! every session can reach a quorum.
 
 use crate::client::{PING, REGISTER};
 use crate::members::recovery::{ELECTION_TICKS, TICKS, copy, tick};
@@ -127,7 +127,9 @@ impl Calm {
         let is_led = self
             .members()
             .any(|node| newest.state().leader() == Some(node.id()) && inspect::leadership(node).is_some());
+
         is_led
+            && !self.members().any(has_open_proposals)
             && !self.members().any(inspect::is_pacing)
             && self
                 .members()
@@ -370,6 +372,12 @@ impl Calm {
             None => Ok(()),
         }
     }
+}
+
+/// Whether the node leads, and waits for votes. No member waits for the leader's own entries, such as expiries.
+fn has_open_proposals(node: &Node) -> bool {
+    let replica = node.replica();
+    inspect::leadership(node).is_some() && replica.durable().end() > replica.chosen()
 }
 
 fn read() -> ClientRequest {
