@@ -8,18 +8,20 @@ use stateright::Model;
 pub(crate) struct Settling<M: Spec> {
     model: M,
     claims: Claims<M>,
+    /// The goal does not hold in these states. If no run had to wait for it, the claim would be vacuous.
+    initial: Vec<M::State>,
 }
 
-impl<M: Spec> Settling<M> {
+impl<M: Spec<State: PartialEq>> Settling<M> {
     pub(crate) fn new(model: M) -> Self {
         let mut claims = Claims::default();
         model.claims(&mut claims);
-        Settling { model, claims }
+        Settling { initial: model.init_states(), model, claims }
     }
 
     fn holds(&self, state: &M::State) -> bool {
         let holds = |claim: &Claim<M>| claim.at_state(&self.model, state) != Truth::Broken;
-        self.claims.as_slice().iter().all(holds)
+        !self.initial.contains(state) && self.claims.as_slice().iter().all(holds)
     }
 }
 
@@ -44,7 +46,7 @@ impl<M: Spec> Model for Settling<M> {
     }
 }
 
-impl<M: Spec> Spec for Settling<M> {
+impl<M: Spec<State: PartialEq>> Spec for Settling<M> {
     fn kinds(&self) -> Vec<Kind> {
         self.model.kinds()
     }

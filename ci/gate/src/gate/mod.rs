@@ -97,7 +97,8 @@ const BUILD: Step = Step::shell("build", "cargo test --workspace --locked --no-r
 /// again.
 const BENCH_SMOKE: Step = Step::shell(
     "bench-smoke",
-    "cargo test --workspace --locked --bench '*' && cargo test --locked -p quorate-benches --doc",
+    "cargo test --workspace --locked --bench '*' && cargo test --locked -p quorate-benches --doc \
+     && cargo run --locked --bin engine_peers -- measure 2pc-8-u64 quorate-liveness 1",
 );
 
 const PACKAGE: Step = Step::new("package", install::package);
