@@ -184,28 +184,32 @@ fn a_gap_within_a_connection_is_filled_without_repeating_all_that_follows() {
 }
 
 #[test]
-fn an_observer_keeps_up_with_steady_writes_even_after_a_gap() {
-    const OBSERVER: u16 = 2;
+fn an_observer_or_a_follower_keeps_up_with_steady_writes_even_after_a_gap() {
+    const LAGGARD: u16 = 2;
 
-    for gap_ms in [0, 50] {
-        let mut config = Config::new(2);
-        config.log.observers = 1;
+    for (observers, gap_ms) in [(1, 0), (1, 50), (0, 0), (0, 50)] {
+        let mut config = Config::new(3 - observers);
+        config.log.observers = observers;
         let mut cluster = Timed::new(config, FORMAT);
         let [leader, ..] = cluster.roles();
+        assert_ne!(leader, LAGGARD);
+
         for node in [0, 1, 0, 1] {
             let client = cluster.connect(node, 40_000);
             cluster.keep_writing(client);
         }
 
-        cluster.host(OBSERVER).is_cut_off = true;
+        cluster.host(LAGGARD).is_cut_off = true;
         cluster.run(gap_ms);
-        cluster.host(OBSERVER).is_cut_off = false;
+        cluster.host(LAGGARD).is_cut_off = false;
         cluster.run(1_000);
 
+        let writes = cluster.writes;
         for _ in 0..100 {
             let executed = cluster.node(leader).zxid();
             cluster.run(20);
-            assert!(cluster.node(OBSERVER).zxid() >= executed, "it lags after a gap of {gap_ms} ms");
+            assert!(cluster.node(LAGGARD).zxid() >= executed, "{observers} observers, a gap of {gap_ms} ms");
         }
+        assert!(cluster.writes > writes + 100, "the writes have stopped");
     }
 }
