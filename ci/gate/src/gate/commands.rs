@@ -191,7 +191,6 @@ fn covering_step(
         ("quorate", ["check", "--deep"]) => Some("the step `check` runs it"),
         ("cargo", ["test"]) if line.starts_with("QUORATE_TIER=full ") => Some("the step `test` runs it"),
         ("cargo", ["test", "--workspace"]) => Some("the step `test` runs it"),
-        ("cargo", ["package", "--workspace"]) => Some("the step `package` runs it"),
         ("cargo", ["install", rest @ ..]) => {
             let rest: Vec<&str> = rest.iter().copied().filter(|word| *word != "--locked").collect();
             let is_installed = PROGRAMS.iter().any(|program| match rest[..] {

@@ -6,6 +6,7 @@
 use crate::job::{Job, Protocol, quote};
 use crate::tree;
 use anyhow::{Context, Result};
+use cargo_metadata::Package;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -24,12 +25,28 @@ pub(super) const PROGRAMS: [Program; 2] = [
 /// What the installed `quorate` checks: a refinement by shipped code, and a defect, whose trace the explorer then serves.
 const CHECKS: [&str; 2] = ["paxos --scope short-duel", "naive-n1 --quick"];
 
-/// Packages every member of the workspace, and builds each from its package alone.
+/// Builds each member that may be published from its package alone.
 pub(super) fn package(job: &mut Job<'_>) -> Result<()> {
     let scratch = tempfile::tempdir()?;
-    let target = quote(scratch.path())?;
-    let options = "--locked --allow-dirty --no-metadata --config profile.dev.debug=false";
-    job.run(&format!("cargo package --workspace {options} --target-dir {target}")).map(drop)
+    let command = package_command(&publishable(job.root)?, scratch.path())?;
+    job.run(&format!("CARGO_PROFILE_DEV_OPT_LEVEL=0 CARGO_PROFILE_DEV_DEBUG=false {command}")).map(drop)
+}
+
+/// The members that may be published. The others are tests and tools, and some of them compile files of their neighbours.
+fn publishable(root: &Path) -> Result<Vec<Package>> {
+    let metadata = tree::metadata(root)?;
+    let mut packages = metadata.workspace_packages();
+    packages.retain(|package| package.publish.as_ref().is_none_or(|registries| !registries.is_empty()));
+    Ok(packages.into_iter().cloned().collect())
+}
+
+fn package_command(packages: &[Package], target: &Path) -> Result<String> {
+    let selection: Vec<String> = packages.iter().map(|package| format!("-p {}", package.name)).collect();
+    Ok(format!(
+        "cargo package --locked --allow-dirty --no-metadata --target-dir {} {}",
+        quote(target)?,
+        selection.join(" ")
+    ))
 }
 
 /// The sources from which the programs are installed.
@@ -67,18 +84,15 @@ fn install_from_packages(job: &mut Job<'_>) -> Result<()> {
 /// them. Returns the directory of each package by its name.
 fn unpack(job: &mut Job<'_>, scratch: &Path) -> Result<BTreeMap<String, PathBuf>> {
     let directory = quote(scratch)?;
-    job.run(&format!(
-        "cargo package --workspace --locked --allow-dirty --no-metadata --no-verify --target-dir {directory}"
-    ))?;
+    let packages = publishable(job.root)?;
+    job.run(&format!("{} --no-verify", package_command(&packages, scratch)?))?;
+
     // Packaged files have a fixed old time. Without `-m`, cargo would take an earlier build of the program for up to date.
     job.run(&format!("cd {directory} && for file in package/*.crate; do tar -xzmf \"$file\"; done"))?;
     let (mut config, mut unpacked) = ("[patch.crates-io]\n".to_owned(), BTreeMap::new());
-    for package in tree::metadata(job.root)?.workspace_packages() {
+    for package in packages {
         let path = scratch.join(format!("{}-{}", package.name, package.version));
-        // A package that may not be published cannot be a dependency of an installed program.
-        if package.publish.as_ref().is_none_or(|registries| !registries.is_empty()) {
-            config += &format!("{} = {{ path = {path:?} }}\n", package.name);
-        }
+        config += &format!("{} = {{ path = {path:?} }}\n", package.name);
         unpacked.insert(package.name.to_string(), path);
     }
     // Packaging drops the build profiles. With those of the root manifest, both installations share their dependencies.
@@ -101,7 +115,9 @@ fn install_and_try(job: &mut Job<'_>, source: impl Fn(&str) -> Result<String>, p
         ))?;
     }
     let bin = format!("cd {prefix}/empty && exec ../bin");
-    job.serve(&format!("{bin}/quorated --zk-addr 127.0.0.1:0 --http-addr 127.0.0.1:0"), Protocol::ZooKeeper)?;
+    for protocol in [Protocol::ZooKeeper, Protocol::Consul] {
+        job.serve(&format!("{bin}/quorated --zk-addr 127.0.0.1:0 --http-addr 127.0.0.1:0"), protocol)?;
+    }
     for selection in CHECKS {
         job.run(&format!("{bin}/quorate check {selection}"))?;
     }
@@ -131,15 +147,16 @@ mod tests {
             }
         }"#;
 
-    /// A fake `quorated` program, which answers a four-letter word.
+    /// A fake `quorated` program, which answers a four-letter word and returns one value over HTTP.
     const SERVER: &str = r#"
         use std::io::{Read, Write};
         fn main() {
             let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-            println!("listening zookeeper={}", listener.local_addr().unwrap());
+            println!("listening zookeeper={0} http={0}", listener.local_addr().unwrap());
             for mut stream in listener.incoming().map(Result::unwrap) {
-                stream.read_exact(&mut [0; 4]).unwrap();
-                stream.write_all(b"imok").unwrap();
+                let is_word = stream.read(&mut [0; 1024]).unwrap() == 4;
+                let reply = if is_word { "imok" } else { "HTTP/1.1 200 \r\n\r\nstored" };
+                stream.write_all(reply.as_bytes()).unwrap();
             }
         }"#;
 
@@ -186,11 +203,16 @@ mod tests {
         );
         fixture.write("server/src/bin/quorated.rs", &SERVER.replace("imok", "busy"));
         assert_fails(install(&mut job(&fixture), "packages"), "expected \"imok\", got \"busy\"");
+        fixture.write("server/src/bin/quorated.rs", &SERVER.replace("stored", "lost"));
+        assert_fails(install(&mut job(&fixture), "packages"), "expected \"stored\", got \"lost\"");
     }
 
     #[test]
-    fn a_file_included_from_outside_its_package_fails_packaging() {
-        let fixture = committed_workspace();
+    fn a_file_included_from_outside_its_package_fails_unless_that_is_never_published() {
+        let mut fixture = committed_workspace();
+        fixture.package("tests", "quorate-tests", "publish = false");
+        fixture.write("tests/src/lib.rs", "include!(\"../../library/src/lib.rs\");");
+        job(&fixture).run("cargo generate-lockfile").unwrap();
         package(&mut job(&fixture)).unwrap();
         fixture
             .write("status", "200")

@@ -1,4 +1,4 @@
-//! Runs a command that serves until it is stopped: starts it, sends it one request, and kills it.
+//! Runs a command that serves until it is stopped: starts it, probes it, and kills it.
 
 use super::Job;
 use anyhow::{Result, ensure};
@@ -19,6 +19,8 @@ pub(crate) enum Protocol {
     Http,
     /// The server must answer the four-letter word `ruok` with `imok`.
     ZooKeeper,
+    /// The server must store a key through Consul's API, and return it.
+    Consul,
 }
 
 impl Protocol {
@@ -27,12 +29,19 @@ impl Protocol {
         match self {
             Protocol::Http => "http://127.0.0.1:",
             Protocol::ZooKeeper => "listening zookeeper=127.0.0.1:",
+            Protocol::Consul => " http=127.0.0.1:",
         }
     }
 
     fn probe(self, port: u16) -> Result<()> {
         match self {
-            Protocol::Http => fetch(port),
+            Protocol::Http => fetch(port, "GET /", "").map(drop),
+            Protocol::Consul => {
+                fetch(port, "PUT /v1/kv/probe", "stored")?;
+                let value = fetch(port, "GET /v1/kv/probe?raw", "")?;
+                ensure!(value == "stored", "expected \"stored\", got {value:?}");
+                Ok(())
+            }
             Protocol::ZooKeeper => {
                 let answer = exchange(port, "ruok")?;
                 ensure!(answer == "imok", "expected \"imok\", got {answer:?}");
@@ -89,9 +98,11 @@ fn exchange(port: u16, request: &str) -> Result<String> {
     Ok(String::from_utf8_lossy(&response).into_owned())
 }
 
-fn fetch(port: u16) -> Result<()> {
-    let response =
-        exchange(port, &format!("GET / HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nConnection: close\r\n\r\n"))?;
+/// Sends an HTTP request, which is a method and a path. Returns the body of the response.
+fn fetch(port: u16, request: &str, content: &str) -> Result<String> {
+    let headers = format!("Host: 127.0.0.1:{port}\r\nContent-Length: {}\r\nConnection: close", content.len());
+    let response = exchange(port, &format!("{request} HTTP/1.1\r\n{headers}\r\n\r\n{content}"))?;
+
     let (head, body) = response.split_once("\r\n\r\n").unwrap_or((&response, ""));
     let status = head.lines().next().unwrap_or_default();
     ensure!(
@@ -99,5 +110,5 @@ fn fetch(port: u16) -> Result<()> {
         "expected status 200 with a body, got {status:?} with {} bytes",
         body.len()
     );
-    Ok(())
+    Ok(body.to_owned())
 }
