@@ -66,7 +66,8 @@ pub struct Config {
     pub snapshot_bytes: u64,
     /// See `snapshot_bytes`. At 100, snapshots write about as much as the log does.
     pub snapshot_percent: u32,
-    /// The chunks of a snapshot that are written before the node waits for the disk.
+    /// The chunks of a snapshot that are written before the node waits for the disk. While the log grows fast, it
+    /// writes up to 16 times as many.
     pub capture_chunks: u32,
     /// Between snapshots, the log in memory is compacted once its new entries weigh this much, and at least a sixteenth of the
     /// state; 0 for never.

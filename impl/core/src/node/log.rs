@@ -21,12 +21,31 @@ use serde::{Deserialize, Serialize};
 /// The id of requests to the replica whose responses nobody waits for.
 const UNANSWERED: RequestId = RequestId(u64::MAX);
 
+/// A capture aims to end before the log has grown by the state's weight divided by this, or by [`MIN_CAPTURE_GROWTH`].
+const CAPTURE_GROWTH_DIVISOR: u64 = 32;
+const MIN_CAPTURE_GROWTH: u64 = 1 << 20;
+
+/// The most by which a capture multiplies `capture_chunks`. The log waits for the chunks of each step.
+const MAX_CAPTURE_SPEEDUP: u32 = 16;
+
 /// A snapshot that is being written.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Capture {
     state: State,
     /// The index of the next chunk.
     next: u32,
+}
+
+impl Capture {
+    /// The chunks of the next step, if entries that weigh `growth` were executed since the capture began.
+    ///
+    /// The checkpoint restates all those entries in one record, and writes wait for it. So a capture keeps pace with the log.
+    fn step_size(&self, growth: u64, least: u32) -> u32 {
+        let allowed_growth = (self.state.weight() / CAPTURE_GROWTH_DIVISOR).max(MIN_CAPTURE_GROWTH);
+        let due = u64::from(self.state.chunks()) * growth.min(allowed_growth) / allowed_growth;
+
+        (due as u32).saturating_sub(self.next).clamp(least, least.saturating_mul(MAX_CAPTURE_SPEEDUP))
+    }
 }
 
 impl Node {
@@ -233,7 +252,8 @@ impl Node {
         };
 
         let count = capture.state.chunks();
-        let end = count.min(capture.next.saturating_add(self.config.capture_chunks));
+        let step_size = capture.step_size(self.unsnapshotted, self.config.capture_chunks);
+        let end = count.min(capture.next.saturating_add(step_size));
         for index in capture.next..end {
             let is_stored = if upto == self.replica.compacted() {
                 self.replica.persist_chunk(index, &mut self.from_log)

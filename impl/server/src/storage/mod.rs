@@ -262,6 +262,7 @@ impl Storage {
             for write in writes {
                 storage.add(write)?;
             }
+            storage.sync_snapshot_if_due()?;
             storage.commit()
         })
     }
@@ -334,7 +335,14 @@ impl Storage {
 
         self.disk.append(&mut partial.file, &mut BatchBuffer::of(write))?;
         partial.next_chunk += 1;
-        if partial.file.unsynced() >= self.tuning.snapshot_step {
+        Ok(())
+    }
+
+    /// A group commit syncs the snapshot at most once, however many chunks it has.
+    fn sync_snapshot_if_due(&mut self) -> Result<(), StorageError> {
+        if let Some(partial) = &mut self.snapshot
+            && partial.file.unsynced() >= self.tuning.snapshot_step
+        {
             self.disk.sync(&mut partial.file)?;
         }
         Ok(())

@@ -40,6 +40,38 @@ fn snapshots_weigh_about_as_much_as_the_log_whatever_the_size_of_the_tree() {
 }
 
 #[test]
+fn a_snapshot_keeps_pace_with_the_log_so_that_its_checkpoint_is_small() {
+    let mut cluster = Cluster::with(|config| {
+        config.snapshot_bytes = 21_000_000;
+        config.capture_chunks = 1;
+    });
+    let (client, _) = cluster.connect(0);
+
+    // Each node fills a chunk.
+    let value = data(&vec![0; 200_000]);
+    for node in 0..100 {
+        cluster.write_all(client, [create_with(&format!("/{node}"), value.clone(), Lifetime::Persistent)]);
+    }
+
+    cluster.inner.sync_at_once = false;
+    let mut rounds = 0;
+    while cluster.inner.disks[0].log().snapshot.is_none() {
+        cluster.send(client, set("/0", value.clone()));
+        for node in 0..3 {
+            cluster.settle();
+            cluster.inner.sync(node, cluster.inner.unsynced(node));
+        }
+
+        rounds += 1;
+        assert!(rounds < 1_000, "no snapshot was written");
+    }
+
+    // At one chunk for each sync, there would be about 100.
+    let restated = cluster.applied(0) - cluster.inner.disks[0].log().snapshot_upto().0;
+    assert!((5..15).contains(&restated), "the checkpoint has {restated} entries");
+}
+
+#[test]
 fn a_disk_without_the_records_before_its_checkpoint_recovers_the_same() {
     let mut cluster = Cluster::with(|config| (config.snapshot_bytes, config.capture_chunks) = (2_000, 1));
     let (client, _) = cluster.connect(1);

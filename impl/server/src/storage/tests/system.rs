@@ -7,7 +7,7 @@ use quorate_core::lock::Lifetime;
 use quorate_core::node::{
     ClientRequest, Config, ConnectRequest, Durable, Message, Node, Operation, Timer, Write,
 };
-use quorate_core::paxos::TimerKind;
+use quorate_core::paxos::{self, TimerKind};
 use quorate_machine::{Connection, Driver, NodeId, Output};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -25,6 +25,7 @@ impl Server {
     fn start((storage, durable): (Storage, Durable), snapshot_bytes: u64) -> Server {
         let (mut config, mut outputs) = (Config::new(1), Vec::new());
         config.snapshot_bytes = snapshot_bytes;
+        config.capture_chunks = 1;
         let driver = Driver::start(&config, NodeId(0), &durable, &mut outputs);
         let mut server = Server { storage, driver, outputs };
         server.commit();
@@ -137,6 +138,19 @@ fn a_group_commit_is_one_sync_and_the_statistics_count_marks_and_preallocation()
         10 * (28 + 2 * 3 + 28) + Tuning::DEFAULT.preallocate
     );
     assert_eq!(after.bytes_written, disk.bytes_written());
+}
+
+#[test]
+fn a_group_commit_syncs_its_chunks_once() {
+    let disk = Simulated::new(0);
+    let mut server =
+        Server::start(disk.storage(Tuning { snapshot_step: 1, ..Tuning::DEFAULT }).unwrap(), 1 << 20);
+    let paxos::Snapshot { upto, chunks } = server.driver.machine().state().to_snapshot();
+    let write = |at| Write::Log(paxos::Write::Chunk { upto, at, of: 20, chunk: chunks[0].clone() });
+
+    let before = server.storage.stats().syncs;
+    server.storage.append(&Vec::from_iter((0..10).map(write))).unwrap();
+    assert_eq!(server.storage.stats().syncs - before, 1);
 }
 
 #[test]
