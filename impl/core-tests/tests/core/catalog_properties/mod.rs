@@ -6,6 +6,7 @@
 //! | `requests` | reads, writes, watches and timers, with partitions, elections and restarts | the chosen log, in `cluster` |
 //! | `probes` | thresholds, damping, back-off and late results | the history of results |
 //! | `members` | joining, server failure, and clusters with an older release | the disks, and the servers' checks |
+//! | `quota` | writes and deletes of keys near the quota | the lengths of their values |
 //!
 //! `QUORATE_SEED` repeats a run, and `PROPTEST_CASES` sets the number of cases of each test.
 
@@ -14,5 +15,6 @@ mod generate;
 mod members;
 mod model;
 mod probes;
+mod quota;
 mod requests;
 mod transactions;
