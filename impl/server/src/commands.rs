@@ -72,7 +72,7 @@ impl Command {
             Command::Import(import) => import.run()?,
             Command::Lock(arguments) => std::process::exit(lock::run(&arguments).await),
             Command::Member(arguments) => admin::members::run(arguments).await?,
-            Command::Status(remote) => admin::status::run(&remote).await?,
+            Command::Status(remote) => admin::status::run(&remote.for_probe()).await?,
             Command::Completions { shell } => usage::completions(Arguments::parser(), shell),
         };
 

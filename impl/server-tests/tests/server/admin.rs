@@ -69,4 +69,8 @@ fn status_fails_unless_the_server_is_ready() {
     assert_fails(command(&cluster[0], "status"), "Connection refused");
     cluster[0].start();
     assert_fails(command(&cluster[0], "status"), "server 1 is not ready: ");
+
+    cluster[0].signal("STOP");
+    assert_fails(command(&cluster[0], "status --timeout-ms 50"), "no answer within 50ms");
+    assert_fails(command(&cluster[0], "status"), "no answer within 10s");
 }

@@ -52,7 +52,12 @@ fn a_full_catalog_keeps_its_sessions_locks_and_health() {
     cluster[0].add_args(&["--quota-bytes", "1kB"]);
     cluster.start_all();
     wait_until("the quota", || cluster[0].metric("quorate_quota_bytes") == Some(1000));
-    cluster[0].wait_for_log("of the quota of 1000 bytes is used");
+    cluster[0].wait_for_log("of the quota of 1000 bytes is used, and growth beyond it is refused");
+
+    let servers = cluster[0].zk_addr().to_string();
+    let lock =
+        Command::new(program()).args(["lock", "/a", "--servers", &servers, "--", "true"]).output().unwrap();
+    assert!(String::from_utf8_lossy(&lock.stderr).contains("reached its quota"), "{lock:?}");
 
     let mut rest = Rest::new(cluster[0].http_addr());
     let large_session = format!(r#"{{"Name": "{}"}}"#, "x".repeat(3000));

@@ -18,6 +18,10 @@ use tokio::net::TcpStream;
 pub(super) const PREFIX: &str = "/admin/v1";
 const MAX_REPLY_BYTES: usize = 1 << 20;
 
+/// A change of membership may wait for a new server to catch up.
+const TIMEOUT_MS: u32 = 120_000;
+const PROBE_TIMEOUT_MS: u32 = 10_000;
+
 /// The flags that name a running server.
 #[derive(clap::Args, Clone, Debug)]
 #[command(next_help_heading = "Connection")]
@@ -37,9 +41,9 @@ pub(crate) struct Remote {
     /// The key of that certificate [default: the same file]
     #[arg(long, global = true, value_name = "FILE", requires = "cert_file")]
     key_file: Option<PathBuf>,
-    /// The longest time for which the server may be silent
-    #[arg(long, global = true, value_name = "MS", default_value_t = 120_000)]
-    timeout_ms: u32,
+    /// The longest time for which the server may be silent [default: 120000, or 10000 for `status`]
+    #[arg(long, global = true, value_name = "MS")]
+    timeout_ms: Option<u32>,
 }
 
 #[derive(Clone, Debug)]
@@ -61,7 +65,8 @@ impl Remote {
     pub(crate) fn new(url: &str, tls_files: [Option<PathBuf>; 3], timeout_ms: u32) -> Result<Remote> {
         let addr = parse_url(url).map_err(|error| anyhow!("--servers: {error}"))?;
         let [ca_file, cert_file, key_file] = tls_files;
-        let remote = Remote { addr, token_file: None, ca_file, cert_file, key_file, timeout_ms };
+        let remote =
+            Remote { addr, token_file: None, ca_file, cert_file, key_file, timeout_ms: Some(timeout_ms) };
         remote.tls_config()?;
         Ok(remote)
     }
@@ -166,13 +171,18 @@ impl Remote {
         Ok(collected.to_bytes())
     }
 
+    /// Shortens the default timeout, for a request that a running server answers at once.
+    pub(crate) fn for_probe(self) -> Remote {
+        Remote { timeout_ms: self.timeout_ms.or(Some(PROBE_TIMEOUT_MS)), ..self }
+    }
+
     /// Applies the timeout to one step, and describes its error with the address and all causes.
     pub(super) async fn with_timeout<T, E>(&self, step: impl Future<Output = Result<T, E>>) -> Result<T>
     where
         E: Into<Box<dyn Error + Send + Sync>>,
     {
         let address = &self.addr.address;
-        let timeout = Duration::from_millis(self.timeout_ms.into());
+        let timeout = Duration::from_millis(self.timeout_ms.unwrap_or(TIMEOUT_MS).into());
 
         match tokio::time::timeout(timeout, step).await {
             Ok(Ok(value)) => Ok(value),

@@ -110,6 +110,7 @@ fn the_timers_are_settings() {
     for (args, cause) in [("--heartbeat-ms 400", "3 times heartbeat_ms"), ("--resend-ms 0", "resend_ms")] {
         assert!(load(&[], args).unwrap_err().to_string().contains(cause), "{args}");
     }
+    assert_eq!(load(&[], "--heartbeat-ms 0").unwrap_err().to_string(), "heartbeat_ms must be at least 1");
 }
 
 #[test]

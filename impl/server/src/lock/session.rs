@@ -160,6 +160,9 @@ impl Session {
 
         let Some(ending) = self.ending.take() else { return Ok(()) };
         if ending == Notice::Failed {
+            if let Some(error @ lock::Error::QuotaExceeded) = self.refusal {
+                bail!("{error}; `quorated status` shows whether the cluster has reached its quota");
+            }
             if self.has_created_folder || self.refusal.is_some() {
                 bail!(self.refusal.unwrap_or(lock::Error::NoNode));
             }

@@ -121,8 +121,9 @@ impl Health {
 
 fn quota_warning(status: &Status) -> Option<Problem> {
     let quota = status.quota.filter(|quota| status.stored_bytes >= quota / 10 * 9)?;
-    let text =
-        format!("90 % or more of the quota of {quota} bytes is used: delete data, or raise --quota-bytes");
+    let text = format!(
+        "90 % or more of the quota of {quota} bytes is used, and growth beyond it is refused: delete data, or raise --quota-bytes"
+    );
     Some(Problem::new(Cause::Quota, text))
 }
 
