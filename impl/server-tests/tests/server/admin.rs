@@ -73,4 +73,5 @@ fn status_fails_unless_the_server_is_ready() {
     cluster[0].signal("STOP");
     assert_fails(command(&cluster[0], "status --timeout-ms 50"), "no answer within 50ms");
     assert_fails(command(&cluster[0], "status"), "no answer within 10s");
+    assert_fails(command(&cluster[0], "member list"), "no answer within 10s");
 }

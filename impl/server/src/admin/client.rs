@@ -41,7 +41,7 @@ pub(crate) struct Remote {
     /// The key of that certificate [default: the same file]
     #[arg(long, global = true, value_name = "FILE", requires = "cert_file")]
     key_file: Option<PathBuf>,
-    /// The longest time for which the server may be silent [default: 120000, or 10000 for `status`]
+    /// The longest time for which the server may be silent [default: 120000, or 10000 for `status` and `member list`]
     #[arg(long, global = true, value_name = "MS")]
     timeout_ms: Option<u32>,
 }
@@ -171,7 +171,7 @@ impl Remote {
         Ok(collected.to_bytes())
     }
 
-    /// Shortens the default timeout, for a request that a running server answers at once.
+    /// Shortens the default timeout, for a request that a running server answers quickly.
     pub(crate) fn for_probe(self) -> Remote {
         Remote { timeout_ms: self.timeout_ms.or(Some(PROBE_TIMEOUT_MS)), ..self }
     }

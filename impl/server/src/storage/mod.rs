@@ -92,7 +92,7 @@ struct Tuning {
     preallocate: u64,
     /// A batch of this size gains less from preallocation than the zeros cost.
     large_batch: usize,
-    /// An unfinished snapshot is synced after this much, so that no single sync delays the log for long.
+    /// A group commit syncs an unfinished snapshot that has this much unsynced, so that little is left for its last sync.
     snapshot_step: u64,
 }
 

@@ -39,7 +39,7 @@ pub(super) fn routes() -> Router<Handle> {
 pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<String> {
     let Arguments { command, wait_ms, remote } = arguments;
     match command {
-        Command::List => list::run(&remote).await,
+        Command::List => list::run(&remote.for_probe()).await,
         Command::Change(change) => change.run(&remote, Duration::from_millis(wait_ms.into())).await,
     }
 }
