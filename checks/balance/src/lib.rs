@@ -2,7 +2,7 @@
 //!
 //! | subject | kind | what it is |
 //! |---|---|---|
-//! | `choose` | shared value | `picks`, `handles` and `schedule` in results: the published snapshot, the policies, and the counters of requests; loom checks what threads share, in `checks/loom/tests/balance.rs` |
+//! | `choose` | shared value | `picks`, `handles` and `schedule` in results: the published snapshot, the policies, and the counters of requests; loom checks what threads share, in `checks/tests/loom/tests/balance.rs` |
 //! | `health` | machine | the health check of one instance (`health-check` in results); refines the model `health` |
 //! | `requests` | machine | the attempts of one request; refines the model `requests` |
 //! | `dispatcher` | value | health, blame and the host of each attempt; refines the model `dispatch` |
@@ -18,12 +18,12 @@
 //! No model has request limits or zones. `fleets` and `outages` state their claims directly on
 //! the code, and loom races two threads for a host's last permit. No model has reloads either:
 //! `handles` searches reloads of the policy and the limit, loom races a reload with a request, and
-//! `impl/core-tests/tests/core/balance/reload.rs` tests the other settings.
+//! `impl/tests/core/tests/core/balance/reload.rs` tests the other settings.
 //!
 //! # Which known defects are planted where
 //!
 //! Known defects of balancers are planted in the models, in wrappers of the production code, and in the state
-//! that threads share (`checks/loom/tests/balance.rs`). The source patches are in `checks/mutants`.
+//! that threads share (`checks/tests/loom/tests/balance.rs`). The source patches are in `checks/mutants`.
 
 pub mod fleets;
 pub mod health;

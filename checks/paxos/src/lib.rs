@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | `log` | machine | the bare core, called `core` in results, which agrees on a log; it refines the model `log` |
 //! | `server` | machine | the server, which executes the log for clients; it refines the model `agreed` |
-//! | `channel` | shared value | the request channel through which threads reach a machine; loom checks it, in `checks/loom/tests/channel.rs` |
+//! | `channel` | shared value | the request channel through which threads reach a machine; loom checks it, in `checks/tests/loom/tests/channel.rs` |
 //!
 //! `refine/` holds the mappings from the core to the models, and is the only folder that uses both:
 //! `refine/log.rs` for the bare core, `refine/agreed` for the server. The package in `checks/models` checks

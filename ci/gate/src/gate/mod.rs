@@ -74,7 +74,7 @@ const DEEP: Plan = &[&[&[
     BUILD,
     Step::in_parts("test", tiers::test_parts, tiers::test).needs("build"),
     Step::shell("first-release", "cargo test --workspace --locked --test first_release"),
-    Step::shell("shell-defects", "impl/server-tests/defects/run"),
+    Step::shell("shell-defects", "impl/tests/server/defects/run"),
     Step::new("patroni", server::patroni),
     Step::new("prometheus", server::prometheus),
     Step::new("traefik", server::traefik),

@@ -15,9 +15,9 @@ use std::path::{Path, PathBuf};
 
 const DIRECTORY: &str = "target/quorate/mutants";
 
-/// The directories that are copied rather than linked. `checks/loom` is copied because it includes the core's
+/// The directories that are copied rather than linked. `checks/tests/loom` is copied because it includes the core's
 /// files by a relative path.
-const COPIED: [&str; 2] = ["impl/core", "checks/loom"];
+const COPIED: [&str; 2] = ["impl/core", "checks/tests/loom"];
 
 /// The packages that are compiled again when a patch changes. With incremental builds in small units, only the functions that
 /// the patch affects are optimised again.

@@ -34,7 +34,7 @@ pub(super) fn model_meets_core(workspace: &Workspace, findings: &mut Findings) -
 
 /// Whether the file `path` may import the code of `protocol`.
 fn may_use(path: &str, protocol: &str) -> bool {
-    let directories = ["model/src/", "impl/core/src/", "checks/models/src/", "checks/tests/", "checks/"];
+    let directories = ["model/src/", "impl/core/src/", "checks/models/src/", "checks/tests/program/", "checks/"];
     let Some((directory, rest)) =
         directories.iter().find_map(|directory| Some((directory, path.strip_prefix(directory)?)))
     else {
@@ -110,7 +110,7 @@ pub(super) fn legacy(workspace: &Workspace, findings: &mut Findings) -> Result<(
 
 fn is_shipped(path: &str) -> bool {
     let is_exempt =
-        ["impl/core/src/legacy/", CORE_ALIASES, "impl/core-tests/"].iter().any(|it| path.starts_with(it));
+        ["impl/core/src/legacy/", CORE_ALIASES, "impl/tests/core/"].iter().any(|it| path.starts_with(it));
     path.starts_with("impl/") && path.contains("/src/") && !is_exempt
 }
 

@@ -44,7 +44,7 @@
 //! | reads | PX-S20: a read is confirmed by a round of probes that began after it arrived |
 //!
 //! `quorate list --property PX-S14` prints what a claim means and where it is checked. Steps 1 and 2 are checked
-//! under every thread interleaving (`checks/loom/tests/channel.rs`).
+//! under every thread interleaving (`checks/tests/loom/tests/channel.rs`).
 //!
 //! # Files
 //!

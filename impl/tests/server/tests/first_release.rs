@@ -1,0 +1,232 @@
+//! Rolling upgrades from the release that introduced the data directory, the last one without sync marks, and the last one of format 1.
+//!
+//! This is a program of its own, which only `cargo test --workspace --test first_release` builds. It builds those releases' `quorated`
+//! from the git history, unless `QUORATE_FIRST_RELEASE`, `QUORATE_UNMARKED_RELEASE` and `QUORATE_FORMAT_1_RELEASE` give their paths.
+//! The argument `first`, `unmarked` or `format-1` selects one release.
+
+use quorate_server_fixtures::client::{Client, set};
+use quorate_server_fixtures::cluster::{Cluster, Server, program, wait_for, wait_until};
+use quorate_server_fixtures::ledger::{Ledger, audit};
+use quorate_server_fixtures::log::batches;
+use quorate_server_fixtures::operator::{assert_fails, files, member, quorated, run, seed};
+use quorate_server_fixtures::rest::Rest;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const FIRST: &str = "093f4ee486fef3f3c9b9aaf53928545ce15e44d0";
+const UNMARKED: &str = "036c67290af3df9bdb13c1e0ccd42d2d3b6b9447";
+const FORMAT_1: &str = "473da84db6edfa741e9caec42743dc9e7849f40c";
+
+fn main() {
+    let selected = std::env::args().nth(1);
+    let is_selected = |name| selected.as_deref().is_none_or(|selected| selected == name);
+
+    if is_selected("first") {
+        let old = release("QUORATE_FIRST_RELEASE", FIRST);
+        a_rolling_upgrade_under_load_loses_no_write_and_no_session(&old);
+        println!("A rolling upgrade from the first release has lost no write and no session");
+
+        the_membership_changes_only_without_the_old_release_which_then_refuses_the_data(&old);
+        println!("The membership has changed only without the first release");
+    }
+
+    if is_selected("unmarked") {
+        let old = release("QUORATE_UNMARKED_RELEASE", UNMARKED);
+        a_rolling_upgrade_under_load_loses_no_write_and_no_session(&old);
+        println!("A rolling upgrade from the release without marks has lost no write and no session");
+
+        jvm_flags_do_not_disturb_a_rolling_upgrade(&old);
+        println!(
+            "A cluster with JVM flags and skipACL has kept its access control through a rolling upgrade"
+        );
+
+        the_old_release_reads_a_mark(&old);
+        old_directories_and_backups_open(&old);
+        println!("That release has read a mark, and its directory and its backup have opened");
+    }
+
+    if is_selected("format-1") {
+        let old = release("QUORATE_FORMAT_1_RELEASE", FORMAT_1);
+        a_rolling_upgrade_under_load_loses_no_write_and_no_session(&old);
+        jvm_flags_do_not_disturb_a_rolling_upgrade(&old);
+        old_directories_and_backups_open(&old);
+        println!("A rolling upgrade from format 1 has kept its writes, sessions and access control");
+    }
+}
+
+/// The program that the environment variable names, or else that of the commit.
+fn release(variable: &str, commit: &str) -> PathBuf {
+    if let Some(path) = std::env::var_os(variable) {
+        return path.into();
+    }
+
+    let root = concat!(env!("CARGO_MANIFEST_DIR"), "/../../..");
+    let dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("release-{commit:.7}"));
+    std::fs::create_dir_all(&dir).unwrap();
+
+    let script =
+        "git -C \"$0\" archive \"$1\" | tar -x && cargo build --locked --target-dir target --bin quorated";
+    let status = Command::new("sh").args(["-c", script, root, commit]).current_dir(&dir).status().unwrap();
+    assert!(status.success(), "cannot build commit {commit}, which needs a clone with the full history");
+    dir.join("target/debug/quorated")
+}
+
+fn wait_until_all_vote(cluster: &Cluster) {
+    cluster.servers.iter().for_each(Server::wait_until_ready);
+    wait_until("all to vote", || cluster.servers.iter().all(|it| it.metric("quorate_voting") == Some(1)));
+}
+
+fn jvm_flags_do_not_disturb_a_rolling_upgrade(old: &Path) {
+    let with_flags = |program: &Path| {
+        let mut command = Command::new(program);
+        command.env(
+            "SERVER_JVMFLAGS",
+            "-Dzookeeper.sslQuorum=true -Dzookeeper.sessionRequireClientSASLAuth=true",
+        );
+        command.env("JVMFLAGS", "-Djute.maxbuffer=10485760 -Djava.security.auth.login.config=absent");
+        command
+    };
+
+    let mut cluster = Cluster { servers: [1, 2, 3].map(Server::new).into() };
+    let line =
+        |server: &Server| format!("server.{}={}:1;{}\n", server.id, server.peer_addr(), server.zk_addr());
+    let members: String = cluster.servers.iter().map(line).collect();
+    for server in &mut cluster.servers {
+        server.write("zoo.cfg", format!("dataDir=data\nskipACL=yes\n{members}"));
+        server.write("data/myid", server.id.to_string());
+        server.add_args(&["--zoo-cfg", "zoo.cfg", "--http-addr", &server.http_addr().to_string()]);
+        server.spawn_with(with_flags(old));
+    }
+    wait_until_all_vote(&cluster);
+
+    // The last restart comes after the format has risen.
+    for index in [0, 1, 2, 0] {
+        cluster[index].stop();
+        cluster[index].spawn_with(with_flags(program().as_ref()));
+        wait_until_all_vote(&cluster);
+
+        let mut client = Client::connect(cluster[index].zk_addr());
+        assert_eq!(client.call(set("/zookeeper/config", b"")).error(), -102);
+    }
+}
+
+fn a_rolling_upgrade_under_load_loses_no_write_and_no_session(old: &Path) {
+    // A server that was away catches up by snapshot, so those cross between the releases too.
+    let mut cluster = Cluster::configure(3, 0, "snapshot_bytes = 1000\nretained_entries = 1");
+    cluster.servers.iter_mut().for_each(|server| server.spawn_with(Command::new(old)));
+    wait_until_all_vote(&cluster);
+    let ledger = Ledger::start(cluster.servers.iter().map(Server::zk_addr).collect());
+    // Two servers are upgraded and rolled back, one of them after a crash. Then all are upgraded.
+    for (at, is_new) in [(0, true), (1, true), (0, false), (1, false), (2, true), (1, true), (0, true)] {
+        ledger.advance();
+        if at == 1 {
+            cluster[at].kill()
+        } else {
+            cluster[at].stop()
+        }
+        ledger.advance();
+        if is_new {
+            cluster[at].spawn()
+        } else {
+            cluster[at].spawn_with(Command::new(old))
+        }
+        wait_until_all_vote(&cluster);
+    }
+    let acknowledged = ledger.advance();
+    ledger.stop();
+    assert!(cluster.servers.iter().all(|server| audit(server.zk_addr()) >= acknowledged));
+
+    let server = &mut cluster[0];
+    wait_until("the new format", || server.metric("quorate_format") >= Some(2));
+    assert_eq!(server.metric("quorate_quota_bytes"), Some(0));
+    quorated(server.dir(), &format!("snapshot save backup --addr {}", server.http_addr())).unwrap();
+    Rest::new(server.http_addr()).put("kv/newer", "record");
+    server.stop();
+    let before = files(&server.data_dir());
+    server.spawn_with(Command::new(old));
+    assert_eq!(server.wait_for_exit().code(), Some(1));
+    assert!(server.log().contains("use the newer release") && files(&server.data_dir()) == before);
+}
+
+fn the_membership_changes_only_without_the_old_release_which_then_refuses_the_data(old: &Path) {
+    let mut cluster = Cluster::configure(3, 0, "");
+    cluster[2].spawn_with(Command::new(old));
+    cluster.start_all();
+    wait_until_all_vote(&cluster);
+    assert_eq!(
+        [2, 3].map(|id| cluster[0].metric(&format!("quorate_peer_protocol{{peer=\"{id}\"}}"))),
+        [2, 1].map(Some)
+    );
+    assert!(member(&cluster[0], "list").unwrap().contains("with an older release"));
+    let observer = Server::new(4);
+    let command = format!("add 4 --observer --peer-addr {}", observer.peer_addr());
+    assert_fails(member(&cluster[0], &command), "server 3 runs a release without membership changes");
+
+    cluster[2].stop();
+    wait_until("the change", || member(&cluster[0], &command).is_ok());
+    let server = &mut cluster[2];
+    server.spawn_with(Command::new(old));
+    server.wait_for_log("the configuration number is 0 here, but 1 there");
+    server.stop();
+    server.start();
+    server.wait_until_ready();
+    assert_eq!(server.metric("quorate_voting"), Some(1));
+    server.stop();
+    let before = files(&server.data_dir());
+    server.spawn_with(Command::new(old));
+    assert_eq!(server.wait_for_exit().code(), Some(1));
+    assert!(server.log().contains("use the newer release") && files(&server.data_dir()) == before);
+}
+
+fn the_old_release_reads_a_mark(old: &Path) {
+    // The old server keeps the cluster from using newer records.
+    let mut cluster = Cluster::configure(2, 0, "");
+    cluster[1].spawn_with(Command::new(old));
+    let path = cluster[0].data_dir().join("segment-0000000001");
+
+    // On a slow machine, a seal may replace the mark before the kill.
+    let (intact, end) = wait_for("a log that ends in a mark", || {
+        cluster.start_all();
+        Rest::new(cluster[0].http_addr()).put("kv/kept", "1");
+        cluster[0].kill();
+
+        let bytes = std::fs::read(&path).unwrap();
+        let end = batches(&bytes).pop()?.end;
+        (bytes.get(end + 8..end + 16)? == [0xff; 8]).then_some((bytes, end))
+    });
+
+    let server = &mut cluster[0];
+    let mut damaged = intact.clone();
+    damaged[end - 1] ^= 1;
+    std::fs::write(&path, damaged).unwrap();
+    server.spawn_with(Command::new(old));
+    assert_eq!(server.wait_for_exit().code(), Some(1));
+    assert!(server.log().contains("the file is damaged"));
+
+    std::fs::write(&path, intact).unwrap();
+    server.spawn_with(Command::new(old));
+    server.wait_until_ready();
+    assert_eq!(Rest::new(server.http_addr()).get("kv/kept?raw"), 1);
+}
+
+fn old_directories_and_backups_open(old: &Path) {
+    let server = &mut Cluster::configure(1, 0, "")[0];
+    server.spawn_with(Command::new(old));
+    server.wait_until_ready();
+    Rest::new(server.http_addr()).put("kv/kept", "1");
+    run(old.to_str().unwrap(), server.dir(), &format!("snapshot save online --addr {}", server.http_addr()))
+        .unwrap();
+    server.kill();
+    quorated(server.dir(), "snapshot save offline --data-dir quorated-data").unwrap();
+
+    for name in ["online", "offline"] {
+        let mut restored = Cluster::configure(1, 0, "");
+        seed(&restored.servers, &format!("snapshot restore {}", server.dir().join(name).display()));
+        restored.start_all();
+        assert_eq!(Rest::new(restored[0].http_addr()).get("kv/kept?raw"), 1, "{name}");
+    }
+
+    server.start();
+    server.wait_until_ready();
+    assert_eq!(Rest::new(server.http_addr()).get("kv/kept?raw"), 1);
+}
