@@ -14,7 +14,7 @@ fn dependencies(manifest: &str) -> BTreeSet<String> {
 
 #[test]
 fn the_dependencies_are_those_of_the_core_and_loom() {
-    let mut expected = dependencies("../../impl/core/Cargo.toml");
+    let mut expected = dependencies("../../../impl/core/Cargo.toml");
     expected.insert("loom.workspace = true".to_owned());
     assert_eq!(dependencies("Cargo.toml"), expected);
 }

@@ -14,8 +14,8 @@ const SUPERSEDED: [&str; 3] = ["B21", "B23-report", "C03"];
 fn every_known_defect_has_a_model_variant_and_a_mutant_that_violate_the_listed_property() {
     let mut models = Registry::new("quorate", "the models");
     quorate_model_checks::balance::register(&mut models);
-    let mutants: Vec<Value> =
-        serde_json::from_str(include_str!("../../../mutants.json")).expect("expected mutants.json to be a list");
+    let mutants: Vec<Value> = serde_json::from_str(include_str!("../../../mutants.json"))
+        .expect("expected mutants.json to be a list");
     let lines = include_str!("../../../mutants/known-balancer-defects.md").lines();
     let rows =
         lines.skip_while(|line| !line.starts_with("| id |")).skip(2).take_while(|line| !line.is_empty());

@@ -18,6 +18,8 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/core", "impl/flat impl/machine"),
     ("impl/internal/net", "impl/core"),
     ("impl/tower", "impl/core impl/flat impl/machine impl/internal/net"),
+    ("impl/internal/allocator", ""),
+    ("impl/tests/skip", ""),
     ("impl/internal/memory", ""),
     ("impl/internal/version", ""),
     ("impl/proxy", "impl/core impl/internal/net impl/tower impl/internal/version"),
@@ -28,11 +30,12 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/tests/server", "impl/"),
     ("impl/", "impl/core impl/flat impl/machine"),
     ("model", "checks/spec impl/flat"),
-    ("impl/internal/allocator", ""),
-    ("impl/tests/skip", ""),
     ("checks/spec", ""),
     ("checks/tests/loom", "impl/flat impl/machine"),
-    ("checks/harness", "checks/tests/harness checks/spec impl/flat impl/machine impl/internal/memory impl/wire"),
+    (
+        "checks/harness",
+        "checks/tests/harness checks/spec impl/flat impl/machine impl/internal/memory impl/wire",
+    ),
     ("checks/tests/harness", "checks/harness checks/spec impl/flat impl/machine impl/wire"),
     ("checks/distributed", "checks/harness"),
     ("checks/foreign", "checks/harness checks/spec"),
@@ -44,7 +47,8 @@ const ALLOWED: &[(&str, &str)] = &[
     ("checks/balance", PROTOCOL_CHECKS),
     (
         "checks/",
-        "checks/ impl/core impl/filter impl/flat impl/machine impl/tower impl/internal/version impl/wire model",
+        "checks/ impl/core impl/filter impl/flat impl/machine impl/tower impl/wire model \
+         impl/internal/allocator impl/internal/version impl/tests/skip",
     ),
     ("benches", "checks/ impl/ model"),
     ("docs", "checks/ impl/ model"),
@@ -58,7 +62,6 @@ const ALLOWED_IN_TESTS: &[(&str, &str)] = &[
     // The fault test gives the histories of real processes to the harness's linearizability checker.
     ("impl/tests/server", "checks/harness"),
     ("impl/tests/server", "checks/server"),
-    ("impl/tests/server", "impl/tests/skip"),
     ("checks/tests/harness", "impl/tests/skip"),
     ("ci/gate", "impl/tests/skip"),
 ];
