@@ -135,6 +135,8 @@ impl<M: Machine, L: Layer<M>> Machine for Wrapper<M, L> {
     type Notice = M::Notice;
     type TimerKind = M::TimerKind;
 
+    const IS_REPLAYED: bool = M::IS_REPLAYED;
+
     fn recover(config: &L::Config, id: NodeId, durable: &M::Durable) -> Self {
         let (inner, layer) = L::recover(config, id, durable);
         Wrapper { inner, layer }
@@ -154,6 +156,10 @@ impl<M: Machine, L: Layer<M>> Machine for Wrapper<M, L> {
 
     fn check_invariants(&self) {
         self.layer.check_invariants(&self.inner);
+    }
+
+    fn replay_conditions(&self) -> Option<String> {
+        self.inner.replay_conditions()
     }
 }
 

@@ -199,6 +199,11 @@ pub trait Machine: Sized {
     /// Identifies a timer. Arming a timer that is already armed restarts it.
     type TimerKind: Plain + Copy + Ord;
 
+    /// Whether the machine's state is the list of its inputs, which a step replays, as in `quorate-tokio`. Such steps
+    /// are slow, and such states never repeat. So a check repeats fewer steps, delivers each message once by default,
+    /// and refuses liveness claims. A machine that embeds another forwards this constant.
+    const IS_REPLAYED: bool = false;
+
     /// Builds the machine from its durable state, which is `Durable::default()` on the first start.
     fn recover(config: &Self::Config, id: NodeId, durable: &Self::Durable) -> Self;
 
@@ -216,6 +221,11 @@ pub trait Machine: Sized {
     /// # Panics
     /// If an invariant is violated, with the offending values in the message.
     fn check_invariants(&self) {}
+
+    /// What a [replayed](Machine::IS_REPLAYED) machine holds fixed, such as a seed. A result prints it with its bounds.
+    fn replay_conditions(&self) -> Option<String> {
+        None
+    }
 }
 
 #[doc(hidden)]

@@ -88,6 +88,8 @@ impl<S: Machine, C: Machine<Message = S::Message>> Machine for Member<S, C> {
     type Notice = Member<S::Notice, C::Notice>;
     type TimerKind = Member<S::TimerKind, C::TimerKind>;
 
+    const IS_REPLAYED: bool = S::IS_REPLAYED || C::IS_REPLAYED;
+
     fn recover(config: &Self::Config, id: NodeId, durable: &Self::Durable) -> Self {
         let (server_disk, client_disk) = durable;
         if id.0 < config.servers {
@@ -143,6 +145,13 @@ impl<S: Machine, C: Machine<Message = S::Message>> Machine for Member<S, C> {
         match self {
             Member::Server(machine) => machine.check_invariants(),
             Member::Client(machine) => machine.check_invariants(),
+        }
+    }
+
+    fn replay_conditions(&self) -> Option<String> {
+        match self {
+            Member::Server(machine) => machine.replay_conditions(),
+            Member::Client(machine) => machine.replay_conditions(),
         }
     }
 }

@@ -43,6 +43,7 @@ mod fifo;
 mod ghost;
 mod growth;
 mod idle;
+mod incarnation;
 mod initial;
 mod inputs;
 mod interner;
@@ -90,6 +91,8 @@ pub use connections::{Connections, Stream, Streams};
 pub use event::{Event, Observation};
 pub use extended::{Clock, DiskFaults, ExtendedEvent, ExtendedWorld, Rollback};
 pub use ghost::Ghost;
+#[doc(hidden)]
+pub use incarnation::starting_incarnation;
 pub use liveness::LivenessTimers;
 pub use local::Dead;
 pub use member::{Member, Members};

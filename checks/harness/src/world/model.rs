@@ -81,7 +81,16 @@ impl<M: Checkable, G: Ghost<M>> fmt::Debug for WorldModel<M, G> {
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// A world for `scope`, without claims.
+    ///
+    /// # Panics
+    /// If the machine is [replayed](quorate_machine::Machine::IS_REPLAYED), and the network is monotone.
     pub fn new(scope: Scope<M, G>) -> Self {
+        assert!(
+            !M::IS_REPLAYED || scope.network != NetworkKind::Monotone,
+            "a monotone network delivers a message without end, and each delivery is a new state of an async node: \
+             use `.lossy(lost, repeated)` or `.fifo(cuts)`"
+        );
+
         WorldModel {
             scope,
             claims: Vec::new(),
@@ -115,6 +124,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     /// Adds claims about the world. A liveness claim turns off the reduction of dead messages.
+    ///
+    /// # Panics
+    /// If there is a liveness claim, and the machine is [replayed](quorate_machine::Machine::IS_REPLAYED).
     pub fn claim(self, claims: fn(&mut Claims<Self>)) -> Self {
         self.claim_with(claims)
     }
@@ -136,6 +148,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Prepares for a liveness claim. Dead messages, and deliveries that only reset a timer, can be part of a fair cycle.
     pub(crate) fn keep_cycles(&mut self) {
+        assert!(
+            !M::IS_REPLAYED,
+            "liveness cannot be checked for an async node: its state is the list of its inputs, so no state repeats. \
+             Use `at_end` or `sometimes`, and list a model's liveness claims in the mapping's `unevaluated`"
+        );
+
         if self.scope.is_reduced() {
             self.scope.reduced = false;
         }

@@ -9,6 +9,7 @@ use super::{
     Observation, Persistence, Renaming, Scope, Shared, Symmetric,
     disk_past::{DiskPast, SharedDisk},
     idle::IdleMessages,
+    incarnation::Incarnation,
     inputs::NodeInputs,
     memo::Value,
     network::Envelope,
@@ -39,6 +40,7 @@ pub struct Node<M: Machine> {
     log: Vec<u8>,
     /// How many times the replica has lost its disk.
     lost: u8,
+    incarnation: Incarnation,
     /// Whether the machine is built, but has yet to get its first `Input::Start`.
     pub(super) is_unstarted: bool,
     pub(super) inputs: NodeInputs,
@@ -130,6 +132,7 @@ impl<M: Checkable + Symmetric> Node<M> {
             unsynced,
             log,
             lost: self.lost,
+            incarnation: self.incarnation,
             is_unstarted: self.is_unstarted,
             inputs: self.inputs.clone(),
             past: self.past.renamed(ids),

@@ -10,6 +10,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 /// The default number of repeats in one search.
 const TOTAL: usize = 4_000;
 
+/// The same for a replayed machine.
+const REPLAYED_TOTAL: usize = 400;
+
 /// Steps are recorded for as long as each gets this many repeats.
 const MIN_REPEATS: usize = 4;
 
@@ -33,7 +36,8 @@ pub(super) struct Repeats<M: Machine> {
 
 impl<M: Machine> Default for Repeats<M> {
     fn default() -> Self {
-        Repeats { total: TOTAL, is_recording: AtomicBool::new(false), steps: Mutex::default() }
+        let total = if M::IS_REPLAYED { REPLAYED_TOTAL } else { TOTAL };
+        Repeats { total, is_recording: AtomicBool::new(false), steps: Mutex::default() }
     }
 }
 

@@ -13,6 +13,9 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock};
 /// Later hits are sampled.
 const EARLY_HITS: u64 = 10_000;
 
+/// The same for a replayed machine, whose steps are slow, and check all earlier steps themselves.
+const EARLY_REPLAYED_HITS: u64 = 100;
+
 /// How messages are dropped in the search that is running.
 pub(crate) enum Reducer<M: Machine> {
     /// By the local graph of the machine.
@@ -83,13 +86,12 @@ impl<M: Checkable> Reducing<M> {
         self.failures.lock().unwrap_or_else(PoisonError::into_inner).insert(failure);
     }
 
-    /// Whether to recompute this cached step as a check. True for the first 10,000 cache hits, and one in
-    /// 1,000 after that.
+    /// Whether to recompute this cached step as a check. True for the first cache hits, and one in 1,000 after that.
     #[inline]
     pub(super) fn is_sampled(&self, key: u128) -> bool {
+        let early = if M::IS_REPLAYED { EARLY_REPLAYED_HITS } else { EARLY_HITS };
         // The load spares all later hits a contended write.
-        let is_early =
-            self.cache_hits.load(Relaxed) < EARLY_HITS && self.cache_hits.fetch_add(1, Relaxed) < EARLY_HITS;
+        let is_early = self.cache_hits.load(Relaxed) < early && self.cache_hits.fetch_add(1, Relaxed) < early;
         is_early || ((key >> 64) as u64).is_multiple_of(1_000)
     }
 

@@ -20,8 +20,8 @@ const ADVICE: &str = "a machine must not use a real clock, a random generator or
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Sets how many local steps a complete search repeats in all, to detect a machine that is not a function of its
-    /// state and input. The default is 4,000. The first `total / 4` distinct steps share them evenly, and none gets
-    /// more than a twentieth.
+    /// state and input. The default is 4,000, or 400 for an async node. The first `total / 4` distinct steps share them
+    /// evenly, and none gets more than a twentieth.
     pub fn repeats(mut self, total: usize) -> Self {
         self.repeats.total = total;
         self
@@ -47,8 +47,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let times = self.repeats.total.div_ceil(steps.len().max(MIN_SHARES));
         for recorded in steps.values() {
             // The step did not panic in the search, so a panic is a different result too.
-            if quietly(|| (0..times).all(|_| self.has_same_result(recorded))) != Ok(true) {
+            let is_same = quietly(|| (0..times).all(|_| self.has_same_result(recorded)));
+            if is_same != Ok(true) {
                 self.reducing.fail_determinism(&recorded.step);
+                if M::IS_REPLAYED {
+                    // Such a machine explains the difference in its panic.
+                    return is_same.err();
+                }
                 return Some(ADVICE.to_owned());
             }
         }

@@ -233,7 +233,11 @@ impl<M: Machine, G: Default> Scope<M, G> {
             past: G::default,
             comeback: RestartPolicy::AtOnce,
             persistence: Persistence::Atomic,
-            network: NetworkKind::Monotone,
+            network: if M::IS_REPLAYED {
+                NetworkKind::Lossy { drops: 0, duplicates: 0 }
+            } else {
+                NetworkKind::Monotone
+            },
             partitions: 0,
             links: 0,
             streams: None,

@@ -68,6 +68,8 @@ impl<M: Machine> Machine for Receiving<M> {
     type Notice = Seen<M::Message, M::Notice>;
     type TimerKind = M::TimerKind;
 
+    const IS_REPLAYED: bool = M::IS_REPLAYED;
+
     fn recover(config: &M::Config, id: NodeId, durable: &M::Durable) -> Self {
         Receiving(M::recover(config, id, durable))
     }
@@ -90,6 +92,10 @@ impl<M: Machine> Machine for Receiving<M> {
 
     fn check_invariants(&self) {
         self.0.check_invariants();
+    }
+
+    fn replay_conditions(&self) -> Option<String> {
+        self.0.replay_conditions()
     }
 }
 

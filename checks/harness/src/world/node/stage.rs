@@ -12,6 +12,7 @@ use crate::world::{
     Codec, Envelope, Observation, Persistence, RestartPolicy, Scope, Shared,
     disk_past::{DiskPast, SharedDisk, Tail},
     idle::IdleMessages,
+    incarnation::Incarnation,
     inputs::{NodeInputs, Supply},
     interner::{Interner, Part},
 };
@@ -28,6 +29,7 @@ pub(crate) fn blank<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId, inputs: &N
         unsynced: VecDeque::new(),
         log: Vec::new(),
         lost: 0,
+        incarnation: Incarnation::default(),
         is_unstarted: false,
         inputs: inputs.clone(),
         past: DiskPast::EMPTY,
@@ -291,6 +293,9 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
     fn go_down(&mut self) {
         self.node.unsynced.clear();
         self.node.driver = None;
+        if M::IS_REPLAYED {
+            self.node.incarnation.0 += 1;
+        }
         self.set.clear();
         self.writes.now = self.writes.after_crash;
         self.seen.push(Observation::Crashed);
@@ -340,6 +345,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
     /// at once.
     fn restart(&mut self) {
         self.supply.restart(&mut self.node.inputs);
+        let _entered = M::IS_REPLAYED.then(|| self.node.incarnation.enter());
         let mut out = Vec::new();
         let driver = Driver::start_checked(&self.scope.config, self.id, &*self.node.durable, &mut out);
         self.node.driver = Some(driver);

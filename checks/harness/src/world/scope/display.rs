@@ -3,7 +3,7 @@
 use super::{CrashLoss, Persistence, RestartPolicy, Scope};
 use crate::plural::plural;
 use crate::world::{NetworkKind, pace::Pace};
-use quorate_machine::Machine;
+use quorate_machine::{Machine, NodeId};
 use std::fmt;
 
 impl<M: Machine, G> fmt::Display for Scope<M, G> {
@@ -24,6 +24,9 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
 
         if let Some((max_requests, _)) = self.clients {
             write!(f, ", {} based on earlier replies", plural(max_requests, "client request"))?;
+        }
+        if M::IS_REPLAYED {
+            self.write_replay_conditions(f)?;
         }
         self.write_modes(f)
     }
@@ -96,6 +99,15 @@ impl<M: Machine, G> Scope<M, G> {
             write!(f, ", ordered connections, {} cut", self.cuts)?;
         }
         Ok(())
+    }
+
+    /// Appends what the first replayed machine holds fixed.
+    fn write_replay_conditions(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let of_node = |id| M::recover(&self.config, id, &(self.disk)(id, 0)).replay_conditions();
+        match (0..self.replicas).map(NodeId).find_map(of_node) {
+            Some(conditions) => write!(f, ", {conditions}"),
+            None => Ok(()),
+        }
     }
 
     /// Appends whether a codec is used, and which messages are merged or dropped to save states.
