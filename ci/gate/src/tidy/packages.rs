@@ -38,6 +38,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ),
     ("checks/tests/harness", "checks/harness checks/spec impl/flat impl/machine impl/wire"),
     ("checks/distributed", "checks/harness"),
+    ("checks/tokio", "checks/harness"),
     ("checks/foreign", "checks/harness checks/spec"),
     ("checks/models", "checks/harness checks/spec impl/flat impl/machine model"),
     ("checks/server", "checks/harness model"),

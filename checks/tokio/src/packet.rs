@@ -1,0 +1,55 @@
+//! What hosted nodes send to each other.
+
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+/// Identifies a call or a stream between two nodes: how often its initiator had crashed, and a serial number.
+pub(crate) type Id = (u16, u32);
+
+/// A message of the world's network, as ghosts and traces see it.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Packet<M, A> {
+    /// A message of [`Io::send`](crate::Io::send).
+    Message(M),
+    /// A message of [`Io::call`](crate::Io::call), and the id of the call.
+    Call(M, (u16, u32)),
+    /// An answer, and the id of its call.
+    Answer(A, (u16, u32)),
+    /// A part of a byte stream.
+    Segment(Segment),
+    /// Tells a node that its sync with this number has completed. It never enters the network.
+    Synced(u32),
+}
+
+/// The bytes that one step writes to a stream, or the stream's end.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Segment {
+    pub(crate) stream: Id,
+    pub(crate) is_from_client: bool,
+    /// The incarnation of the node that accepted the stream, if the sender knows it.
+    pub(crate) server: Option<u16>,
+    pub(crate) sequence: u32,
+    pub(crate) bytes: Vec<u8>,
+    pub(crate) end: Option<End>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum End {
+    /// The sender will write no more.
+    Finish,
+    /// The sender has lost the stream in a crash.
+    Reset,
+}
+
+impl fmt::Debug for Segment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct(if self.is_from_client { "ToServer" } else { "ToClient" })
+            .field("bytes", &self.bytes.escape_ascii().to_string())
+            .field("end", &self.end)
+            .field("stream", &self.stream)
+            .field("sequence", &self.sequence)
+            .field("server", &self.server)
+            .finish()
+    }
+}

@@ -1,0 +1,7 @@
+//! Tests of hosted async programs.
+
+mod determinism;
+mod election;
+mod io;
+mod script;
+mod searches;

@@ -1,0 +1,66 @@
+//! Tests that change the whole process.
+
+#![cfg(all(target_os = "linux", target_env = "gnu", target_pointer_width = "64"))]
+
+mod script;
+
+use quorate_tokio::{Io, Tick};
+use script::{Script, assert_panics, notices};
+use std::hash::{BuildHasher, RandomState};
+use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
+use std::time::{Duration, Instant, UNIX_EPOCH};
+
+quorate_tokio::intercept_system!();
+
+fn random() -> String {
+    RandomState::new().hash_one(0).to_string()
+}
+
+#[test]
+fn random_numbers_depend_only_on_the_seed_and_the_node() {
+    let script = Script::new(|io| Box::pin(async move { io.publish(random()) }));
+    let draw = |seed, id| Script { seed, ..script }.start(id).1;
+    assert_eq!(draw(1, 0), draw(1, 0));
+    assert_ne!(draw(1, 0), draw(2, 0));
+    assert_ne!(draw(1, 0), draw(1, 1));
+}
+
+#[test]
+fn the_standard_clocks_follow_tokios() {
+    async fn main(io: Io<Script>) {
+        let start = Instant::now();
+        tokio::time::timeout(Duration::from_millis(250), io.next_message()).await.unwrap_err();
+        io.publish(format!("{:?} {:?}", start.elapsed(), UNIX_EPOCH.elapsed().unwrap()));
+    }
+
+    let (mut node, _) = Script::new(|io| Box::pin(main(io))).start(0);
+    let mut outputs = Vec::new();
+    node.timer(Tick, &mut outputs);
+    assert_eq!(notices(outputs), ["250ms 1700000000.25s"]);
+}
+
+#[test]
+fn other_threads_keep_the_real_functions() {
+    let start = Instant::now();
+    let draw = || std::thread::spawn(random).join().unwrap();
+    assert_ne!(draw(), draw());
+    assert!(start.elapsed() > Duration::ZERO);
+}
+
+#[test]
+fn a_remedy_that_is_in_use_is_not_advised() {
+    static COUNTER: AtomicU8 = AtomicU8::new(0);
+    let (mut node, _) =
+        Script::new(|io| Box::pin(async move { io.write(COUNTER.fetch_add(1, Relaxed)) })).start(0);
+    let parts = ["step 0, Start: expected Write(0), got Write(1)", "a static"];
+    let message = assert_panics(&parts, || node.timer(Tick, &mut Vec::new()));
+    assert!(!message.contains("intercept_system"), "{message}");
+}
+
+#[test]
+fn a_panic_is_seen_after_the_hook_is_replaced() {
+    let script = Script::new(|_| Box::pin(async { panic!("planted") }));
+    assert_panics(&["tests/system.rs:", "planted"], || script.start(0));
+    drop(std::panic::take_hook());
+    assert_panics(&["planted"], || script.start(0));
+}
