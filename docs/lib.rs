@@ -6,13 +6,17 @@
 #[cfg(doctest)]
 use {
     http as _, http_body_util as _, hyper as _, hyper_util as _, quorate as _, quorate_core as _,
-    quorate_distributed as _, quorate_machine as _, quorate_tower as _, serde as _, tempfile as _,
-    tokio as _, tower as _, tracing as _, tracing_subscriber as _,
+    quorate_distributed as _, quorate_machine as _, quorate_tokio as _, quorate_tower as _, serde as _,
+    tempfile as _, tokio as _, tower as _, tracing as _, tracing_subscriber as _,
 };
 
 #[cfg(doctest)]
 #[doc = include_str!("../README.md")]
 struct Readme;
+
+#[cfg(doctest)]
+#[doc = include_str!("async.md")]
+struct Async;
 
 #[cfg(doctest)]
 #[doc = include_str!("balancing.md")]
@@ -101,6 +105,13 @@ mod tests {
     #[test]
     fn the_manual_shows_the_example_of_validation() {
         assert!(include_str!("validation.md").contains(include_str!("../checks/examples/lease.rs")));
+    }
+
+    #[test]
+    fn the_async_tutorial_shows_the_code_that_its_examples_include() {
+        let page = include_str!("async.md");
+        assert!(page.contains(include_str!("../checks/tokio/snippets/seats.rs")));
+        assert!(page.contains(include_str!("../checks/tokio/snippets/glue.rs")));
     }
 
     /// The tutorial prints this code once, and its later steps include the file.
