@@ -162,7 +162,10 @@ pub(super) fn tests_that_never_run(workspace: &Workspace, findings: &mut Finding
     let crates = workspace.crates();
     let tested = crates.iter().filter(|krate| krate.target.test).flat_map(|krate| krate.modules.values());
     let tested: BTreeSet<&str> = tested.map(|(path, _)| *path).collect();
-    for (path, source) in workspace.sources.iter().filter(|(path, _)| !tested.contains(path.as_str())) {
+    for (path, source) in &workspace.sources {
+        if tested.contains(path.as_str()) || is_async_crate_test(path) {
+            continue;
+        }
         if let Some(test) = source.attributes.iter().find(|attribute| attribute.is_test()) {
             findings.add(
                 path,
@@ -172,6 +175,11 @@ pub(super) fn tests_that_never_run(workspace: &Workspace, findings: &mut Finding
         }
     }
     Ok(())
+}
+
+/// Whether `path` is a test program of the separate workspace that the deep gate's step `async-crates` tests.
+fn is_async_crate_test(path: &str) -> bool {
+    matches!(Vec::from_iter(path.split('/'))[..], ["checks", "tokio", "crates", _, "tests", _])
 }
 
 /// Checks that no test sleeps. Tests must use virtual time or wait for a condition. Only a function named `wait_for`, which polls
