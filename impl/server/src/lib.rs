@@ -7,42 +7,39 @@
 //! ```
 //!
 //! Everything but storage and the encoding of large replies runs on one thread. The server needs a Unix system.
+//!
+//! A module imports only those in the rows below it, and gets its settings as plain values.
+//!
+//! | layer | what it holds |
+//! |---|---|
+//! | `commands` | what the command line starts; it wires the rest together |
+//! | `config` | flags, TOML and `zoo.cfg` |
+//! | `console` | the page `/ui` |
+//! | `zookeeper`, `consul`, `dns`, `admin` | the protocol front ends |
+//! | `access`, `http` | tokens; both ends of the HTTP port |
+//! | `engine` | the task that owns the node, its health, probes and the recorder |
+//! | `cluster` | peers, founding and joining |
+//! | `storage` | the log, snapshots and backups |
+//! | `system` | TLS, text files and file descriptors |
 #![cfg(unix)]
 
+mod access;
 mod admin;
-mod agent;
-mod backup;
+mod cluster;
 mod commands;
 mod config;
+mod console;
 mod consul;
 mod dns;
 mod engine;
-mod files;
-mod founding;
 mod http;
-mod import;
-mod listeners;
-mod lock;
-mod origin;
-mod peers;
-mod probes;
-mod recorder;
-mod replies;
-mod seeding;
-mod server;
-mod startup;
 mod storage;
-mod text;
-mod tls;
-mod uplink;
-mod usage;
+mod system;
 mod zookeeper;
 
-use quorate_net::address;
-
 #[doc(hidden)]
-pub use peers::decode_peer_frames;
-pub use server::{main, main_with_version};
+pub use cluster::peers::decode_peer_frames;
+pub use commands::{main, main_with_version};
 #[doc(hidden)]
 pub use storage::replay_untrusted;
 #[doc(hidden)]

@@ -1,8 +1,8 @@
 //! Keeps foreign web pages from using the rights that a request has without a token.
 
 use super::Denial;
-use crate::address::Address;
 use axum::http::{HeaderMap, uri::Authority};
+use quorate_net::address::Address;
 use std::net::IpAddr;
 
 /// The pages that may send such requests.

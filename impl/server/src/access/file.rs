@@ -2,7 +2,7 @@
 
 use super::scope::{Levels, Rules};
 use super::{Denial, Level, Resource, Scope};
-use crate::text;
+use crate::system::text;
 use anyhow::{Result, anyhow};
 use serde::Deserialize;
 use std::collections::{BTreeMap, HashMap};

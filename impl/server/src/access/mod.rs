@@ -22,12 +22,11 @@ mod znodes;
 
 pub(crate) use browsers::Browsers;
 pub(crate) use file::AclFile;
-pub(super) use reads::View;
+pub(crate) use reads::View;
 pub(crate) use scope::{Level, Resource, Scope};
-pub(super) use writes::{Owners, Rejection};
+pub(crate) use writes::{Owners, Rejection};
 pub(crate) use znodes::ZnodePolicy;
 
-use super::reply::Reply;
 use std::sync::Arc;
 
 /// The access control of the API.
@@ -63,15 +62,9 @@ pub(crate) enum Denial {
     ForeignHost,
 }
 
-impl From<Denial> for Reply {
-    fn from(denial: Denial) -> Reply {
-        Reply::text(403, denial.to_string())
-    }
-}
-
 impl Access {
     /// The current scope of a request with this token.
-    pub(super) fn scope_of(&self, token: Option<&str>) -> Result<Arc<Scope>, Denial> {
+    pub(crate) fn scope_of(&self, token: Option<&str>) -> Result<Arc<Scope>, Denial> {
         match self {
             Access::Open => Ok(Scope::all()),
             Access::Closed => Err(Denial::Closed),

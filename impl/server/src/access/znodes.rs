@@ -7,7 +7,7 @@ pub(crate) struct ZnodePolicy {
     pub(crate) has_opted_in: bool,
     /// Whether a ZooKeeper client needs neither credentials nor a certificate.
     pub(crate) serves_anonymous_clients: bool,
-    /// False until the server knows its [origin](crate::origin).
+    /// False until the server knows its [origin](crate::storage::origin).
     pub(crate) is_new_cluster: bool,
 }
 

@@ -1,10 +1,10 @@
 //! The access control of the admin API.
 
-use crate::address::Address;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode, header, uri::Authority};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use quorate_net::address::Address;
 use std::net::SocketAddr;
 
 #[derive(Clone, Copy, Debug)]

@@ -9,7 +9,6 @@ mod reply;
 pub(crate) mod snapshot;
 pub(crate) mod status;
 
-pub(crate) use client::Remote;
 pub(crate) use guard::Access;
 
 use crate::engine::Handle;

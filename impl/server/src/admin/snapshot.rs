@@ -1,9 +1,9 @@
 //! `quorated snapshot save`: streams a copy of the state, which shares its pages, while the server goes on.
 
-use super::client::Remote;
 use super::reply::{ApiError, Reply};
-use crate::backup::{Backup, Output};
 use crate::engine::Handle;
+use crate::http::Remote;
+use crate::storage::backup::{Backup, Output};
 use anyhow::Result;
 use axum::http::{Method, Uri, header};
 use axum::response::IntoResponse;

@@ -1,8 +1,8 @@
 //! `quorated status`: whether one server is ready, and its role.
 
-use super::client::Remote;
 use super::reply::{Reply, json};
 use crate::engine::Handle;
+use crate::http::Remote;
 use anyhow::{Result, bail};
 use axum::{Router, extract::State, http::Method, routing::get};
 use serde::{Deserialize, Serialize};

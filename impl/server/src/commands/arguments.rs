@@ -1,12 +1,13 @@
 //! The command line: the flags of the server, or a subcommand.
 
-use crate::admin::{self, Remote};
-use crate::backup::{self, Backup};
+use super::import::Import;
+use super::lock;
+use super::seeding::{self, Target};
+use super::usage;
+use crate::admin;
 use crate::config::{CommandLine, HostFlags};
-use crate::import::Import;
-use crate::lock;
-use crate::seeding::{self, Target};
-use crate::usage;
+use crate::http::Remote;
+use crate::storage::backup::{self, Backup};
 use anyhow::Result;
 use clap::CommandFactory;
 use quorate_core::node::Seed;
@@ -67,7 +68,7 @@ impl Command {
     /// Each command returns its standard output.
     pub(crate) async fn run(self) -> Result<()> {
         let output = match self {
-            Command::Agent(flags) => return crate::agent::run(*flags).await,
+            Command::Agent(flags) => return super::agent::run(*flags).await,
             Command::Snapshot(command) => command.run().await?,
             Command::Import(import) => import.run()?,
             Command::Lock(arguments) => std::process::exit(lock::run(&arguments).await),

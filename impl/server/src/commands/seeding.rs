@@ -4,9 +4,9 @@
 //! server to the others. Peers compare cluster ids, so they exclude the old servers, servers with other data or none, and those of
 //! an earlier restore of the same backup.
 
-use crate::backup::Backup;
 use crate::config::{CommandLine, Config};
-use crate::origin::{self, Origin};
+use crate::storage::backup::Backup;
+use crate::storage::origin::{self, Origin};
 use crate::storage::{CONFIGURED_ID_BYTES, Identity, Storage};
 use anyhow::{Result, anyhow, bail};
 use quorate_core::node::{Seed, SeedError};

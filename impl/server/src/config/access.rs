@@ -2,8 +2,8 @@
 
 use super::opt_in::{Feature, OptIn};
 use super::options::Options;
-use crate::consul::ZnodePolicy;
-use crate::text::{self, Secret};
+use crate::access::ZnodePolicy;
+use crate::system::text::{self, Secret};
 use crate::zookeeper::{Authentication, Users};
 use anyhow::{Context, Result, bail, ensure};
 use quorate_auth::jaas;

@@ -1,10 +1,12 @@
 //! The settings for Consul's clients.
 
 use super::options::Options;
-use crate::address::Address;
-use crate::consul::{Access, AclFile, Browsers, Settings, ZnodePolicy};
-use crate::{peers, text};
+use crate::access::{Access, AclFile, Browsers, ZnodePolicy};
+use crate::cluster::peers;
+use crate::consul::Settings;
+use crate::system::text;
 use anyhow::{Context, Result, ensure};
+use quorate_net::address::Address;
 use std::time::Duration;
 
 /// A leader that is cut off notices that within 2 s, and must not report the others as failed before.

@@ -2,10 +2,11 @@
 
 use super::options::Options;
 use super::{agent, members};
-use crate::address::Address;
-use crate::admin::Remote;
-use crate::consul::{Access, Settings};
+use crate::access::Access;
+use crate::consul::Settings;
+use crate::http::Remote;
 use anyhow::{Context, Result, bail};
+use quorate_net::address::Address;
 use std::path::PathBuf;
 
 #[derive(clap::Args, Debug)]

@@ -1,7 +1,8 @@
 //! The settings that only a `zoo.cfg` or the JVM flags can give.
 
 use super::opt_in::Feature;
-use crate::{tls, zookeeper::Users};
+use crate::system::tls;
+use crate::zookeeper::Users;
 
 #[derive(Clone, PartialEq, Debug, Default)]
 pub(super) struct JavaOptions {

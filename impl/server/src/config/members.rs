@@ -2,12 +2,12 @@
 
 use super::options::{MemberOptions, Options};
 use super::security;
-use crate::address::Address;
-use crate::peers::{self, Member, Secret};
-use crate::text;
+use crate::cluster::peers::{self, Member, Secret};
+use crate::system::text;
 use anyhow::{Context, Result, anyhow, bail};
 use quorate_core::node::Membership;
 use quorate_machine::NodeId;
+use quorate_net::address::Address;
 use std::path::Path;
 use tracing::warn;
 

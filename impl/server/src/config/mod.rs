@@ -17,12 +17,14 @@ pub(crate) use host::HostFlags;
 pub(crate) use opt_in::Feature;
 pub(crate) use options::CommandLine;
 
-use crate::address::Address;
-use crate::{consul, peers, storage, text, zookeeper};
+use crate::cluster::peers;
+use crate::system::text;
+use crate::{consul, storage, zookeeper};
 use anyhow::{Result, anyhow, bail};
 use opt_in::OptIn;
 use options::{MemberOptions, Options};
 use quorate_core::node;
+use quorate_net::address::Address;
 use security::Security;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -43,7 +45,7 @@ pub(crate) struct Config {
     pub(crate) cluster_name: Option<String>,
     /// The setting `join`.
     pub(crate) joins: bool,
-    /// The features that apply only because the cluster is [new](crate::origin).
+    /// The features that apply only because the cluster is [new](crate::storage::origin).
     pub(crate) implied_features: Vec<Feature>,
     pub(crate) trace_events: Option<PathBuf>,
     pub(crate) zk_addr: Option<Address>,

@@ -1,7 +1,7 @@
 //! Settings that releases up to 0.1.2 ignore. A cluster that such a release has founded must opt in to each, so that an upgrade
 //! neither weakens access nor opens a port.
 
-use crate::origin;
+use crate::storage::origin;
 use clap::ValueEnum;
 use serde::Deserialize;
 use std::path::Path;

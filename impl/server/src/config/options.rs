@@ -3,9 +3,9 @@
 use super::java::JavaOptions;
 use super::opt_in::Feature;
 use super::size;
-use crate::address::Address;
-use crate::tls::PeerMode;
+use crate::system::tls::PeerMode;
 use clap::Parser;
+use quorate_net::address::Address;
 use serde::Deserialize;
 use std::path::PathBuf;
 

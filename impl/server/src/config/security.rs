@@ -1,10 +1,12 @@
 //! The settings for TLS and for the admin API.
 
 use super::options::Options;
-use crate::address::Address;
-use crate::tls::{Acceptor, Credentials, Password, Paths, PeerMode, Peers, PortOptions, Purpose};
-use crate::{admin, probes, text};
+use crate::admin;
+use crate::engine::probes;
+use crate::system::text;
+use crate::system::tls::{Acceptor, Credentials, Password, Paths, PeerMode, Peers, PortOptions, Purpose};
 use anyhow::{Context, Result, anyhow, bail};
+use quorate_net::address::Address;
 use rustls::pki_types::ServerName;
 use std::path::PathBuf;
 

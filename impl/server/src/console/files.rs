@@ -17,7 +17,7 @@ const FILES: [File; 9] = [
     File::script("/ui/trees.js", include_str!("page/trees.js")),
 ];
 
-pub(in crate::consul) fn routes() -> Router {
+pub(crate) fn static_routes() -> Router {
     let mut router = Router::new().route("/", get(Redirect::temporary("/ui")));
     for &File { path, content_type, text, .. } in FILES.iter().chain(console::FILES) {
         let headers =

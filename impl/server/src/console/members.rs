@@ -1,8 +1,7 @@
 //! The servers, with the judgement of health.
 
 use super::view::{View, page};
-use crate::consul::api::Api;
-use crate::consul::settings::SERVER_SERVICE;
+use crate::consul::{Api, SERVER_SERVICE};
 use crate::engine::Health;
 use quorate_core::catalog::{Instance, Query};
 use quorate_core::node::Server;

@@ -20,24 +20,20 @@ mod timeline;
 mod view;
 mod znodes;
 
-pub(super) use files::routes;
+pub(crate) use files::static_routes;
 
-use super::api::Api;
-use super::call::Call;
-use super::reply::{Answer, Reply};
-use crate::engine::Handle;
-use axum::routing::{MethodRouter, get};
-use axum::{extract::State, http::request::Parts};
+use crate::consul::{Answer, Api, Call, Reply};
+use axum::{Router, http::request::Parts, routing::get};
 use members::Members;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use view::{Shared, View};
 
-/// `GET /ui/state`.
-pub(super) fn state(engine: &Handle) -> MethodRouter<Arc<Api>> {
+/// The page's files, and `GET /ui/state`.
+pub(crate) fn routes(api: Arc<Api>) -> Router {
     let shared = Arc::new(Shared::default());
-    tokio::spawn(shared.timeline.clone().follow(engine.clone()));
-    get(move |State(api), head| serve(api, shared, head))
+    tokio::spawn(shared.timeline.clone().follow(api.engine.clone()));
+    static_routes().route("/ui/state", get(move |head| serve(api, shared, head)))
 }
 
 /// Builds the data on another thread, so that it does not delay the engine.

@@ -2,8 +2,7 @@
 
 use super::scan::{Cursors, Scan};
 use super::timeline::Timeline;
-use crate::consul::call::Call;
-use crate::consul::reply::{Reply, ensure};
+use crate::consul::{Call, Reply, ensure};
 use quorate_core::catalog::{Catalog, Found, Query};
 use quorate_core::lock::{Holder, Permissions, Tree};
 use quorate_core::node::State;

@@ -1,10 +1,10 @@
 //! What endpoints ask of the node: transactions, reads and blocking queries. Each passes through its caller's scope.
 
-use super::access::{Owners, Rejection, Scope, View};
 use super::cache::{Cache, Fetched};
 use super::call::{Blocking, Call};
 use super::reply::{Answer, CONSISTENCY, CONTENT_HASH, INDEX, KNOWN_LEADER, LAST_CONTACT, REASON, Reply};
 use super::settings::Settings;
+use crate::access::{Owners, Rejection, Scope, View};
 use crate::engine::Handle;
 use axum::http::HeaderValue;
 use quorate_core::catalog::{Found, Member, Operation, Query, Record, Refusal, Transaction};
@@ -30,10 +30,10 @@ pub(super) type Render = fn(&Call, &Found) -> Answer;
 type Outcome = Result<Vec<(u32, Record)>, Rejections>;
 pub(super) type Rejections = Vec<(u32, Rejection)>;
 
-pub(super) struct Api {
-    pub(super) settings: Arc<Settings>,
+pub(crate) struct Api {
+    pub(crate) settings: Arc<Settings>,
     pub(super) member: Member,
-    pub(super) engine: Handle,
+    pub(crate) engine: Handle,
     pub(super) body_bytes: Semaphore,
     cache: Cache,
     encoders: Arc<Semaphore>,
@@ -48,7 +48,7 @@ struct Read<'r> {
 }
 
 impl Api {
-    pub(super) fn new(settings: impl Into<Arc<Settings>>, member: Member, engine: Handle) -> Api {
+    pub(crate) fn new(settings: impl Into<Arc<Settings>>, member: Member, engine: Handle) -> Api {
         let body_bytes = Semaphore::new(BODY_BYTES);
         let encoders = Semaphore::new(ENCODERS).into();
         Api { settings: settings.into(), member, engine, body_bytes, cache: Cache::default(), encoders }
@@ -60,7 +60,7 @@ impl Api {
     }
 
     /// The members. This server has its advertised address.
-    pub(super) fn servers(&self) -> Vec<Server> {
+    pub(crate) fn servers(&self) -> Vec<Server> {
         let this_server = self.settings.this_server();
         let membership = self.engine.links().membership();
 
@@ -243,7 +243,7 @@ impl Api {
     }
 
     /// Runs `encode` on another thread, once an encoder is free.
-    pub(super) async fn in_background(&self, encode: impl FnOnce() -> Answer + Send + 'static) -> Answer {
+    pub(crate) async fn in_background(&self, encode: impl FnOnce() -> Answer + Send + 'static) -> Answer {
         let permit = Arc::clone(&self.encoders).acquire_owned().await;
         let task = tokio::task::spawn_blocking(move || {
             let _permit = permit;

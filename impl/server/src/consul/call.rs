@@ -1,11 +1,11 @@
 //! An authorised request, with its parameters.
 
-use super::access::{Access, Level, Resource, Scope};
 use super::cache::CacheKey;
 use super::duration;
 use super::input::{NO_PEERING, require_default_tenant};
 use super::reply::{Answer, Reply, ensure};
 use super::settings::Settings;
+use crate::access::{Access, Level, Resource, Scope};
 use axum::http::{Method, Uri, request::Parts};
 use quorate_core::catalog::{Instance, Name, Node};
 use quorate_core::node::Consistency;
@@ -18,11 +18,11 @@ const DEFAULT_WAIT: Duration = Duration::from_secs(300);
 const MAX_WAIT: Duration = Duration::from_secs(600);
 
 #[derive(Clone)]
-pub(super) struct Call {
-    pub(super) settings: Arc<Settings>,
-    pub(super) token: Option<Name>,
+pub(crate) struct Call {
+    pub(crate) settings: Arc<Settings>,
+    pub(crate) token: Option<Name>,
     /// What the caller may read and write.
-    pub(super) scope: Arc<Scope>,
+    pub(crate) scope: Arc<Scope>,
     pub(super) method: Method,
     /// The path and the query, as they were sent.
     pub(super) uri: Uri,
@@ -62,7 +62,7 @@ fn accepted_format(head: &Parts) -> Option<&'static str> {
 
 impl Call {
     /// Parses the head of a request, and checks its token. The name and the body are left empty.
-    pub(super) fn authorize(head: &Parts, settings: &Arc<Settings>) -> Result<Call, Reply> {
+    pub(crate) fn authorize(head: &Parts, settings: &Arc<Settings>) -> Result<Call, Reply> {
         let call = Call::parse(head, settings)?;
         let scope = settings.access.scope_of(call.token.as_deref())?;
         call.admit(head, scope)
@@ -166,7 +166,7 @@ impl Call {
     }
 
     /// The first value of a parameter.
-    pub(super) fn get(&self, name: &'static str) -> Option<&str> {
+    pub(crate) fn get(&self, name: &'static str) -> Option<&str> {
         self.all(name).next()
     }
 
@@ -175,7 +175,7 @@ impl Call {
     }
 
     /// The parameter, unless it is empty.
-    pub(super) fn value(&self, name: &'static str) -> Option<&str> {
+    pub(crate) fn value(&self, name: &'static str) -> Option<&str> {
         self.get(name).filter(|value| !value.is_empty())
     }
 
@@ -189,7 +189,7 @@ impl Call {
     }
 
     /// A parameter as a number. The error has the text of Go's parser, as in Consul.
-    pub(super) fn number(&self, name: &'static str) -> Result<Option<u64>, Reply> {
+    pub(crate) fn number(&self, name: &'static str) -> Result<Option<u64>, Reply> {
         let Some(text) = self.get(name) else { return Ok(None) };
         text.parse::<u64>().map(Some).map_err(|error| {
             let reason = if *error.kind() == IntErrorKind::PosOverflow {
@@ -288,7 +288,7 @@ impl Call {
         rows
     }
 
-    pub(super) fn json(&self, value: impl Serialize) -> Answer {
+    pub(crate) fn json(&self, value: impl Serialize) -> Answer {
         let body = serde_json::to_vec(&value).and_then(|body| self.indent(body));
         body.map(Reply::json)
             .map_err(|error| Reply::text(500, format!("Cannot encode the response: {error}")))

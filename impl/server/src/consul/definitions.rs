@@ -3,7 +3,7 @@
 use super::extras;
 use super::input::Input;
 use super::reply::{Reply, ensure};
-use crate::probes::{OUTPUT_BYTES, TLS_SCHEME};
+use crate::engine::probes::{OUTPUT_BYTES, TLS_SCHEME};
 use quorate_core::catalog::{Check, Definition, Name, Node, Pairs, Service, Status};
 
 /// The fields that [`read_definition`] reads, and the others of a check within a service's registration.

@@ -60,7 +60,7 @@ fn split_while(text: &str, matches: impl Fn(char) -> bool) -> (&str, &str) {
 }
 
 /// Writes milliseconds as Go prints a duration, such as `250ms` or `1h0m30s`.
-pub(super) fn format(ms: u64) -> String {
+pub(crate) fn format(ms: u64) -> String {
     let hours = ms / 3_600_000;
     let minutes = ms / 60_000 % 60;
     let seconds = (ms % 60_000) as f64 / 1e3;

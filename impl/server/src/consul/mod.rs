@@ -1,49 +1,45 @@
-//! Consul's HTTP API, and the page `/ui`. Endpoints translate between JSON and the requests of the node's agent. Status codes and error
+//! Consul's HTTP API. Endpoints translate between JSON and the requests of the node's agent. Status codes and error
 //! texts are those of Consul 1.7, since clients match on them.
 //!
 //! | file | what it holds |
 //! |---|---|
 //! | `settings.rs`, `call.rs`, `reply.rs`, `refusal.rs` | the settings; a request with its parameters; a response; errors |
-//! | `access/` | tokens, and what they may read and write |
 //! | `input.rs`, `duration.rs`, `definitions.rs` | reading JSON bodies into the catalog's records |
 //! | `extras.rs` | the fields that are stored as metadata |
 //! | `object.rs`, `render.rs`, `selectors.rs` | writing records as JSON, and filtering them |
 //! | `api.rs`, `cache.rs` | transactions, reads and blocking queries; encoded results |
 //! | `endpoints/` | one file for each group of endpoints |
 //! | `hosts/` | the API on an application host |
-//! | `ui/` | the page, and its data |
+//! | `uplink/` | how that host reaches the servers |
 
-mod access;
 mod api;
 mod cache;
 mod call;
 mod definitions;
-mod duration;
+pub(crate) mod duration;
 mod endpoints;
 mod extras;
 pub(crate) mod hosts;
 mod input;
 mod object;
 mod refusal;
-mod render;
+pub(crate) mod render;
 mod reply;
 mod selectors;
 mod settings;
-mod ui;
+pub(crate) mod uplink;
 
-pub(crate) use access::{Access, AclFile, Browsers, ZnodePolicy};
-pub(crate) use settings::Settings;
+pub(crate) use api::Api;
+pub(crate) use call::Call;
+pub(crate) use reply::{Answer, Reply, ensure};
+pub(crate) use settings::{SERVER_SERVICE, Settings};
 
-use crate::engine::Handle;
-use api::Api;
+use crate::access::{Access, Denial};
 use axum::Router;
 use axum::body::{Body, HttpBody};
 use axum::extract::{Request, State};
 use axum::routing::{any, get, put};
-use call::Call;
 use http_body_util::BodyExt;
-use quorate_core::catalog::Member;
-use reply::{Answer, Reply};
 use std::sync::Arc;
 use tokio::sync::SemaphorePermit;
 
@@ -52,21 +48,18 @@ const MAX_BODY_BYTES: u64 = 512 << 10;
 /// A body that is too large is still read up to this length, because many clients read no response before they have sent everything.
 const MAX_DRAINED_BYTES: u64 = 32 * MAX_BODY_BYTES;
 
-/// The routes of the API and of the page. `member` is this server's entry in the catalog.
-pub(crate) fn routes(settings: Settings, member: Member, engine: Handle) -> Router {
-    if let Access::Closed = settings.access {
-        tracing::warn!("{}", access::Denial::Closed);
+/// The routes of the API, and those for the hosts' agents.
+pub(crate) fn routes(api: Arc<Api>) -> Router {
+    if let Access::Closed = api.settings.access {
+        tracing::warn!("{}", Denial::Closed);
     }
-    let api = Arc::new(Api::new(settings, member, engine));
     tracing::trace!(routes = ?endpoints::paths(), "serving Consul's API");
 
     Router::new()
         .route("/v1/{*path}", any(serve))
-        .route("/ui/state", ui::state(&api.engine))
-        .route(crate::uplink::PATH, put(hosts::gateway::serve))
-        .route(crate::uplink::SCOPE_PATH, get(hosts::gateway::scope))
+        .route(uplink::PATH, put(hosts::gateway::serve))
+        .route(uplink::SCOPE_PATH, get(hosts::gateway::scope))
         .with_state(api)
-        .merge(ui::routes())
 }
 
 /// Authorises a request, reads its body within the timeout, and passes it to its endpoint.

@@ -2,14 +2,14 @@
 
 use super::object::{Fields, List, Map, Object, object};
 use super::{duration, extras};
-use crate::probes::TLS_SCHEME;
+use crate::engine::probes::TLS_SCHEME;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use quorate_core::catalog::{
     Check, Definition, Entry, Indexes, Instance, Name, Node, Pairs, Service, Session, Status,
 };
 use serde::Serialize;
 
-pub(super) fn status(status: Status) -> &'static str {
+pub(crate) fn status(status: Status) -> &'static str {
     match status {
         Status::Passing => "passing",
         Status::Warning => "warning",

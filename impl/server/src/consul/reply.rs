@@ -1,15 +1,16 @@
 //! A response.
 
+use crate::access::Denial;
 use axum::body::Body;
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 
 /// An error is a reply too, so that `?` can return it.
-pub(super) type Answer = Result<Reply, Reply>;
+pub(crate) type Answer = Result<Reply, Reply>;
 
 #[derive(Clone, PartialEq, Debug)]
-pub(super) struct Reply {
+pub(crate) struct Reply {
     pub(super) status: u16,
     pub(super) body: Bytes,
     is_json: bool,
@@ -24,7 +25,7 @@ pub(super) const CONTENT_HASH: HeaderName = HeaderName::from_static("x-consul-co
 pub(super) const REASON: HeaderName = HeaderName::from_static("x-consul-reason");
 
 impl Reply {
-    pub(super) fn text(status: u16, body: impl Into<Bytes>) -> Reply {
+    pub(crate) fn text(status: u16, body: impl Into<Bytes>) -> Reply {
         Reply { status, body: body.into(), is_json: false, headers: Vec::new() }
     }
 
@@ -58,8 +59,14 @@ impl Reply {
 }
 
 /// Fails with this status and text unless the condition holds.
-pub(super) fn ensure(holds: bool, status: u16, text: impl std::fmt::Display) -> Result<(), Reply> {
+pub(crate) fn ensure(holds: bool, status: u16, text: impl std::fmt::Display) -> Result<(), Reply> {
     if holds { Ok(()) } else { Err(Reply::text(status, text.to_string())) }
+}
+
+impl From<Denial> for Reply {
+    fn from(denial: Denial) -> Reply {
+        Reply::text(403, denial.to_string())
+    }
 }
 
 impl IntoResponse for Reply {

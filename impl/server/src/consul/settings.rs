@@ -1,16 +1,16 @@
 //! The settings of the API, and this server's entry in the catalog.
 
-use super::access::{Access, Browsers, ZnodePolicy};
-use crate::address::Address;
-use crate::peers;
+use crate::access::{Access, Browsers, ZnodePolicy};
+use crate::cluster::peers;
 use quorate_core::catalog::{Member, Name, Node, Service};
+use quorate_net::address::Address;
 use std::net::IpAddr;
 use std::time::Duration;
 
 /// The release of Consul whose API this is.
 pub(super) const VERSION: &str = "1.7.3";
 /// The service that every server registers.
-pub(super) const SERVER_SERVICE: &str = "consul";
+pub(crate) const SERVER_SERVICE: &str = "consul";
 
 #[derive(Debug)]
 pub(crate) struct Settings {

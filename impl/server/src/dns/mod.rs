@@ -6,7 +6,10 @@ mod resolver;
 mod response;
 mod zone;
 
-use crate::{address::Address, consul::Access, engine::Handle, files::Files};
+use crate::access::Access;
+use crate::engine::Handle;
+use crate::system::files::Files;
+use quorate_net::address::Address;
 use resolver::{QUERY_BYTES, Resolver};
 use std::collections::VecDeque;
 use std::io;

@@ -4,7 +4,7 @@ use super::lookup::{DOMAIN, parse_reverse};
 use super::records::{record, soa};
 use super::response::{Limit, encode, encode_addresses, encode_empty, encode_name_servers, encode_services};
 use super::zone::{Matches, Zone};
-use crate::consul::Access;
+use crate::access::Access;
 use crate::engine::Handle;
 use simple_dns::rdata::{CNAME, OPT, PTR, RData};
 use simple_dns::{Name, OPCODE, Packet, PacketFlag, QTYPE, Question, RCODE, TYPE, header_buffer};

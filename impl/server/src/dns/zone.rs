@@ -2,7 +2,7 @@
 
 use super::lookup::{DOMAIN, Lookup};
 use super::records::{Endpoint, Host};
-use crate::consul::Access;
+use crate::access::Access;
 use crate::engine::Handle;
 use quorate_core::catalog::{Found, Name, Query};
 use quorate_core::node::CatalogReply;

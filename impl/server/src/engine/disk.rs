@@ -1,6 +1,6 @@
 //! The storage thread. Whatever is queued while it syncs goes into its next commit.
 
-use crate::recorder::EventFile;
+use super::recorder::EventFile;
 use crate::storage::{DiskClock, Stats, Storage, StorageError};
 use quorate_core::node::Write;
 use quorate_core::paxos;

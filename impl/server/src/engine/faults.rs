@@ -1,6 +1,6 @@
 //! The words for a server that has forgotten, or whose history differs.
 
-use crate::peers::PeerStatus;
+use crate::cluster::peers::PeerStatus;
 use quorate_core::node::Fault;
 
 /// The state of a quarantined server and its repair, in one line.

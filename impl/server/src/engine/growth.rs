@@ -2,7 +2,7 @@
 //!
 //! The node weighs a read in its present state, but answers it after those writes.
 
-use crate::replies::SMALL_BYTES;
+use super::replies::SMALL_BYTES;
 use quorate_core::node::{ClientRequest, Message, Node, Read};
 use quorate_machine::{Connection, Weigh};
 use std::collections::BTreeMap;

@@ -3,9 +3,10 @@
 use super::health::Health;
 use super::status::Status;
 use super::vitals::VitalsExchange;
-use crate::peers::{Links, PeerStatus};
+use crate::cluster::peers::{Links, PeerStatus};
 use quorate_core::node::{
-    CatalogReply, CatalogRequest, MembershipReply, MembershipRequest, Message, Node, Progress, State,
+    CatalogReply, CatalogRequest, ClientRequest, MembershipReply, MembershipRequest, Message, Node, Progress,
+    State,
 };
 use quorate_machine::{Connection, NodeId};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -200,4 +201,12 @@ impl Handle {
         self.shared.links.as_ref()?;
         self.health().not_ready_reason().map(str::to_owned)
     }
+}
+
+/// The xid of a [`keep_alive`].
+const KEEP_ALIVE_XID: i32 = -3;
+
+/// A ping on behalf of a client, which does not get the reply.
+pub(crate) fn keep_alive(connection: Connection) -> Message {
+    Message::Call { on: connection, xid: KEEP_ALIVE_XID, request: ClientRequest::Ping }
 }

@@ -12,7 +12,10 @@ mod health;
 mod notices;
 mod outputs;
 mod periods;
+pub(crate) mod probes;
 mod reads;
+pub(crate) mod recorder;
+pub(crate) mod replies;
 mod report;
 mod shutdown;
 mod status;
@@ -20,15 +23,13 @@ mod timers;
 mod vitals;
 mod work;
 
-pub(crate) use handle::{Command, Handle};
+pub(crate) use handle::{Command, Handle, keep_alive};
 pub(crate) use health::{Cause, Health, MemberHealth, PeerReport, Tolerance};
 pub(crate) use reads::Reads;
 pub(crate) use status::{Histogram, Role, Status};
 
-use crate::peers::{Event, Links};
-use crate::recorder::Recorder;
+use crate::cluster::peers::{Event, Links};
 use crate::storage::{Storage, StorageError};
-use crate::zookeeper::keep_alive;
 use disk::{Commit, Commits, Disk};
 use outputs::Outputs;
 use periods::Period;
@@ -38,6 +39,7 @@ use quorate_core::node::{
 };
 use quorate_core::paxos::ReplicaRole;
 use quorate_machine::{Driver, NodeId, RequestId};
+use recorder::Recorder;
 use report::Report;
 use std::time::{Duration, SystemTime};
 use timers::{ELECTION, Timers};

@@ -1,10 +1,10 @@
 //! Takes the node's outputs to the queues of clients, peers and the disk.
 
 use super::disk::Disk;
+use super::recorder::Recorder;
 use super::status::Status;
 use super::timers::{ELECTION, Timers};
-use crate::peers::Links;
-use crate::recorder::Recorder;
+use crate::cluster::peers::Links;
 use quorate_core::node::{ClientRequest, ConnectResponse, Message, Node, Notice, Probe, Timer, Write};
 use quorate_core::paxos;
 use quorate_machine::{Connection, NodeId, RequestId, Shell};

@@ -4,8 +4,8 @@
 //! this is only a delay in the network.
 
 use super::growth::Growth;
+use super::replies::{Budget, SMALL_BYTES};
 use super::work::Work;
-use crate::replies::{Budget, SMALL_BYTES};
 use quorate_core::node::{ClientRequest, Message, Node};
 use quorate_machine::Connection;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

@@ -1,6 +1,6 @@
 //! What the engine shows to the rest of the process.
 
-use crate::peers::Links;
+use crate::cluster::peers::Links;
 use crate::storage::DiskClock;
 use quorate_core::node::{Fault, Node, Vitals};
 use quorate_core::paxos::ReplicaRole;

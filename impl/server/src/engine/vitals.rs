@@ -1,7 +1,7 @@
 //! Exchanges vitals with the peers. They wait for no sync, so a server can report its own hung disk.
 
 use super::health::PeerReport;
-use crate::peers::{Event, Links};
+use crate::cluster::peers::{Event, Links};
 use quorate_core::node::{Message, Vitals};
 use quorate_core::paxos;
 use quorate_machine::NodeId;

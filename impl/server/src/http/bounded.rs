@@ -1,10 +1,10 @@
-//! Keeps the responses of every route within the [budget](crate::replies).
+//! Keeps the responses of every route within the [budget](crate::engine::replies).
 //!
 //! The size of a response is known only once it is built. If a read's response has no room, it is dropped, and the
 //! read is repeated when its turn has come. A waiting request thus holds no result.
 
-use crate::replies::{Account, SMALL_BYTES};
-use crate::tls::Stream;
+use crate::engine::replies::{Account, SMALL_BYTES};
+use crate::system::tls::Stream;
 use axum::Router;
 use axum::body::{Body, HttpBody};
 use axum::http::{Method, Request, StatusCode, request::Parts};

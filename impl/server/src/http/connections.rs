@@ -1,9 +1,9 @@
 //! Accepts HTTP connections. At the limit an old one is closed, so that idle and slow clients lock nobody out.
 
 use super::bounded::{self, Metered};
-use crate::files::{File, Files};
-use crate::replies::{Account, Budget};
-use crate::tls::Acceptor;
+use crate::engine::replies::{Account, Budget};
+use crate::system::files::{File, Files};
+use crate::system::tls::Acceptor;
 use axum::{Router, body::Body, http::Request};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;

@@ -1,22 +1,14 @@
-//! How the admin commands reach a server. An error is a message for the user.
+//! How the admin commands and a host's agent reach a server. An error is a message for the user.
 
-use crate::address::Address;
-use crate::text;
-use crate::tls::{self, Stream, read_pem};
+use crate::system::tls::{self, Stream, read_pem};
 use anyhow::{Result, anyhow, bail};
-use axum::http::{Method, Request, StatusCode, header};
-use bytes::Bytes;
-use quorate_net::client::{self, Body};
+use quorate_net::address::Address;
 use quorate_net::tls::{client_config, identity, system_authorities};
 use rustls::ClientConfig;
-use serde::de::DeserializeOwned;
 use std::error::Error;
 use std::path::PathBuf;
 use std::time::Duration;
 use tokio::net::TcpStream;
-
-pub(super) const PREFIX: &str = "/admin/v1";
-const MAX_REPLY_BYTES: usize = 1 << 20;
 
 /// A change of membership may wait for a new server to catch up.
 const TIMEOUT_MS: u32 = 120_000;
@@ -31,7 +23,7 @@ pub(crate) struct Remote {
     addr: Endpoint,
     /// A file with the server's admin token
     #[arg(long, global = true, value_name = "FILE")]
-    token_file: Option<PathBuf>,
+    pub(crate) token_file: Option<PathBuf>,
     /// The authorities of the server's certificate; implies HTTPS [default: those of the system]
     #[arg(long, global = true, value_name = "FILE")]
     ca_file: Option<PathBuf>,
@@ -75,64 +67,6 @@ impl Remote {
         &self.addr.address
     }
 
-    /// Sends a request for a path below [`PREFIX`], and decodes the JSON of its response.
-    pub(super) async fn call<T: DeserializeOwned>(
-        &self,
-        method: Method,
-        path: &str,
-        json: Option<serde_json::Value>,
-    ) -> Result<T> {
-        let body = self.send(method, path, json).await?;
-        let bytes = self.collect(body).await?;
-        serde_json::from_slice(&bytes)
-            .map_err(|error| anyhow!("{}: unexpected response: {error}", self.addr.address))
-    }
-
-    /// Sends a request on a new connection, and returns the body of a successful response.
-    pub(super) async fn send(
-        &self,
-        method: Method,
-        path: &str,
-        json: Option<serde_json::Value>,
-    ) -> Result<Body> {
-        let request = self.request(method, path, json)?;
-        let stream = Box::new(self.connect().await?);
-        let response = self.with_timeout(client::send(stream, request)).await.map_err(|error| {
-            anyhow!("{error}. Is that the server's HTTP port, and is the server still running?")
-        })?;
-
-        let (head, body) = response.into_parts();
-        if head.status.is_success() {
-            return Ok(body);
-        }
-
-        let address = &self.addr.address;
-        let explanation = self.collect(body).await?;
-        match String::from_utf8_lossy(&explanation).trim() {
-            "" if head.status == StatusCode::NOT_FOUND => {
-                bail!("{address} has no admin API; is it an older release?")
-            }
-            "" => bail!("{address} answered {}", head.status),
-            message => bail!("{message}"),
-        }
-    }
-
-    /// Builds a request for a path below [`PREFIX`], with the admin token if a file names one.
-    fn request(&self, method: Method, path: &str, json: Option<serde_json::Value>) -> Result<Request<Bytes>> {
-        let mut request = Request::builder()
-            .method(method)
-            .uri(format!("{PREFIX}{path}"))
-            .header(header::HOST, self.addr.address.to_string());
-
-        if let Some(token_file) = &self.token_file {
-            let token = text::read_token(token_file)?;
-            request = request.header(header::AUTHORIZATION, [b"Bearer ", token.as_slice()].concat());
-        }
-
-        let body = json.map(|json| json.to_string()).unwrap_or_default();
-        Ok(request.body(body.into())?)
-    }
-
     /// Opens a connection to the server, with TLS if that is configured.
     pub(crate) async fn connect(&self) -> Result<Stream> {
         let tls_config = self.tls_config()?;
@@ -166,18 +100,13 @@ impl Remote {
         Ok(Some(client_config(authorities, identity)))
     }
 
-    async fn collect(&self, body: Body) -> Result<Bytes> {
-        let collected = self.with_timeout(body.collect(MAX_REPLY_BYTES)).await?;
-        Ok(collected.to_bytes())
-    }
-
     /// Shortens the default timeout, for a request that a running server answers quickly.
     pub(crate) fn for_probe(self) -> Remote {
         Remote { timeout_ms: self.timeout_ms.or(Some(PROBE_TIMEOUT_MS)), ..self }
     }
 
     /// Applies the timeout to one step, and describes its error with the address and all causes.
-    pub(super) async fn with_timeout<T, E>(&self, step: impl Future<Output = Result<T, E>>) -> Result<T>
+    pub(crate) async fn with_timeout<T, E>(&self, step: impl Future<Output = Result<T, E>>) -> Result<T>
     where
         E: Into<Box<dyn Error + Send + Sync>>,
     {

@@ -33,11 +33,13 @@
 //!
 //! Damage that reaches from a batch to the end of an unsealed log, and leaves no mark or later header, looks like a torn write and is cut too.
 
+pub(crate) mod backup;
 mod clock;
 mod directory;
 mod disk;
 mod error;
 mod format;
+pub(crate) mod origin;
 mod reader;
 mod recover;
 mod seed;

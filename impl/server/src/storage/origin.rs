@@ -3,7 +3,7 @@
 //! The configuration depends on the answer before the log is read, so a file in the data directory holds it. An empty server
 //! presumes that its cluster is new, until it has asked the members.
 
-use crate::storage::{Identity, Storage};
+use super::{Identity, Storage};
 use anyhow::{Context, Result};
 use std::fs::{self, File};
 use std::io::{self, Write};

@@ -1,6 +1,6 @@
 //! Turns a client's password or certificate into an identity. The node decides what an identity may do.
 
-use crate::text::Secret;
+use crate::system::text::Secret;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use constant_time_eq::constant_time_eq;
 use quorate_auth::digest_md5::{Challenge, Verified};

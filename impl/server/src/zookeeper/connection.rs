@@ -3,8 +3,8 @@
 use super::inbox::Inbox;
 use super::table::{Fault, Row};
 use super::{Port, request, session, words};
-use crate::replies::{Account, SMALL_BYTES};
-use crate::tls::{Acceptor, Stream};
+use crate::engine::replies::{Account, SMALL_BYTES};
+use crate::system::tls::{Acceptor, Stream};
 use bytes::Bytes;
 use quorate_core::lock::Password;
 use std::io::{self, ErrorKind};

@@ -37,13 +37,16 @@ pub(crate) mod waiting;
 mod words;
 
 pub(crate) use auth::{Authentication, Users};
-pub(crate) use session::keep_alive;
 pub(crate) use settings::Settings;
 pub(crate) use statistics::metrics_page;
 pub(crate) use table::Table;
 
-use crate::{address::Address, engine, files::Files, peers, tls::Acceptor};
+use crate::cluster::peers;
+use crate::engine;
+use crate::system::files::Files;
+use crate::system::tls::Acceptor;
 use quorate_core::node::{ClientRequest, ConnectRequest};
+use quorate_net::address::Address;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use table::Fault;

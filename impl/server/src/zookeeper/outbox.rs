@@ -5,7 +5,7 @@
 use super::reply;
 use super::request::{Call, Echo};
 use super::table::{Activity, LastReply, Load};
-use crate::replies::{Account, Charge};
+use crate::engine::replies::{Account, Charge};
 use quorate_core::lock::{Change, Password, Zxid};
 use quorate_core::node::{Body, ClientRequest, ConnectResponse, Message, Read};
 use quorate_machine::Weigh;
@@ -14,13 +14,11 @@ use std::collections::VecDeque;
 use std::time::Instant;
 
 /// The xids that requests have towards the node. Three suffice, since it answers pings at once and all others in order. The client's
-/// own xids may be any numbers.
+/// own xids may be any numbers. The third is that of a [keep-alive](crate::engine::keep_alive), whose reply is dropped.
 pub(super) mod xid {
     pub(in crate::zookeeper) const ORDERED: i32 = 0;
     /// Also the xid of the reply to the client.
     pub(in crate::zookeeper) const PING: i32 = -2;
-    /// A ping that the client has not sent. Its reply is dropped.
-    pub(in crate::zookeeper) const KEEP_ALIVE: i32 = -3;
 }
 
 /// Replies are encoded until this many bytes wait for the socket.

@@ -1,7 +1,7 @@
 //! From the texts of a `reconfig` request to a change of the membership.
 
 use super::server_line::ServerLine;
-use crate::peers;
+use crate::cluster::peers;
 use anyhow::{Context, Result, anyhow, bail};
 use quorate_core::lock::Zxid;
 use quorate_core::node::{Edit, Membership, Server};

@@ -1,7 +1,7 @@
 //! The value of `server.N`, in a `zoo.cfg` and in a `reconfig` request.
 
-use crate::address::{Address, parse_port};
 use anyhow::{Result, bail};
+use quorate_net::address::{Address, parse_port};
 use tracing::warn;
 
 pub(crate) struct ServerLine {

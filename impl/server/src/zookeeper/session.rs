@@ -5,12 +5,13 @@
 
 use super::auth::Login;
 use super::inbox::Inbox;
-use super::outbox::{Outbox, xid};
+use super::outbox::Outbox;
 use super::request::ClientHandshake;
 use super::table::{Activity, Fault, Load, Row};
 use super::{Port, request};
-use crate::tls::Stream;
-use quorate_core::node::{Body, ClientRequest, Error, Message};
+use crate::engine::keep_alive;
+use crate::system::tls::Stream;
+use quorate_core::node::{Body, Error, Message};
 use quorate_machine::Connection;
 use std::fmt;
 use std::time::Instant;
@@ -113,11 +114,6 @@ pub(super) async fn serve(
             }
         }
     }
-}
-
-/// A ping on behalf of a client, which does not get the reply.
-pub(crate) fn keep_alive(connection: Connection) -> Message {
-    Message::Call { on: connection, xid: xid::KEEP_ALIVE, request: ClientRequest::Ping }
 }
 
 async fn sleep_until(deadline: Option<Instant>) {

@@ -1,7 +1,7 @@
 //! The settings of the client port.
 
 use super::auth::Authentication;
-use crate::peers;
+use crate::cluster::peers;
 use std::time::Duration;
 
 /// The defaults are at or above ZooKeeper's.

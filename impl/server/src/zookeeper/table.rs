@@ -1,7 +1,7 @@
 //! The open connections, with what the limits, the four-letter words and the metrics need to know of them.
 
 use super::settings::Settings;
-use crate::replies::{Account, Budget};
+use crate::engine::replies::{Account, Budget};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};

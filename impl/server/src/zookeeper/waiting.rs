@@ -2,8 +2,8 @@
 
 use super::words;
 use crate::engine::Status;
-use crate::files::Files;
-use crate::tls::Acceptor;
+use crate::system::files::Files;
+use crate::system::tls::Acceptor;
 use std::io;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

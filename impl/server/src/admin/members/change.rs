@@ -1,11 +1,10 @@
 //! `quorated member add`, `promote`, `remove` and `replace`.
 
 use super::{DEADLINE, PATH};
-use crate::address::Address;
-use crate::admin::client::Remote;
 use crate::admin::reply::{ApiError, Reply, json};
+use crate::cluster::peers;
 use crate::engine::Handle;
-use crate::peers;
+use crate::http::Remote;
 use anyhow::{Result, bail};
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
@@ -14,6 +13,7 @@ use bytes::Bytes;
 use quorate_core::catalog::Query;
 use quorate_core::node::{Edit, Membership, MembershipReply, MembershipRequest, Refusal, Server};
 use quorate_machine::Replicated;
+use quorate_net::address::Address;
 use serde::{Deserialize, Serialize};
 use std::io::{self, Write};
 use std::time::Duration;

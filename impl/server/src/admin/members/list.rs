@@ -1,9 +1,9 @@
 //! `quorated member list`.
 
 use super::{DEADLINE, PATH};
-use crate::admin::client::Remote;
 use crate::admin::reply::{ApiError, Reply, json};
 use crate::engine::{Handle, MemberHealth, Tolerance};
+use crate::http::Remote;
 use axum::extract::State;
 use axum::http::Method;
 use quorate_core::node::{MembershipReply, MembershipRequest, Server};

@@ -3,8 +3,8 @@
 mod change;
 mod list;
 
-use super::client::Remote;
 use crate::engine::Handle;
+use crate::http::Remote;
 use axum::{Router, routing::get};
 use std::time::Duration;
 

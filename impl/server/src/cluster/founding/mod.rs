@@ -7,6 +7,9 @@
 //! A voter that sees a quorum of votes in its round decides if a quorum of them is equal. Otherwise it takes the most frequent
 //! draw into the next round. A decided draw is the most frequent one in every quorum of its round, so later rounds have no other.
 
+#[cfg(test)]
+mod tests;
+
 use crate::storage::{CONFIGURED_ID_BYTES, Identity};
 use std::collections::BTreeMap;
 
@@ -38,14 +41,14 @@ pub(crate) enum Answer {
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum Decision {
+pub(crate) enum Decision {
     Found(Identity),
     Enter(Identity),
     Wait(String),
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Founder {
+pub(crate) struct Founder {
     configured: Identity,
     /// Whether the setting `cluster_id` gives the whole id.
     is_named: bool,
@@ -57,7 +60,7 @@ pub(super) struct Founder {
 }
 
 impl Founder {
-    pub(super) fn new(configured: Identity, is_named: bool, draw: u64) -> Founder {
+    pub(crate) fn new(configured: Identity, is_named: bool, draw: u64) -> Founder {
         Founder {
             configured,
             is_named,
@@ -68,12 +71,12 @@ impl Founder {
     }
 
     /// This server's answer to the others.
-    pub(super) fn vote(&self) -> Vote {
+    pub(crate) fn vote(&self) -> Vote {
         self.vote
     }
 
     /// Takes the answer of another listed member. It may be outdated.
-    pub(super) fn record(&mut self, member: u64, answer: Answer) {
+    pub(crate) fn record(&mut self, member: u64, answer: Answer) {
         // A server that may have a cluster does not lose it by stopping.
         let may_have_cluster =
             !matches!(self.answers.get(&member), None | Some(Answer::Empty(_) | Answer::Unreachable(_)));
@@ -87,12 +90,12 @@ impl Founder {
     }
 
     /// From here on, a quorum may found a cluster without the unreachable members.
-    pub(super) fn stop_waiting_for_all(&mut self) {
+    pub(crate) fn stop_waiting_for_all(&mut self) {
         self.has_waited = true;
     }
 
     /// Call this after each input. It may change the [`Founder::vote`].
-    pub(super) fn decide(&mut self) -> Decision {
+    pub(crate) fn decide(&mut self) -> Decision {
         if self.answers.len() + 1 < self.configured.members.len() {
             return Decision::Wait("asking the members for their cluster".to_owned());
         }

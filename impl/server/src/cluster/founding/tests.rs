@@ -1,4 +1,4 @@
-use super::decision::{Answer, Decision, Founder, Vote};
+use super::{Answer, Decision, Founder, Vote};
 use crate::storage::Identity;
 use fastrand::Rng;
 use quorate_machine::NodeId;

@@ -1,7 +1,7 @@
 //! What two servers must agree on before they exchange messages.
 
 use super::connection::Refusal;
-use crate::founding::Vote;
+use crate::cluster::founding::Vote;
 use crate::storage::Identity;
 use quorate_core::node::{self, Member, Membership};
 use quorate_machine::NodeId;
@@ -20,7 +20,7 @@ const BLANK: &str = "own.blank";
 const ROUND: &str = "own.round";
 const DRAW: &str = "own.draw";
 
-/// Present only if the server takes its cluster to be [new](crate::origin).
+/// Present only if the server takes its cluster to be [new](crate::storage::origin).
 const NEW_CLUSTER: &str = "new_cluster";
 
 const OTHER_CLUSTER: &str =

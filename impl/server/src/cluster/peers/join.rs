@@ -4,7 +4,7 @@ use super::dial;
 use super::hello::{Hello, Lane, Place, Terms};
 use super::settings::{Member, Settings};
 use super::throttle::Throttle;
-use crate::origin::Origin;
+use crate::storage::origin::Origin;
 use anyhow::{Result, bail};
 use quorate_core::node::Membership;
 use std::{sync::Arc, time::Duration};

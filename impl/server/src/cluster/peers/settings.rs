@@ -1,10 +1,10 @@
 //! The settings of the peer transport.
 
-use crate::address::Address;
 use crate::storage::Identity;
-use crate::tls;
+use crate::system::tls;
 use quorate_core::node::{Membership, Server};
 use quorate_machine::NodeId;
+use quorate_net::address::Address;
 use std::fmt;
 
 #[derive(Clone, Debug)]

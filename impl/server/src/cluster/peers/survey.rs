@@ -5,11 +5,10 @@ use super::hello::{Hello, Lane, Place, Terms};
 use super::settings::{Member, Settings};
 use super::throttle::Throttle;
 use super::{dial, handshake, join};
-use crate::address::Address;
-use crate::config::Config;
-use crate::files::peer_handshakes;
-use crate::founding::{Answer, Vote};
+use crate::cluster::founding::{Answer, Vote};
 use crate::storage::CONFIGURED_ID_BYTES;
+use crate::system::files::peer_handshakes;
+use quorate_net::address::Address;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, ErrorKind};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -49,14 +48,20 @@ struct Shared {
 }
 
 impl Survey {
-    pub(crate) fn start(config: &Config, listener: Option<TcpListener>, vote: Vote) -> Survey {
-        let settings = &config.peers;
+    /// `is_named` says whether the setting `cluster_id` gives the whole id.
+    pub(crate) fn start(
+        settings: &Settings,
+        terms: Terms,
+        is_named: bool,
+        listener: Option<TcpListener>,
+        vote: Vote,
+    ) -> Survey {
         let others = settings.members.iter().filter(|member| member.id != settings.own_id());
         let (sender, answers) = mpsc::channel(settings.members.len());
         let shared = Arc::new(Shared {
             settings: settings.clone(),
-            terms: Terms::new(&config.identity, &config.node),
-            is_named: config.cluster_name.is_some(),
+            terms,
+            is_named,
             vote: watch::Sender::new(vote),
             answers: sender,
             old_clusters: Mutex::default(),
@@ -78,7 +83,7 @@ impl Survey {
         self.answers.recv().await.expect("the survey holds a sender")
     }
 
-    /// Whether this cluster is [new](crate::origin). An older release that helps to found it answers with the configured id.
+    /// Whether this cluster is [new](crate::storage::origin). An older release that helps to found it answers with the configured id.
     pub(crate) fn is_new_cluster(&self, cluster: [u8; 16]) -> bool {
         let old_clusters = self.shared.old_clusters();
         !old_clusters.contains(&cluster) && !old_clusters.contains(&self.shared.terms.cluster())

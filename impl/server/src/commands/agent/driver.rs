@@ -2,8 +2,8 @@
 
 use super::store::Store;
 use crate::consul::hosts::{AgentChannels, Declaration, Standing, TokenStanding};
+use crate::consul::uplink::{Receipt, TokenRefused, Uplink};
 use crate::engine::{Command, Handle};
-use crate::uplink::{Receipt, TokenRefused, Uplink};
 use anyhow::{Context, Result};
 use quorate_core::node::{CatalogReply, CatalogRequest, HostAgent, HostEffect, Message, Probe, SyncStatus};
 use quorate_machine::Connection;

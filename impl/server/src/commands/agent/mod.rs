@@ -9,15 +9,18 @@
 mod driver;
 mod store;
 
-use crate::admin::Remote;
+use crate::access::Access;
 use crate::config::HostFlags;
+use crate::consul::Settings;
 use crate::consul::hosts::{self, HostApi};
-use crate::consul::{Access, Settings};
+use crate::consul::uplink::Uplink;
+use crate::engine::probes;
+use crate::engine::replies::Budget;
 use crate::engine::{Command, Handle};
-use crate::files::Files;
-use crate::replies::Budget;
-use crate::uplink::Uplink;
-use crate::{dns, http, probes, text, tls};
+use crate::http::Remote;
+use crate::system::files::Files;
+use crate::system::{text, tls};
+use crate::{console, dns, http};
 use anyhow::{Context, Result, anyhow, bail};
 use driver::Driver;
 use quorate_core::node::{HostAgent, HostConfig, Message};
@@ -94,7 +97,7 @@ pub(crate) async fn run(flags: HostFlags) -> Result<()> {
     services.spawn(http::serve(
         listener,
         tls::Acceptor::Plain,
-        api.routes(),
+        api.routes().merge(console::static_routes()),
         max_connections,
         files,
         Budget::default(),

@@ -21,7 +21,7 @@ mod snapshot;
 mod tests;
 mod tree;
 
-use crate::seeding::{self, Target};
+use crate::commands::seeding::{self, Target};
 use anyhow::{Result, anyhow};
 use quorate_core::lock::Zxid;
 use quorate_core::node::Seed;

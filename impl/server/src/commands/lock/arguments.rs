@@ -1,9 +1,9 @@
 //! The command line of `quorated lock`.
 
-use crate::address::Address;
-use crate::tls::read_pem;
+use crate::system::tls::read_pem;
 use anyhow::{Result, ensure};
 use quorate_core::lock::{Path, Zxid};
+use quorate_net::address::Address;
 use quorate_net::tls::{client_config, identity, system_authorities};
 use rustls::ClientConfig;
 use std::ffi::OsString;

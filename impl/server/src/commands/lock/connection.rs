@@ -1,13 +1,13 @@
 //! One connection to a server's ZooKeeper port, as a task that exchanges the node's messages.
 
 use super::codec::Codec;
-use crate::address::Address;
-use crate::tls::{self, Stream};
+use crate::system::tls::{self, Stream};
 use anyhow::{Result, anyhow, ensure};
 use bytes::BytesMut;
 use quorate_core::lock::SessionId;
 use quorate_core::node::{ClientRequest, ConnectRequest, ConnectResponse, Message};
 use quorate_machine::Connection;
+use quorate_net::address::Address;
 use quorate_wire::zookeeper::{Connect, Connected, frame, open};
 use rustls::ClientConfig;
 use std::sync::Arc;

@@ -2,12 +2,12 @@
 
 use super::arguments::Arguments;
 use super::connection::{Dial, Incoming, Link};
-use crate::address::Address;
 use anyhow::{Result, bail};
 use quorate_core::lock::client::{Client, Config, Lock, Notice, Request, SessionState, Timer};
 use quorate_core::lock::{self, Create, Grant, Lifetime, Operation, Operations, Password, Zxid};
 use quorate_core::node::{Body, ClientRequest, Error, LeaseState, LockClient, LockLease, Message};
 use quorate_machine::{Driver, NodeId, Output, RequestId};
+use quorate_net::address::Address;
 use rustix::time::{ClockId, clock_gettime};
 use rustls::ClientConfig;
 use std::collections::BTreeMap;

@@ -1,23 +1,19 @@
 //! The start of a server that has an empty data directory and no `--join`: it enters the cluster of the listed members, or founds
 //! one with them. It writes nothing until it knows the cluster id. Meanwhile its ports say that it is alive and not ready.
 
-mod decision;
-#[cfg(test)]
-mod tests;
-
-pub(crate) use decision::{Answer, Vote};
-
+use super::listeners::Listeners;
+use super::monitoring;
+use super::startup;
+use crate::cluster::founding::{Decision, Founder};
+use crate::cluster::peers::{Survey, Terms};
 use crate::config::Config;
-use crate::files::Files;
-use crate::listeners::Listeners;
-use crate::origin::Origin;
-use crate::peers::Survey;
-use crate::replies::Budget;
+use crate::engine::replies::Budget;
 use crate::storage::Storage;
-use crate::tls::Acceptor;
-use crate::{http, startup, zookeeper};
+use crate::storage::origin::Origin;
+use crate::system::files::Files;
+use crate::system::tls::Acceptor;
+use crate::{http, zookeeper};
 use anyhow::{Result, anyhow};
-use decision::{Decision, Founder};
 use std::convert::Infallible;
 use std::io;
 use std::os::fd::AsFd;
@@ -55,7 +51,8 @@ pub(crate) async fn run(config: &Config, listeners: &mut Listeners) -> Result<Or
     let _lock = Storage::reserve(&config.data_dir, &config.identity).map_err(startup::advise)?;
     listeners.announce()?;
     let listener = listeners.peers.as_ref().map(duplicate).transpose()?;
-    let survey = Survey::start(config, listener, founder.vote());
+    let terms = Terms::new(&config.identity, &config.node);
+    let survey = Survey::start(&config.peers, terms, config.cluster_name.is_some(), listener, founder.vote());
 
     tokio::select! {
         origin = decide(founder, survey, &reason) => Ok(origin),
@@ -101,7 +98,7 @@ async fn explain(
     let files = Files::new();
     let mut ports = JoinSet::new();
 
-    let waiting = http::waiting::routes(config, reason.clone());
+    let waiting = monitoring::waiting::routes(config, reason.clone());
     for (listener, acceptor, routes) in [
         (&listeners.http, &Acceptor::Plain, waiting.clone()),
         (&listeners.https, &security.https, waiting),

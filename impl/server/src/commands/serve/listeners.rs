@@ -1,10 +1,10 @@
 //! The ports of the server.
 
-use crate::address::Address;
 use crate::config::{Config, Feature};
 use crate::dns;
 use crate::storage::Storage;
 use anyhow::{Context, Result};
+use quorate_net::address::Address;
 use std::io::{self, Write};
 use std::net::IpAddr;
 use std::time::Duration;

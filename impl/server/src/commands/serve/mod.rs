@@ -1,99 +1,34 @@
-//! The process: it reads the configuration, opens ports and storage, starts the tasks, and handles signals.
+//! The server's process: it opens ports and storage, starts the tasks, and handles signals.
 
-use crate::commands::{Arguments, Command};
-use crate::config::{CommandLine, Config};
-use crate::engine::{self, Engine, Handle};
-use crate::listeners::Listeners;
-use crate::recorder::Recorder;
-use crate::replies::Budget;
-use crate::startup::{self, Opened};
-use crate::{admin, consul, dns, files::Files, founding, http, peers, probes, tls, zookeeper};
+mod founding;
+mod listeners;
+mod monitoring;
+mod startup;
+
+use crate::access::Access;
+use crate::cluster::peers;
+use crate::config::Config;
+use crate::engine::recorder::Recorder;
+use crate::engine::replies::Budget;
+use crate::engine::{self, Engine, Handle, probes};
+use crate::system::{files::Files, tls};
+use crate::{admin, console, consul, dns, http, zookeeper};
 use anyhow::{Result, bail};
-use clap::FromArgMatches;
+use listeners::Listeners;
 use quorate_core::catalog::Member;
-use quorate_net::log;
+use startup::Opened;
 use std::io;
-use std::process::ExitCode;
 use std::sync::Arc;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
-use tracing::{Level, info};
-
-/// The exit code for an invalid configuration, as for an invalid command line.
-const BAD_CONFIG: u8 = 2;
+use tracing::info;
 
 /// The most batches of peer messages that wait for the engine. While the queue is full, the peers' sockets are not read.
 const PEER_EVENTS: usize = 32;
 
-/// Runs `quorated` with the arguments of this process.
-///
-/// The exit code is 0 after SIGTERM or SIGINT, 2 for an invalid configuration, and 1 for any other failure.
-pub fn main() -> ExitCode {
-    main_with_version(env!("CARGO_PKG_VERSION"))
-}
-
-/// Like [`main`], with the text that `--version` prints after the program's name.
-pub fn main_with_version(version: &'static str) -> ExitCode {
-    let matches = Arguments::parser().version(version).get_matches();
-    let Arguments { command, check, server: command_line } =
-        Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    tracing_subscriber::fmt()
-        .with_max_level(command_line.log_level.parse().unwrap_or(Level::INFO))
-        .with_target(false)
-        // Another package of the same build may have enabled colours, which would end up in log files.
-        .with_ansi(false)
-        .with_writer(|| log::Stderr)
-        .log_internal_errors(false)
-        .init();
-
-    // The other commands serve nobody, and mix log lines with output of their own.
-    if matches!(command, None | Some(Command::Agent(_))) {
-        log::start();
-    }
-
-    let exit_code = run(command, check, command_line);
-    log::flush();
-    exit_code
-}
-
-fn run(command: Option<Command>, check: bool, command_line: CommandLine) -> ExitCode {
-    let result = match command {
-        Some(command) => block_on(command.run()),
-        None => match Config::load(command_line) {
-            Ok(_) if check => {
-                info!("the configuration is valid");
-                Ok(())
-            }
-            Ok(config) => block_on(serve(config)),
-            Err(error) => {
-                print_error(&error);
-                return ExitCode::from(BAD_CONFIG);
-            }
-        },
-    };
-
-    if let Err(error) = result {
-        print_error(&error);
-        return ExitCode::FAILURE;
-    }
-    ExitCode::SUCCESS
-}
-
-fn print_error(error: &anyhow::Error) {
-    log::write_line(&format!("error: {error:#}"));
-}
-
-fn block_on(task: impl Future<Output = Result<()>>) -> Result<()> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let result = runtime.block_on(task);
-    // A DNS lookup may hang, and must not delay the exit.
-    runtime.shutdown_background();
-    result
-}
-
 /// Runs the server until it is stopped or fails.
-async fn serve(mut config: Config) -> Result<()> {
+pub(super) async fn run(mut config: Config) -> Result<()> {
     // SIGHUP asks for a reload, and must not end a server that has nothing to reload.
     let _hangup = signal(SignalKind::hangup())?;
 
@@ -103,7 +38,7 @@ async fn serve(mut config: Config) -> Result<()> {
     if !config.security.credentials.is_empty() {
         services.spawn(tls::reloader(config.security.credentials.clone())?);
     }
-    if let consul::Access::Scoped(file) = config.consul.access.clone() {
+    if let Access::Scoped(file) = config.consul.access.clone() {
         services.spawn(file.reloader()?);
     }
 
@@ -215,8 +150,9 @@ fn spawn_front_ends(
         serve_http(listener, tls::Acceptor::Plain, routes);
     }
 
-    let monitoring = http::monitoring(engine.clone(), clients, http_replies.clone(), security.credentials);
-    let shared_routes = monitoring.merge(consul::routes(config.consul, member, engine.clone()));
+    let monitoring = monitoring::routes(engine.clone(), clients, http_replies.clone(), security.credentials);
+    let api = Arc::new(consul::Api::new(config.consul, member, engine.clone()));
+    let shared_routes = monitoring.merge(consul::routes(Arc::clone(&api))).merge(console::routes(api));
     for (listener, acceptor) in [(listeners.http, tls::Acceptor::Plain), (listeners.https, security.https)] {
         let Some(listener) = listener else { continue };
         let admin_routes = admin::routes(security.admin, listener.local_addr()?, engine.clone());

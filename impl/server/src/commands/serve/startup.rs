@@ -1,8 +1,8 @@
 //! Finds a server's place in its cluster: in its data directory, in its configuration, or by asking the members.
 
+use crate::cluster::peers::{self, Links, Terms};
 use crate::config::Config;
-use crate::origin::{self, Origin};
-use crate::peers::{self, Links, Terms};
+use crate::storage::origin::{self, Origin};
 use crate::storage::{CONFIGURED_ID_BYTES, Identity, Storage, StorageError};
 use anyhow::{Result, anyhow, bail};
 use quorate_core::node::{self, Durable};

@@ -4,7 +4,7 @@ use super::File;
 use crate::config::access::{DEFAULT_SECTION, read_users};
 use crate::config::opt_in::Feature;
 use crate::config::options::Options;
-use crate::text::Secret;
+use crate::system::text::Secret;
 use anyhow::{Context, Result, bail};
 use quorate_auth::jvm;
 use tracing::warn;

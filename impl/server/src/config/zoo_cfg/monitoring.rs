@@ -1,10 +1,10 @@
 //! The ports of ZooKeeper's admin server and of its Prometheus provider.
 
 use super::{File, parse_bool};
-use crate::address::Address;
 use crate::config::opt_in::Feature;
 use crate::config::options::Options;
 use anyhow::{Result, ensure};
+use quorate_net::address::Address;
 use tracing::warn;
 
 /// The default of `metricsProvider.httpPort`.

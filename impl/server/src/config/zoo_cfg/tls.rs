@@ -3,8 +3,8 @@
 use super::{File, parse_bool};
 use crate::config::opt_in::Feature;
 use crate::config::options::Options;
-use crate::text::Secret;
-use crate::tls::{Password, PeerMode, PortOptions};
+use crate::system::text::Secret;
+use crate::system::tls::{Password, PeerMode, PortOptions};
 use anyhow::{Result, bail, ensure};
 use std::path::PathBuf;
 use tracing::warn;

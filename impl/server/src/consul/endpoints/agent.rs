@@ -5,7 +5,7 @@ use crate::consul::reply::{Answer, CONTENT_HASH, Reply, ensure};
 use crate::consul::selectors::{CHECK, Filter, SERVICE};
 use crate::consul::settings::SERVER_SERVICE;
 use crate::consul::{api::Api, call::Call, definitions, object::Map, render};
-use crate::probes::OUTPUT_BYTES;
+use crate::engine::probes::OUTPUT_BYTES;
 use quorate_core::catalog::{Check, Condition, Found, Name, Operation, SERVER_CHECK, Status, Target};
 
 /// `GET /v1/agent/services`: this node's instances by id, without the server's own.

@@ -5,7 +5,7 @@ use crate::consul::input::{self, Input};
 use crate::consul::reply::{Answer, Reply, ensure};
 use crate::consul::settings::{SERVER_SERVICE, address_tags};
 use crate::consul::{api::Api, call::Call};
-use crate::probes;
+use crate::engine::probes;
 use quorate_core::catalog::{Check, Definition, Operation, Refusal, SERVER_CHECK, Service, Target};
 
 const SERVICE_FIELDS: &str = "ID Name Tags Address Port TaggedAddresses Meta Weights EnableTagOverride Check Checks Token \

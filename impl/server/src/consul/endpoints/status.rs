@@ -1,6 +1,6 @@
 //! `/v1/status`, and the endpoints of `/v1/agent` that describe the servers.
 
-use crate::consul::access::{Level, Scope};
+use crate::access::{Level, Scope};
 use crate::consul::reply::{Answer, Reply, ensure};
 use crate::consul::selectors::{Filter, MEMBER};
 use crate::consul::settings::{SERVER_SERVICE, VERSION};

@@ -1,6 +1,6 @@
 //! `/v1/txn`
 
-use crate::consul::access::Rejection;
+use crate::access::Rejection;
 use crate::consul::api::{Api, Rejections};
 use crate::consul::input::{self, Input};
 use crate::consul::object::{List, object};

@@ -7,7 +7,7 @@ use crate::consul::call::Call;
 use crate::consul::input::is_named;
 use crate::consul::{Settings, endpoints, refusal};
 use crate::engine::{Command, Handle};
-use crate::text;
+use crate::system::text;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use quorate_core::catalog::{Member, Name, Operation, Record, Refusal, Target};
 use quorate_core::node::{CatalogReply, CatalogRequest, HostAgent, Message};

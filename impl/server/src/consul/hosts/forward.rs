@@ -3,7 +3,7 @@
 use crate::consul::call::Call;
 use crate::consul::input::{self, Input};
 use crate::consul::reply::Reply;
-use crate::uplink::{Forward, TOKEN, Uplink};
+use crate::consul::uplink::{Forward, TOKEN, Uplink};
 use axum::body::Body;
 use axum::http::{Method, Request, header, request::Parts};
 use axum::response::Response;

@@ -1,11 +1,11 @@
 //! The routes by which a server takes the heartbeats, inventories and DNS reads of hosts' agents, and resolves the
 //! tokens of their callers.
 
-use crate::consul::access::{Access, Level, Rejection, Resource, Scope};
+use crate::access::{Access, Level, Rejection, Resource, Scope};
 use crate::consul::api::{Api, QUORUM_TIMEOUT};
 use crate::consul::call::Call;
 use crate::consul::reply::{Answer, Reply, ensure};
-use crate::uplink::{BLOCKED, SCOPE_DIGEST};
+use crate::consul::uplink::{BLOCKED, SCOPE_DIGEST};
 use axum::body::HttpBody;
 use axum::extract::{Request, State};
 use axum::http::request::Parts;

@@ -16,15 +16,15 @@ mod scopes;
 
 pub(crate) use files::check_definitions;
 
-use super::access::{Denial, Level, Resource, Scope};
 use super::api::Api;
 use super::call::Call;
 use super::input::{self, Input};
 use super::reply::{Answer, REASON, Reply};
 use super::settings::VERSION;
-use super::{Settings, endpoints, refusal, render, ui};
+use super::{Settings, endpoints, refusal, render};
+use crate::access::{Denial, Level, Resource, Scope};
+use crate::consul::uplink::{Forward, TOKEN, Uplink};
 use crate::engine::Handle;
-use crate::uplink::{Forward, TOKEN, Uplink};
 use anyhow::Result;
 use axum::Router;
 use axum::extract::{Request, State};
@@ -140,7 +140,6 @@ impl HostApi {
             .route("/healthz", get(async || "ok\n"))
             .route("/readyz", get(readiness))
             .with_state(self)
-            .merge(ui::routes())
     }
 
     /// Applies all definition files, or none.

@@ -1,7 +1,7 @@
 //! The scopes of an agent's callers. The servers resolve each token, so a host holds no secret but its own.
 
-use crate::consul::access::{Denial, Scope};
-use crate::uplink::{Forward, SCOPE_PATH, TOKEN, Uplink};
+use crate::access::{Denial, Scope};
+use crate::consul::uplink::{Forward, SCOPE_PATH, TOKEN, Uplink};
 use axum::http::{Request, StatusCode};
 use bytes::Bytes;
 use std::collections::HashMap;

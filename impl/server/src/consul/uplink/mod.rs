@@ -2,7 +2,7 @@
 
 mod pool;
 
-use crate::admin::Remote;
+use crate::http::Remote;
 use anyhow::{Context, Result, anyhow, bail};
 use axum::http::{HeaderName, HeaderValue, Request, Response, StatusCode, header};
 use bytes::Bytes;

@@ -1,6 +1,6 @@
 //! An agent's connections to one server.
 
-use crate::admin::Remote;
+use crate::http::Remote;
 use anyhow::{Result, anyhow};
 use axum::http::{Request, Response};
 use bytes::Bytes;

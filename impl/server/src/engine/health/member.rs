@@ -1,8 +1,8 @@
 //! The health of one member. The same rules apply to this server's vitals and to those of a peer.
 
 use super::cause::{Cause, Problem};
+use crate::cluster::peers::PeerStatus;
 use crate::engine::faults::{describe_fault, describe_peer};
-use crate::peers::PeerStatus;
 use quorate_core::node::{Fault, Progress, Vitals};
 
 /// A disk is slow if a sync takes this long.

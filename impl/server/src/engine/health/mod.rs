@@ -13,7 +13,7 @@ pub(crate) use member::{MemberHealth, PeerReport};
 
 use super::faults::explain_fault;
 use super::status::Status;
-use crate::peers::PeerStatus;
+use crate::cluster::peers::PeerStatus;
 
 /// The health of the cluster, as one server sees it.
 #[derive(Clone, Debug)]

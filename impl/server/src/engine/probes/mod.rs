@@ -5,8 +5,9 @@ mod tests;
 
 pub(crate) use quorate_net::probe::{OUTPUT_BYTES, TLS_SCHEME, validate};
 
-use crate::tls::{Credentials, Paths, Purpose};
-use crate::{engine::Handle, files::Files};
+use crate::engine::Handle;
+use crate::system::files::Files;
+use crate::system::tls::{Credentials, Paths, Purpose};
 use anyhow::{Result, bail};
 use quorate_core::catalog::Status;
 use quorate_core::node::{CatalogRequest, Probe};

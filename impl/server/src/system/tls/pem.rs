@@ -1,6 +1,6 @@
 //! Reads PEM files.
 
-use crate::text;
+use crate::system::text;
 use quorate_net::tls::Pem;
 use std::path::Path;
 

@@ -1,6 +1,6 @@
 //! A file with certificates or a key: PEM, or one of Java's stores.
 
-use crate::text::{self, Secret};
+use crate::system::text::{self, Secret};
 use anyhow::{Context, Result};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use quorate_auth::store::{self, Store};

@@ -1,5 +1,5 @@
 use super::*;
-use crate::peers::hello::{Lane, Place, Terms};
+use crate::cluster::peers::hello::{Lane, Place, Terms};
 use crate::storage::Identity;
 use quorate_core::node::{Config, Membership, Server};
 use quorate_machine::NodeId;

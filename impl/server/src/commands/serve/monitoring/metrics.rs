@@ -1,10 +1,10 @@
 //! The metrics, in Prometheus's text format.
 
 use super::health::add_health;
+use crate::cluster::peers::PeerStatus;
+use crate::engine::replies::Budget;
 use crate::engine::{Health, Histogram, Role, Status};
-use crate::peers::PeerStatus;
-use crate::replies::Budget;
-use crate::tls::Credentials;
+use crate::system::tls::Credentials;
 use crate::zookeeper::Table;
 use quorate_net::metrics::Page;
 

@@ -1,16 +1,12 @@
-//! The HTTP port, and its endpoints for monitoring: `/metrics`, `/healthz` and `/readyz`.
+//! The endpoints for monitoring: `/metrics`, `/healthz` and `/readyz`.
 
-mod bounded;
-mod connections;
 mod health;
 mod metrics;
 pub(crate) mod waiting;
 
-pub(crate) use connections::serve;
-
 use crate::engine::Handle;
-use crate::replies::Budget;
-use crate::tls::Credentials;
+use crate::engine::replies::Budget;
+use crate::system::tls::Credentials;
 use crate::zookeeper::{self, Port};
 use axum::extract::State;
 use axum::http::{StatusCode, header};
@@ -18,12 +14,7 @@ use axum::response::IntoResponse;
 use axum::{Router, routing::get};
 use std::sync::Arc;
 
-pub(crate) fn monitoring(
-    engine: Handle,
-    clients: Arc<Port>,
-    replies: Budget,
-    tls: Vec<Credentials>,
-) -> Router {
+pub(crate) fn routes(engine: Handle, clients: Arc<Port>, replies: Budget, tls: Vec<Credentials>) -> Router {
     Router::new()
         .route("/metrics", get(move |engine| metrics(engine, clients, replies, tls)))
         // The engine runs on this thread, and the process ends with it. So any answer shows that it lives.

@@ -1,10 +1,10 @@
 //! The HTTP routes of a server that has no cluster yet.
 
 use super::metrics;
+use crate::cluster::peers::{Links, Terms};
 use crate::config::Config;
+use crate::engine::replies::Budget;
 use crate::engine::{Health, PeerReport, Role, Status};
-use crate::peers::{Links, Terms};
-use crate::replies::Budget;
 use crate::zookeeper::Table;
 use axum::Router;
 use axum::http::{StatusCode, Uri, header};

@@ -59,7 +59,7 @@ fn a_restored_cluster_is_as_new_as_that_of_its_backup() {
     start(&mut cluster, "");
     assert!(!skips_acl(&cluster[0]));
     quorated(cluster[0].dir(), &format!("snapshot save new --addr {}", cluster[0].http_addr())).unwrap();
-    cluster[0].write("old", include_bytes!("../../../../../server/src/backup/v1.backup"));
+    cluster[0].write("old", include_bytes!("../../../../../server/src/storage/backup/v1.backup"));
 
     for backup in ["new", "old"] {
         cluster[0].wipe();
