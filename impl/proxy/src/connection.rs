@@ -6,9 +6,11 @@ use crate::{
     client::{Client, Exchange, MAX_HEAD_BYTES, Observation, Phase, Stream},
     config::Config,
     forward::forward,
+    headers,
     routes::Proxy,
+    upstream::PrivatePools,
 };
-use hyper::service::service_fn;
+use hyper::{Request, body::Incoming, service::service_fn};
 use hyper_util::{
     rt::{TokioExecutor, TokioIo},
     server::conn::auto,
@@ -17,7 +19,7 @@ use quorate_net::client::Transport;
 use std::{
     convert::Infallible,
     pin::{Pin, pin},
-    sync::{Arc, atomic::Ordering::Relaxed},
+    sync::{Arc, OnceLock, atomic::Ordering::Relaxed},
     time::Duration,
 };
 use tokio::{
@@ -65,7 +67,12 @@ pub(crate) async fn serve(
         None => Box::pin(socket),
     };
 
-    let service = service_fn(|request| {
+    let private_pools = OnceLock::new();
+    let service = service_fn(|mut request: Request<Incoming>| {
+        if private_pools.get().is_some() || headers::authenticates_connection(request.headers()) {
+            request.extensions_mut().insert(private_pools.get_or_init(PrivatePools::default).clone());
+        }
+
         let proxy = Arc::clone(&proxy);
         let exchange = Exchange::begin(&client, &request);
         async move {

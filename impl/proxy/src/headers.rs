@@ -4,8 +4,8 @@ use crate::client::{Client, MAX_HEAD_BYTES};
 use http::{
     HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, Uri, Version,
     header::{
-        CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, COOKIE, HOST, MAX_FORWARDS, TE, TRANSFER_ENCODING, UPGRADE,
-        VIA,
+        AUTHORIZATION, CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, COOKIE, HOST, MAX_FORWARDS, TE,
+        TRANSFER_ENCODING, UPGRADE, VIA,
     },
     uri::{Authority, PathAndQuery},
 };
@@ -52,6 +52,18 @@ pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
     let suffix =
         headers.get(CONTENT_TYPE).and_then(|value| value.as_bytes().strip_prefix(b"application/grpc"));
     matches!(suffix, Some([] | [b'+' | b';', ..]))
+}
+
+/// Whether a request has credentials after which an instance may trust every request on the same connection.
+pub(crate) fn authenticates_connection(headers: &HeaderMap) -> bool {
+    // `Nego` covers Negotiate and Nego2.
+    const SCHEMES: [&[u8]; 4] = [b"NTLM", b"Nego", b"Kerberos", b"CredSSP"];
+
+    tokens(headers, AUTHORIZATION).any(|credentials| {
+        SCHEMES.iter().any(|scheme| {
+            credentials.get(..scheme.len()).is_some_and(|start| start.eq_ignore_ascii_case(scheme))
+        })
+    })
 }
 
 /// The idle time that a response announces, as in `Keep-Alive: timeout=5, max=100`.

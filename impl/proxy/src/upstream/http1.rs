@@ -16,12 +16,17 @@ use std::{
     sync::Mutex,
     time::{Duration, Instant},
 };
+use tokio::time::timeout;
 use tower::BoxError;
+
+/// How long a request waits for a private connection to finish its previous exchange.
+const READY_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 pub(super) struct Pool {
     /// The most recently used connection is last.
     idle: Mutex<Vec<Connection>>,
+    is_private: bool,
 }
 
 pub(super) struct Connection {
@@ -37,6 +42,10 @@ impl Connection {
 }
 
 impl Pool {
+    pub(super) fn private() -> Pool {
+        Pool { is_private: true, ..Pool::default() }
+    }
+
     pub(super) fn sweep(&self) {
         let now = Instant::now();
         self.idle.lock().expect(UNPOISONED).retain(|connection| !connection.is_spent(now));
@@ -48,7 +57,7 @@ impl Pool {
     }
 
     /// Takes the most recently used connection that is ready for a request.
-    fn take_idle(&self) -> Option<SendRequest<Gated>> {
+    fn take_idle(&self) -> Option<Connection> {
         let now = Instant::now();
         let mut idle = self.idle.lock().expect(UNPOISONED);
         while idle.last().is_some_and(|connection| connection.is_spent(now)) {
@@ -57,7 +66,16 @@ impl Pool {
 
         let index =
             idle.iter().rposition(|connection| connection.sender.is_ready() && !connection.is_spent(now))?;
-        Some(idle.remove(index).sender)
+        Some(idle.remove(index))
+    }
+
+    /// Takes the most recently used connection, even if hyper has yet to finish with it. Another connection would
+    /// not have the state of the client's authentication.
+    async fn take_last(&self) -> Option<Connection> {
+        self.sweep();
+        let mut connection = self.idle.lock().expect(UNPOISONED).pop()?;
+        timeout(READY_TIMEOUT, connection.sender.ready()).await.ok()?.ok()?;
+        Some(connection)
     }
 
     /// Sends a request on an idle connection, or else on a new one.
@@ -68,16 +86,18 @@ impl Pool {
     ) -> Result<(Response<Incoming>, Connection), BoxError> {
         let mut request = gate(request);
         loop {
-            let (mut sender, is_reused) = match self.take_idle() {
-                Some(sender) => (sender, true),
+            let idle = if self.is_private { self.take_last().await } else { self.take_idle() };
+            let (mut connection, is_reused) = match idle {
+                Some(connection) => (connection, true),
                 // This future is large, and most requests do not need it.
                 None => (Box::pin(set_up(connect(endpoint))).await?, false),
             };
 
-            match sender.try_send_request(request).await {
+            match connection.sender.try_send_request(request).await {
                 Ok(response) => {
-                    let expires = Instant::now() + idle_time(response.headers(), endpoint.idle_timeout);
-                    return Ok((response, Connection { sender, expires }));
+                    connection.expires =
+                        Instant::now() + idle_time(response.headers(), endpoint.idle_timeout);
+                    return Ok((response, connection));
                 }
                 // hyper returns a request that it has not sent. If an idle connection has closed, the next is tried.
                 Err(mut error) => match error.take_message() {
@@ -102,11 +122,11 @@ fn gate(request: Request<Replay<Upload>>) -> Request<Gated> {
     request
 }
 
-async fn connect(endpoint: &Endpoint) -> Result<SendRequest<Gated>, BoxError> {
+async fn connect(endpoint: &Endpoint) -> Result<Connection, BoxError> {
     let stream = TokioIo::new(endpoint.connect(Version::HTTP_11).await?);
     let (sender, connection) = Builder::new().writev(false).handshake(stream).await?;
     tokio::spawn(connection.with_upgrades());
-    Ok(sender)
+    Ok(Connection { sender, expires: Instant::now() })
 }
 
 /// How long a connection may be reused. The proxy must give it up before the instance does, because a POST that

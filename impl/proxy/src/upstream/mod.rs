@@ -4,21 +4,22 @@ mod endpoint;
 mod expect;
 mod http1;
 mod http2;
+mod pools;
 
 pub(crate) use endpoint::Endpoint;
+pub(crate) use pools::PrivatePools;
 
 use crate::{UNPOISONED, upload::Upload};
 use bytes::Bytes;
 use http::{Request, Response, Version};
 use hyper::body::{Body, Frame, Incoming, SizeHint};
+use pools::Pools;
 use quorate_tower::Replay;
 use std::{
     pin::Pin,
-    sync::{Arc, Mutex, Weak},
+    sync::{Arc, Mutex},
     task::{Context, Poll},
-    time::Duration,
 };
-use tokio::time::sleep;
 use tower::{BoxError, Service};
 
 /// The service that sends requests to one instance, in the HTTP version that each request names.
@@ -27,15 +28,9 @@ pub(crate) struct Upstream {
     pools: Arc<Mutex<Arc<Pools>>>,
 }
 
-struct Pools {
-    endpoint: Endpoint,
-    http1: http1::Pool,
-    http2: http2::Pool,
-}
-
 impl Upstream {
     pub(crate) fn new(endpoint: Endpoint) -> Upstream {
-        Upstream { pools: Arc::new(Mutex::new(Pools::start(endpoint))) }
+        Upstream { pools: Arc::new(Mutex::new(Pools::shared(endpoint))) }
     }
 
     pub(crate) fn endpoint(&self) -> Endpoint {
@@ -46,28 +41,8 @@ impl Upstream {
     pub(crate) fn set_endpoint(&self, endpoint: Endpoint) {
         let mut pools = self.pools.lock().expect(UNPOISONED);
         if pools.endpoint != endpoint {
-            *pools = Pools::start(endpoint);
+            *pools = Pools::shared(endpoint);
         }
-    }
-}
-
-impl Pools {
-    fn start(endpoint: Endpoint) -> Arc<Pools> {
-        let pools =
-            Arc::new(Pools { endpoint, http1: http1::Pool::default(), http2: http2::Pool::default() });
-        tokio::spawn(sweep_each_second(Arc::downgrade(&pools)));
-        pools
-    }
-}
-
-/// Closes idle connections, until the pools are dropped.
-async fn sweep_each_second(pools: Weak<Pools>) {
-    loop {
-        sleep(Duration::from_secs(1)).await;
-
-        let Some(pools) = pools.upgrade() else { return };
-        pools.http1.sweep();
-        pools.http2.sweep(pools.endpoint.idle_timeout);
     }
 }
 
@@ -81,7 +56,11 @@ impl Service<Request<Replay<Upload>>> for Upstream {
     }
 
     fn call(&mut self, request: Request<Replay<Upload>>) -> Self::Future {
-        let pools = Arc::clone(&self.pools.lock().expect(UNPOISONED));
+        let shared = Arc::clone(&self.pools.lock().expect(UNPOISONED));
+        let pools = match request.extensions().get::<PrivatePools>() {
+            Some(private) => private.instead_of(&shared),
+            None => shared,
+        };
 
         if request.version() == Version::HTTP_2 {
             Box::pin(async move {

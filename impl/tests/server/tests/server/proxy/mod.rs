@@ -1,5 +1,6 @@
 //! The tests of `quorated proxy` that take seconds, or need other programs.
 
+mod authentication;
 mod connections;
 mod deployment;
 mod grpc;
