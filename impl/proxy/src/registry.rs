@@ -91,7 +91,8 @@ async fn follow(service: String, tag: Option<String>, mut client: Watch, listing
     loop {
         match client.next_tagged().await {
             Ok(hosts) => {
-                if hosts.is_empty() {
+                let was_empty = listing.borrow().hosts.as_ref().is_some_and(Vec::is_empty);
+                if hosts.is_empty() && !was_empty {
                     warn!(service, "the registry lists no instance of the service");
                 }
 

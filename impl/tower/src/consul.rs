@@ -32,6 +32,8 @@ use tower::BoxError;
 /// How long a server may hold a query, and how much longer it may take to connect or to answer.
 const WAIT: Duration = Duration::from_secs(20);
 const GRACE: Duration = Duration::from_secs(5);
+/// The wait if there are other servers. A hung server looks like one that holds the query, until the wait has passed.
+const FAILOVER_WAIT: Duration = Duration::from_secs(4);
 /// How long a first query may take before a stale list is asked for.
 const QUORUM_WAIT: Duration = Duration::from_secs(2);
 /// The least time between the starts of two queries, after an answer and after an error.
@@ -51,6 +53,7 @@ type Connecting = Pin<Box<dyn Future<Output = io::Result<Box<dyn Transport>>> + 
 pub struct Watch {
     servers: Vec<String>,
     path: String,
+    wait: Duration,
     token: Option<String>,
     connect: Option<Box<dyn Fn(String) -> Connecting + Send + Sync>>,
     /// The index of the last list. With 0, the next query does not block.
@@ -72,13 +75,16 @@ pub struct TaggedHost {
 }
 
 impl Watch {
-    /// Follows `service` at these servers, each given as `host:port`. After an error it moves to the next one.
+    /// Follows `service` at these servers, each given as `host:port`. After an error, or 9 s without an answer, it
+    /// moves to the next one.
     pub fn new(servers: impl IntoIterator<Item: Into<String>>, service: &str) -> Watch {
-        let servers = servers.into_iter().map(Into::into).collect();
-        let path = format!("/v1/health/service/{}?wait={}s", encode(service), WAIT.as_secs());
+        let servers: Vec<String> = servers.into_iter().map(Into::into).collect();
+        let wait = if servers.len() > 1 { FAILOVER_WAIT } else { WAIT };
+        let path = format!("/v1/health/service/{}?wait={}s", encode(service), wait.as_secs());
         Watch {
             servers,
             path,
+            wait,
             token: None,
             connect: None,
             index: 0,
@@ -122,8 +128,8 @@ impl Watch {
         Watch { connect: Some(Box::new(connect_boxed)), ..self }
     }
 
-    /// The `host:port` and the settings of every instance. After the first list, it waits up to 20 s for a change.
-    /// If the registry has no quorum, the first list is a stale one.
+    /// The `host:port` and the settings of every instance. After the first list, it waits up to 20 s for a change,
+    /// or 4 s if it has several servers. If the registry has no quorum, the first list is a stale one.
     ///
     /// # Errors
     /// If a server gives no list. Call it again: it limits its own rate.
@@ -168,7 +174,7 @@ impl Watch {
     async fn list(&self, server: &str) -> Result<Listing, BoxError> {
         if self.has_listed {
             // Index 0 asks for the list at once. With any other, the server may hold the query.
-            let limit = if self.index == 0 { GRACE } else { WAIT + GRACE };
+            let limit = if self.index == 0 { GRACE } else { self.wait + GRACE };
             return timeout(limit, self.query(server, "")).await?;
         }
 

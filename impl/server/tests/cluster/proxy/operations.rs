@@ -96,7 +96,7 @@ fn the_proxy_follows_the_registry_and_keeps_its_last_list_while_that_is_down() {
         let mut wire = accept();
         let query = wire.message();
         assert!(
-            query.starts_with(&format!("GET /v1/health/service/%3Cweb%3E?wait=20s&tag=v1&index={after} ")),
+            query.starts_with(&format!("GET /v1/health/service/%3Cweb%3E?wait=4s&tag=v1&index={after} ")),
             "{query}"
         );
         assert!(query.contains("x-consul-token: secret\n"));

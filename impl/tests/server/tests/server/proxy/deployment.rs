@@ -139,3 +139,22 @@ fn a_prefix_is_stripped_and_forwarded_in_a_header() {
     }
     assert_eq!(instance.count("x-forwarded-prefix: /api\n"), 4);
 }
+
+/// The tests of `quorate-tower` have the exact times.
+#[test]
+fn a_hung_registry_server_is_left() {
+    let (first, accept_first) = scripted();
+    let (second, accept_second) = scripted();
+    let proxy =
+        Process::proxy(&format!("[registry]\naddresses = {:?}\n[[route]]\nservice = 'web'", [first, second]));
+
+    for (accept, name) in [(&accept_first, "old"), (&accept_second, "new")] {
+        let mut query = accept();
+        assert!(query.message().contains("wait=4s"));
+        let list = json!([entry(&named(name), "http", "passing", "")]);
+        query.send(&format!("HTTP/1.1 200 OK\nx-consul-index: 7\n\n{list}"));
+        drop(query);
+
+        wait_for(|| proxy.get() == name);
+    }
+}
