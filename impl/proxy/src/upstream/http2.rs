@@ -7,6 +7,7 @@
 use super::{
     endpoint::{Endpoint, set_up},
     expect::{self, Gated},
+    inbound::Inbound,
 };
 use crate::{UNPOISONED, client::MAX_HEAD_BYTES, upload::Upload};
 use bytes::Bytes;
@@ -15,13 +16,13 @@ use h2::{
     client::{Builder, ResponseFuture, SendRequest},
 };
 use http::{Request, Response, StatusCode, Version};
-use hyper::body::{Body, Frame};
+use hyper::body::Body;
 use quorate_tower::{Replay, Unsent};
 use std::{
     future::poll_fn,
     pin::{Pin, pin},
     sync::{Arc, Mutex},
-    task::{Context, Poll, Waker, ready},
+    task::{Context, Poll, Waker},
     time::{Duration, Instant},
 };
 use tokio::{
@@ -155,7 +156,11 @@ impl Pool {
         };
 
         let upload_task = (!is_uploaded).then(|| JoinSet::from_iter([uploading]));
-        Ok(response.map(|inbound| Stream { inbound, _upload_task: upload_task, _token: token }))
+        Ok(response.map(Inbound::start).map(|inbound| Stream {
+            inbound,
+            _upload_task: upload_task,
+            _token: token,
+        }))
     }
 }
 
@@ -166,6 +171,8 @@ async fn connect(endpoint: &Endpoint) -> Result<Connection, BoxError> {
         .initial_max_send_streams(0)
         .initial_window_size(STREAM_WINDOW_BYTES)
         .initial_connection_window_size(MAX_STREAMS * STREAM_WINDOW_BYTES)
+        // An exhausted budget would end every stream of the connection. `Inbound` keeps frames from piling up.
+        .data_frame_budget(usize::MAX)
         .max_header_list_size(MAX_HEAD_BYTES as u32)
         .enable_push(false)
         .handshake(transport)
@@ -268,26 +275,7 @@ async fn send_data(
 
 /// The body of a response. Dropping it cancels the rest of the stream in both directions.
 pub(super) struct Stream {
-    inbound: RecvStream,
+    pub(super) inbound: Inbound,
     _upload_task: Option<JoinSet<Result<(), BoxError>>>,
     _token: Token,
-}
-
-impl Stream {
-    pub(super) fn poll_frame(
-        &mut self,
-        context: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, h2::Error>>> {
-        if let Some(data) = ready!(self.inbound.poll_data(context)?) {
-            let _ = self.inbound.flow_control().release_capacity(data.len());
-            return Poll::Ready(Some(Ok(Frame::data(data))));
-        }
-
-        let trailers = ready!(self.inbound.poll_trailers(context))?;
-        Poll::Ready(trailers.map(Frame::trailers).map(Ok))
-    }
-
-    pub(super) fn has_ended(&self) -> bool {
-        self.inbound.is_end_stream()
-    }
 }

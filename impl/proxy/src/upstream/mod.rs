@@ -4,6 +4,7 @@ mod endpoint;
 mod expect;
 mod http1;
 mod http2;
+mod inbound;
 mod pools;
 
 pub(crate) use endpoint::Endpoint;
@@ -113,14 +114,14 @@ impl Body for Download {
     ) -> Poll<Option<Result<Frame<Bytes>, BoxError>>> {
         match &mut self.source {
             Source::Http1(body, _) => Pin::new(body).poll_frame(context).map_err(Into::into),
-            Source::Http2(stream) => stream.poll_frame(context).map_err(Into::into),
+            Source::Http2(stream) => stream.inbound.poll_frame(context).map_err(Into::into),
         }
     }
 
     fn is_end_stream(&self) -> bool {
         match &self.source {
             Source::Http1(body, _) => body.is_end_stream(),
-            Source::Http2(stream) => stream.has_ended(),
+            Source::Http2(stream) => stream.inbound.has_ended,
         }
     }
 

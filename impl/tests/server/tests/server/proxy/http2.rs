@@ -1,5 +1,6 @@
 //! The pool of HTTP/2 connections.
 
+use super::http2_client::Client;
 use crate::zookeeper::installed::succeeds;
 use h2::{
     Reason, RecvStream,
@@ -85,6 +86,37 @@ fn paused_downloads_stall_no_other_request() {
     for _ in 0..15 {
         wait_past(100);
         server.assert_echoes(server.open(POST));
+    }
+}
+
+#[test]
+fn paused_streams_of_small_messages_cut_no_other_call() {
+    const MESSAGE: &[u8] = b"twenty bytes of data";
+    const COUNT: usize = 45_000;
+
+    let server = Scripted::start(100);
+    let other = server.open(POST);
+    let client = Client::connect(&server.proxy.address);
+
+    let paused = [(); 6].map(|()| {
+        let response = client.send(Request::get("http://test/"));
+        let (_, mut respond) = server.accept();
+        let mut body = respond.send_response(Response::new(()), false).unwrap();
+        for _ in 0..COUNT {
+            body.send_data(Bytes::from_static(MESSAGE), false).unwrap();
+        }
+
+        // There is room for more once the send buffer is below its limit.
+        body.reserve_capacity(1);
+        wait_for(|| body.capacity() > 0);
+        (response, body)
+    });
+    server.assert_echoes(other);
+
+    for (response, mut body) in paused {
+        body.send_data(Bytes::new(), true).unwrap();
+        let received = client.read(client.wait(response).unwrap().body_mut()).unwrap();
+        assert!(received == MESSAGE.repeat(COUNT), "got {} bytes", received.len());
     }
 }
 

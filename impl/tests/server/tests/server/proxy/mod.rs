@@ -6,5 +6,6 @@ mod deployment;
 mod grpc;
 mod haproxy;
 mod http2;
+mod http2_client;
 mod readme;
 mod slow;
