@@ -1,7 +1,8 @@
 //! The body of a response to a client.
 
-use crate::{access::Entry, backend::Backend, client::Exchange, upstream::Download};
+use crate::{access::Entry, backend::Backend, client::Exchange, grpc, headers, upstream::Download};
 use bytes::Bytes;
+use http::{Response, Version};
 use hyper::body::{Body, Frame, SizeHint};
 use quorate_tower::Tracked;
 use std::{
@@ -21,12 +22,18 @@ pub(crate) struct Outgoing {
     content: Content,
     exchange: Exchange,
     entry: Option<Entry>,
+    is_grpc: bool,
 }
 
 impl Outgoing {
-    pub(crate) fn new(content: Content, mut exchange: Exchange, entry: Option<Entry>) -> Outgoing {
+    pub(crate) fn respond(
+        response: Response<Content>,
+        mut exchange: Exchange,
+        entry: Option<Entry>,
+    ) -> Response<Outgoing> {
         exchange.advance();
-        Outgoing { content, exchange, entry }
+        let is_grpc = exchange.version == Version::HTTP_2 && headers::is_grpc(response.headers());
+        response.map(|content| Outgoing { content, exchange, entry, is_grpc })
     }
 }
 
@@ -60,7 +67,10 @@ impl Body for Outgoing {
             }
         }
 
-        Poll::Ready(frame)
+        Poll::Ready(match frame {
+            Some(Err(error)) if self.is_grpc => Some(grpc::trailers_after(error).map(Frame::trailers)),
+            frame => frame,
+        })
     }
 
     fn is_end_stream(&self) -> bool {

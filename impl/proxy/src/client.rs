@@ -9,7 +9,7 @@ use std::{
     pin::Pin,
     sync::{Arc, Mutex, MutexGuard},
     task::{Context, Poll, ready},
-    time::Instant,
+    time::{Duration, Instant},
 };
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
@@ -40,6 +40,8 @@ struct Activity {
     progress: u64,
     /// When the connection was accepted, or its last request ended.
     last_used: Option<Instant>,
+    /// The latest deadline of a gRPC call since the connection was idle. Until then, bodies may pause.
+    deadline: Option<Instant>,
     is_http2: bool,
     /// The bytes that have arrived since the last request ended.
     head: Vec<u8>,
@@ -52,7 +54,7 @@ pub(crate) enum Phase {
     Idle,
     /// The head of the first request, or the rest of a later head.
     Head,
-    /// An instance's response.
+    /// An instance's response, or the next message of a gRPC call within its deadline.
     Response,
     /// The transfer of a response's body.
     Body,
@@ -95,8 +97,9 @@ impl Client {
     pub(crate) fn observe(&self) -> Observation {
         let activity = self.activity();
         let is_new = activity.progress == 0;
+        let may_pause = activity.deadline.is_some_and(|deadline| Instant::now() < deadline);
 
-        let phase = if activity.requests > activity.responses {
+        let phase = if activity.requests > activity.responses || may_pause {
             Phase::Response
         } else if activity.requests > 0 {
             Phase::Body
@@ -115,6 +118,7 @@ pub(crate) struct Exchange {
     /// Whether the request came with both `Transfer-Encoding` and `Content-Length`, of which hyper hides the second.
     /// A pipelined request is not seen here. hyper then goes by the first, and closes the connection after it.
     pub(crate) has_two_lengths: bool,
+    pub(crate) version: http::Version,
     has_response: bool,
 }
 
@@ -131,7 +135,18 @@ impl Exchange {
         activity.progress += 1;
         activity.is_http2 = request.version() == http::Version::HTTP_2;
 
-        Exchange { client: Arc::clone(client), has_two_lengths, has_response: false }
+        Exchange {
+            client: Arc::clone(client),
+            has_two_lengths,
+            version: request.version(),
+            has_response: false,
+        }
+    }
+
+    /// Suspends the connection's timeout for bodies.
+    pub(crate) fn allow_pauses_for(&self, duration: Duration) {
+        let mut activity = self.client.activity();
+        activity.deadline = activity.deadline.max(Instant::now().checked_add(duration));
     }
 
     /// Records that the response has begun or moved.
@@ -152,6 +167,9 @@ impl Drop for Exchange {
         activity.last_used = Some(Instant::now());
         if self.has_response {
             activity.responses -= 1;
+        }
+        if activity.requests == 0 {
+            activity.deadline = None;
         }
     }
 }

@@ -78,8 +78,9 @@ pub(crate) async fn serve(
         async move {
             let response = match port {
                 Port::Clients => forward(&proxy, request, exchange).await,
-                Port::Admin => admin::respond(&proxy, &request)
-                    .map(|text| Outgoing::new(Content::Text(text), exchange, None)),
+                Port::Admin => {
+                    Outgoing::respond(admin::respond(&proxy, &request).map(Content::Text), exchange, None)
+                }
             };
             Ok::<_, Infallible>(response)
         }
@@ -129,7 +130,7 @@ impl Timeouts {
     fn new(config: &Config) -> Timeouts {
         Timeouts {
             header: Duration::from_millis(config.header_timeout_ms.into()),
-            body: Duration::from_millis(config.body_timeout_ms.into()),
+            body: config.body_timeout(),
             idle: Duration::from_millis(config.idle_timeout_ms.into()),
         }
     }

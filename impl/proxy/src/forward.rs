@@ -5,8 +5,9 @@ use crate::{
     backend::Backend,
     body::{Content, Outgoing},
     client::Exchange,
+    grpc,
     headers::{self, Refusal},
-    routes::{Proxy, Table},
+    routes::{Proxy, Route, Table},
     upload::{Upload, UploadError},
     upstream::Download,
 };
@@ -19,11 +20,11 @@ use hyper::{
     upgrade::{self, OnUpgrade},
 };
 use hyper_util::rt::TokioIo;
-use quorate_tower::{Error, FailedAttempt, HashKey, HostError, Tracked};
+use quorate_tower::{Error, FailedAttempt, GrpcTimeout, HashKey, HostError, Tracked};
 use std::{
     error::Error as _,
     sync::{Arc, atomic::Ordering::Relaxed},
-    time::Instant,
+    time::{Duration, Instant},
 };
 
 /// Sends a request to an instance of its route, or refuses it. Either way it is counted and logged.
@@ -40,13 +41,20 @@ pub(crate) async fn forward(
     let mut entry = is_logged.then(|| proxy.log.begin(&request, exchange.client.ip));
 
     let result = match route_request(&table, &mut request, &exchange) {
-        Ok(Routed { backend, upgrade }) => {
+        Ok(Routed { route, upgrade }) => {
+            let backend = &route.backend;
             if let Some(entry) = &mut entry {
                 entry.line.route = Some(backend.name.clone());
             }
 
+            let body_timeout = if is_grpc && route.config.http2 {
+                honour_deadline(&table, route, &mut request, &exchange)
+            } else {
+                table.config.body_timeout()
+            };
+
             let (head, body) = request.into_parts();
-            let (upload, _unanswered) = Upload::new(body, &exchange.client, table.config.body_timeout_ms);
+            let (upload, _unanswered) = Upload::new(body, &exchange.client, body_timeout);
             let on_failure = |attempt| record_failure(backend, attempt, &mut entry);
 
             let result = match backend.balance.send(Request::from_parts(head, upload), on_failure).await {
@@ -73,7 +81,28 @@ pub(crate) async fn forward(
         response.headers_mut().entry(CONNECTION).or_insert(HeaderValue::from_static("close"));
     }
 
-    response.map(|content| Outgoing::new(content, exchange, entry))
+    Outgoing::respond(response, exchange, entry)
+}
+
+/// Extends the timeouts that have their defaults to the deadline of a gRPC call. Returns the timeout for its body.
+fn honour_deadline(
+    table: &Table,
+    route: &Route,
+    call: &mut Request<Incoming>,
+    exchange: &Exchange,
+) -> Duration {
+    let body_timeout = table.config.body_timeout();
+    let Some(timeout) = GrpcTimeout::of(call.headers()) else { return body_timeout };
+
+    if !route.config.limits_calls() {
+        call.extensions_mut().insert(timeout);
+    }
+    if table.config.body_timeout_ms.is_some() || timeout.duration <= body_timeout {
+        return body_timeout;
+    }
+
+    exchange.allow_pauses_for(timeout.duration);
+    timeout.duration
 }
 
 fn record_failure(backend: &Backend, attempt: FailedAttempt, entry: &mut Option<Entry>) {
@@ -85,7 +114,7 @@ fn record_failure(backend: &Backend, attempt: FailedAttempt, entry: &mut Option<
 }
 
 struct Routed<'t> {
-    backend: &'t Arc<Backend>,
+    route: &'t Route,
     /// The client's side of a WebSocket.
     upgrade: Option<OnUpgrade>,
 }
@@ -139,7 +168,7 @@ fn route_request<'t>(
     };
     converted.map_err(invalid_target)?;
 
-    Ok(Routed { backend: &route.backend, upgrade })
+    Ok(Routed { route, upgrade })
 }
 
 /// Rewrites an instance's response for the client. After an upgrade, a task copies the bytes in both directions.
@@ -222,34 +251,13 @@ fn refuse(refusal: &Refusal, is_grpc: bool, entry: &mut Option<Entry>) -> Respon
     }
 
     if is_grpc {
-        return refuse_grpc(refusal);
+        return grpc::refuse(refusal).map(Content::Text);
     }
     Response::builder()
         .status(refusal.status)
         .header(CONTENT_TYPE, "text/plain; charset=utf-8")
         .body(Content::Text(format!("{}\n", refusal.reason)))
         .expect("the status and the header are valid")
-}
-
-/// A response with only a gRPC status. A client would take an HTTP status of 504 for UNAVAILABLE, and might retry.
-fn refuse_grpc(refusal: &Refusal) -> Response<Content> {
-    const DEADLINE_EXCEEDED: u16 = 4;
-    const UNIMPLEMENTED: u16 = 12;
-    const INTERNAL: u16 = 13;
-    const UNAVAILABLE: u16 = 14;
-
-    let status = match refusal.status {
-        StatusCode::GATEWAY_TIMEOUT | StatusCode::REQUEST_TIMEOUT => DEADLINE_EXCEEDED,
-        StatusCode::BAD_GATEWAY | StatusCode::SERVICE_UNAVAILABLE => UNAVAILABLE,
-        StatusCode::NOT_FOUND => UNIMPLEMENTED,
-        _ => INTERNAL,
-    };
-    Response::builder()
-        .header(CONTENT_TYPE, "application/grpc")
-        .header("grpc-status", status)
-        .header("grpc-message", refusal.reason)
-        .body(Content::Text(String::new()))
-        .expect("the headers are valid")
 }
 
 fn status_of(result: &Result<Response<Content>, Refusal>) -> StatusCode {

@@ -17,6 +17,7 @@ mod client;
 mod config;
 mod connection;
 mod forward;
+mod grpc;
 mod headers;
 mod instances;
 mod listener;

@@ -17,7 +17,7 @@ pub(crate) struct Upload {
     body: Incoming,
     client: Weak<Client>,
     unanswered: Weak<Unanswered>,
-    timeout_ms: u32,
+    timeout: Duration,
     /// Runs while the client sends nothing.
     stall_timer: Option<Pin<Box<Sleep>>>,
 }
@@ -37,10 +37,10 @@ impl Upload {
     pub(crate) fn new(
         body: Incoming,
         client: &Arc<Client>,
-        timeout_ms: u32,
+        timeout: Duration,
     ) -> (Upload, Option<Arc<Unanswered>>) {
         let mut upload =
-            Upload { body, client: Weak::new(), unanswered: Weak::new(), timeout_ms, stall_timer: None };
+            Upload { body, client: Weak::new(), unanswered: Weak::new(), timeout, stall_timer: None };
         if upload.is_end_stream() {
             return (upload, None);
         }
@@ -74,7 +74,7 @@ impl Body for Upload {
             return Poll::Pending;
         }
 
-        let timeout = Duration::from_millis(self.timeout_ms.into());
+        let timeout = self.timeout;
         let timer = self.stall_timer.get_or_insert_with(|| Box::pin(sleep(timeout)));
         ready!(timer.as_mut().poll(context));
         Poll::Ready(Some(Err(UploadError::Stalled)))

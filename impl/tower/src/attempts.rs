@@ -30,6 +30,8 @@ pub(crate) struct InFlightRequest<S: Service<R>, C, R, E> {
     pub(crate) shared: Arc<Shared<S>>,
     classify: C,
     convert_error: fn(S::Error) -> E,
+    /// Updates the request before an attempt that did not start at once.
+    pub(crate) refresh: fn(&C, &mut R),
     config: Config,
     key: u64,
     retry: Retry,
@@ -71,6 +73,16 @@ fn ms(count: u32) -> Duration {
 impl<S: Service<R>, C, R, E> InFlightRequest<S, C, R, E> {
     fn progress(&self) -> Option<Progress> {
         self.upload.as_deref().map(|upload| *lock(upload))
+    }
+
+    /// Lengthens the timeouts, so that neither expires within `wait`.
+    pub(crate) fn allow(&mut self, wait: Duration) {
+        // With the extra second the caller's deadline comes first, for which no host is blamed.
+        let wait_ms = u32::try_from(wait.as_millis() + 1_000).unwrap_or(u32::MAX);
+        self.config.try_ms = self.config.try_ms.max(wait_ms);
+        if self.config.total_ms > 0 {
+            self.config.total_ms = self.config.total_ms.max(wait_ms);
+        }
     }
 
     fn total_deadline(&self) -> Option<Instant> {
@@ -122,6 +134,7 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> InFlightRequest<S, C, 
             shared,
             classify,
             convert_error,
+            refresh: |_, _| {},
             config,
             key,
             retry,
@@ -229,6 +242,9 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> InFlightRequest<S, C, 
             let is_discovered = shared.lock().is_discovered;
             let now = Instant::now();
 
+            if let Some(request) = &mut self.request {
+                (self.refresh)(&self.classify, request);
+            }
             let refusal = match shared.start(&mut shared.lock(), now, self.key, failed, &mut self.request) {
                 Ok(started) => return Ok(started),
                 Err(refusal) => refusal,

@@ -123,8 +123,17 @@ impl<B: Clone, C, E: Error + 'static> Classify<http::Request<B>, http::Response<
 /// The rules of [`Http`], for a body that is replayed instead of cloned.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Streaming {
-    /// The deadline of a gRPC call. A retry tells its host how much time is left.
+    /// The deadline of a gRPC call.
     pub(crate) deadline: Option<Instant>,
+}
+
+impl Streaming {
+    /// Tells the host of a gRPC call how much time is left.
+    pub(crate) fn set_remaining_time<B>(&self, request: &mut http::Request<B>) {
+        if let Some(deadline) = self.deadline {
+            grpc::set_timeout(request.headers_mut(), deadline - Instant::now());
+        }
+    }
 }
 
 impl<B, C> Classify<http::Request<Replay<B>>, http::Response<C>, HostError> for Streaming {
@@ -135,10 +144,6 @@ impl<B, C> Classify<http::Request<Replay<B>>, http::Response<C>, HostError> for 
         *copy.version_mut() = request.version();
         *copy.headers_mut() = request.headers().clone();
         *copy.extensions_mut() = request.extensions().clone();
-
-        if let Some(deadline) = self.deadline {
-            grpc::set_timeout(copy.headers_mut(), deadline - Instant::now());
-        }
         Some(copy)
     }
 

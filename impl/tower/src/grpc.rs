@@ -18,6 +18,33 @@ const UNITS: [(char, Duration); 6] = [
     ('H', Duration::from_secs(3_600)),
 ];
 
+/// The timeout that a client has given its gRPC call.
+///
+/// ```
+/// use quorate_tower::GrpcTimeout;
+///
+/// let mut call = http::Request::post("/reports/Build").header("grpc-timeout", "2M").body(()).unwrap();
+/// if let Some(timeout) = GrpcTimeout::of(call.headers()) {
+///     call.extensions_mut().insert(timeout);
+/// }
+/// ```
+///
+/// With this request extension, an [`HttpBalance`](crate::HttpBalance) waits that long even if its own timeouts
+/// are shorter.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct GrpcTimeout {
+    /// The time from the start of the call to its deadline.
+    pub duration: Duration,
+}
+
+impl GrpcTimeout {
+    /// Reads `grpc-timeout`. `None` if it is missing or malformed.
+    pub fn of(headers: &HeaderMap) -> Option<GrpcTimeout> {
+        timeout(headers).map(|duration| GrpcTimeout { duration })
+    }
+}
+
 pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
     headers.get(CONTENT_TYPE).is_some_and(|value| value.as_bytes().starts_with(b"application/grpc"))
 }

@@ -71,6 +71,7 @@ pub use classify::{Classify, Http};
 pub use config::{Config, HostSettings};
 pub use discovery::{Discovery, Reloader};
 pub use error::{Error, FailedAttempt, HostError, Unsent};
+pub use grpc::GrpcTimeout;
 pub use hash::{HashKey, zone_id};
 pub use hosts::{HostStatus, Hosts};
 pub use quorate_core::balance::{

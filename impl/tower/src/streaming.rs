@@ -6,7 +6,7 @@ use crate::{
     classify::{Streaming, describe},
     config::Config,
     error::{Error, FailedAttempt, HostError},
-    grpc,
+    grpc::{self, GrpcTimeout},
     hosts::Hosts,
     service::Balance,
     shared::Shared,
@@ -40,7 +40,8 @@ use tower::{BoxError, Service};
 ///
 /// A response counts towards its host's load until its body ends. The timeouts run from the last progress of the
 /// request's body to the response's head, so limit slow bodies in another layer. A gRPC call also stops waiting
-/// for that head at its own deadline, and the status in its trailers counts for its host.
+/// for that head at its own deadline, and the status in its trailers counts for its host. [`GrpcTimeout`] lets it
+/// wait for a deadline beyond the timeouts.
 pub struct HttpBalance<S>(Balance<S, Streaming>);
 
 impl<S> HttpBalance<S> {
@@ -86,6 +87,7 @@ impl<S> HttpBalance<S> {
         let is_grpc = grpc::is_grpc(&head.headers);
         let timeout = if is_grpc { grpc::timeout(&head.headers) } else { None };
         let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+        let allowed = head.extensions.get::<GrpcTimeout>().copied();
 
         let (body, upload) = Replay::new(body, head.version);
         let request = Request::from_parts(head, body);
@@ -97,6 +99,10 @@ impl<S> HttpBalance<S> {
             request,
             upload,
         );
+        in_flight.refresh = Streaming::set_remaining_time;
+        if let Some(allowed) = allowed {
+            in_flight.allow(allowed.duration);
+        }
 
         async move {
             let result = match deadline {

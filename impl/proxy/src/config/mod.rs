@@ -14,6 +14,7 @@ use std::{
     collections::BTreeSet,
     net::SocketAddr,
     path::{Path, PathBuf},
+    time::Duration,
 };
 
 /// An HTTP reverse proxy and load balancer.
@@ -68,7 +69,7 @@ pub(crate) struct Config {
     pub(crate) access_log: Option<PathBuf>,
     pub(crate) trust_forwarded: bool,
     pub(crate) header_timeout_ms: u32,
-    pub(crate) body_timeout_ms: u32,
+    pub(crate) body_timeout_ms: Option<u32>,
     pub(crate) idle_timeout_ms: u32,
     pub(crate) drain_timeout_ms: u32,
     pub(crate) tls: Option<Tls>,
@@ -88,7 +89,7 @@ impl Default for Config {
             access_log: None,
             trust_forwarded: false,
             header_timeout_ms: 10_000,
-            body_timeout_ms: 60_000,
+            body_timeout_ms: None,
             idle_timeout_ms: 75_000,
             drain_timeout_ms: 30_000,
             tls: None,
@@ -99,6 +100,10 @@ impl Default for Config {
 }
 
 impl Config {
+    pub(crate) fn body_timeout(&self) -> Duration {
+        Duration::from_millis(self.body_timeout_ms.unwrap_or(60_000).into())
+    }
+
     fn read(path: &Path) -> Result<Config> {
         let text = std::fs::read_to_string(path)?;
         Ok(toml::from_str(&text)?)
@@ -112,7 +117,7 @@ impl Config {
             "`max_connections` must be from 1 to 10000000"
         );
 
-        let timeouts = [self.header_timeout_ms, self.body_timeout_ms, self.idle_timeout_ms];
+        let timeouts = [self.header_timeout_ms, self.body_timeout_ms.unwrap_or(1), self.idle_timeout_ms];
         ensure!(!timeouts.contains(&0), "the header, body and idle timeouts must be at least 1 ms");
         ensure!(!self.routes.is_empty(), "expected at least one [[route]]");
 

@@ -136,6 +136,11 @@ impl Route {
         self.panic_threshold.is_none()
     }
 
+    /// Whether the wait for a response has an explicit limit, which a gRPC call's deadline cannot extend.
+    pub(crate) fn limits_calls(&self) -> bool {
+        self.attempt_timeout_ms.is_some() || self.total_timeout_ms.is_some_and(|total_ms| total_ms > 0)
+    }
+
     /// The configuration of this route's balancer.
     pub(crate) fn balancing(&self) -> quorate_tower::Config {
         // The default tick is one second, so the settings in seconds serve as counts of ticks.

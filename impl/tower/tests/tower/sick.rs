@@ -5,7 +5,7 @@ use axum::body::Body;
 use http::{HeaderMap, Request, Response};
 use http_body_util::BodyExt;
 use quorate_tower::{
-    Check, Config, HostSettings, Hosts, HttpBalance, Policy, Replay, Unsent,
+    Check, Config, GrpcTimeout, HostSettings, Hosts, HttpBalance, Policy, Replay, Unsent,
     core::{Condition, health},
 };
 use std::{
@@ -332,6 +332,36 @@ async fn a_grpc_call_ends_at_its_deadline_without_blame() {
         assert_eq!(began.elapsed().as_secs(), seconds);
         assert_eq!(failed, [("0".to_owned(), is_blamed)]);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_grpc_call_may_be_allowed_to_outlast_the_timeouts() {
+    for (path, timeout, status, seconds) in [
+        ("/65000", "120S", Some(200), 65),
+        ("/200000", "99999999H", Some(200), 200),
+        ("/200000", "120S", None, 120),
+    ] {
+        let fleet = Fleet::new();
+        let mut call = grpc_call(timeout);
+        *call.uri_mut() = path.parse().unwrap();
+        let allowed = GrpcTimeout::of(call.headers()).unwrap();
+        call.extensions_mut().insert(allowed);
+
+        let began = Instant::now();
+        assert_eq!(fleet.send(call).await, status);
+        assert_eq!(began.elapsed().as_secs(), seconds);
+        assert_eq!(fleet.failures(), 0);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_time_in_the_queue_is_deducted_from_a_grpc_timeout() {
+    let fleet = Fleet::with(|config| config.balancer.limit = 1);
+    fleet.list(&[Condition::Passing]);
+    tokio::join!(fleet.send(request("POST", "/3000")), fleet.send(grpc_call("6S")));
+
+    let (_, queued) = fleet.backends.lock().unwrap().received.pop().unwrap();
+    assert_eq!(queued.headers()["grpc-timeout"], "3000000u");
 }
 
 #[tokio::test(start_paused = true)]

@@ -16,15 +16,20 @@ use tokio::{net::TcpListener, runtime::Runtime};
 type Stream = (Request<RecvStream>, SendResponse<Bytes>);
 
 /// A proxy in front of an HTTP/2 server, whose streams the test answers itself.
-struct Scripted {
-    proxy: Process,
+pub(super) struct Scripted {
+    pub(super) proxy: Process,
     instance: String,
     streams: mpsc::Receiver<Stream>,
-    runtime: Runtime,
+    pub(super) runtime: Runtime,
 }
 
 impl Scripted {
     fn start(max_streams: u32) -> Scripted {
+        Scripted::with(max_streams, |route| route)
+    }
+
+    /// `configure` makes the proxy's configuration from that of the route.
+    pub(super) fn with(max_streams: u32, configure: fn(String) -> String) -> Scripted {
         let runtime = Runtime::new().unwrap();
         let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0")).unwrap();
         let instance = listener.local_addr().unwrap().to_string();
@@ -46,11 +51,11 @@ impl Scripted {
             }
         });
 
-        let proxy = Process::proxy(&(route(&[&instance]) + "http2 = true"));
+        let proxy = Process::proxy(&configure(route(&[&instance]) + "http2 = true\n"));
         Scripted { proxy, instance, streams, runtime }
     }
 
-    fn accept(&self) -> Stream {
+    pub(super) fn accept(&self) -> Stream {
         self.streams.recv_timeout(PATIENCE).unwrap()
     }
 
