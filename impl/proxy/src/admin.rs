@@ -19,7 +19,7 @@ pub(crate) fn respond<B>(proxy: &Proxy, request: &Request<B>) -> Response<String
             response(StatusCode::OK, "text/html; charset=utf-8", ui::render(&proxy.table()))
         }
         "/metrics" => response(StatusCode::OK, quorate_net::metrics::CONTENT_TYPE, metrics::render(proxy)),
-        "/health" | "/ready" if proxy.is_draining.load(Relaxed) => {
+        "/health" | "/ready" if proxy.is_stopping.load(Relaxed) => {
             plain_text(StatusCode::SERVICE_UNAVAILABLE, "draining")
         }
         "/health" => plain_text(StatusCode::OK, "ok"),

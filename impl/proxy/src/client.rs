@@ -64,6 +64,7 @@ pub(crate) enum Phase {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Observation {
     pub(crate) phase: Phase,
+    pub(crate) is_http2: bool,
     progress: u64,
 }
 
@@ -108,7 +109,7 @@ impl Client {
         } else {
             Phase::Idle
         };
-        Observation { phase, progress: activity.progress }
+        Observation { phase, is_http2: activity.is_http2, progress: activity.progress }
     }
 }
 

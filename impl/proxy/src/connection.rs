@@ -97,8 +97,13 @@ pub(crate) async fn serve(
 
     let stream = TokioIo::new(Stream { transport, client: Arc::clone(&client) });
     let mut connection = pin!(builder.serve_connection_with_upgrades(stream, service));
-    let mut watchdog =
-        Watchdog { timeouts, last: client.observe(), last_change: Instant::now(), is_evicted: false };
+    let mut watchdog = Watchdog {
+        timeouts,
+        last: client.observe(),
+        last_change: Instant::now(),
+        drain_began: None,
+        is_evicted: false,
+    };
 
     loop {
         tokio::select! {
@@ -124,6 +129,7 @@ struct Timeouts {
     header: Duration,
     body: Duration,
     idle: Duration,
+    drain_idle: Duration,
 }
 
 impl Timeouts {
@@ -132,6 +138,7 @@ impl Timeouts {
             header: Duration::from_millis(config.header_timeout_ms.into()),
             body: config.body_timeout(),
             idle: Duration::from_millis(config.idle_timeout_ms.into()),
+            drain_idle: Duration::from_millis(config.drain_idle_ms.into()),
         }
     }
 }
@@ -141,6 +148,7 @@ struct Watchdog {
     timeouts: Timeouts,
     last: Observation,
     last_change: Instant,
+    drain_began: Option<Instant>,
     is_evicted: bool,
 }
 
@@ -169,8 +177,19 @@ impl Watchdog {
             // The client has not taken the end of its last response, or ignores GOAWAY.
             Phase::Idle if stalled >= timeouts.idle + timeouts.body => Verdict::Abort,
             Phase::Idle if stalled >= timeouts.idle => Verdict::ShutDown,
-            _ if is_draining || self.is_evicted => Verdict::ShutDown,
+            _ if self.is_evicted => Verdict::ShutDown,
+            _ if is_draining => self.drain(),
             _ => Verdict::Keep,
         }
+    }
+
+    /// HTTP/2's GOAWAY loses no request. But an HTTP/1 request that crosses a close is lost, so such a connection
+    /// waits for one more, whose response announces the close.
+    fn drain(&mut self) -> Verdict {
+        let began = *self.drain_began.get_or_insert_with(Instant::now);
+        let is_idle = matches!(self.last.phase, Phase::Idle | Phase::Head);
+        let has_waited = began.max(self.last_change).elapsed() >= self.timeouts.drain_idle;
+
+        if self.last.is_http2 || (is_idle && has_waited) { Verdict::ShutDown } else { Verdict::Keep }
     }
 }

@@ -98,7 +98,13 @@ fn run(command_line: &CommandLine) -> Result<(), Failure> {
         return Ok(());
     }
 
-    let proxy = Arc::new(Proxy { table: table.into(), log, is_draining: false.into(), unrouted: 0.into() });
+    let proxy = Arc::new(Proxy {
+        table: table.into(),
+        log,
+        is_stopping: false.into(),
+        is_draining: false.into(),
+        unrouted: 0.into(),
+    });
     let result = runtime.block_on(serve(&proxy, command_line, watches));
 
     // A DNS lookup may hang, and must not delay the exit for long.
@@ -160,6 +166,13 @@ async fn serve(proxy: &Arc<Proxy>, command_line: &CommandLine, mut watches: Join
                 Err(error) => error!(error = %format_args!("{error:#}"), "keeping the old configuration"),
             }
         }
+    }
+
+    proxy.is_stopping.store(true, Relaxed);
+    let delay = Duration::from_millis(proxy.table().config.drain_delay_ms.into());
+    tokio::select! {
+        () = sleep(delay) => {}
+        () = stop_signal() => return Ok(()),
     }
 
     // The port is closed once the task has ended.

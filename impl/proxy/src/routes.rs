@@ -25,6 +25,9 @@ use tokio_rustls::TlsAcceptor;
 pub(crate) struct Proxy {
     pub(crate) table: RwLock<Arc<Table>>,
     pub(crate) log: AccessLog,
+    /// Set by SIGTERM, before the clients' port closes.
+    pub(crate) is_stopping: AtomicBool,
+    /// Set after that port has closed, so that a client that is sent away reconnects to the successor.
     pub(crate) is_draining: AtomicBool,
     /// The requests that were answered without a route.
     pub(crate) unrouted: AtomicU64,

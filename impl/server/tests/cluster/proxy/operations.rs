@@ -68,8 +68,10 @@ fn a_reload_keeps_requests_connections_and_ejections() {
 #[test]
 fn sigterm_finishes_and_logs_the_requests_in_flight() {
     let (instance, accept) = scripted();
-    let mut proxy =
-        Process::proxy(&format!("access_log = 'access'\n{}attempt_timeout_ms = 99000", route(&[&instance])));
+    let mut proxy = Process::proxy(&format!(
+        "access_log = 'access'\ndrain_idle_ms = 100\n{}attempt_timeout_ms = 99000",
+        route(&[&instance])
+    ));
     let (mut idle, mut client, mut backend) =
         (Wire::open(&proxy.address, ""), Wire::open(&proxy.address, GET), accept());
     proxy.signal(Signal::TERM);

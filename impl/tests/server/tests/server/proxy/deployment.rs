@@ -2,9 +2,9 @@
 
 use quorate_server_fixtures::cluster::{Cluster, program};
 use quorate_server_fixtures::instances::{Instance, entry};
-use quorate_server_fixtures::proxy::{Process, route, wait_for};
+use quorate_server_fixtures::proxy::{Process, route, wait_for, wait_past};
 use quorate_server_fixtures::rest::Rest;
-use quorate_server_fixtures::wire::{GET, Wire, get, named, outcome, scripted};
+use quorate_server_fixtures::wire::{GET, POST, Wire, get, named, outcome, scripted};
 use rustix::process::Signal;
 use serde_json::json;
 
@@ -106,6 +106,51 @@ fn a_successor_takes_both_ports_while_the_old_process_drains() {
         assert_eq!(outcome(&client.message()), "old");
         assert_eq!(old.exit_code(), Some(0));
     }
+}
+
+#[test]
+fn kept_connections_lose_no_post_in_six_handovers() {
+    let config = format!("reuse_port = true\ndrain_idle_ms = 30000\n{}", route(&[&named("a")]));
+    let mut old = Process::proxy(&config);
+    let address = old.address.clone();
+    let flags = format!("proxy --config config --listen {address} --admin {}", old.admin);
+
+    let mut clients = [(); 60].map(|()| Wire::open(&address, ""));
+    let mut post_on_each = || {
+        for client in &mut clients {
+            client.send(POST);
+            let response = client.message();
+            assert_eq!(outcome(&response), "a");
+            if response.contains("connection: close") {
+                *client = Wire::open(&address, "");
+            }
+        }
+    };
+
+    for _ in 0..6 {
+        post_on_each();
+        let new = Process::spawn(&program(), &flags, &config, address.clone(), old.admin.clone());
+        new.wait_for_line(&["listening"]);
+        old.signal(Signal::TERM);
+        old.wait_for_line(&["draining"]);
+
+        // Each connection notices the drain meanwhile.
+        wait_past(600);
+        post_on_each();
+        assert_eq!(old.exit_code(), Some(0));
+        old = new;
+    }
+}
+
+#[test]
+fn readiness_fails_while_the_port_is_still_open() {
+    let mut proxy = Process::proxy(&format!("drain_delay_ms = 99000\n{}", route(&[&named("a")])));
+    proxy.signal(Signal::TERM);
+    wait_for(|| readiness(&proxy) == "503");
+    assert_eq!(proxy.outcomes(POST, 3), ["a"]);
+
+    proxy.signal(Signal::TERM);
+    assert_eq!(proxy.exit_code(), Some(0));
 }
 
 #[test]
