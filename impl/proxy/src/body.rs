@@ -2,7 +2,7 @@
 
 use crate::{access::Entry, backend::Backend, client::Exchange, grpc, headers, upstream::Download};
 use bytes::Bytes;
-use http::{Response, Version};
+use http::{Response, Version, header::CONTENT_LENGTH};
 use hyper::body::{Body, Frame, SizeHint};
 use quorate_tower::Tracked;
 use std::{
@@ -32,8 +32,18 @@ impl Outgoing {
         entry: Option<Entry>,
     ) -> Response<Outgoing> {
         exchange.advance();
-        let is_grpc = exchange.version == Version::HTTP_2 && headers::is_grpc(response.headers());
-        response.map(|content| Outgoing { content, exchange, entry, is_grpc })
+
+        let (mut head, mut content) = response.into_parts();
+        // hyper leaves out the body of a response to HEAD only in HTTP/1.
+        if exchange.is_head
+            && let Content::Text(text) = &mut content
+        {
+            head.headers.insert(CONTENT_LENGTH, text.len().into());
+            text.clear();
+        }
+
+        let is_grpc = exchange.version == Version::HTTP_2 && headers::is_grpc(&head.headers);
+        Response::from_parts(head, Outgoing { content, exchange, entry, is_grpc })
     }
 }
 

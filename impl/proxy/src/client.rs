@@ -120,6 +120,7 @@ pub(crate) struct Exchange {
     /// A pipelined request is not seen here. hyper then goes by the first, and closes the connection after it.
     pub(crate) has_two_lengths: bool,
     pub(crate) version: http::Version,
+    pub(crate) is_head: bool,
     has_response: bool,
 }
 
@@ -140,6 +141,7 @@ impl Exchange {
             client: Arc::clone(client),
             has_two_lengths,
             version: request.version(),
+            is_head: request.method() == http::Method::HEAD,
             has_response: false,
         }
     }

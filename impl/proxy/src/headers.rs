@@ -293,5 +293,12 @@ pub(crate) fn convert_to_http1(request: &mut Request<Incoming>, authority: &Auth
         // Without this header, hyper would drop the body of a GET.
         request.headers_mut().insert(TRANSFER_ENCODING, HeaderValue::from_static("chunked"));
     }
+
+    // Some servers answer 411 to these methods without a length.
+    if request.body().is_end_stream()
+        && matches!(*request.method(), Method::POST | Method::PUT | Method::PATCH)
+    {
+        request.headers_mut().insert(CONTENT_LENGTH, HeaderValue::from_static("0"));
+    }
     Ok(())
 }

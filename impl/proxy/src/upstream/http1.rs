@@ -19,6 +19,8 @@ use std::{
 use tokio::time::timeout;
 use tower::BoxError;
 
+const MAX_RESPONSE_HEADERS: usize = 1_000;
+
 /// How long a request waits for a private connection to finish its previous exchange.
 const READY_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -124,7 +126,8 @@ fn gate(request: Request<Replay<Upload>>) -> Request<Gated> {
 
 async fn connect(endpoint: &Endpoint) -> Result<Connection, BoxError> {
     let stream = TokioIo::new(endpoint.connect(Version::HTTP_11).await?);
-    let (sender, connection) = Builder::new().writev(false).handshake(stream).await?;
+    let (sender, connection) =
+        Builder::new().max_headers(MAX_RESPONSE_HEADERS).writev(false).handshake(stream).await?;
     tokio::spawn(connection.with_upgrades());
     Ok(Connection { sender, expires: Instant::now() })
 }

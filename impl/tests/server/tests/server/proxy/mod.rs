@@ -7,5 +7,6 @@ mod grpc;
 mod haproxy;
 mod http2;
 mod http2_client;
+mod messages;
 mod readme;
 mod slow;

@@ -1,0 +1,59 @@
+//! Valid requests and responses of unusual forms.
+
+use super::http2_client::Client;
+use hyper::Request;
+use quorate_server_fixtures::instances::{Instance, registered};
+use quorate_server_fixtures::proxy::{Process, route};
+use quorate_server_fixtures::wire::{GET, Wire, outcome, scripted};
+
+#[test]
+fn the_proxys_own_responses_to_head_have_a_length_and_no_body() {
+    let proxy = Process::proxy(&(registered(&[]) + "prefix = '/web'"));
+
+    for (address, path, status) in
+        [(&proxy.address, "/web", 503), (&proxy.address, "/", 404), (&proxy.admin, "/health", 200)]
+    {
+        let client = Client::connect(address);
+        let [head, mut get] = ["HEAD", "GET"].map(|method| {
+            let request = Request::builder().method(method).uri(format!("http://test{path}"));
+            client.wait(client.send(request)).unwrap()
+        });
+        let length = client.read(get.body_mut()).unwrap().len();
+
+        assert_eq!(head.status(), status);
+        assert!(head.body().is_end_stream());
+        assert_eq!(head.headers()["content-length"], length.to_string());
+
+        let http1 = Wire::open(address, &format!("HEAD {path} HTTP/1.1\nhost: test\n\n")).until("\n\n");
+        assert!(http1.contains(&format!("content-length: {length}\n")), "{http1}");
+    }
+}
+
+#[test]
+fn an_empty_http2_request_gets_a_length_if_its_method_expects_a_body() {
+    let instance = Instance::start("a");
+    let proxy = Process::proxy(&route(&[&instance.address]));
+    let client = Client::connect(&proxy.address);
+
+    for (method, lengths_so_far) in [("GET", 0), ("POST", 1), ("PUT", 2), ("PATCH", 3)] {
+        client.wait(client.send(Request::builder().method(method).uri("http://test/"))).unwrap();
+        assert_eq!(instance.count("content-length: 0\n"), lengths_so_far, "{method}");
+    }
+}
+
+#[test]
+fn a_response_may_have_a_thousand_headers() {
+    let (instance, accept) = scripted();
+    let proxy = Process::proxy(&(route(&[&instance]) + "keep_alive_ms = 0\nattempts = 1"));
+
+    for (sent, status, forwarded) in [(110, "204", 110), (1_000, "204", 1_000), (1_001, "502", 0)] {
+        let mut client = Wire::open(&proxy.address, GET);
+        let mut backend = accept();
+        backend.message();
+        backend.send(&format!("HTTP/1.1 204 No Content\n{}\n", "set-cookie: a=b\n".repeat(sent)));
+
+        let response = client.message();
+        assert_eq!(outcome(&response), status);
+        assert_eq!(response.matches("set-cookie").count(), forwarded);
+    }
+}
