@@ -8,9 +8,15 @@ use crate::{
     forward::forward,
     headers,
     routes::Proxy,
+    trailers::{self, Diverted, Inserter},
     upstream::PrivatePools,
 };
-use hyper::{Request, body::Incoming, service::service_fn};
+use hyper::{
+    Request, Response, Version,
+    body::{Body, Incoming},
+    header::CONTENT_LENGTH,
+    service::service_fn,
+};
 use hyper_util::{
     rt::{TokioExecutor, TokioIo},
     server::conn::auto,
@@ -67,23 +73,15 @@ pub(crate) async fn serve(
         None => Box::pin(socket),
     };
 
+    let trailers = trailers::Slot::default();
     let private_pools = OnceLock::new();
     let service = service_fn(|mut request: Request<Incoming>| {
         if private_pools.get().is_some() || headers::authenticates_connection(request.headers()) {
             request.extensions_mut().insert(private_pools.get_or_init(PrivatePools::default).clone());
         }
 
-        let proxy = Arc::clone(&proxy);
         let exchange = Exchange::begin(&client, &request);
-        async move {
-            let response = match port {
-                Port::Clients => forward(&proxy, request, exchange).await,
-                Port::Admin => {
-                    Outgoing::respond(admin::respond(&proxy, &request).map(Content::Text), exchange, None)
-                }
-            };
-            Ok::<_, Infallible>(response)
-        }
+        respond(Arc::clone(&proxy), port, request, exchange, trailers.clone())
     });
 
     let mut builder = auto::Builder::new(TokioExecutor::new());
@@ -95,7 +93,7 @@ pub(crate) async fn serve(
         .initial_connection_window_size(MAX_STREAMS * STREAM_WINDOW_BYTES)
         .max_header_list_size(MAX_HEAD_BYTES as u32);
 
-    let stream = TokioIo::new(Stream { transport, client: Arc::clone(&client) });
+    let stream = TokioIo::new(Inserter::new(Stream { transport, client: Arc::clone(&client) }, &trailers));
     let mut connection = pin!(builder.serve_connection_with_upgrades(stream, service));
     let mut watchdog = Watchdog {
         timeouts,
@@ -123,6 +121,25 @@ pub(crate) async fn serve(
             Verdict::Abort => return,
         }
     }
+}
+
+async fn respond(
+    proxy: Arc<Proxy>,
+    port: Port,
+    request: Request<Incoming>,
+    exchange: Exchange,
+    trailers: trailers::Slot,
+) -> Result<Response<Diverted<Outgoing>>, Infallible> {
+    let version = request.version();
+    let response = match port {
+        Port::Clients => forward(&proxy, request, exchange).await,
+        Port::Admin => Outgoing::respond(admin::respond(&proxy, &request).map(Content::Text), exchange, None),
+    };
+
+    let has_length =
+        response.size_hint().exact().is_some() || response.headers().contains_key(CONTENT_LENGTH);
+    let is_chunked = version == Version::HTTP_11 && !has_length;
+    Ok(response.map(|body| Diverted { body, slot: is_chunked.then_some(trailers) }))
 }
 
 struct Timeouts {

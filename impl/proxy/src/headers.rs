@@ -113,6 +113,21 @@ pub(crate) fn remove_hop_by_hop(headers: &mut HeaderMap) {
     });
 }
 
+fn is_forwarding(name: &str) -> bool {
+    name.starts_with("x-forwarded-") || matches!(name, "forwarded" | "x-real-ip")
+}
+
+/// Removes the fields that would change a message's meaning if its recipient merged the trailers into the head.
+pub(crate) fn remove_forbidden_trailers(trailers: &mut HeaderMap) {
+    remove_hop_by_hop(trailers);
+    remove_if(trailers, |name| {
+        is_forwarding(name)
+            || matches!(name, "content-encoding" | "content-length" | "content-range" | "content-type")
+            || matches!(name, "authorization" | "set-cookie" | "host")
+            || matches!(name, "cache-control" | "max-forwards" | "trailer")
+    });
+}
+
 /// Whether the path has a segment `.` or `..`, with which it could leave its route's prefix at the instance.
 fn has_dot_segment(path: &str) -> bool {
     let decoded: &str = if path.contains('%') {
@@ -218,9 +233,7 @@ pub(crate) fn add_forwarding_headers(request: &mut Request<Incoming>, client: &C
     let version = request.version();
     let headers = request.headers_mut();
     if !is_trusted {
-        remove_if(headers, |name| {
-            name.starts_with("x-forwarded-") || matches!(name, "forwarded" | "x-real-ip")
-        });
+        remove_if(headers, is_forwarding);
     }
 
     let has_earlier_hops = headers.append(FORWARDED_FOR, client.address.clone());

@@ -27,6 +27,7 @@ mod process;
 mod registry;
 mod routes;
 mod tls;
+mod trailers;
 mod ui;
 mod upload;
 mod upstream;

@@ -4,8 +4,12 @@ use super::{
     endpoint::{Endpoint, set_up},
     expect::{self, Gated},
 };
-use crate::{UNPOISONED, headers, upload::Upload};
-use http::{HeaderMap, Request, Response, StatusCode, Version};
+use crate::{
+    UNPOISONED, headers,
+    trailers::{self, Diverted, Inserter},
+    upload::Upload,
+};
+use http::{HeaderMap, Request, Response, StatusCode, Version, header::TRANSFER_ENCODING};
 use hyper::{
     body::Incoming,
     client::conn::http1::{Builder, SendRequest},
@@ -32,7 +36,8 @@ pub(super) struct Pool {
 }
 
 pub(super) struct Connection {
-    sender: SendRequest<Gated>,
+    sender: SendRequest<Diverted<Gated>>,
+    trailers: trailers::Slot,
     /// Counted from the last response's head, since the instance may have sent the whole body by then.
     expires: Instant,
 }
@@ -86,7 +91,9 @@ impl Pool {
         endpoint: &Endpoint,
         request: Request<Replay<Upload>>,
     ) -> Result<(Response<Incoming>, Connection), BoxError> {
-        let mut request = gate(request);
+        let is_chunked = request.headers().contains_key(TRANSFER_ENCODING);
+        let mut request = gate(request).map(|body| Diverted { body, slot: None });
+
         loop {
             let idle = if self.is_private { self.take_last().await } else { self.take_idle() };
             let (mut connection, is_reused) = match idle {
@@ -95,6 +102,7 @@ impl Pool {
                 None => (Box::pin(set_up(connect(endpoint))).await?, false),
             };
 
+            request.body_mut().slot = is_chunked.then(|| connection.trailers.clone());
             match connection.sender.try_send_request(request).await {
                 Ok(response) => {
                     connection.expires =
@@ -125,11 +133,12 @@ fn gate(request: Request<Replay<Upload>>) -> Request<Gated> {
 }
 
 async fn connect(endpoint: &Endpoint) -> Result<Connection, BoxError> {
-    let stream = TokioIo::new(endpoint.connect(Version::HTTP_11).await?);
+    let trailers = trailers::Slot::default();
+    let stream = TokioIo::new(Inserter::new(endpoint.connect(Version::HTTP_11).await?, &trailers));
     let (sender, connection) =
         Builder::new().max_headers(MAX_RESPONSE_HEADERS).writev(false).handshake(stream).await?;
     tokio::spawn(connection.with_upgrades());
-    Ok(Connection { sender, expires: Instant::now() })
+    Ok(Connection { sender, trailers, expires: Instant::now() })
 }
 
 /// How long a connection may be reused. The proxy must give it up before the instance does, because a POST that

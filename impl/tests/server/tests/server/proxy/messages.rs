@@ -3,8 +3,8 @@
 use super::http2_client::Client;
 use hyper::Request;
 use quorate_server_fixtures::instances::{Instance, registered};
-use quorate_server_fixtures::proxy::{Process, route};
-use quorate_server_fixtures::wire::{GET, Wire, outcome, scripted};
+use quorate_server_fixtures::proxy::{Process, route, wait_past};
+use quorate_server_fixtures::wire::{GET, Wire, outcome, scripted, server};
 
 #[test]
 fn the_proxys_own_responses_to_head_have_a_length_and_no_body() {
@@ -56,4 +56,59 @@ fn a_response_may_have_a_thousand_headers() {
         assert_eq!(outcome(&response), status);
         assert_eq!(response.matches("set-cookie").count(), forwarded);
     }
+}
+
+#[test]
+fn unannounced_trailers_are_forwarded_unless_they_are_forbidden() {
+    let (instance, accept) = scripted();
+    let proxy = Process::proxy(&(route(&[&instance]) + "keep_alive_ms = 0"));
+    let mut client = Wire::open(&proxy.address, "");
+
+    for (sent, forwarded) in [
+        ("sum: 1\nsum: 2\n", "sum: 1\nsum: 2\n"),
+        ("", ""),
+        ("content-length: 9\nsum: 3\nx-forwarded-for: other\n", "sum: 3\n"),
+        ("authorization: NTLM alice\n", ""),
+    ] {
+        let rest = format!("transfer-encoding: chunked\n\n4\ndata\n0\n{sent}\n");
+        let expected = format!("4\ndata\n0\n{forwarded}\n");
+
+        client.send(&format!("POST / HTTP/1.1\nhost: test\n{rest}"));
+        let mut backend = accept();
+        backend.message();
+        assert_eq!(backend.until("\n\n"), expected);
+
+        backend.send(&format!("HTTP/1.1 200 OK\n{rest}"));
+        assert!(client.message().starts_with("HTTP/1.1 200"));
+        assert_eq!(client.until("\n\n"), expected);
+    }
+}
+
+#[test]
+fn trailers_keep_their_place_in_a_congested_pipeline_and_stay_out_of_http_1_0() {
+    const SIZE: usize = 100_000;
+
+    let instance = server(|mut wire| {
+        let body = format!("{SIZE:x}\n{}\n0\nsum: 1\n\n", "x".repeat(SIZE));
+        while !wire.message().is_empty() {
+            wire.send(&format!("HTTP/1.1 200 OK\ntransfer-encoding: chunked\n\n{body}"));
+        }
+    });
+    let proxy = Process::proxy(&route(&[&instance]));
+
+    // The buffers fill meanwhile.
+    let mut client = Wire::open(&proxy.address, &GET.repeat(60));
+    wait_past(500);
+    for _ in 0..60 {
+        assert!(client.message().starts_with("HTTP/1.1 200"));
+        let mut size = 0;
+        while client.until("\n") != "0\n" {
+            size += client.until("\n").strip_suffix('\n').unwrap().len();
+        }
+        assert_eq!(size, SIZE);
+        assert_eq!(client.until("\n\n"), "sum: 1\n\n");
+    }
+
+    let response = Wire::open(&proxy.address, "GET / HTTP/1.0\n\n").until("the end of the connection");
+    assert_eq!(outcome(&response).len(), SIZE);
 }
