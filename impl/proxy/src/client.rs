@@ -2,19 +2,12 @@
 
 use crate::UNPOISONED;
 use http::HeaderValue;
-use quorate_net::client::Transport;
 use std::{
-    io::{self, IoSlice},
     net::IpAddr,
-    pin::Pin,
     sync::{Arc, Mutex, MutexGuard},
-    task::{Context, Poll, ready},
     time::{Duration, Instant},
 };
-use tokio::{
-    io::{AsyncRead, AsyncWrite, ReadBuf},
-    sync::OwnedSemaphorePermit,
-};
+use tokio::sync::OwnedSemaphorePermit;
 
 /// The limit on the request line and headers together.
 pub(crate) const MAX_HEAD_BYTES: usize = 64 << 10;
@@ -83,6 +76,21 @@ impl Client {
     pub(crate) fn idle_since(&self) -> Option<Instant> {
         let activity = self.activity();
         activity.last_used.filter(|_| activity.requests == 0)
+    }
+
+    pub(crate) fn has_http1_request(&self) -> bool {
+        let activity = self.activity();
+        activity.requests > 0 && !activity.is_http2
+    }
+
+    /// Keeps a copy of the bytes between HTTP/1 requests. The copy reveals a stalled head, and a `Content-Length`
+    /// that hyper hides.
+    pub(crate) fn record_read(&self, bytes: &[u8]) {
+        let mut activity = self.activity();
+        let is_reading_head = activity.requests == 0 && !activity.is_http2;
+        if is_reading_head && activity.head.len() < MAX_HEAD_BYTES {
+            activity.head.extend_from_slice(bytes);
+        }
     }
 
     /// Records that the body of a request in flight has moved.
@@ -184,65 +192,4 @@ fn has_content_length(request: &[u8]) -> bool {
     let head = lines.take_while(|line| line.len() > 1);
     let mut names = head.filter_map(|line| line.split(|byte| *byte == b':').next());
     names.any(|name| name.eq_ignore_ascii_case(b"content-length"))
-}
-
-/// A client's byte stream, which records the head of each request.
-pub(crate) struct Stream {
-    pub(crate) transport: Pin<Box<dyn Transport>>,
-    pub(crate) client: Arc<Client>,
-}
-
-impl AsyncRead for Stream {
-    /// Reads, and keeps a copy of the bytes between HTTP/1 requests. The copy reveals a stalled
-    /// head, and a `Content-Length` that hyper hides.
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        let start = buffer.filled().len();
-        ready!(self.transport.as_mut().poll_read(context, buffer))?;
-
-        let mut activity = self.client.activity();
-        let is_reading_head = activity.requests == 0 && !activity.is_http2;
-        if is_reading_head && activity.head.len() < MAX_HEAD_BYTES {
-            activity.head.extend_from_slice(&buffer.filled()[start..]);
-        }
-        Poll::Ready(Ok(()))
-    }
-}
-
-impl AsyncWrite for Stream {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        let written = ready!(self.transport.as_mut().poll_write(context, bytes))?;
-        // A slow client may need longer than the timeout for one frame.
-        if written < bytes.len() {
-            self.client.advance();
-        }
-        Poll::Ready(Ok(written))
-    }
-
-    fn poll_write_vectored(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        parts: &[IoSlice<'_>],
-    ) -> Poll<io::Result<usize>> {
-        self.transport.as_mut().poll_write_vectored(context, parts)
-    }
-
-    fn is_write_vectored(&self) -> bool {
-        self.transport.is_write_vectored()
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.transport.as_mut().poll_flush(context)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.transport.as_mut().poll_shutdown(context)
-    }
 }

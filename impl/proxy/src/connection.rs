@@ -3,11 +3,12 @@
 use crate::{
     admin,
     body::{Content, Outgoing},
-    client::{Client, Exchange, MAX_HEAD_BYTES, Observation, Phase, Stream},
+    client::{Client, Exchange, MAX_HEAD_BYTES, Observation, Phase},
     config::Config,
     forward::forward,
     headers,
     routes::Proxy,
+    stream::Stream,
     trailers::{self, Diverted, Inserter},
     upstream::PrivatePools,
 };
@@ -24,6 +25,7 @@ use hyper_util::{
 use quorate_net::client::Transport;
 use std::{
     convert::Infallible,
+    future::poll_fn,
     pin::{Pin, pin},
     sync::{Arc, OnceLock, atomic::Ordering::Relaxed},
     time::Duration,
@@ -85,7 +87,7 @@ pub(crate) async fn serve(
     });
 
     let mut builder = auto::Builder::new(TokioExecutor::new());
-    builder.http1().max_buf_size(MAX_HEAD_BYTES).writev(false);
+    builder.http1().max_buf_size(MAX_HEAD_BYTES).half_close(true).writev(false);
     builder
         .http2()
         .max_concurrent_streams(MAX_STREAMS)
@@ -93,8 +95,9 @@ pub(crate) async fn serve(
         .initial_connection_window_size(MAX_STREAMS * STREAM_WINDOW_BYTES)
         .max_header_list_size(MAX_HEAD_BYTES as u32);
 
-    let stream = TokioIo::new(Inserter::new(Stream { transport, client: Arc::clone(&client) }, &trailers));
-    let mut connection = pin!(builder.serve_connection_with_upgrades(stream, service));
+    let stream = Stream::new(transport, Arc::clone(&client));
+    let io = TokioIo::new(Inserter::new(stream.clone(), &trailers));
+    let mut connection = pin!(builder.serve_connection_with_upgrades(io, service));
     let mut watchdog = Watchdog {
         timeouts,
         last: client.observe(),
@@ -107,6 +110,7 @@ pub(crate) async fn serve(
         tokio::select! {
             biased;
             _ = connection.as_mut() => return,
+            () = poll_fn(|context| stream.poll_departure(context)) => return,
             () = sleep(CHECK_INTERVAL) => {}
             Ok(()) = &mut evicted, if !evicted.is_terminated() => {
                 watchdog.is_evicted = true;

@@ -26,6 +26,7 @@ mod ports;
 mod process;
 mod registry;
 mod routes;
+mod stream;
 mod tls;
 mod trailers;
 mod ui;

@@ -4,7 +4,7 @@ use super::http2_client::Client;
 use hyper::Request;
 use quorate_server_fixtures::instances::{Instance, registered};
 use quorate_server_fixtures::proxy::{Process, route, wait_past};
-use quorate_server_fixtures::wire::{GET, Wire, outcome, scripted, server};
+use quorate_server_fixtures::wire::{GET, POST, Wire, outcome, scripted, server};
 
 #[test]
 fn the_proxys_own_responses_to_head_have_a_length_and_no_body() {
@@ -111,4 +111,32 @@ fn trailers_keep_their_place_in_a_congested_pipeline_and_stay_out_of_http_1_0() 
 
     let response = Wire::open(&proxy.address, "GET / HTTP/1.0\n\n").until("the end of the connection");
     assert_eq!(outcome(&response).len(), SIZE);
+}
+
+#[test]
+fn a_client_that_half_closes_gets_its_response_and_one_that_leaves_cancels() {
+    let (instance, accept) = scripted();
+    let proxy = Process::proxy(&(route(&[&instance]) + "keep_alive_ms = 0"));
+
+    for request in [GET, POST] {
+        let mut staying = Wire::open(&proxy.address, request);
+        staying.half_close();
+        let mut answering = accept();
+        answering.message();
+
+        let leaving = Wire::open(&proxy.address, request);
+        let mut cancelled = accept();
+        cancelled.message();
+        wait_past(500);
+        drop(leaving);
+        assert!(cancelled.is_closed());
+
+        answering.answer("late");
+        assert_eq!(outcome(&staying.message()), "late");
+        assert!(staying.is_closed());
+    }
+
+    let mut truncated = Wire::open(&proxy.address, POST.strip_suffix('y').unwrap());
+    truncated.half_close();
+    assert_eq!(outcome(&truncated.message()), "400");
 }
