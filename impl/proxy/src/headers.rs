@@ -1,6 +1,9 @@
 //! Validates and rewrites the heads of messages, as RFC 9110, section 7.6 asks of a gateway.
 
-use crate::client::{Client, MAX_HEAD_BYTES};
+use crate::{
+    client::{Client, MAX_HEAD_BYTES},
+    prefix,
+};
 use http::{
     HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, Uri, Version,
     header::{
@@ -129,7 +132,7 @@ pub(crate) fn remove_forbidden_trailers(trailers: &mut HeaderMap) {
 }
 
 /// Whether the path has a segment `.` or `..`, with which it could leave its route's prefix at the instance.
-fn has_dot_segment(path: &str) -> bool {
+pub(crate) fn has_dot_segment(path: &str) -> bool {
     let decoded: &str = if path.contains('%') {
         &path.to_ascii_lowercase().replace("%2e", ".").replace("%2f", "/").replace("%5c", "/")
     } else {
@@ -266,6 +269,7 @@ fn path_and_query(uri: &Uri) -> PathAndQuery {
 /// Removes the prefix by which a request was routed, and adds it to `X-Forwarded-Prefix`.
 pub(crate) fn strip_prefix(request: &mut Request<Incoming>, prefix: &str) -> http::Result<()> {
     let target = path_and_query(request.uri());
+    let prefix = prefix::matched(prefix, target.path()).unwrap_or_default();
     let rest = target.as_str().strip_prefix(prefix).unwrap_or(target.as_str());
     let rest = rest.strip_prefix('/').unwrap_or(rest);
 

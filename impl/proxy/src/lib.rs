@@ -23,6 +23,7 @@ mod instances;
 mod listener;
 mod metrics;
 mod ports;
+mod prefix;
 mod process;
 mod registry;
 mod routes;

@@ -7,6 +7,7 @@ use crate::{
     checks,
     config::{self, Config},
     instances::Follower,
+    prefix,
     registry::{Listing, Services, watch_services},
     tls::{self, InstanceTls},
 };
@@ -72,18 +73,13 @@ impl Route {
         }
     }
 
-    /// A prefix matches whole segments: `/api` matches `/api/x`, but not `/apix`.
     fn matches_path(&self, path: &str) -> bool {
-        let prefix = &self.config.prefix;
-        if prefix.is_empty() {
-            return true;
-        }
-        path.strip_prefix(prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        prefix::matched(&self.config.prefix, path).is_some()
     }
 
-    /// A longer host is more specific, and then a longer prefix.
+    /// A longer host is more specific, and then a prefix with more segments.
     fn specificity(&self) -> (usize, usize) {
-        (self.config.host.trim_start_matches('*').len(), self.config.prefix.len())
+        (self.config.host.trim_start_matches('*').len(), self.config.prefix.matches('/').count())
     }
 }
 

@@ -113,8 +113,25 @@ impl Config {
         Ok(toml::from_str(&text)?)
     }
 
+    /// Whether the two addresses cannot both be served. With `reuse_port`, a specific one can overlap a wildcard.
+    fn has_port_conflict(&self) -> bool {
+        let covers = |wildcard: SocketAddr, other: SocketAddr| {
+            wildcard.ip().is_unspecified() && (wildcard.is_ipv6() || other.is_ipv4())
+        };
+        let overlaps = covers(self.listen, self.admin) || covers(self.admin, self.listen);
+        let has_same_port = self.listen.port() == self.admin.port() && self.listen.port() != 0;
+
+        has_same_port && (self.listen == self.admin || (overlaps && !self.reuse_port))
+    }
+
     /// Checks the limits, the registry's addresses and each route.
     fn validate(&self) -> Result<()> {
+        ensure!(
+            !self.has_port_conflict(),
+            "expected different ports for `listen` and `admin`, got {} and {}",
+            self.listen,
+            self.admin
+        );
         ensure!((1..=1_024).contains(&self.threads), "`threads` must be from 1 to 1024");
         ensure!(
             (1..=10_000_000).contains(&self.max_connections),

@@ -1,6 +1,7 @@
 //! The settings of a route.
 
 use super::check::Check;
+use crate::headers::has_dot_segment;
 use anyhow::{Result, ensure};
 use clap::ValueEnum;
 use http::{HeaderName, uri::Authority};
@@ -180,6 +181,10 @@ impl Route {
         }
 
         self.host.make_ascii_lowercase();
+        // A lone dot must not become the pattern for any host.
+        if self.host.len() > 1 && self.host.ends_with('.') {
+            self.host.pop();
+        }
         self.prefix = self.prefix.trim_end_matches('/').to_owned();
     }
 
@@ -195,6 +200,7 @@ impl Route {
             !self.prefix.contains(['*', '?']),
             "`prefix` has no wildcards or query: /api also matches /api/x"
         );
+        ensure!(!has_dot_segment(&self.prefix), "`prefix` must not have the segments . and ..");
         ensure!(!self.strip_prefix || !self.prefix.is_empty(), "`strip_prefix` needs a `prefix`");
 
         let has_service = self.service.is_some();
@@ -224,7 +230,9 @@ impl Route {
 /// Whether the text is a host without a port, which may begin with `*.`.
 fn is_host_pattern(pattern: &str) -> bool {
     let domain = pattern.strip_prefix("*.").unwrap_or(pattern);
-    !domain.contains('*') && domain.parse::<Authority>().is_ok_and(|authority| authority.host() == domain)
+    !domain.contains('*')
+        && !domain.split('.').any(str::is_empty)
+        && domain.parse::<Authority>().is_ok_and(|authority| authority.host() == domain)
 }
 
 pub(super) fn validate_address(address: &str) -> Result<()> {

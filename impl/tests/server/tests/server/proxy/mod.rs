@@ -9,4 +9,5 @@ mod http2;
 mod http2_client;
 mod messages;
 mod readme;
+mod settings;
 mod slow;
