@@ -15,8 +15,8 @@ pub(crate) fn respond<B>(proxy: &Proxy, request: &Request<B>) -> Response<String
     }
 
     match request.uri().path() {
-        "/" | "/ui" | "/ui/" => {
-            response(StatusCode::OK, "text/html; charset=utf-8", ui::render(&proxy.table()))
+        path @ ("/" | "/ui" | "/ui/") => {
+            response(StatusCode::OK, "text/html; charset=utf-8", ui::render(proxy, path))
         }
         "/metrics" => response(StatusCode::OK, quorate_net::metrics::CONTENT_TYPE, metrics::render(proxy)),
         "/health" | "/ready" if proxy.is_stopping.load(Relaxed) => {

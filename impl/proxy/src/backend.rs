@@ -1,6 +1,6 @@
 //! The state of a route, which survives reloads: its balancer, its instances and its counters.
 
-use crate::{UNPOISONED, config, upstream::Upstream};
+use crate::{UNPOISONED, config, errors::Errors, upstream::Upstream};
 use quorate_tower::{
     HostStatus, Hosts, HttpBalance, Invalid,
     core::{Condition, SkipReason},
@@ -27,6 +27,7 @@ pub(crate) struct Backend {
     instances: Mutex<Instances>,
     /// How often each instance and cause has recurred since it was logged.
     repeated_failures: Mutex<BTreeMap<(String, String), u64>>,
+    pub(crate) errors: Errors,
     /// The responses by the first digit of their status.
     pub(crate) status_classes: [AtomicU64; 5],
     /// The responses by their latency. The last bucket has no bound.
@@ -53,6 +54,7 @@ impl Backend {
             hosts,
             instances: Mutex::default(),
             repeated_failures: Mutex::default(),
+            errors: Errors::default(),
             status_classes: Default::default(),
             latency_buckets: Default::default(),
             latency_sum_us: AtomicU64::new(0),

@@ -66,6 +66,7 @@ impl Body for Outgoing {
         if let Some(Err(error)) = &frame
             && let Content::Forwarded(body, backend) = &self.content
         {
+            backend.errors.record_broken();
             backend.log_failure(body.get_ref().instance(), &format!("the response broke off: {error}"));
         }
 

@@ -62,6 +62,9 @@ pub(crate) async fn forward(
                 Err(error) => Err(refusal_for_error(&error, &mut entry)),
             };
 
+            if let Err(refusal) = &result {
+                backend.errors.record_own(refusal.status);
+            }
             backend.record_response(status_of(&result), began.elapsed());
             result
         }

@@ -16,6 +16,7 @@ mod checks;
 mod client;
 mod config;
 mod connection;
+mod errors;
 mod forward;
 mod grpc;
 mod headers;

@@ -53,7 +53,22 @@ pub(crate) fn render(proxy: &Proxy) -> String {
         .add(&[], proxy.log.dropped.load(Relaxed));
     page.scalars("stderr_dropped_lines_total", "Lines that standard error did not take.")
         .add(&[], quorate_net::log::dropped_lines());
+    add_errors(&mut page, &backends);
     page.encode()
+}
+
+fn add_errors(page: &mut Page, backends: &[&Backend]) {
+    let mut own = page.scalars("own_responses_total", "Server errors that the proxy gave itself.");
+    for backend in backends {
+        for (status, count) in backend.errors.own() {
+            own.add(&[("route", &backend.name), ("status", status.as_str())], count);
+        }
+    }
+
+    let mut broken = page.scalars("broken_responses_total", "Responses whose body broke off.");
+    for backend in backends {
+        broken.add(&[("route", &backend.name)], backend.errors.broken());
+    }
 }
 
 /// Adds each route's responses and latencies.

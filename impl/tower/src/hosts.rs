@@ -34,6 +34,8 @@ pub struct HostStatus {
     pub failures: u64,
     /// The host's share of the answers, from 0 to 1. An answer's weight halves in about three ticks.
     pub share: f64,
+    /// The share of the host's attempts that failed, weighted likewise. It keeps its value while there are none.
+    pub failure_share: f64,
     /// What the host's settings and the active check say together.
     pub condition: Condition,
     /// The cause of the last attempt that failed.
@@ -139,6 +141,7 @@ impl<S> Hosts<S> {
                 in_flight: dispatcher.publisher().load(*id).map_or(0, |load| load.in_flight()),
                 answers: host.answers,
                 failures: host.failures,
+                failure_share: host.failure_share,
                 // Without any answer, this avoids a division by zero.
                 share: host.recent_answers / recent_answers.max(f64::MIN_POSITIVE),
             });

@@ -53,6 +53,9 @@ pub(crate) struct Entry<S> {
     pub(crate) failures: u64,
     /// The answers, of which each tick forgets a fifth.
     pub(crate) recent_answers: f64,
+    /// Likewise the answers and failures together, and the share of the failures among them.
+    pub(crate) recent_attempts: f64,
+    pub(crate) failure_share: f64,
     pub(crate) last_failure: Option<String>,
     pub(crate) check_failure: Option<String>,
     pub(crate) probes: Option<Probes>,
@@ -69,11 +72,18 @@ impl<S> Entry<S> {
             answers: 0,
             failures: 0,
             recent_answers: 0.0,
+            recent_attempts: 0.0,
+            failure_share: 0.0,
             last_failure: None,
             check_failure: None,
             probes: None,
             hung: Arc::default(),
         }
+    }
+
+    fn update_failure_share(&mut self, has_failed: bool) {
+        self.recent_attempts += 1.0;
+        self.failure_share += (f64::from(has_failed) - self.failure_share) / self.recent_attempts;
     }
 
     /// Completes when a probe next finds the host hung. `None` without an active check.
@@ -231,9 +241,11 @@ impl<S> Shared<S> {
             *latency = (*latency * 15 + elapsed) / 16;
             host.answers += 1;
             host.recent_answers += 1.0;
+            host.update_failure_share(false);
         } else if ending.is_host_failure() {
             took(elapsed.max(Duration::from_millis(config.requests.try_ms.min(FAILURE_LATENCY_MS).into())));
             host.failures += 1;
+            host.update_failure_share(true);
             host.last_failure = cause.map(str::to_owned);
         } else if ending == Ending::Abandoned {
             took(elapsed);
@@ -271,6 +283,7 @@ impl<S> State<S> {
         self.dispatcher.publisher().tick();
         for host in self.hosts.values_mut() {
             host.recent_answers *= 0.8;
+            host.recent_attempts *= 0.8;
         }
     }
 

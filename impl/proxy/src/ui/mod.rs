@@ -2,13 +2,18 @@
 
 use crate::{
     backend::critical_cause,
-    routes::{Route, Table},
+    errors::Errors,
+    routes::{Proxy, Route},
 };
 use quorate_net::console::{self, File};
 use quorate_tower::{
     HostStatus,
     core::{Condition, SkipReason},
 };
+use std::sync::atomic::Ordering::Relaxed;
+
+const WARNING_FAILURE_SHARE: f64 = 0.05;
+const CRITICAL_FAILURE_SHARE: f64 = 0.9;
 
 const SCRIPT: File = File::script("/ui/proxy.js", include_str!("proxy.js"));
 
@@ -19,6 +24,7 @@ const HEADINGS: &str = "<tr><th class=name>Instance<th class=name>State<th class
 enum Severity {
     Critical,
     Warning,
+    Untried,
     Passing,
     Unused,
 }
@@ -29,7 +35,7 @@ impl Severity {
             Severity::Critical => "critical",
             Severity::Warning => "warning",
             Severity::Passing => "passing",
-            Severity::Unused => "neutral",
+            Severity::Untried | Severity::Unused => "neutral",
         };
         format!("<span class='badge {class}'>{text}</span>")
     }
@@ -45,18 +51,25 @@ pub(crate) fn file(path: &str) -> Option<&'static File> {
     console::FILES.iter().chain([&SCRIPT]).find(|file| file.path == path)
 }
 
-pub(crate) fn render(table: &Table) -> String {
-    let mut sections: Vec<Section> = table.routes.iter().map(route_section).collect();
+/// The page at `path`. Its links are relative, so that another proxy can serve it below a prefix.
+pub(crate) fn render(proxy: &Proxy, path: &str) -> String {
+    let mut sections: Vec<Section> = proxy.table().routes.iter().map(route_section).collect();
     sections.sort_by_key(|section| section.severity);
 
-    let mut content = format!("<div class=heading><h1>{}</h1></div>\n", summary(&sections));
+    let heading =
+        if proxy.is_stopping.load(Relaxed) { "Shutting down".to_owned() } else { summary(&sections) };
+    let mut content = format!("<div class=heading><h1>{heading}</h1></div>\n");
     content.extend(sections.into_iter().map(|section| section.html));
-    include_str!("page.html").replace("{content}", &content)
+
+    let root = if path == "/ui/" { ".." } else { "." };
+    include_str!("page.html").replace("{root}", root).replace("{content}", &content)
 }
 
 fn summary(sections: &[Section]) -> String {
     let mut parts = Vec::new();
-    for (severity, state) in [(Severity::Critical, "down"), (Severity::Warning, "degraded")] {
+    for (severity, state) in
+        [(Severity::Critical, "down"), (Severity::Warning, "degraded"), (Severity::Untried, "untried")]
+    {
         match sections.iter().filter(|section| section.severity == severity).count() {
             0 => {}
             1 => parts.push(format!("1 route is {state}")),
@@ -71,14 +84,18 @@ fn route_section(route: &Route) -> Section {
     let backend = &route.backend;
     let registry_error = route.registry_error();
     let mut hosts = backend.hosts.status();
+    let severity_of = |host: &HostStatus| state_of(route, host).0;
     hosts.sort_by_cached_key(severity_of);
 
     let healthy = hosts.iter().filter(|host| severity_of(host) == Severity::Passing).count();
     let is_usable = |host: &HostStatus| host.skipped.is_none() && severity_of(host) > Severity::Critical;
+    let has_sick_host = hosts.iter().any(|host| severity_of(host) <= Severity::Warning);
     let (severity, state) = if !hosts.iter().any(is_usable) {
         (Severity::Critical, "down")
-    } else if registry_error.is_some() || hosts.iter().any(|host| severity_of(host) < Severity::Passing) {
+    } else if has_sick_host || registry_error.is_some() || backend.errors.has_recent() {
         (Severity::Warning, "degraded")
+    } else if healthy == 0 {
+        (Severity::Untried, "untried")
     } else {
         (Severity::Passing, "healthy")
     };
@@ -100,8 +117,9 @@ fn route_section(route: &Route) -> Section {
             if backend.instances().has_list { "This list may be stale" } else { "There is no list yet" };
         html += &format!("<p class='note warning'>{warning}: {}</p>\n", escape(error));
     }
+    html += &error_notes(&backend.errors);
 
-    let rows: String = hosts.iter().map(instance_row).collect();
+    let rows: String = hosts.iter().map(|host| instance_row(route, host)).collect();
     if rows.is_empty() {
         html += "<p class=note>No instances.</p>";
     } else {
@@ -111,11 +129,11 @@ fn route_section(route: &Route) -> Section {
 }
 
 /// In panic mode, too few instances are healthy, so the balancer also uses critical ones.
-fn state_of(host: &HostStatus) -> (Severity, String) {
-    use Severity::{Critical, Passing, Unused, Warning};
+fn state_of(route: &Route, host: &HostStatus) -> (Severity, String) {
+    use Severity::{Critical, Unused, Warning};
 
     match &host.skipped {
-        None if critical_cause(host).is_none() => (Passing, "serving".to_owned()),
+        None if critical_cause(host).is_none() => state_in_use(route, host),
         None if host.condition == Condition::AgentGone => (Warning, "used as a last resort".to_owned()),
         Some(_) if host.condition == Condition::Unprobed => (Warning, "awaiting its first check".to_owned()),
         None => (Critical, "critical, used in panic mode".to_owned()),
@@ -126,15 +144,40 @@ fn state_of(host: &HostStatus) -> (Severity, String) {
     }
 }
 
-fn severity_of(host: &HostStatus) -> Severity {
-    let (severity, _) = state_of(host);
-    severity
+/// The balancer may have to use an instance that fails, for example its last one.
+fn state_in_use(route: &Route, host: &HostStatus) -> (Severity, String) {
+    let is_checked = route.config.check.is_some() || route.config.service.is_some();
+    let failing = || format!("fails {:.0} % of requests", 100.0 * host.failure_share);
+
+    if host.failure_share >= CRITICAL_FAILURE_SHARE {
+        (Severity::Critical, failing())
+    } else if host.failure_share >= WARNING_FAILURE_SHARE {
+        (Severity::Warning, failing())
+    } else if host.answers == 0 && !is_checked {
+        (Severity::Untried, "no answer yet".to_owned())
+    } else {
+        (Severity::Passing, "serving".to_owned())
+    }
+}
+
+fn error_notes(errors: &Errors) -> String {
+    let class = if errors.has_recent() { "note warning" } else { "note" };
+    let own = errors.own().map(|(status, count)| (format!("Answered by the proxy with {status}"), count));
+    let broken = ("Responses that broke off".to_owned(), errors.broken());
+
+    let mut html = String::new();
+    for (label, count) in own.chain([broken]) {
+        if count > 0 {
+            html += &format!("<p class='{class}'>{label}: {count}</p>\n");
+        }
+    }
+    html
 }
 
 /// An instance's row, and the causes of its failures.
-fn instance_row(host: &HostStatus) -> String {
+fn instance_row(route: &Route, host: &HostStatus) -> String {
     let HostStatus { name, settings, in_flight, answers, failures, share, .. } = host;
-    let (severity, state) = state_of(host);
+    let (severity, state) = state_of(route, host);
     let critical = critical_cause(host);
 
     let name = escape(name);

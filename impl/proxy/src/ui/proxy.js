@@ -3,7 +3,7 @@
 import { fetchText, keepFresh, showContent, showProblem } from "./live.js";
 
 const refresh = keepFresh(async (signal) => {
-  const page = new DOMParser().parseFromString(await fetchText("/ui", signal), "text/html");
+  const page = new DOMParser().parseFromString(await fetchText(location.pathname, signal), "text/html");
   const content = page.getElementById("content");
   if (!content) throw new Error("the reply is not the proxy's page");
 

@@ -8,6 +8,7 @@ mod haproxy;
 mod http2;
 mod http2_client;
 mod messages;
+mod page;
 mod readme;
 mod settings;
 mod slow;

@@ -1,0 +1,52 @@
+//! Counts the requests of a route that got no complete response from an instance.
+
+use crate::UNPOISONED;
+use http::StatusCode;
+use std::{
+    sync::{
+        Mutex,
+        atomic::{AtomicU64, Ordering::Relaxed},
+    },
+    time::{Duration, Instant},
+};
+
+const STATUSES: [StatusCode; 3] =
+    [StatusCode::BAD_GATEWAY, StatusCode::SERVICE_UNAVAILABLE, StatusCode::GATEWAY_TIMEOUT];
+const RECENT: Duration = Duration::from_secs(60);
+
+#[derive(Default)]
+pub(crate) struct Errors {
+    own_responses: [AtomicU64; STATUSES.len()],
+    broken_responses: AtomicU64,
+    latest: Mutex<Option<Instant>>,
+}
+
+impl Errors {
+    /// Counts a response that the proxy gave itself, unless the client was at fault.
+    pub(crate) fn record_own(&self, status: StatusCode) {
+        if let Some(index) = STATUSES.iter().position(|counted| *counted == status) {
+            self.record(&self.own_responses[index]);
+        }
+    }
+
+    pub(crate) fn record_broken(&self) {
+        self.record(&self.broken_responses);
+    }
+
+    fn record(&self, counter: &AtomicU64) {
+        counter.fetch_add(1, Relaxed);
+        *self.latest.lock().expect(UNPOISONED) = Some(Instant::now());
+    }
+
+    pub(crate) fn own(&self) -> impl Iterator<Item = (StatusCode, u64)> {
+        STATUSES.into_iter().zip(self.own_responses.iter().map(|count| count.load(Relaxed)))
+    }
+
+    pub(crate) fn broken(&self) -> u64 {
+        self.broken_responses.load(Relaxed)
+    }
+
+    pub(crate) fn has_recent(&self) -> bool {
+        self.latest.lock().expect(UNPOISONED).is_some_and(|latest| latest.elapsed() < RECENT)
+    }
+}

@@ -1,0 +1,82 @@
+//! The page `/ui` is green only while requests succeed.
+
+use quorate_server_fixtures::instances::{Instance, Mode, registered};
+use quorate_server_fixtures::proxy::{Process, route, unused_address, wait_for};
+use quorate_server_fixtures::wire::{GET, get, named, server};
+use rustix::process::Signal;
+
+fn page(proxy: &Process) -> String {
+    get(&proxy.admin, "test", "/ui")
+}
+
+#[track_caller]
+fn assert_shows(proxy: &Process, texts: &[&str]) {
+    let page = page(proxy);
+    assert!(texts.iter().all(|text| page.contains(text)), "expected {texts:?} in {page}");
+}
+
+#[test]
+fn a_route_to_a_closed_port_is_never_green() {
+    let proxy = Process::proxy(&route(&[&unused_address()]));
+    assert_shows(&proxy, &["1 route is untried", "0 of 1 serving"]);
+
+    assert_eq!(proxy.outcomes(GET, 30), ["502"]);
+    assert_shows(&proxy, &["1 route is down", "0 of 1 serving", "fails 100 %", "502 Bad Gateway: 30<"]);
+}
+
+#[test]
+fn the_last_instance_is_shown_failing_until_it_recovers() {
+    let instance = Instance::start("a");
+    let proxy = Process::proxy(&route(&[&instance.address]));
+
+    instance.set(Mode::Status(503));
+    assert_eq!(proxy.outcomes(GET, 3), ["503"]);
+    assert_shows(&proxy, &["1 route is down"]);
+    assert_eq!(proxy.metric("own_responses_total", "503"), 0);
+
+    instance.set(Mode::Well);
+    assert_eq!(proxy.get(), "a");
+    assert_shows(&proxy, &["1 route is degraded"]);
+
+    instance.set(Mode::Status(404));
+    assert_eq!(proxy.outcomes(GET, 100), ["404"]);
+    assert_shows(&proxy, &["No problems", "1 of 1 serving"]);
+}
+
+#[test]
+fn the_proxys_own_503s_are_counted() {
+    let proxy = Process::proxy(&registered(&[]));
+    assert_eq!(proxy.outcomes(GET, 37), ["503"]);
+
+    assert_shows(&proxy, &["503 Service Unavailable: 37<"]);
+    assert_eq!(proxy.metric("own_responses_total", "503"), 37);
+}
+
+#[test]
+fn a_response_that_breaks_off_degrades_its_route() {
+    let instance = server(|mut wire| {
+        wire.message();
+        wire.send("HTTP/1.1 200 OK\ncontent-length: 9\n\nhalf");
+    });
+    let proxy = Process::proxy(&route(&[&instance]));
+    proxy.get();
+
+    assert_shows(&proxy, &["1 route is degraded", "broke off: 1<"]);
+    assert_eq!(proxy.metric("broken_responses_total", "/"), 1);
+}
+
+#[test]
+fn a_shutdown_is_shown() {
+    let proxy = Process::proxy(&format!("drain_delay_ms = 99000\n{}", route(&[&named("a")])));
+    proxy.signal(Signal::TERM);
+    wait_for(|| page(&proxy).contains("Shutting down"));
+}
+
+#[test]
+fn links_are_relative() {
+    let proxy = Process::proxy(&route(&[&named("a")]));
+    for (path, script) in [("/", "./ui/proxy.js"), ("/ui", "./ui/proxy.js"), ("/ui/", "../ui/proxy.js")] {
+        let page = get(&proxy.admin, "test", path);
+        assert!(page.contains(&format!("src={script:?}")) && !page.contains("=\"/"), "{page}");
+    }
+}
