@@ -24,7 +24,7 @@ pub(crate) struct Expansion<'s>(PhantomData<&'s ()>);
 
 impl<'s> Expansion<'s> {
     #[inline]
-    pub(crate) fn of<S>(state: &'s S) -> Self {
+    pub(crate) fn of<S: ?Sized>(state: &'s S) -> Self {
         mark(std::ptr::from_ref(state).addr());
         Expansion(PhantomData)
     }

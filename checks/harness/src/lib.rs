@@ -91,6 +91,7 @@ pub mod steps;
 pub mod test;
 mod threads;
 pub mod trace;
+mod unreduced;
 pub mod validate;
 pub mod verdict;
 pub mod world;

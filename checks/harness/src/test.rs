@@ -15,7 +15,7 @@ mod regression;
 pub use regression::{replay, replay_by_place, replay_by_text};
 
 use crate::caveats;
-use crate::engine::{Ended, Limits, Options, Report, Stop, search};
+use crate::engine::{Ended, Limits, Options, Report, Stop, search_with};
 use crate::escape::{file_name, visible};
 use crate::explorer;
 use crate::guard::hush;
@@ -95,8 +95,35 @@ where
     M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
+    must_pass(model, limits, None)
+}
+
+/// Like [`complete`], but accepts a search of only the runs that leave a default order at most `deviations` times: see
+/// [`search_within_deviations`](crate::engine::search_within_deviations). Even a passing test prints the bound.
+///
+/// For other limits or an expected violation, pass a search with
+/// [`Search::deviations`](crate::registry::Search::deviations) to [`check`].
+///
+/// # Panics
+/// If a claim is violated, if the runs within the bound miss a trigger, a goal or a kind of action, if the model has a
+/// liveness claim, or if [`LIMITS`] cut the search.
+pub fn within_deviations<M>(model: M, deviations: u8) -> Report<M>
+where
+    M: Spec + Sync,
+    M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
+    M::Action: Clone + Debug + Send + Sync + 'static,
+{
+    must_pass(model, LIMITS, Some(deviations))
+}
+
+fn must_pass<M>(model: M, limits: Limits, deviations: Option<u8>) -> Report<M>
+where
+    M: Spec + Sync,
+    M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
+    M::Action: Clone + Debug + Send + Sync + 'static,
+{
     hush();
-    let report = search_until_violated(&model, limits);
+    let report = search_until_violated(&model, limits, deviations);
     let failures = failures(&report);
     let verdict = if failures.is_empty() { "" } else { "FAILED" };
     let bounds = [verdict.to_owned(), short_name::<M>(), model.bounds(), report.summary()];
@@ -111,7 +138,7 @@ where
     for failure in &failures {
         let _ = write!(message, "\n  {}", visible(failure));
     }
-    if limits == LIMITS && matches!(report.ended, Ended::Bounded { .. }) {
+    if limits == LIMITS && deviations.is_none() && matches!(report.ended, Ended::Bounded { .. }) {
         message.push_str(
             "\n  (these are the default limits of quorate::test; use complete_within to change them)",
         );
@@ -145,25 +172,26 @@ where
 
 /// Searches `model`, and stops at the first violation. If few states are left then, searches all of them, so that the
 /// report has a verdict for every claim.
-fn search_until_violated<M>(model: &M, limits: Limits) -> Report<M>
+fn search_until_violated<M>(model: &M, limits: Limits, deviations: Option<u8>) -> Report<M>
 where
     M: Spec + Sync,
     M::State: Clone + Hash + Eq + Send + Sync + 'static,
     M::Action: Clone + Send + Sync + 'static,
 {
     let options = Options { limits, progress: stderr().is_terminal(), ..Options::single() };
-    let first = search(model, &Options { stop: Stop::FirstViolation, ..options.clone() });
+    let first = search_with(model, deviations, &Options { stop: Stop::FirstViolation, ..options.clone() });
     if !matches!(first.ended, Ended::Stopped) || first.unique_states >= SMALL {
         return first;
     }
     let limits = Limits { states: Some(limits.states.map_or(SMALL, |states| states.min(SMALL))), ..limits };
-    let whole = search(model, &Options { limits, ..options });
-    if matches!(whole.ended, Ended::Bounded { .. }) || whole.is_green() { first } else { whole }
+    let whole = search_with(model, deviations, &Options { limits, ..options });
+    let is_cut = matches!(whole.ended, Ended::Bounded { .. }) && whole.deviations().is_none();
+    if is_cut || whole.failures_unless(true).is_empty() { first } else { whole }
 }
 
 /// The failures of a report. If the search stopped at a violation, the claims that it left open share one line.
 fn failures<M: Spec>(report: &Report<M>) -> Vec<String> {
-    let mut failures = report.failures();
+    let mut failures = report.failures_unless(true);
     if matches!(report.ended, Ended::Stopped) {
         let open =
             report.findings.iter().filter(|finding| matches!(finding.verdict, Verdict::Bounded { .. }));

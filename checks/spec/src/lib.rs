@@ -128,8 +128,9 @@ pub trait Spec: Model + Sized {
     /// Called before each search of the model. A world prepares its reductions here.
     fn before_search(&self) {}
 
-    /// Called after each search of the model; `complete` says whether every reachable state was examined. Use
-    /// it to report findings that claims cannot express. Both tests and the command line show them.
+    /// Called after each search of the model; `complete` says whether every reachable state was examined, or
+    /// every state within a bound on deviations. Use it to report findings that claims cannot express.
+    /// Both tests and the command line show them.
     fn after_search(&self, _complete: bool) -> Remarks {
         Remarks::default()
     }
@@ -175,6 +176,12 @@ pub trait Spec: Model + Sized {
     /// enabled is terminal, and `at_end` claims are evaluated there.
     fn is_fault(&self, _action: &Self::Action) -> bool {
         false
+    }
+
+    /// The kinds of action that a search with a bound on deviations prefers, in this order. Actions of one kind, and
+    /// then those of all other kinds, keep the order of [`Model::actions`].
+    fn default_order(&self) -> Vec<Kind> {
+        Vec::new()
     }
 
     /// The assumptions under which liveness claims are checked. If there are none, [`Fairness::progress`] is assumed.

@@ -92,6 +92,9 @@ pub(super) struct CheckArgs {
     /// Run only the randomized checks, with these seeds (TO is exclusive)
     #[arg(long, value_name = "FROM..TO", value_parser = seeds)]
     pub(super) seeds: Option<Range<u64>>,
+    /// Run only the searches, and examine only the runs that leave the default order of steps at most K times
+    #[arg(long, value_name = "K", conflicts_with_all = ["seeds", "processes", "hosts"])]
+    pub(super) deviations: Option<u8>,
     /// Print one line per property; by default, more than 20 checks are summarized by model
     #[arg(long, short)]
     pub(super) verbose: bool,

@@ -27,6 +27,9 @@ pub(super) fn check(
     paint: Paint,
 ) -> Result<u8, Failure> {
     let (selected, left_out) = select(registry, args)?;
+    let bounded = args.deviations.map(|max| with_deviations(&selected, max)).transpose()?;
+    let selected = bounded.as_ref().map_or(selected, |checks| checks.iter().collect());
+
     let _connected = super::distributed::connect(registry, &args.cluster)?;
     let to_stdout = args.json.as_deref() == Some(Path::new("-"));
     let json = json_sink(args)?;
@@ -50,13 +53,23 @@ pub(super) fn check(
     }
     let mut totals = run_and_print(registry, &selected, &context, json, out, paint, args.verbose)?;
     let is_whole = args.protocols.is_empty() && args.property.is_none() && args.scope.is_none();
-    if is_whole && !args.quick && !args.skip_quick && args.seeds.is_none() && !totals.interrupted {
+    let is_as_registered = args.seeds.is_none() && args.deviations.is_none();
+    if is_whole && is_as_registered && !args.quick && !args.skip_quick && !totals.interrupted {
         super::defects::save(registry, &totals.results, &args.traces)?;
     }
     totals.left_out = left_out_lines(registry, &left_out);
     let traces = args.traces.display().to_string();
     totals.summary(registry.program(), &traces, paint).into_iter().for_each(|text| out.line(text));
     Ok(totals.exit_code())
+}
+
+/// The searches among `checks`, each with this bound on deviations.
+fn with_deviations(checks: &[&Check], max: u8) -> Result<Vec<Check>, Failure> {
+    let searches: Vec<Check> = checks.iter().filter_map(|check| check.with_deviations(max)).collect();
+    if searches.is_empty() {
+        return Err(fail("--deviations needs a search, and none is selected".to_owned()));
+    }
+    Ok(searches)
 }
 
 /// The lines printed under "Not run:". There is one line per skipped tier, followed by the lines added with

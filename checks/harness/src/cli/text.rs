@@ -105,6 +105,9 @@ fn verdict(result: &PropertyResult) -> String {
         }
         (Judgement::Cut(limit), _) => format!("CUT at {limit}"),
         (Judgement::Met, Conclusion::Complete) => "holds (complete)".to_owned(),
+        (Judgement::Met, Conclusion::Bounded { limit, .. }) if result.deviations().is_some() => {
+            format!("holds within {limit}")
+        }
         (Judgement::Met, Conclusion::Bounded { limit, frontier }) => {
             format!("bounded: {limit}, {} unexplored", grouped(*frontier))
         }
@@ -188,8 +191,10 @@ impl Totals {
             came(|c| matches!(c, Conclusion::Sampled { .. })),
             "hold in random runs (sampled; not exhaustive)",
         );
+        let within_bound = self.count(|result| met(result) && result.deviations().is_some());
+        part(within_bound, "hold in every run within a bound on deviations (bounded; not exhaustive)");
         part(
-            came(|c| matches!(c, Conclusion::Bounded { .. })),
+            came(|c| matches!(c, Conclusion::Bounded { .. })) - within_bound,
             "hold in the states searched before a limit was hit (bounded; nothing is known beyond)",
         );
         part(

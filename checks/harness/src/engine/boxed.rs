@@ -8,10 +8,17 @@ use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 
 /// A state of any model.
-pub(super) struct State(Box<dyn AnyState>);
+pub(super) struct State {
+    pub(super) value: Box<dyn AnyState>,
+    /// The deviations of the run to this state. Only a search with a bound on them counts them.
+    pub(super) deviations: u8,
+}
 
 /// An action of any model.
-pub(super) struct Action(Box<dyn AnyAction>);
+pub(super) struct Action {
+    value: Box<dyn AnyAction>,
+    pub(super) is_deviation: bool,
+}
 
 trait AnyAction: Any + Send + Sync {
     fn copy(&self) -> Action;
@@ -19,13 +26,13 @@ trait AnyAction: Any + Send + Sync {
 
 impl<A: Clone + Any + Send + Sync> AnyAction for A {
     fn copy(&self) -> Action {
-        Action(Box::new(self.clone()))
+        Action::new(self.clone())
     }
 }
 
 impl Clone for Action {
     fn clone(&self) -> Action {
-        (*self.0).copy()
+        Action { is_deviation: self.is_deviation, ..(*self.value).copy() }
     }
 }
 
@@ -47,7 +54,7 @@ impl<S: Clone + Eq + Hash + Any + Send + Sync> AnyState for S {
     }
 
     fn copy(&self) -> State {
-        State(Box::new(self.clone()))
+        State::new(self.clone())
     }
 
     fn push_onto(self: Box<Self>, queue: &mut States) {
@@ -67,13 +74,13 @@ impl Like<State> for dyn AnyState {
 
 impl Clone for State {
     fn clone(&self) -> State {
-        (*self.0).copy()
+        State { deviations: self.deviations, ..(*self.value).copy() }
     }
 }
 
 impl PartialEq for State {
     fn eq(&self, other: &State) -> bool {
-        (*self.0).equals(other)
+        self.deviations == other.deviations && (*self.value).equals(other)
     }
 }
 
@@ -81,46 +88,47 @@ impl Eq for State {}
 
 impl Hash for State {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        hasher.write_u128((*self.0).fingerprint());
+        hasher.write_u128(self.fingerprint());
     }
 }
 
 impl State {
     #[inline]
     pub(super) fn new(state: impl Clone + Eq + Hash + Any + Send + Sync) -> State {
-        State(Box::new(state))
+        State { value: Box::new(state), deviations: 0 }
     }
 
-    /// The fingerprint of the concrete state inside the box.
+    /// The fingerprint of the concrete state inside the box, and of its deviations if it has any.
     pub(super) fn fingerprint(&self) -> u128 {
-        (*self.0).fingerprint()
+        let hash = (*self.value).fingerprint();
+        if self.deviations == 0 { hash } else { fingerprint(&(hash, self.deviations)) }
     }
 
     #[inline]
     pub(super) fn typed<S: Any>(&self) -> &S {
-        let any: &dyn Any = &*self.0;
+        let any: &dyn Any = &*self.value;
         any.downcast_ref().expect("expected a state of this model")
     }
 
     pub(super) fn into_typed<S: Any>(self) -> S {
-        let any: Box<dyn Any> = self.0;
+        let any: Box<dyn Any> = self.value;
         *any.downcast().expect("expected a state of this model")
     }
 }
 
 impl Action {
     pub(super) fn new(action: impl Clone + Any + Send + Sync) -> Action {
-        Action(Box::new(action))
+        Action { value: Box::new(action), is_deviation: false }
     }
 
     #[inline]
     pub(super) fn typed<A: Any>(&self) -> &A {
-        let any: &dyn Any = &*self.0;
+        let any: &dyn Any = &*self.value;
         any.downcast_ref().expect("expected an action of this model")
     }
 
     pub(super) fn into_typed<A: Any>(self) -> A {
-        let any: Box<dyn Any> = self.0;
+        let any: Box<dyn Any> = self.value;
         *any.downcast().expect("expected an action of this model")
     }
 }
@@ -128,7 +136,11 @@ impl Action {
 /// A type-erased queue of states. The states are stored inline with their concrete type, so they are not
 /// boxed one by one.
 #[derive(Default)]
-pub(super) struct States(Option<Box<dyn AnyQueue>>);
+pub(super) struct States {
+    values: Option<Box<dyn AnyQueue>>,
+    /// The deviations of each state. A search that does not count them bypasses this queue.
+    deviations: VecDeque<u8>,
+}
 
 trait AnyQueue: Any + Send {
     fn pop_boxed(&mut self) -> Option<State>;
@@ -144,7 +156,7 @@ impl States {
     /// The queue with its concrete type. The first call creates it.
     #[inline]
     pub(super) fn typed<S: Clone + Eq + Hash + Any + Send + Sync>(&mut self) -> &mut VecDeque<S> {
-        let queue = self.0.get_or_insert_with(|| Box::new(VecDeque::<S>::new()));
+        let queue = self.values.get_or_insert_with(|| Box::new(VecDeque::<S>::new()));
         let any: &mut dyn Any = &mut **queue;
         any.downcast_mut().expect("expected the states of this model")
     }
@@ -154,10 +166,12 @@ impl Queue for States {
     type Item = State;
 
     fn push(&mut self, state: State) {
-        state.0.push_onto(self);
+        self.deviations.push_back(state.deviations);
+        state.value.push_onto(self);
     }
 
     fn pop(&mut self) -> Option<State> {
-        self.0.as_mut()?.pop_boxed()
+        let state = self.values.as_mut()?.pop_boxed()?;
+        Some(State { deviations: self.deviations.pop_front().unwrap_or(0), ..state })
     }
 }

@@ -229,6 +229,7 @@ where
         remarks,
         declared: search.subject.kinds(search.model).len(),
         runs_code: search.subject.runs_code(search.model),
+        deviations: None,
         ended,
     };
     report.mark_unsound();

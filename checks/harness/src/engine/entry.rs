@@ -30,7 +30,46 @@ where
     M::State: Clone + Hash + Eq + Send + Sync + 'static,
     M::Action: Clone + Send + Sync + 'static,
 {
-    let model = Typed::new(model, BySpec);
+    search_with(model, None, options)
+}
+
+/// Like [`search`], but examines only the runs that leave a default order at most `deviations` times.
+///
+/// ```
+/// use quorate::prelude::*;
+/// use quorate::engine::{Options, search_within_deviations};
+///
+#[doc = include_str!("../../snippets/count.rs")]
+///
+/// let report = search_within_deviations(&Count, 2, &Options::single());
+/// assert_eq!(report.deviations(), Some(2));
+/// assert!(!report.ended.is_complete());
+/// ```
+///
+/// The default step of a state is the first in [`Spec::default_order`] that leads to another state and is no fault. Faults
+/// and all later steps are deviations. A counterexample is a shortest run within the bound.
+///
+/// A claim without a counterexample is bounded, never complete, and liveness claims stay undecided. A state counts once
+/// for each number of deviations with which it is reached. A world is searched without its reductions.
+#[must_use = "the report may hold a violation"]
+pub fn search_within_deviations<M>(model: &M, deviations: u8, options: &Options) -> Report<M>
+where
+    M: Spec + Sync,
+    M::State: Clone + Hash + Eq + Send + Sync + 'static,
+    M::Action: Clone + Send + Sync + 'static,
+{
+    search_with(model, Some(deviations), options)
+}
+
+/// Searches with or without a bound on deviations.
+pub(crate) fn search_with<M>(model: &M, deviations: Option<u8>, options: &Options) -> Report<M>
+where
+    M: Spec + Sync,
+    M::State: Clone + Hash + Eq + Send + Sync + 'static,
+    M::Action: Clone + Send + Sync + 'static,
+{
+    let mut model = Typed::new(model, BySpec);
+    model.deviations = deviations;
     model.report(search_erased, options, (identity, identity), model.claims())
 }
 
@@ -39,6 +78,7 @@ where
 pub(crate) fn search_as<M, N>(
     // `watch` is called with each state that an audit reaches.
     (model, watch): (&M, Option<Watch<'_, M>>),
+    deviations: Option<u8>,
     options: &Options,
     to: Casts<M, N>,
     claims: &[Claim<N>],
@@ -53,6 +93,7 @@ where
 {
     let mut model = Typed::new(model, BySpec);
     model.watch = watch;
+    model.deviations = deviations;
     model.report(search_erased, options, to, claims)
 }
 

@@ -10,6 +10,7 @@
 //! * `typed()` downcasts an erased state, action, queue or buffer to the model's concrete type.
 
 use super::boxed::{Action, AnyState, State, States};
+use super::deviations::Bound;
 use super::expand::{Lists, Notes, Rules, Visit};
 use super::fingerprint::fingerprint;
 use super::frontier::{Chunk, Queue};
@@ -20,13 +21,36 @@ use super::report::Report;
 use super::subject::Subject;
 use super::table::Seen;
 use crate::expansion::Expansion;
+use crate::guard::quietly;
 use crate::steps::converted;
 use quorate_spec::{Claim, Claims, Fairness, Kind, OfState, OfStep, Reason, Remarks, Shape, Trigger};
 use stateright::Model;
 use std::hash::Hash;
 
-/// A type-erased model, including its claims and its kinds of action.
-pub(super) struct Erased<'m>(pub(super) &'m dyn Object);
+/// A type-erased model, including its claims and its kinds of action. With a bound on deviations, it offers only
+/// the steps within that bound.
+pub(super) struct Erased<'m>(pub(super) &'m dyn Object, Option<Bound>);
+
+impl<'m> Erased<'m> {
+    fn new(model: &'m dyn Object, deviations: Option<u8>) -> Self {
+        Erased(model, deviations.map(|max| Bound { max, order: model.default_order() }))
+    }
+
+    pub(super) fn bound(&self) -> Option<&Bound> {
+        self.1.as_ref()
+    }
+
+    fn is_self_loop(&self, state: &State, next: &State) -> bool {
+        self.0.is_stutter(state, next) || (*state.value).equals(next)
+    }
+
+    /// Whether `action` leads to another state within the boundary.
+    fn advances(&self, state: &State, action: &Action) -> bool {
+        let is_other = |next: State| !self.is_self_loop(state, &next) && self.0.within_boundary(&next);
+        // A panic occurs again when the search takes the step, and is reported with it.
+        quietly(|| self.0.next_state(state, action.clone()).is_some_and(is_other)).unwrap_or(true)
+    }
+}
 
 /// The settings for comparing states by `Eq`. An audit compares every state; any other search compares a
 /// sample.
@@ -49,6 +73,8 @@ pub(super) trait Object: Sync {
     ) -> Option<State>;
     /// Drains the batch of successors, and moves those that `seen` marks as new into `chunk`.
     fn store(&self, buffers: &mut Lists<State, Action>, seen: &[Seen], chunk: &mut Chunk<States>);
+    /// Passes a state to the [`Watch`] function, if there is one.
+    fn watch(&self, state: &State);
 
     fn init_states(&self) -> Vec<State>;
     fn actions(&self, state: &State, actions: &mut Vec<Action>);
@@ -82,6 +108,7 @@ pub(super) trait Object: Sync {
 
     fn is_fault(&self, action: &Action) -> bool;
     fn is_stutter(&self, before: &State, after: &State) -> bool;
+    fn default_order(&self) -> Vec<Kind>;
     fn fairness(&self) -> Vec<Fairness>;
     fn label(&self, state: &State, action: &Action) -> Label;
     fn withheld(&self, state: &State) -> Vec<Label>;
@@ -93,6 +120,8 @@ pub(super) struct Typed<'m, M: Model, S> {
     subject: S,
     claims: Vec<Claim<M>>,
     pub(super) watch: Option<Watch<'m, M>>,
+    /// The bound on deviations.
+    pub(super) deviations: Option<u8>,
 }
 
 /// A function that an audit calls with every initial state and every successor.
@@ -113,7 +142,7 @@ where
     S: Subject<M>,
 {
     pub(super) fn new(model: &'m M, subject: S) -> Self {
-        Typed { model, subject, claims: subject.claims(model), watch: None }
+        Typed { model, subject, claims: subject.claims(model), watch: None, deviations: None }
     }
 
     /// The claims of the model.
@@ -138,7 +167,7 @@ where
             state: Box::new(move |erased: State| state(erased.into_typed())),
             action: Box::new(move |erased: Action| action(erased.into_typed())),
         };
-        recast.report(search(&Erased(self), options), claims)
+        recast.report(search(&Erased::new(self, self.deviations), options), claims)
     }
 }
 
@@ -187,6 +216,12 @@ where
             queue.push(state);
             chunk.ids.push(id);
         });
+    }
+
+    fn watch(&self, state: &State) {
+        if let Some(watch) = self.watch {
+            watch(state.typed());
+        }
     }
 
     /// The initial states, boxed. An audit's `watch` function sees those within the boundary.
@@ -311,6 +346,10 @@ where
         self.subject.is_stutter(self.model, before.typed(), after.typed())
     }
 
+    fn default_order(&self) -> Vec<Kind> {
+        self.subject.default_order(self.model)
+    }
+
     fn fairness(&self) -> Vec<Fairness> {
         self.subject.fairness(self.model)
     }
@@ -373,10 +412,20 @@ impl Model for Erased<'_> {
 
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         self.0.actions(state, actions);
+
+        if let Some(bound) = self.bound() {
+            let kind = |action: &Action| (!self.0.is_fault(action)).then(|| self.0.kind(action));
+            bound.apply(state, actions, kind, |action| self.advances(state, action));
+        }
     }
 
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
-        self.0.next_state(state, action)
+        let is_deviation = action.is_deviation;
+        let next = self.0.next_state(state, action)?;
+
+        // A self-loop must remain one, or its state would not be terminal.
+        let is_counted = is_deviation && !self.is_self_loop(state, &next);
+        Some(State { deviations: state.deviations + u8::from(is_counted), ..next })
     }
 
     fn within_boundary(&self, state: &State) -> bool {

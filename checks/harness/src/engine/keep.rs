@@ -86,6 +86,11 @@ pub(super) trait Keep<M: Model>: Sync {
         false
     }
 
+    /// Whether the search sees every cycle and every enabled step of the model, as liveness claims require.
+    fn preserves_cycles(&self, _: &M) -> bool {
+        !self.is_quotient()
+    }
+
     /// Visits the first state of `queue`, and adds its successors to the batch, except those in the
     /// recent-state cache. Returns the state if it must be examined a second time.
     #[inline]

@@ -8,6 +8,7 @@
 //!   [`Verdict::Vacuous`].
 //! * If the model has liveness claims, the search also records its steps, and looks for fair loops among them.
 //! * A search that any limit stops early is [`Ended::Bounded`].
+//! * [`search_within_deviations`] examines only the runs that stay close to a default order, and is bounded too.
 //! * A search tests its own assumptions on a sample: `Hash` and `Eq` agree, the model is deterministic, and a
 //!   canonical form merges only equivalent states. If one of them fails, the verdict is [`Verdict::Unsound`].
 //!
@@ -33,6 +34,7 @@ mod clock;
 mod conclude;
 mod control;
 mod coverage;
+mod deviations;
 mod entry;
 mod erased;
 mod expand;
@@ -68,8 +70,12 @@ pub use audit::Audit;
 pub use checkpoint::{Checkpoint, search_resumable};
 pub(crate) use clock::{full, resident_bytes, thread_nanoseconds};
 pub(crate) use conclude::MERGED;
-pub use entry::{search, search_encoded, search_model, search_packed, search_symmetric, search_typed};
-pub(crate) use entry::{search_as, search_symmetric_as};
+pub(crate) use deviations::deviation_limit;
+pub use entry::{
+    search, search_encoded, search_model, search_packed, search_symmetric, search_typed,
+    search_within_deviations,
+};
+pub(crate) use entry::{search_as, search_symmetric_as, search_with};
 pub(crate) use erased::Watch;
 pub(crate) use fingerprint::Fingerprinter;
 pub use fingerprint::fingerprint;

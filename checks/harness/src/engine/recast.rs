@@ -63,6 +63,7 @@ impl<M: Model, N: Model> Recast<M, N> {
             remarks: report.remarks,
             declared: report.declared,
             runs_code: report.runs_code,
+            deviations: report.deviations,
         }
     }
 

@@ -111,6 +111,7 @@ pub struct Report<M: Model> {
     pub(super) declared: usize,
     /// Whether the steps executed production code.
     pub(super) runs_code: bool,
+    pub(super) deviations: Option<u8>,
 }
 
 impl<M: Model> fmt::Debug for Report<M> {
@@ -125,6 +126,11 @@ impl<M: Model> Report<M> {
         self.findings.iter().find(|finding| finding.claim.id() == id)
     }
 
+    /// The bound on deviations, if the search had one and examined every run within it.
+    pub fn deviations(&self) -> Option<u8> {
+        self.deviations
+    }
+
     /// The declared kinds of action that were never taken.
     pub fn unhit(&self) -> Vec<Kind> {
         unhit(&self.coverage[..self.declared])
@@ -137,7 +143,14 @@ impl<M: Model> Report<M> {
 
     /// Every reason why this report fails, one sentence each; empty if it passes.
     pub fn failures(&self) -> Vec<String> {
-        let mut list = self.ended_badly();
+        self.failures_unless(false)
+    }
+
+    /// Like [`Report::failures`]. If `accepts_bound` is set, it is no failure that the search ended at its bound on
+    /// deviations.
+    pub(crate) fn failures_unless(&self, accepts_bound: bool) -> Vec<String> {
+        let is_accepted = accepts_bound && self.deviations.is_some();
+        let mut list = if is_accepted { Vec::new() } else { self.ended_badly() };
         if self.findings.is_empty() {
             list.push("the model has no claims".to_owned());
         }
@@ -145,6 +158,13 @@ impl<M: Model> Report<M> {
         for finding in &self.findings {
             if let (Verdict::Vacuous, Some(why)) = (&finding.verdict, self.why_vacuous(finding)) {
                 list.push(format!("{}: vacuous ({why})", finding.claim.id()));
+            } else if let Verdict::Bounded { limit, .. } = &finding.verdict
+                && is_accepted
+                && finding.claim.liveness().is_none()
+            {
+                if finding.triggers == 0 {
+                    list.push(format!("{}: not reached within {limit}", finding.claim.id()));
+                }
             } else if !finding.verdict.is_green() {
                 list.push(format!("{}: {:?}", finding.claim.id(), finding.verdict));
             }
@@ -192,6 +212,7 @@ impl<M: Model> Report<M> {
     pub fn summary(&self) -> String {
         let how = match &self.ended {
             Ended::Complete => "complete".to_owned(),
+            Ended::Bounded { limit, .. } if self.deviations.is_some() => format!("every run within {limit}"),
             Ended::Bounded { limit, frontier } => {
                 format!("cut at {limit} with {} open", plural(frontier, "state"))
             }
@@ -237,9 +258,10 @@ impl<M: Model> Report<M> {
         stated::why_vacuous(finding.claim.liveness()).filter(|_| self.ended.is_complete())
     }
 
-    /// Whether a limit other than the depth limit stopped the search.
+    /// Whether a limit other than those on depth and deviations stopped the search.
     pub(crate) fn is_too_large(&self) -> bool {
         matches!(&self.ended, Ended::Bounded { limit, .. } if !limit.starts_with("depth"))
+            && self.deviations.is_none()
     }
 
     /// Whether the depth limit stopped the search.
@@ -251,6 +273,9 @@ impl<M: Model> Report<M> {
     fn ended_badly(&self) -> Vec<String> {
         match &self.ended {
             Ended::Complete | Ended::Stopped => Vec::new(),
+            Ended::Bounded { limit, .. } if self.deviations.is_some() => {
+                vec![format!("only the runs within {limit} were searched")]
+            }
             Ended::Bounded { limit, frontier } => {
                 vec![format!("cut at {limit}, {} open", plural(frontier, "state"))]
             }

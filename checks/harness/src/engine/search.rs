@@ -121,8 +121,7 @@ where
             decisions: vec![None; self.claims.len()],
             levels: vec![found],
             reach: has_end_claims.then(Reach::default),
-            // Symmetry reduction does not preserve cycles.
-            cycles: if self.keep.is_quotient() { None } else { cycles },
+            cycles: if self.keep.preserves_cycles(self.model) { cycles } else { None },
             initial,
         })
     }

@@ -6,7 +6,7 @@ use super::audit::Audit;
 use super::boxed::{Action, AnyState, State, States};
 use super::erased::{Comparison, Erased};
 use super::expand::{Buffers, Notes, Rules, Visit};
-use super::frontier::Chunk;
+use super::frontier::{Chunk, Queue};
 use super::keep::{Flaws, Keep, Plain};
 use super::liveness::Label;
 use super::options::{Options, Store};
@@ -14,6 +14,8 @@ use super::report::Report;
 use super::split::conclude_together;
 use super::subject::Subject;
 use super::table::Seen;
+use crate::expansion::Expansion;
+use crate::unreduced::Unreduced;
 use quorate_spec::{Claim, Fairness, Kind, Remarks};
 
 /// Searches the type-erased model, identifying states by hash.
@@ -21,12 +23,41 @@ pub(super) fn search_erased<'m>(model: &Erased<'m>, options: &Options) -> Report
     let keep = ByModel(Plain::new(options.store == Store::Audit, State::fingerprint));
     let mut report = conclude_together(model, &keep, ByObject, options);
     report.audit = keep.0.into_audit().map(|audit| Audit { of: ByObject.state_name(model), ..audit });
+    if let Some(bound) = model.bound() {
+        bound.qualify(&mut report);
+    }
     report
 }
 
 /// Stores states as [`Plain`] does, and delegates the inner loops to the model, which knows the concrete
 /// types.
 struct ByModel<'m>(Plain<Erased<'m>>);
+
+impl<'m> ByModel<'m> {
+    /// Like [`Keep::visit`], on boxed states, which count their deviations. No part of this is compiled for each model.
+    fn visit_boxed<S: Subject<Erased<'m>>>(
+        &self,
+        rules: &Rules<'_, Erased<'m>, S>,
+        state: State,
+        visit: &Visit<'_>,
+        notes: &mut Notes,
+        buffers: &mut Buffers<Erased<'m>>,
+    ) -> Option<State> {
+        let identify = |notes: &Notes, next: &State| {
+            let hash = next.fingerprint();
+            if !self.is_exact() && !notes.is_sampled(hash) {
+                return hash;
+            }
+            rules.model.0.watch(next);
+            self.0.compare(hash, next)
+        };
+
+        let expansion = (!self.is_exact()).then(|| Expansion::of(&*state.value));
+        let is_reexamined = rules.visit(&state, visit, notes, buffers, identify, PartialEq::eq);
+        drop(expansion);
+        is_reexamined.then_some(state)
+    }
+}
 
 impl<'m> Keep<Erased<'m>> for ByModel<'m> {
     type Kept = State;
@@ -54,7 +85,11 @@ impl<'m> Keep<Erased<'m>> for ByModel<'m> {
 
     fn can_rebuild(&self, model: &Erased<'m>) -> bool {
         // Production code has costly steps, and its states share their parts.
-        !self.is_exact() && !model.0.runs_code() && model.0.has_rich_states()
+        !self.is_exact() && !model.0.runs_code() && model.0.has_rich_states() && model.bound().is_none()
+    }
+
+    fn preserves_cycles(&self, model: &Erased<'m>) -> bool {
+        model.bound().is_none()
     }
 
     /// Rebuilds the state at the end of `path`, appends it to `queue`, and returns its fingerprint.
@@ -87,6 +122,10 @@ impl<'m> Keep<Erased<'m>> for ByModel<'m> {
         notes: &mut Notes,
         buffers: &mut Buffers<Erased<'m>>,
     ) -> Option<State> {
+        if rules.model.bound().is_some() {
+            return self.visit_boxed(rules, queue.pop()?, visit, notes, buffers);
+        }
+
         let compare = |hash, state: &dyn AnyState| self.0.compare(hash, state);
         let comparison = Comparison { is_audit: self.is_exact(), compare: &compare };
         rules.model.0.visit(queue, visit, notes, buffers, &comparison)
@@ -99,7 +138,11 @@ impl<'m> Keep<Erased<'m>> for ByModel<'m> {
         seen: &[Seen],
         chunk: &mut Chunk<States>,
     ) {
-        model.0.store(buffers, seen, chunk);
+        if model.bound().is_some() {
+            buffers.keep_new(seen, |state, id| chunk.push(state, id));
+        } else {
+            model.0.store(buffers, seen, chunk);
+        }
     }
 }
 
@@ -129,6 +172,7 @@ impl<'m> Subject<Erased<'m>> for ByObject {
     }
 
     fn before(self, model: &Erased<'m>) {
+        let _unreduced = model.bound().map(|_| Unreduced::request());
         model.0.before();
     }
 

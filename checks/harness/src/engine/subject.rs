@@ -54,6 +54,11 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
         false
     }
 
+    /// The kinds of action that a search with a bound on deviations prefers.
+    fn default_order(self, _model: &M) -> Vec<Kind> {
+        Vec::new()
+    }
+
     /// The fairness that the model states.
     fn fairness(self, _model: &M) -> Vec<Fairness> {
         Vec::new()
@@ -122,6 +127,10 @@ impl<M: Spec> Subject<M> for BySpec {
     #[inline]
     fn is_stutter(self, model: &M, before: &M::State, after: &M::State) -> bool {
         model.is_stutter(before, after)
+    }
+
+    fn default_order(self, model: &M) -> Vec<Kind> {
+        model.default_order()
     }
 
     fn fairness(self, model: &M) -> Vec<Fairness> {

@@ -187,6 +187,10 @@ impl<R: Mapping> Spec for Refinement<R> {
         self.concrete.is_stutter(before, after)
     }
 
+    fn default_order(&self) -> Vec<Kind> {
+        self.concrete.default_order()
+    }
+
     fn fairness(&self) -> Vec<Fairness> {
         self.concrete.fairness()
     }

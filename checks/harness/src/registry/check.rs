@@ -88,6 +88,8 @@ pub struct Check {
     pub(super) unsplit: Option<&'static str>,
     pub(super) live: Option<Arc<dyn LiveModel>>,
     pub(super) run: RunFn,
+    /// For a search: builds the same check with this bound on deviations.
+    pub(super) with_deviations: Option<Box<dyn Fn(u8) -> Check + Send + Sync>>,
 }
 
 impl Check {
@@ -100,7 +102,17 @@ impl Check {
     ) -> Self {
         let (covered, run) = (Vec::new(), Box::new(run));
         let unsplit = Some("only searches and seeded random runs are split");
-        Check { identity, properties, covered, tier: Tier::Quick, sampled: false, unsplit, live: None, run }
+        Check {
+            identity,
+            properties,
+            covered,
+            tier: Tier::Quick,
+            sampled: false,
+            unsplit,
+            live: None,
+            run,
+            with_deviations: None,
+        }
     }
 
     /// Sets the tier. The default is the quick tier.
@@ -130,6 +142,11 @@ impl Check {
     pub fn replays_in(mut self, live: Arc<dyn LiveModel>) -> Self {
         self.live = Some(live);
         self
+    }
+
+    /// This check with another bound on deviations; `None` unless it is a search.
+    pub(crate) fn with_deviations(&self, deviations: u8) -> Option<Check> {
+        self.with_deviations.as_ref().map(|build| build(deviations).in_tier(self.tier))
     }
 
     /// The check's protocol, kind, model and scope.

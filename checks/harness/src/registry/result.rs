@@ -1,6 +1,7 @@
 //! The result of one property in one check, compared with the expected result: [`PropertyResult`].
 
 use super::identity::Identity;
+use crate::engine::deviation_limit;
 use crate::guard::culprit;
 use crate::plural::plural;
 use crate::verdict::PANIC;
@@ -10,6 +11,9 @@ use std::path::PathBuf;
 
 /// The id of the property that a panic violates.
 pub(super) const NO_PANIC: &str = "no-panic";
+
+/// The name of the bound on deviations.
+pub(super) const DEVIATIONS: &str = "deviations";
 
 /// The reason why a property is undecided after a panic. [`Check::run`](super::Check::run) rewords it for checks of
 /// production code.
@@ -189,6 +193,15 @@ impl PropertyResult {
         PropertyResult::new(identity, NO_PANIC, &text, Expect::Holds)
     }
 
+    /// The bound on deviations, if the property was triggered and holds, as expected, in every run within that bound.
+    pub fn deviations(&self) -> Option<u8> {
+        let Conclusion::Bounded { limit, .. } = &self.conclusion else { return None };
+        let max = u8::try_from(self.bounds.get(DEVIATIONS)?.as_u64()?).ok()?;
+
+        let holds = self.expect == Expect::Holds && self.triggers > 0;
+        (holds && *limit == deviation_limit(max)).then_some(max)
+    }
+
     /// The result as one JSON object on one line.
     pub fn to_json(&self) -> String {
         let (met, reason) = match &self.judgement {
@@ -203,6 +216,7 @@ impl PropertyResult {
             property: &self.property,
             expect: self.expect.word(),
             verdict: self.conclusion.word(),
+            deviations: self.deviations(),
             triggers: self.triggers,
             unique_states: self.unique_states,
             transitions: self.transitions,
@@ -229,7 +243,8 @@ impl PropertyResult {
     /// Compares the actual result with the expected one. If `deep` is set, the check is in the deep tier, and a
     /// search that was cut short still meets [`Expect::Holds`].
     pub fn judge(mut self, deep: bool) -> PropertyResult {
-        self.judgement = judge(self.expect, &self.conclusion, self.trace_steps, deep);
+        let accepts_cut = deep || self.deviations().is_some();
+        self.judgement = judge(self.expect, &self.conclusion, self.trace_steps, accepts_cut);
         // A planted defect often violates more claims than its author listed.
         if let (true, Conclusion::Violated, Expect::Holds, Some(steps)) = (
             self.check == "planted" && self.property != NO_PANIC,
@@ -255,6 +270,8 @@ struct Line<'a> {
     property: &'a str,
     expect: &'a str,
     verdict: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    deviations: Option<u8>,
     triggers: u64,
     unique_states: u64,
     transitions: u64,

@@ -38,10 +38,10 @@ where
                 Box::new(move || after(&model)) as _
             }),
             growth: Box::new(move || grown.growth()),
-            search: Box::new(move |options, claims| {
+            search: Box::new(move |options, deviations, claims| {
                 let is_audit = options.store == Store::Audit;
                 let needs_cycles = symmetric.is_some() && stated::has_liveness(&*model);
-                if let Some(search) = symmetric.as_ref().filter(|_| !needs_cycles) {
+                if let Some(search) = symmetric.as_ref().filter(|_| !needs_cycles && deviations.is_none()) {
                     let mut report = search(&model, options, claims);
                     let unaudited = "not audited: a search with symmetry compares only canonical forms";
                     report.remarks.lines.extend(is_audit.then(|| unaudited.to_owned()));
@@ -50,18 +50,19 @@ where
                 let omitted = Omitted::new(&*model, form, uncompared);
                 let watch: Watch<'_, M> = &|state| omitted.compare(state);
                 let subject = (&*model, is_audit.then_some(watch));
-                let mut report = search_as::<M, Untyped>(subject, options, (State::of, Action::of), claims);
+                let mut report =
+                    search_as::<M, Untyped>(subject, deviations, options, (State::of, Action::of), claims);
                 omitted.add_to(&mut report);
                 let unreduced = "the symmetry reduction is off, because liveness needs every cycle";
                 report.remarks.lines.extend(needs_cycles.then(|| unreduced.to_owned()));
                 report
             }),
         };
-        check(typed, live.untyped, terms, (stop, limits))
+        check(Arc::new(typed), live.untyped, terms, (stop, limits))
     }
 }
 
-type SearchFn = Box<dyn Fn(&Options, &[Claim<Untyped>]) -> Report<Untyped> + Send + Sync>;
+type SearchFn = Box<dyn Fn(&Options, Option<u8>, &[Claim<Untyped>]) -> Report<Untyped> + Send + Sync>;
 
 /// The parts of a check that need the model's concrete types. Everything else is compiled once for all models.
 struct Typed {
@@ -70,7 +71,7 @@ struct Typed {
     growth: Box<dyn Fn() -> Option<String> + Send + Sync>,
 }
 
-fn check(typed: Typed, live: Arc<AnyLive>, terms: Terms, (stop, limits): (Stop, Limits)) -> Check {
+fn check(typed: Arc<Typed>, live: Arc<AnyLive>, terms: Terms, (stop, limits): (Stop, Limits)) -> Check {
     let replays = Arc::<AnyLive>::clone(&live);
     // A panic of the model is ignored here; it occurs again when the check runs, and is reported there.
     let claims = quietly(|| live.claims()).unwrap_or_default();
@@ -79,18 +80,34 @@ fn check(typed: Typed, live: Arc<AnyLive>, terms: Terms, (stop, limits): (Stop, 
         claims.map(|claim| Property { expect: terms.expectation(&claim), id: claim.id, text: claim.text });
     let (identity, properties, tier) = (terms.identity.clone(), properties.collect(), terms.tier);
     let has_after = typed.after.is_some();
+    let is_bounded = terms.deviations.is_some();
+
+    let with_deviations = {
+        let typed = Arc::clone(&typed);
+        let live = Arc::clone(&live);
+        let terms = terms.clone();
+        move |max| check(Arc::clone(&typed), Arc::clone(&live), terms.with_deviations(max), (stop, limits))
+    };
+
     let run = move |context: &Context, stem: &str| {
         let running = Running { terms: &terms, live: &live, context, stem };
         let mut claims = Claims::default();
         live.model.claims(&mut claims);
-        let report = (typed.search)(&running.options(stop, limits), claims.as_slice());
+        let report = (typed.search)(&running.options(stop, limits), terms.deviations, claims.as_slice());
         let mut outcome = running.outcome(&report, typed.after.as_ref().map(caught));
         if report.is_too_large() {
             outcome.add_to_cut(|| explain_growth(&live.model, live.form, &typed.growth));
         }
         outcome
     };
-    Check::custom(identity, properties, run).in_tier(tier).replays_in(replays).split(has_after)
+
+    let mut check =
+        Check::custom(identity, properties, run).in_tier(tier).replays_in(replays).split(has_after);
+    check.with_deviations = Some(Box::new(with_deviations));
+    if is_bounded {
+        check.unsplit = Some("a search with a bound on deviations is not split");
+    }
+    check
 }
 
 /// One execution of a search check. The model is type-erased, so that this code is compiled once.
@@ -180,7 +197,7 @@ impl Running<'_> {
         }
         result.conclusion = match (&report.ended, conclusion(&finding.verdict)) {
             // The claim was not triggered before the search was cut; it may be triggered later.
-            (Ended::Bounded { limit, frontier }, Conclusion::Vacuous) if !self.terms.is_deep() => {
+            (Ended::Bounded { limit, frontier }, Conclusion::Vacuous) if !self.terms.accepts_cut() => {
                 Conclusion::Bounded { limit: limit.clone(), frontier: *frontier }
             }
             (_, conclusion) => conclusion,
@@ -202,13 +219,25 @@ impl Running<'_> {
         if let (Conclusion::Vacuous, Some(why)) = (&result.conclusion, report.why_vacuous(finding)) {
             result.sentence = Some(why.to_owned());
         }
+        if let Conclusion::Bounded { limit, .. } = &result.conclusion
+            && report.deviations().is_some()
+            && claim.liveness().is_none()
+            && result.deviations().is_none()
+        {
+            let missing = match expect {
+                Expect::Holds => "triggered",
+                Expect::Violated { .. } => "refuted",
+                Expect::Reachable { .. } => "reached",
+            };
+            result.sentence = Some(format!("not {missing} within {limit}"));
+        }
         if let Some(run) = finding.verdict.run() {
             result.trace_steps = Some(run.len());
-            let unmet = result.unmet(self.terms.is_deep());
+            let unmet = result.unmet(self.terms.accepts_cut());
             let about = CheckInfo { property: claim.id().to_owned(), unmet, ..self.about(report, expect) };
             (result.trace, result.sentence) = self.save(run, about, claim.id());
         }
-        result.judge(self.terms.is_deep())
+        result.judge(self.terms.accepts_cut())
     }
 
     /// Whether a known defect accounts for violations of claims that the check does not list. If the check
@@ -263,7 +292,7 @@ impl Running<'_> {
             _ if unhit.is_empty() && undeclared.is_empty() && result.triggers > 0 => Conclusion::Reached,
             _ => Conclusion::Unreached,
         };
-        let mut result = result.judge(self.terms.is_deep());
+        let mut result = result.judge(self.terms.accepts_cut());
         if matches!(result.judgement, Judgement::Unmet(_)) {
             result.judgement = Judgement::Unmet(match (unhit.is_empty(), undeclared.is_empty()) {
                 (false, _) => format!("never taken: {}", unhit.join(", ")),
@@ -271,12 +300,15 @@ impl Running<'_> {
                 (true, true) => "no action was ever taken".to_owned(),
             });
         }
-        let reasons: Vec<String> = self
+        let mut reasons: Vec<String> = self
             .terms
             .waived
             .iter()
             .map(|(kind, reason)| format!("{kind} need not be taken: {reason}"))
             .collect();
+        if report.deviations().is_some() && !unhit.is_empty() {
+            reasons.push(format!("not taken within the bound: {}", unhit.join(", ")));
+        }
         result.sentence = (!reasons.is_empty()).then(|| reasons.join("; "));
         Some(result)
     }
@@ -300,7 +332,7 @@ impl Running<'_> {
         let pair = [&audit.alike, &audit.apart].into_iter().flatten().next();
         let states = pair.map_or_else(String::new, |pair| self.both(pair));
         result.sentence = (!audit.is_clean()).then(|| audit.failures().join("; ") + &states);
-        Some(result.judge(self.terms.is_deep()))
+        Some(result.judge(self.terms.accepts_cut()))
     }
 
     /// Reports a failure if one of these assumptions of the search is false: the model is deterministic, and
@@ -337,10 +369,10 @@ impl Running<'_> {
         let mut result = self.result(report, NO_PANIC, &text, Expect::Holds);
         result.conclusion = Conclusion::Violated;
         result.trace_steps = Some(run.len());
-        let (panic, unmet) = (Some(message.clone()), result.unmet(self.terms.is_deep()));
+        let (panic, unmet) = (Some(message.clone()), result.unmet(self.terms.accepts_cut()));
         let about = CheckInfo { panic, unmet, ..self.about(report, Expect::Holds) };
         (result.trace, result.sentence) = self.save(run, about, NO_PANIC);
-        Some(result.judge(self.terms.is_deep()))
+        Some(result.judge(self.terms.accepts_cut()))
     }
 
     fn failure(&self, report: &Report<Untyped>, property: &str, sentence: String) -> PropertyResult {

@@ -3,7 +3,7 @@
 use super::identity::Identity;
 use super::live_model::{ClaimInfo, claims_of};
 use super::naming::{must_declare, naming_methods};
-use super::result::Expect;
+use super::result::{DEVIATIONS, Expect};
 use super::untyped::{Action, State, Untyped};
 use crate::engine::{Limits, Options, Report, Stop, Symmetry, search_symmetric_as};
 use crate::refine::{OnWorld, Refinement, Refines};
@@ -40,6 +40,7 @@ pub struct Search<M: Spec> {
 }
 
 /// The identity of a search and its expected results.
+#[derive(Clone)]
 pub(super) struct Terms {
     pub(super) identity: Identity,
     pub(super) expect: BTreeMap<String, Expect>,
@@ -47,6 +48,7 @@ pub(super) struct Terms {
     pub(super) tier: Tier,
     pub(super) waived: Vec<(&'static str, &'static str)>,
     pub(super) hash_broken: bool,
+    pub(super) deviations: Option<u8>,
     survives: bool,
 }
 
@@ -70,6 +72,7 @@ where
                 tier: Tier::Quick,
                 waived: Vec::new(),
                 hash_broken: false,
+                deviations: None,
                 survives: false,
             },
             stop: Stop::Exhausted,
@@ -164,6 +167,14 @@ where
         self
     }
 
+    /// Searches only the runs that leave a default order at most `deviations` times, as
+    /// [`search_within_deviations`](crate::engine::search_within_deviations) does. A property that holds in all of them
+    /// is bounded, and meets its expectation. Any other limit leaves the check undecided, even in the deep tier.
+    pub fn deviations(mut self, deviations: u8) -> Self {
+        self.terms.set_deviations(deviations);
+        self
+    }
+
     /// Exempts `kind` from the rule that every kind of action must be taken. The `reason` is printed with the
     /// results.
     ///
@@ -228,8 +239,27 @@ where
 }
 
 impl Terms {
-    pub(super) fn is_deep(&self) -> bool {
-        self.tier == Tier::Deep
+    /// Whether a property may pass although a limit cut the search.
+    pub(super) fn accepts_cut(&self) -> bool {
+        self.tier == Tier::Deep && self.deviations.is_none()
+    }
+
+    fn set_deviations(&mut self, deviations: u8) {
+        self.deviations = Some(deviations);
+        self.identity.bounds.insert(DEVIATIONS.to_owned(), deviations.into());
+    }
+
+    /// These terms with another bound on deviations, under which the shortest runs may have other lengths.
+    pub(super) fn with_deviations(&self, deviations: u8) -> Terms {
+        let mut terms = self.clone();
+        terms.set_deviations(deviations);
+
+        for expect in terms.expect.values_mut() {
+            if let Expect::Violated { steps } | Expect::Reachable { steps } = expect {
+                *steps = None;
+            }
+        }
+        terms
     }
 
     fn must_have(&self, claims: &[ClaimInfo], property: &str) {

@@ -15,6 +15,7 @@ use super::{
     shared::Remainder,
 };
 use crate::guard::quietly;
+use crate::unreduced::Unreduced;
 use quorate_spec::Spec;
 use std::collections::{HashSet, VecDeque};
 use std::sync::atomic::Ordering::Relaxed;
@@ -27,7 +28,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Sets the threshold for a new search, unless the scope merges nothing or user code reads the network.
     pub(super) fn begin_merging(&self) {
         self.merging.turn_off();
-        if !self.scope().merges_messages() || self.merging.was_read.load(Relaxed) {
+        if !self.scope().merges_messages() || self.merging.was_read.load(Relaxed) || Unreduced::is_requested()
+        {
             return;
         }
 

@@ -16,6 +16,7 @@ use super::node::{Step, Transition};
 use super::reducing::Reducer;
 use super::{Checkable, Envelope, Event, Ghost, Network, NetworkKind, Shared, World, WorldModel};
 use crate::plural::plural;
+use crate::unreduced::Unreduced;
 use quorate_machine::{NodeId, RequestId};
 use quorate_spec::{Claim, Claims, Remarks, Spec};
 use stateright::Model;
@@ -42,7 +43,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.reducing.failures.lock().unwrap_or_else(PoisonError::into_inner).clear();
         self.reducing.cache_hits.store(0, Relaxed);
         // Random runs, which have no step cache, are never reduced.
-        if !self.scope().is_reduced() || self.steps.is_none() {
+        if !self.scope().is_reduced() || self.steps.is_none() || Unreduced::is_requested() {
             return;
         }
 

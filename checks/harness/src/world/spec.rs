@@ -12,6 +12,17 @@ use super::{
 use crate::{plural::plural, stated};
 use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Remarks, Spec, short};
 
+/// Work in flight finishes before new work begins. Faults end before timers fire, or retries could pile up without end.
+const DEFAULT_ORDER: &[Kind] = &[
+    Kind("sync"),
+    Kind("deliver"),
+    Kind("close"),
+    Kind("request"),
+    Kind("restart"),
+    Kind("heal"),
+    Kind("timer"),
+];
+
 impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     fn runs_code(&self) -> bool {
         true
@@ -172,6 +183,10 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             | Event::Restart { .. }
             | Event::Close { .. } => false,
         }
+    }
+
+    fn default_order(&self) -> Vec<Kind> {
+        DEFAULT_ORDER.to_vec()
     }
 
     fn fairness(&self) -> Vec<Fairness> {

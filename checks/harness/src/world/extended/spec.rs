@@ -108,6 +108,10 @@ impl<M: Checkable, G: Ghost<M>> Spec for ExtendedWorld<M, G> {
         }
     }
 
+    fn default_order(&self) -> Vec<Kind> {
+        self.plain.default_order()
+    }
+
     fn fairness(&self) -> Vec<Fairness> {
         let mut assumed = self.plain.fairness();
         if self.clock.is_some() {

@@ -1,6 +1,7 @@
 //! The command line of a registry: its output and its exit codes.
 
 mod aliases;
+mod deviations;
 mod falsify;
 mod hostile;
 mod other_tools;

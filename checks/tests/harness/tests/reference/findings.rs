@@ -2,7 +2,7 @@
 
 use super::case::{Case, View};
 use super::subject::{Label, Subject, extended, plain, view};
-use quorate::engine::{Limits, Options, search, search_symmetric};
+use quorate::engine::{Limits, Options, search, search_symmetric, search_within_deviations};
 use quorate::simulate::{Plan, random_runs};
 use quorate::verdict::{Run, Verdict};
 use std::collections::{BTreeMap, HashSet};
@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, HashSet};
 #[derive(Clone, Copy)]
 pub(super) enum Method {
     Search { depth: Option<u32>, is_symmetric: bool },
+    Deviations { depth: Option<u32>, max: u8 },
     RandomRuns { steps: usize },
 }
 
@@ -60,12 +61,14 @@ fn examine<W: Subject>(model: &W, method: Method) -> Findings {
                 findings.add_run(claim.id(), run);
             }
         }
-        Method::Search { depth, is_symmetric } => {
+        Method::Search { depth, .. } | Method::Deviations { depth, .. } => {
             let options = Options { limits: Limits { depth, ..Limits::default() }, ..Options::single() };
-            let report = if is_symmetric {
-                search_symmetric(model, &W::symmetry(), &options)
-            } else {
-                search(model, &options)
+            let report = match method {
+                Method::Search { is_symmetric: true, .. } => {
+                    search_symmetric(model, &W::symmetry(), &options)
+                }
+                Method::Deviations { max, .. } => search_within_deviations(model, max, &options),
+                _ => search(model, &options),
             };
             findings.is_complete = report.ended.is_complete();
             findings.summary = report.summary();

@@ -3,6 +3,7 @@
 //! Each run draws a fresh seed. `QUORATE_SEED` repeats one, and `QUORATE_TIER=full` draws 20,000 machines.
 
 mod case;
+mod deviations;
 mod expected;
 mod fairness;
 mod findings;
@@ -249,6 +250,7 @@ fn verdicts(seed: u64, machines: u32) -> Vec<&'static str> {
         let reference = Reference { slow, quick: quick.as_ref().unwrap_or(slow) };
 
         verdicts.borrow_mut().push(agrees(&case, reference)?);
+        deviations::agrees(&case, law % 3)?;
         match law {
             0..11 => a_larger_scope_keeps_violations(&case, slow, law),
             11 => an_unrelated_part_changes_nothing(&case, reference, Flag::Bystander),
