@@ -7,7 +7,7 @@
 //! | file | what it does |
 //! |---|---|
 //! | `input.rs` | reads a file, a pipe or a folder of Jepsen's store |
-//! | `syntax.rs`, `log.rs`, `log_clock.rs`, `value.rs` | parse JSON, EDN and Jepsen's logs |
+//! | `syntax.rs`, `literals.rs`, `log.rs`, `log_clock.rs`, `value.rs` | parse JSON, EDN and Jepsen's logs |
 //! | `event.rs` | validates events, and pairs invocations with completions |
 //! | `call.rs`, `recording.rs` | interpret the operations for a specification, and order them in time |
 //! | `object.rs` | the specifications, stated plainly; every linearization is replayed on them |
@@ -23,6 +23,7 @@ mod call;
 mod decide;
 mod event;
 mod input;
+mod literals;
 mod lock;
 mod log;
 mod log_clock;

@@ -1,6 +1,7 @@
 //! Parses histories in JSON and EDN: a sequence of objects or maps, which may be enclosed in one list.
 
 use super::event::{Invalid, Records};
+use super::literals::rewritten;
 use super::value::{Value, shortened};
 use clojure_reader::edn::{self, Edn};
 use clojure_reader::error::Code;
@@ -68,6 +69,7 @@ impl<'t> Cursor<'t> {
 pub(super) fn read(text: &str, notation: Notation) -> Result<Records, Invalid> {
     let mut records = Records::default();
     records.is_edn = notation == Notation::Edn;
+    let text = if records.is_edn { &rewritten(text) } else { text };
     let mut cursor = Cursor { rest: text, line: 1 };
     cursor.advance(text);
     let first_line = cursor.line;
@@ -139,8 +141,8 @@ fn edn_cause(code: &Code) -> String {
         Code::UnmatchedDelimiter(delimiter) => return format!("unexpected `{delimiter}`"),
         Code::HashMapDuplicateKey => "a map has the same key twice",
         Code::SetDuplicateKey => "a set has the same element twice",
-        Code::InvalidEscape => r#"a string has an escape other than \t, \r, \n, \\ and \""#,
-        Code::InvalidNumber | Code::InvalidRadix(_) => "a number is malformed, or has the suffix N or M",
+        Code::InvalidEscape => "a string has an unknown escape",
+        Code::InvalidNumber | Code::InvalidRadix(_) => "a number is malformed",
         Code::InvalidChar => "a character literal is malformed",
         Code::InvalidKeyword => "a keyword has no name",
         Code::InvalidTag => "a tag is malformed",
@@ -149,11 +151,12 @@ fn edn_cause(code: &Code) -> String {
     .to_owned()
 }
 
-/// The EDN value with which `text` begins, and the text after it.
-pub(super) fn leading_edn(text: &str) -> Result<(Value, &str), String> {
+/// The EDN value with which `text` begins, and whether nothing follows it.
+pub(super) fn leading_edn(text: &str) -> Result<(Value, bool), String> {
+    let text = rewritten(text);
     let (value, rest) =
-        edn::read(text).map_err(|error| format!("invalid EDN: {}", edn_cause(&error.code)))?;
-    Ok((Value::from_edn(&value)?, rest))
+        edn::read(&text).map_err(|error| format!("invalid EDN: {}", edn_cause(&error.code)))?;
+    Ok((Value::from_edn(&value)?, rest.trim().is_empty()))
 }
 
 /// Parses one value in JSON or EDN.
@@ -163,7 +166,7 @@ pub(crate) fn parse_value(text: &str) -> Result<Value, String> {
     }
     match leading_edn(text) {
         // A bare word is a valid symbol, but more likely a string whose quotes the shell removed.
-        Ok((value, rest)) if rest.trim().is_empty() && !matches!(value, Value::Literal(_)) => Ok(value),
+        Ok((value, true)) if !matches!(value, Value::Literal(_)) => Ok(value),
         _ => Err(format!("expected one value in JSON or EDN, such as 0 or '\"text\"', found `{text}`")),
     }
 }

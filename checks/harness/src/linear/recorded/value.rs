@@ -1,5 +1,6 @@
 //! The values in a history, whether it is written in JSON or in EDN.
 
+use super::literals::NUMBER_TAG;
 use crate::sorting::SharedSort;
 use clojure_reader::edn::Edn;
 use std::fmt::{self, Display};
@@ -74,9 +75,20 @@ impl Value {
             Edn::Map(entries) => {
                 Value::Map(sorted(entries.iter().map(|(key, value)| Ok((inner(key)?, inner(value)?))))?)
             }
+            Edn::Tagged(tag, text) if tag == NUMBER_TAG => {
+                Value::from_digits(inner(text)?.name().unwrap_or_default())?
+            }
             Edn::Tagged(tag, value) => Value::Tagged(tag.as_ref().into(), Rc::new(inner(value)?)),
             other => Value::Literal(other.to_string().into()),
         })
+    }
+
+    /// A number that the parser has handed on as text.
+    fn from_digits(text: &str) -> Result<Value, String> {
+        let integer = text.trim_end_matches(['N', 'M']).parse();
+        integer
+            .map(Value::Integer)
+            .map_err(|_| format!("the number {} cannot be compared exactly", shortened(text)))
     }
 
     fn from_float(number: f64) -> Result<Value, String> {

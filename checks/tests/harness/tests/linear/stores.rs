@@ -147,3 +147,34 @@ fn a_hundred_clients_give_unknown_within_the_memory_budget() {
         assert!((2_000_000..8_000_000).contains(&peak), "{spec} needed {peak} bytes");
     }
 }
+
+#[test]
+fn every_literal_of_clojure_may_be_in_an_ignored_field() {
+    let folder = Folder::new();
+    let literals =
+        r#"[12N -1.5M 99999999999999999999 ##Inf ##-Inf ##NaN "\f\b\u00e9\ud83d\ude00\\" a1N] ; ""#;
+    for (value, code) in [(literals, 0), ("12NN", 2), (r#""\q""#, 2)] {
+        let history = CORRECT.replace(":f ", &format!(":extra {value}\n:f "));
+        assert_eq!(folder.linearize(history, "register", &[]).0, code, "{value}");
+    }
+}
+
+#[test]
+fn such_literals_are_compared_exactly_or_refused() {
+    let folder = Folder::new();
+    let cases = [
+        ("12N", "12", 0),
+        ("99999999999999999999N", "99999999999999999998N", 1),
+        (r#""\u00e9\u0022\t""#, r#""é\"\t""#, 0),
+        (r#""12N""#, r#""12""#, 1),
+        ("0.1M", "0.1", 2),
+    ];
+
+    for (written, read, code) in cases {
+        let history = CORRECT.replace('1', written)
+            + &format!(
+                "{{:process 0 :type :invoke :f :read}} {{:process 0 :type :ok :f :read :value {read}}}"
+            );
+        assert_eq!(folder.linearize(history, "register", &[]).0, code, "{written}");
+    }
+}
