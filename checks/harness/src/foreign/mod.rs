@@ -65,12 +65,13 @@ use crate::plural::plural;
 use cache::{Cached, Count};
 use consistency::Consistency;
 use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Remarks, Spec, short};
-use sample::replay;
+use rebuilt::take_identity_read;
+use sample::{audit_identities, replay};
 use serde::Serialize;
 use state::History;
 use stateright::Model;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::{fmt, fmt::Debug, hash::Hash};
 
 /// A third-party system whose states are reached by replaying events from the start.
@@ -171,6 +172,8 @@ pub struct Replayed<F: Foreign> {
     events: AtomicU64,
     running: Count,
     consistency: Consistency,
+    /// Whether the system calls [`Rebuilt::identity`].
+    reads_identities: AtomicBool,
 }
 
 /// One successor in this many is computed twice, from a cached system and by replay, and the two results are
@@ -190,6 +193,7 @@ impl<F: Foreign> Replayed<F> {
             events: zero(),
             running,
             consistency,
+            reads_identities: AtomicBool::new(false),
         }
     }
 
@@ -233,9 +237,14 @@ impl<F: Foreign> Replayed<F> {
 
     /// Applies `event`, and returns the system and its projection.
     fn after(&self, mut live: F::Live, event: &F::Event) -> (F::Live, F::Projection) {
+        take_identity_read();
         self.foreign.apply(&mut live, event);
         self.events.fetch_add(1, Relaxed);
         let projection = self.foreign.project(&live);
+
+        if take_identity_read() && !self.reads_identities.swap(true, Relaxed) {
+            crate::distributed::note_evidence();
+        }
         (live, projection)
     }
 }
@@ -331,8 +340,12 @@ impl<F: Foreign> Spec for Replayed<F> {
         self.consistency.reset();
     }
 
-    fn after_search(&self, _complete: bool) -> Remarks {
-        Remarks { failures: Vec::from_iter(self.consistency.finding()), ..Remarks::default() }
+    fn after_search(&self, complete: bool) -> Remarks {
+        let mut failures = Vec::from_iter(self.consistency.finding());
+        if complete && self.reads_identities.load(Relaxed) {
+            failures.extend(audit_identities(&self.foreign));
+        }
+        Remarks { failures, ..Remarks::default() }
     }
 
     fn before_runs(&self) {
@@ -340,7 +353,8 @@ impl<F: Foreign> Spec for Replayed<F> {
     }
 
     fn after_runs(&self) -> Remarks {
-        self.after_search(true)
+        // Random runs merge no states.
+        self.after_search(false)
     }
 
     fn actors(&self, _init: &Self::State) -> Vec<Actor> {

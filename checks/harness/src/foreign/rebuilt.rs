@@ -2,8 +2,18 @@
 
 use super::state::History;
 use crate::engine::fingerprint;
+use std::cell::Cell;
 use std::fmt::Debug;
 use std::sync::Arc;
+
+thread_local! {
+    static IS_IDENTITY_READ: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Whether this thread has called [`Rebuilt::identity`] since the last call of this function.
+pub(super) fn take_identity_read() -> bool {
+    IS_IDENTITY_READ.replace(false)
+}
 
 /// A deterministic part of a foreign system, for example one node of a cluster. Its state must depend only on its start
 /// and on its inputs since then, in order.
@@ -77,9 +87,12 @@ impl<P: Part> Rebuilt<P> {
         &self.view
     }
 
-    /// A fingerprint of the start data and of all inputs so far. Two parts with the same fingerprint are in the
-    /// same state, so a projection that includes the fingerprint covers the part's whole state.
+    /// A fingerprint of the `Debug` text of the start data and of all inputs so far. If that text omits nothing, two
+    /// parts with the same fingerprint are in the same state, so the fingerprint is a complete projection of the part.
+    ///
+    /// A complete search tests this on a [sample](super::sample_projection), and fails if it finds a difference.
     pub fn identity(&self) -> u128 {
+        IS_IDENTITY_READ.set(true);
         self.identity
     }
 

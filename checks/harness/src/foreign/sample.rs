@@ -9,6 +9,11 @@ use foldhash::quality::FixedState;
 use hashbrown::HashMap;
 use std::fmt;
 
+/// The size of the sample that follows a search.
+const AUDIT_WALKS: u64 = 128;
+const AUDIT_STEPS: usize = 24;
+const AUDIT_SUCCESSORS: u64 = 300;
+
 /// Two event lists that lead to the same projection, but behave differently from there.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Difference<E> {
@@ -76,6 +81,28 @@ pub fn sample_projection<F: Foreign>(
     walks: u64,
     steps: usize,
 ) -> ProjectionSample<F::Event> {
+    sample_within(foreign, seed, walks, steps, u64::MAX)
+}
+
+/// Samples a projection that relies on `Debug` text. Returns the failure, if it merges states that behave differently.
+pub(super) fn audit_identities<F: Foreign>(foreign: &F) -> Option<String> {
+    let sample = sample_within(foreign, 0, AUDIT_WALKS, AUDIT_STEPS, AUDIT_SUCCESSORS);
+    let Difference { one, other, event } = sample.difference?;
+    let how = event.map_or("enable different events".to_owned(), |event| format!("differ after {event:?}"));
+    Some(format!(
+        "the projection is unsound: {one:?} and {other:?} have the same projection, but {how}; \
+         `Rebuilt::identity` needs a `Debug` text that shows the whole of each start and input"
+    ))
+}
+
+/// Like [`sample_projection`], but begins no further walk once it has compared so many `successors`.
+fn sample_within<F: Foreign>(
+    foreign: &F,
+    seed: u64,
+    walks: u64,
+    steps: usize,
+    successors: u64,
+) -> ProjectionSample<F::Event> {
     let mut random = Random::new(seed);
     let mut paths: Paths<F> = HashMap::with_hasher(FixedState::default());
     let mut sample = ProjectionSample {
@@ -92,7 +119,7 @@ pub fn sample_projection<F: Foreign>(
         if let Err(message) = walked {
             sample.panicked = Some((path, message));
         }
-        if sample.is_over() {
+        if sample.is_over() || sample.successors >= successors {
             break;
         }
     }

@@ -1,6 +1,8 @@
 //! Tests of checking third-party systems by replaying their events: searches, sampled tests of projections,
 //! and long histories.
 
+mod identities;
+
 use quorate::engine::{Limits, Options, search};
 use quorate::foreign::{AUDITED, Foreign, Replayed, ReplayedState, sample_projection};
 use quorate::simulate::{Plan, random_runs};
