@@ -163,7 +163,9 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         }
 
         let before = self.answering(world, &event, choices);
-        let mut next = self.plain.next_state(&before, event.clone())?;
+        let next = self.plain.next_state(&before, event.clone());
+        self.watch_clock(&before, &event);
+        let mut next = next?;
 
         let asked = self.asked(&before, &event);
         if asked.len() != choices.len()

@@ -27,7 +27,7 @@ pub(super) const TICK: Kind = Kind("tick");
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 #[must_use]
 pub struct Clock {
-    ticks: u8,
+    pub(super) ticks: u8,
     pub(crate) tick: Duration,
     drift: u8,
     pub(crate) resets: bool,
@@ -109,6 +109,8 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         if !self.tick_targets().contains(&target) || !self.may_tick(world, target) {
             return None;
         }
+
+        self.watch_ignored_messages(world);
 
         let mut next = world.clone();
         let mut ghost = G::clone(&world.ghost);

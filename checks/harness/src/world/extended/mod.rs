@@ -30,6 +30,7 @@
 
 mod choices;
 mod clock;
+mod clock_effect;
 mod disks;
 mod inherited;
 mod spec;
@@ -41,6 +42,7 @@ use super::{
     Checkable, Event, Ghost, Node, Scope, Shared, World, WorldModel, inputs::Inputs, interner::Part,
 };
 use crate::{guard::quietly, stated};
+use clock_effect::ClockEffect;
 use quorate_machine::{Machine, NodeId};
 use quorate_spec::{Claims, Kind};
 use serde::{Deserialize, Serialize};
@@ -53,6 +55,7 @@ use std::{borrow::Cow, fmt};
 pub struct ExtendedWorld<M: Checkable, G: Ghost<M> = ()> {
     pub(crate) plain: WorldModel<M, G>,
     clock: Option<Clock>,
+    clock_effect: ClockEffect,
     has_choices: bool,
     disk_faults: DiskFaults,
     mark: Option<fn(&mut M::Durable, u8)>,
@@ -136,6 +139,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         ExtendedWorld {
             plain,
             clock,
+            clock_effect: ClockEffect::default(),
             has_choices: false,
             disk_faults: DiskFaults::new(),
             mark: None,

@@ -73,11 +73,16 @@ impl<M: Checkable, G: Ghost<M>> Spec for ExtendedWorld<M, G> {
     }
 
     fn before_search(&self) {
+        self.clock_effect.reset();
         self.plain.before_search();
     }
 
     fn after_search(&self, complete: bool) -> Remarks {
-        self.plain.after_search(complete)
+        let mut remarks = self.plain.after_search(complete);
+        if complete {
+            remarks.lines.extend(self.idle_clock());
+        }
+        remarks
     }
 
     fn growth(&self) -> Option<String> {
@@ -85,11 +90,14 @@ impl<M: Checkable, G: Ghost<M>> Spec for ExtendedWorld<M, G> {
     }
 
     fn before_runs(&self) {
+        self.clock_effect.reset();
         self.plain.before_runs();
     }
 
     fn after_runs(&self) -> Remarks {
-        self.plain.after_runs()
+        let mut remarks = self.plain.after_runs();
+        remarks.lines.extend(self.idle_clock());
+        remarks
     }
 
     fn is_void(&self) -> bool {

@@ -166,3 +166,28 @@ fn a_refinement_sees_ticks_and_choices() {
         assert_eq!(report.finding("refines").unwrap().verdict.run().map(|run| run.len()), Some(1));
     }
 }
+
+#[test]
+fn a_clock_that_ends_before_the_deadline_is_named() {
+    let fixed: HandlerFn = |_, _, effects| effects.publish((effects.now() >= 10 * SECOND).into());
+    let stored: HandlerFn = |probe, input, effects| {
+        let now = effects.now().as_secs();
+        if matches!(input, Input::Request { .. }) && (probe.value == 0 || now >= probe.value) {
+            probe.value = now + 10;
+        }
+    };
+    let ignoring: HandlerFn = |probe, input, effects| match input {
+        Input::Request { .. } => effects.send(NodeId(1 - probe.id.0), ()),
+        Input::Message { .. } if effects.now() >= 10 * SECOND => probe.value = 1,
+        _ => {}
+    };
+
+    for (index, handler) in [fixed, stored, ignoring].into_iter().enumerate() {
+        for (tick, is_named) in [(SECOND, true), (5 * SECOND, false)] {
+            let lines =
+                searched(&scope(2, handler).requests([(), ()]).clock(Clock::new(3, tick))).remarks.lines;
+            let is_caveat = |line: &String| line.starts_with("not evaluated: deadlines after");
+            assert_eq!(lines.iter().any(is_caveat), is_named, "handler {index}, {tick:?}: {lines:?}");
+        }
+    }
+}
