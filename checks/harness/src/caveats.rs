@@ -17,9 +17,14 @@ pub(crate) fn among(lines: &[String]) -> impl Iterator<Item = &str> {
 
 /// Prints the caveats among `lines` with the name of the running test, even if that test passes.
 pub(crate) fn show(lines: &[String]) {
+    show_all(among(lines));
+}
+
+/// Like [`show`], for lines that are all caveats.
+pub(crate) fn show_all<'a>(caveats: impl Iterator<Item = &'a str>) {
     let thread = std::thread::current();
     let test = thread.name().unwrap_or("a test");
-    for caveat in among(lines) {
+    for caveat in caveats {
         let line = format!("quorate: {test}: {}\n", visible(caveat));
         // libtest captures `eprintln!`, but not a write to the stream itself.
         let _ = std::io::stderr().write_all(line.as_bytes());

@@ -344,7 +344,7 @@ pub fn validates(validator: &Validator, files: impl IntoIterator<Item: AsRef<Pat
         Err(error) => panic!("{}", visible(&error.to_string())),
     };
     let Some(trace) = &validation.trace else {
-        caveats::show(&validation.lines);
+        caveats::show_all(validation.caveats.iter().map(String::as_str));
         return validation;
     };
 

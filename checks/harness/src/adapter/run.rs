@@ -79,7 +79,8 @@ where
             Some(drawing) => (drawing.variables)(state),
             None => (Form::<Self>::debug().state)(adapter, state),
         };
-        Form { state, ..Form::debug() }
+        let named_state = if self.drawing.is_some() { state } else { Form::<Self>::debug().named_state };
+        Form { state, named_state, ..Form::debug() }
     }
 
     /// The source that builds this adapter in an exported test.

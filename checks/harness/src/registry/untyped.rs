@@ -125,6 +125,7 @@ trait Object: Send + Sync {
     fn initial_messages(&self, init: &State) -> Vec<DiagramMessage>;
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram;
     fn state_value(&self, state: &State) -> Value;
+    fn named_state_value(&self, state: &State) -> Value;
     fn action_value(&self, action: &Action) -> Value;
     fn event(&self, action: &Action) -> Option<Value>;
     fn marks(&self, before: &State, action: &Action, after: &State) -> Vec<Mark>;
@@ -312,6 +313,10 @@ where
 
     fn state_value(&self, state: &State) -> Value {
         (self.form.state)(&self.model, state.typed())
+    }
+
+    fn named_state_value(&self, state: &State) -> Value {
+        (self.form.named_state)(&self.model, state.typed())
     }
 
     fn action_value(&self, action: &Action) -> Value {

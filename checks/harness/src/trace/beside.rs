@@ -32,6 +32,7 @@ where
         Form {
             names,
             state: |model: &Refinement<R>, state| without_name(from_debug(&model.abstraction(state))),
+            named_state: |model: &Refinement<R>, state| from_debug(&model.abstraction(state)),
             written: |_| None,
             action: |_, action| from_debug(action),
             event: |_, _| None,

@@ -23,6 +23,8 @@ pub struct Form<M: Model> {
     /// The type names of the model, its states and its actions.
     pub(crate) names: fn(&M) -> [&'static str; 3],
     pub(crate) state: fn(&M, &M::State) -> Value,
+    /// Like `state`, but keeps the outermost name, which may be that of a variant.
+    pub(crate) named_state: fn(&M, &M::State) -> Value,
     /// A hash of the state as it is written, which is much faster to compute than `state`. It depends on the order
     /// in which a hash set lists its elements. `None` if it cannot be computed.
     pub(crate) written: fn(&M::State) -> Option<u128>,
@@ -50,6 +52,7 @@ impl<M: Model> Form<M> {
         Form {
             names,
             state: |_, state| tree_or_debug(capture(state), state),
+            named_state: |_, state| tree_or_debug(capture(state), state),
             written: |state| postcard::to_extend(state, Vec::new()).ok().map(|bytes| fingerprint(&bytes)),
             action: |_, action| tree_or_debug(capture(action), action),
             event: |_, action| event(capture(action)),
@@ -68,6 +71,7 @@ impl<M: Model> Form<M> {
         Form {
             names,
             state: |_, state| without_name(from_debug(state)),
+            named_state: |_, state| from_debug(state),
             written: |state| Some(fingerprint(&format!("{state:?}"))),
             action: |_, action| from_debug(action),
             event: |_, _| None,

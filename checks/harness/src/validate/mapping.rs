@@ -1,13 +1,18 @@
-//! Validation without a search: code names the actions of each event.
+//! Validation in one order of the events: code names the actions of each event.
 
+use super::line::Line;
 use super::outcome::{Misfit, Outcome, SHOWN_STEPS, Shown, Stop};
+use super::pattern::unlogged_kinds;
 use super::recording::{EventId, InputError, Recording};
 use super::rules::{Objection, Taken};
+use super::unlogged::{Plan, UnloggedSteps};
 use crate::trace::from_debug;
 use quorate_spec::Kind;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use std::fmt::Debug;
+
+const PURE: &str = "expected the mapping to accept the same steps again";
 
 /// Translates events into actions, for a system whose events are not actions of its model, or have values that the
 /// model cannot list. The mapping owns the model's state, and changes it by [`Rules::take`](super::Rules::take).
@@ -16,7 +21,7 @@ use std::fmt::Debug;
 ///
 /// ```
 /// use quorate::prelude::*;
-/// use quorate::validate::{EventMapping, Objection, Rules, Taken, Validator};
+/// use quorate::validate::{EventMapping, Objection, Rules, Taken, UnloggedSteps, Validator};
 ///
 #[doc = include_str!("../../snippets/count.rs")]
 ///
@@ -25,7 +30,7 @@ use std::fmt::Debug;
 ///     size: u8,
 /// }
 ///
-/// #[derive(Default)]
+/// #[derive(Clone, Default, Hash)]
 /// struct Batches {
 ///     count: u8,
 /// }
@@ -48,6 +53,11 @@ use std::fmt::Debug;
 ///     fn variables(&self) -> Vec<(&str, &dyn std::fmt::Debug)> {
 ///         vec![("count", &self.count)]
 ///     }
+///
+///     // Only `Validator::unlogged` needs this method, `Clone` and `Hash`.
+///     fn unlogged_steps() -> Option<UnloggedSteps<Self>> {
+///         Some(UnloggedSteps::new(Count, |batches: &mut Self| &mut batches.count))
+///     }
 /// }
 ///
 /// let file = tempfile::NamedTempFile::new().unwrap();
@@ -69,6 +79,12 @@ pub trait EventMapping: Default {
 
     /// The parts of the state that a trace shows, with their names.
     fn variables(&self) -> Vec<(&str, &dyn Debug)>;
+
+    /// The model and the state in which [unlogged](super::Validator::unlogged) steps are taken. The validator then
+    /// searches for the steps that the events need, on copies of the mapping.
+    fn unlogged_steps() -> Option<UnloggedSteps<Self>> {
+        None
+    }
 }
 
 pub(super) fn validate<M: EventMapping>(
@@ -76,16 +92,20 @@ pub(super) fn validate<M: EventMapping>(
     unlogged: &[String],
     budget: u64,
 ) -> Result<Outcome, InputError> {
-    if !unlogged.is_empty() {
-        return Err(InputError("unlogged: this model's mapping names every step itself".to_owned()));
-    }
-
     let mut mapping = M::default();
     let mut outcome = Outcome { kinds: mapping.kinds(), ..Outcome::default() };
+    let unlogged = unlogged_kinds(unlogged, &outcome.kinds).map_err(InputError)?;
+    let plan = plan::<M>(recording, &unlogged, budget)?;
+
     for (explained, &event) in recording.order.iter().enumerate() {
+        for step in plan.before(explained) {
+            (step.take)(&mut mapping, &mut outcome.taken).expect(PURE);
+            *outcome.assumed.entry(step.kind).or_default() += 1;
+        }
+
         let is_cut = outcome.taken.count >= budget;
         let misfit = if is_cut {
-            Misfit { event, nearest: None, reason: String::new() }
+            Misfit { event, nearest: None, reason: Misfit::UNTRIED.to_owned() }
         } else {
             match observe(&mut mapping, recording, event, &mut outcome.taken) {
                 Ok(()) => continue,
@@ -94,15 +114,41 @@ pub(super) fn validate<M: EventMapping>(
             }
         };
 
-        let mut steps = replay::<M>(recording, &recording.order[..explained]);
+        let mut steps = replay(recording, &plan, explained);
         // A mapping may show only the part of its state that the last event concerns.
         steps.push(Shown { event: Some(event), actions: Vec::new(), state: variables(&mapping) });
-        outcome.stop = Some(Stop { is_cut, explained, misfit, concurrent: Vec::new(), steps });
+        outcome.stop = Some(Stop {
+            is_cut: is_cut || plan.is_cut,
+            is_reduced: false,
+            explained,
+            misfit,
+            concurrent: Vec::new(),
+            steps,
+        });
         break;
     }
 
-    outcome.states = outcome.taken.count;
+    outcome.states = outcome.taken.count.max(plan.states);
     Ok(outcome)
+}
+
+fn plan<M: EventMapping>(
+    recording: &Recording,
+    unlogged: &[Kind],
+    budget: u64,
+) -> Result<Plan<M>, InputError> {
+    if unlogged.is_empty() {
+        return Ok(Plan { steps: Vec::new(), states: 0, is_cut: false });
+    }
+    let Some(steps) = M::unlogged_steps() else {
+        let cause = "unlogged: this model's mapping does not implement `EventMapping::unlogged_steps`";
+        return Err(InputError(cause.to_owned()));
+    };
+
+    let observe = |mapping: &mut M, index: usize| {
+        observe(mapping, recording, recording.order[index], &mut Taken::default())
+    };
+    Ok(steps.plan(unlogged, recording.order.len(), &observe, budget))
 }
 
 fn observe<M: EventMapping>(
@@ -111,29 +157,40 @@ fn observe<M: EventMapping>(
     id: EventId,
     taken: &mut Taken,
 ) -> Result<(), Objection> {
-    let fields = Value::Object(recording.event(id).fields());
-    let event = serde_json::from_value(fields).map_err(|error| Objection::Invalid(error.to_string()))?;
+    let Line { fields, envelope: mut all } = recording.event(id).parsed();
+    all.extend(fields);
+
+    let event = serde_json::from_value(all.into()).map_err(|error| Objection::Invalid(error.to_string()))?;
     mapping.observe(id.process, event, taken)
 }
 
 /// Follows the explained events again, to record the last steps with their states.
-fn replay<M: EventMapping>(recording: &Recording, events: &[EventId]) -> Vec<Shown> {
-    const PURE: &str = "expected the mapping to accept the same events again";
-    let (earlier, last) = events.split_at(events.len().saturating_sub(SHOWN_STEPS));
-
+fn replay<M: EventMapping>(recording: &Recording, plan: &Plan<M>, explained: usize) -> Vec<Shown> {
+    let first_shown = explained.saturating_sub(SHOWN_STEPS);
     let mut mapping = M::default();
     let mut taken = Taken::default();
-    for event in earlier {
-        observe(&mut mapping, recording, *event, &mut taken).expect(PURE);
-    }
 
-    let mut shown = vec![Shown { event: None, actions: Vec::new(), state: variables(&mapping) }];
-    for event in last {
-        taken.texts = Some(Vec::new());
-        observe(&mut mapping, recording, *event, &mut taken).expect(PURE);
+    let mut shown = Vec::new();
+    let mut show = |event, mapping: &M, taken: &mut Taken| {
+        if let Some(texts) = &mut taken.texts {
+            shown.push(Shown { event, actions: std::mem::take(texts), state: variables(mapping) });
+        }
+    };
 
-        let actions = taken.texts.take().unwrap_or_default();
-        shown.push(Shown { event: Some(*event), actions, state: variables(&mapping) });
+    for (index, &event) in recording.order[..=explained].iter().enumerate() {
+        if index == first_shown {
+            taken.texts = Some(Vec::new());
+            show(None, &mapping, &mut taken);
+        }
+
+        for step in plan.before(index) {
+            (step.take)(&mut mapping, &mut taken).expect(PURE);
+            show(None, &mapping, &mut taken);
+        }
+        if index < explained {
+            observe(&mut mapping, recording, event, &mut taken).expect(PURE);
+            show(Some(event), &mapping, &mut taken);
+        }
     }
     shown
 }

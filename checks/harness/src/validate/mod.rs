@@ -18,14 +18,21 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `recording.rs` | reads the files, and orders their events by cause |
-//! | `pattern.rs` | compares an event with an action and a state |
-//! | `rules.rs` | one step of a model, with its claims |
+//! | `line.rs`, `recording.rs`, `causality.rs` | read a line; read the files; order their events by cause |
+//! | `pattern.rs`, `arguments.rs`, `value.rs` | compare an event with an action and a state |
+//! | `rules.rs`, `matcher.rs` | one step of a model, with its claims; the steps that explain an event |
 //! | `search.rs`, `nearest.rs` | the search for a run that explains all events; why an event does not fit |
-//! | `mapping.rs` | validation without a search, by code that names each event's actions |
-//! | `outcome.rs`, `report.rs`, `trace.rs` | the result; its text; its trace for the explorer |
+//! | `independence.rs` | whether other orders of the events need to be tried |
+//! | `mapping.rs`, `unlogged.rs` | validation by code that names each event's actions; its unlogged steps |
+//! | `outcome.rs`, `report.rs`, `gaps.rs`, `trace.rs` | the result; its text; its caveats; its trace for the explorer |
 
+mod arguments;
+mod causality;
+mod gaps;
+mod independence;
+mod line;
 mod mapping;
+mod matcher;
 mod nearest;
 mod outcome;
 mod pattern;
@@ -34,14 +41,18 @@ mod report;
 mod rules;
 mod search;
 mod trace;
+mod unlogged;
+mod value;
 
 pub use mapping::EventMapping;
 pub use recording::InputError;
 pub use report::{Unexplained, Validation, Verdict};
 pub use rules::{Objection, Rules, Taken};
 pub(crate) use trace::TRACE_KIND;
+pub use unlogged::UnloggedSteps;
 
 use crate::trace::Form;
+use matcher::{Matcher, Subject};
 use outcome::Outcome;
 use quorate_spec::Spec;
 use recording::Recording;
@@ -54,8 +65,8 @@ use std::sync::Arc;
 const BASE_BUDGET: u64 = 1_000_000;
 const STATES_PER_EVENT: u64 = 100;
 
-/// Validates a recording, given the unlogged kinds of action and the budget.
-type Method = dyn Fn(&Recording, &[String], u64) -> Result<Outcome, InputError> + Send + Sync;
+/// Validates a recording, with the settings of a validator.
+type Method = dyn Fn(&Recording, &Validator) -> Result<Outcome, InputError> + Send + Sync;
 
 /// A model, and the settings with which runs are validated against it.
 #[derive(Clone)]
@@ -80,15 +91,18 @@ impl Validator {
     where
         M: Spec<State: Clone + Hash, Action: Clone + Debug> + Send + Sync + 'static,
     {
-        let rules = Rules::new(model);
-        Validator::of::<M>(Arc::new(move |recording, unlogged, budget| {
-            search::validate(&rules, &form, recording, unlogged, budget)
+        let subject = Subject { rules: Rules::new(model), form };
+        Validator::of::<M>(Arc::new(move |recording, settings| {
+            let matcher = Matcher::new(&subject, recording, &settings.unlogged)?;
+            search::validate(&matcher, settings.budget_for(recording), settings.budget.is_some())
         }))
     }
 
     /// Lets a mapping name the actions of each event. It begins as its `Default`.
     pub fn mapped<M: EventMapping + 'static>() -> Self {
-        Validator::of::<M>(Arc::new(mapping::validate::<M>))
+        Validator::of::<M>(Arc::new(|recording, settings| {
+            mapping::validate::<M>(recording, &settings.unlogged, settings.budget_for(recording))
+        }))
     }
 
     /// A validator that is named after the type `T`.
@@ -114,6 +128,8 @@ impl Validator {
     }
 
     /// Ends with [`Verdict::Unknown`] after so many states. The default is a million, plus 100 for each event.
+    ///
+    /// With an explicit budget, a rejection tries every order, even of events that appear to be independent.
     pub fn budget(mut self, states: u64) -> Self {
         self.budget = Some(states);
         self
@@ -122,13 +138,17 @@ impl Validator {
     /// Validates the run that is recorded in `files`, one for each process.
     ///
     /// # Errors
-    /// If a file is unreadable or malformed, if the files hold no event, or if an unlogged kind is unknown.
+    /// If a file is unreadable or malformed, if the files hold no event, if two files send the same message id, or if
+    /// an unlogged kind is unknown.
     pub fn validate(&self, files: impl IntoIterator<Item: AsRef<Path>>) -> Result<Validation, InputError> {
         let files: Vec<_> = files.into_iter().map(|file| file.as_ref().to_owned()).collect();
         let recording = Recording::read(&files)?;
 
-        let default_budget = BASE_BUDGET + STATES_PER_EVENT * recording.order.len() as u64;
-        let outcome = (self.method)(&recording, &self.unlogged, self.budget.unwrap_or(default_budget))?;
+        let outcome = (self.method)(&recording, self)?;
         Ok(Validation::new(&self.name, &recording, outcome))
+    }
+
+    fn budget_for(&self, recording: &Recording) -> u64 {
+        self.budget.unwrap_or(BASE_BUDGET + STATES_PER_EVENT * recording.order.len() as u64)
     }
 }

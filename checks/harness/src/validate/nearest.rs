@@ -1,11 +1,10 @@
 //! Finds the action that comes closest to an unexplained event, and says why it does not fit.
 
+use super::matcher::Matcher;
 use super::outcome::Misfit;
-use super::pattern::Pattern;
+use super::pattern::Difference;
 use super::recording::EventId;
-use super::rules::Rules;
 use crate::steps;
-use crate::trace::Form;
 use quorate_spec::Spec;
 use quorate_spec::words::list;
 use std::fmt::Debug;
@@ -22,59 +21,78 @@ pub(super) enum Distance {
     NoAction,
 }
 
-pub(super) fn find<M: Spec<State: Clone, Action: Clone + Debug>>(
-    rules: &Rules<M>,
-    form: &Form<M>,
+/// A step that was tried for an event.
+pub(super) struct Attempt<'p, A> {
+    pub(super) distance: Distance,
+    action: Option<A>,
+    /// The values that differ, or else why the model allows no such step.
+    pub(super) differences: Result<Vec<Difference<'p>>, String>,
+}
+
+/// Tries each action of `state` for the event.
+pub(super) fn attempts<'p, M: Spec<State: Clone, Action: Clone + Debug>>(
+    matcher: &'p Matcher<'_, M>,
     state: &M::State,
     event: EventId,
-    pattern: &Pattern,
-) -> (Distance, Misfit) {
-    let model = &rules.model;
-    let compare_state = |state: &M::State| {
-        let differences = pattern.state_differences(&(form.state)(model, state));
-        (Distance::OtherState(differences.len()), list(differences))
+) -> Vec<Attempt<'p, M::Action>> {
+    let rules = &matcher.subject.rules;
+    let pattern = matcher.pattern(event);
+    let Some(name) = &pattern.name else {
+        let differences = matcher.state_differences(event, None, state);
+        let distance = Distance::OtherState(differences.len());
+        return vec![Attempt { distance, action: None, differences: Ok(differences) }];
     };
 
-    let Some(kind) = pattern.kind else {
-        let (distance, reason) = compare_state(state);
-        return (distance, Misfit { event, nearest: None, reason });
-    };
+    let mut attempts = Vec::new();
+    for action in steps::offers(matcher.model, state) {
+        let named = matcher.value_if_named(event, &action);
+        let has_name = named.is_some();
+        let value = named.unwrap_or_else(|| matcher.value(event, &action));
+        let differences = pattern.action_differences(&value);
+        let size = differences.iter().map(Difference::size).sum();
 
-    let mut misfits = Vec::new();
-    for action in steps::offers(model, state) {
-        let differences = pattern.action_differences(&form.picks(model, &action));
-        let has_kind = model.kind(&action) == kind;
-
-        let (distance, reason) = match rules.after(state, &action) {
-            Ok(_) if !has_kind => {
-                (Distance::OtherKind(differences.len()), format!("the model allows no {kind} here"))
+        let (distance, differences) = match rules.after(state, &action) {
+            Ok(_) if !has_name => {
+                (Distance::OtherKind(size), Err(format!("the model allows no {name} here")))
             }
-            Ok(next) if differences.is_empty() => compare_state(&next),
-            Ok(_) => (Distance::OtherFields(differences.len()), list(differences)),
-            Err(reason) if has_kind && differences.is_empty() => {
-                (Distance::Refused, rules.explain(state, &action, reason))
+            Ok(next) if size == 0 => {
+                let differences = matcher.state_differences(event, Some(&value), &next);
+                (Distance::OtherState(differences.len()), Ok(differences))
+            }
+            Ok(_) => (Distance::OtherFields(size), Ok(differences)),
+            Err(reason) if has_name && size == 0 => {
+                (Distance::Refused, Err(rules.explain(state, &action, reason)))
             }
             Err(_) => continue,
         };
-        misfits.push((distance, model.format_action(&action), reason));
+        attempts.push(Attempt { distance, action: Some(action), differences });
     }
-    choose(event, misfits)
+    attempts
 }
 
-/// Picks the nearest of these actions, each with its text and its reason.
-fn choose(event: EventId, mut misfits: Vec<(Distance, String, String)>) -> (Distance, Misfit) {
-    misfits.sort_by_key(|(distance, ..)| *distance);
-    let mut misfits = misfits.into_iter();
-    let Some((distance, action, mut reason)) = misfits.next() else {
+pub(super) fn find<M: Spec<State: Clone, Action: Clone + Debug>>(
+    matcher: &Matcher<'_, M>,
+    state: &M::State,
+    event: EventId,
+) -> (Distance, Misfit) {
+    let attempts = attempts(matcher, state, event);
+    let text = |attempt: &Attempt<'_, M::Action>| Some(matcher.model.format_action(attempt.action.as_ref()?));
+    let Some(nearest) = attempts.iter().min_by_key(|attempt| attempt.distance) else {
         let reason = "the model allows no action here".to_owned();
         return (Distance::NoAction, Misfit { event, nearest: None, reason });
     };
 
-    if distance == Distance::Refused
-        && let Some((_, allowed, _)) =
-            misfits.find(|(distance, ..)| matches!(distance, Distance::OtherFields(_)))
+    let mut reason = match &nearest.differences {
+        Ok(differences) if differences.is_empty() => Misfit::UNTRIED.to_owned(),
+        Ok(differences) => list(differences),
+        Err(reason) => reason.clone(),
+    };
+
+    let others = attempts.iter().filter(|attempt| matches!(attempt.distance, Distance::OtherFields(_)));
+    if nearest.distance == Distance::Refused
+        && let Some(allowed) = others.min_by_key(|attempt| attempt.distance).and_then(text)
     {
         reason.push_str(&format!("; the model would allow {allowed}"));
     }
-    (distance, Misfit { event, nearest: Some(action), reason })
+    (nearest.distance, Misfit { event, nearest: text(nearest), reason })
 }

@@ -4,7 +4,7 @@ use super::recording::EventId;
 use super::rules::Taken;
 use quorate_spec::Kind;
 use serde_json::{Map, Value};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A trace shows this many steps before the unexplained event.
 pub(super) const SHOWN_STEPS: usize = 100;
@@ -17,6 +17,10 @@ pub(super) struct Outcome {
     pub(super) states: u64,
     /// The logged fields that their actions lack, as `Kind.field`.
     pub(super) uncompared: BTreeSet<String>,
+    /// For each field of an action, the number of events that lack it.
+    pub(super) missing: BTreeMap<String, usize>,
+    /// The number of unlogged steps of each kind.
+    pub(super) assumed: BTreeMap<Kind, usize>,
     /// `None` if the run is accepted.
     pub(super) stop: Option<Stop>,
 }
@@ -25,6 +29,8 @@ pub(super) struct Outcome {
 pub(super) struct Stop {
     /// Whether the budget ran out, so that a longer run may exist.
     pub(super) is_cut: bool,
+    /// Whether other orders were left out, because the events were found to be independent.
+    pub(super) is_reduced: bool,
     pub(super) explained: usize,
     pub(super) misfit: Misfit,
     /// The events of other processes that could come next, and do not fit either.
@@ -38,6 +44,11 @@ pub(super) struct Misfit {
     pub(super) event: EventId,
     pub(super) nearest: Option<String>,
     pub(super) reason: String,
+}
+
+impl Misfit {
+    /// The reason for an event that may well fit.
+    pub(super) const UNTRIED: &str = "the budget ran out before this step was taken";
 }
 
 /// One step of a trace.

@@ -1,58 +1,185 @@
-//! Compares the plain JSON of an event with a model's values, which are in the Informal Trace Format (ITF).
+//! What an event says about a step, and how an action or a state differs from that.
 
-use super::recording::{METADATA, shortened};
-use crate::trace::{parse_debug, show};
+use super::arguments::Arguments;
+use super::line::{is_metadata, root, shortened};
+use super::value::{as_variant, matches, member, parsed};
+use crate::trace::{changes, show};
 use quorate_spec::Kind;
 use quorate_spec::words::list;
 use serde_json::{Map, Value};
+use std::fmt;
 
-/// What an event says about a step. A field that it lacks may have any value.
+/// A field that the event lacks may have any value.
 pub(super) struct Pattern {
     /// `None` if the event is not a step.
-    pub(super) kind: Option<Kind>,
+    pub(super) name: Option<Name>,
+    /// The whole action, if the event has it as one value.
+    whole: Option<Value>,
     /// The logged values, by their dotted paths in the action.
     fields: Vec<(String, Value)>,
     /// Those of the state after the step. Their paths begin with `state`.
     state: Vec<(String, Value)>,
 }
 
+/// How an event names its action.
+pub(super) enum Name {
+    Kind(Kind),
+    /// The name with which the action's `Debug` text begins; empty if there is none.
+    Variant(String),
+}
+
+impl Name {
+    /// A kind, or a variant that differs from a kind only in its style, as `TimeOut` does from `time-out`.
+    fn new(name: &str, kinds: &[Kind]) -> Result<Name, String> {
+        let is_restyled = |kind: &Kind| kind.0.replace(['-', '_', ' '], "").eq_ignore_ascii_case(name);
+        match kind_named(name, kinds) {
+            Err(_) if name.starts_with(char::is_uppercase) && kinds.iter().any(is_restyled) => {
+                Ok(Name::Variant(name.to_owned()))
+            }
+            kind => kind.map(Name::Kind),
+        }
+    }
+}
+
+impl fmt::Display for Name {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Name::Kind(kind) => kind.fmt(f),
+            Name::Variant(name) if name.is_empty() => f.write_str("such action"),
+            Name::Variant(name) => name.fmt(f),
+        }
+    }
+}
+
+pub(super) fn variant_name(action: &Value) -> &str {
+    as_variant(action).map_or("", |(tag, _)| tag)
+}
+
 /// The kind of action with this name.
-pub(super) fn kind_named(name: &str, kinds: &[Kind]) -> Result<Kind, String> {
+fn kind_named(name: &str, kinds: &[Kind]) -> Result<Kind, String> {
     let kind = kinds.iter().copied().find(|kind| kind.0 == name);
     kind.ok_or_else(|| format!("the model has no action {:?}; it has {}", shortened(name, 60), list(kinds)))
 }
 
+pub(super) fn unlogged_kinds(names: &[String], kinds: &[Kind]) -> Result<Vec<Kind>, String> {
+    let named: Result<_, _> = names.iter().map(|name| kind_named(name, kinds)).collect();
+    named.map_err(|cause| format!("unlogged: {cause}"))
+}
+
 impl Pattern {
     pub(super) fn new(mut event: Map<String, Value>, kinds: &[Kind]) -> Result<Pattern, String> {
-        let kind = match event.remove("action") {
-            Some(Value::String(name)) => Some(kind_named(&name, kinds)?),
-            _ => None,
-        };
+        let mut pattern = Pattern { name: None, whole: None, fields: Vec::new(), state: Vec::new() };
+        match event.remove("action") {
+            Some(Value::String(text)) => pattern.read_text(text, kinds)?,
+            Some(Value::Object(variant)) => pattern.read_variant(variant, kinds)?,
+            _ => {}
+        }
 
-        let (state, fields) = event.into_iter().partition(|(path, _)| root(path) == "state");
-        Ok(Pattern { kind, fields, state })
+        // A field that is known to be the action's hides a plain one of the same name.
+        for (path, value) in &event {
+            if let Some(path) = path.strip_prefix("action.") {
+                pattern.fields.push((path.to_owned(), value.clone()));
+            }
+        }
+        for (path, value) in event {
+            let is_hidden = pattern.has_field(&path) || (pattern.whole.is_some() && is_metadata(&path));
+            match root(&path) {
+                "state" => pattern.state.push((path, value)),
+                name if name == "action" || is_hidden => {}
+                _ => pattern.fields.push((path, value)),
+            }
+        }
+        Ok(pattern)
     }
 
-    pub(super) fn observes_state(&self) -> bool {
-        !self.state.is_empty()
+    /// Reads an `action` that is a name, or the `Debug` text of an action.
+    fn read_text(&mut self, text: String, kinds: &[Kind]) -> Result<(), String> {
+        if let Some(kind) = kinds.iter().find(|kind| kind.0 == text) {
+            self.name = Some(Name::Kind(*kind));
+            return Ok(());
+        }
+
+        self.name = Some(match parsed(&text) {
+            Value::String(name) => Name::new(&name, kinds)?,
+            action if variant_name(&action) == text => Name::new(&text, kinds)?,
+            action => {
+                self.whole = Some(text.into());
+                Name::Variant(variant_name(&action).to_owned())
+            }
+        });
+        Ok(())
+    }
+
+    /// Reads an `action` that is an object with one entry, as serde writes a variant.
+    fn read_variant(&mut self, variant: Map<String, Value>, kinds: &[Kind]) -> Result<(), String> {
+        for (name, contents) in variant {
+            self.name = Some(Name::new(&name, kinds)?);
+            match contents {
+                Value::Object(fields) => self.fields.extend(fields),
+                other => self.whole = Some(Map::from_iter([(name, other)]).into()),
+            }
+        }
+        Ok(())
+    }
+
+    fn has_field(&self, wanted: &str) -> bool {
+        self.fields.iter().any(|(path, _)| path == wanted)
+    }
+
+    /// Whether the event only sends or receives.
+    pub(super) fn is_link(&self) -> bool {
+        self.name.is_none() && self.state.is_empty()
+    }
+
+    /// Whether a path that begins with `state` means the action's own field of that name.
+    fn is_argument(&self, path: &str, arguments: &Arguments<'_>) -> bool {
+        path == "state" && self.whole.is_none() && !self.has_field(path) && arguments.get(path).is_some()
+    }
+
+    /// The logged fields, except those of the model's state.
+    fn logged<'p>(&'p self, arguments: &Arguments<'_>) -> impl Iterator<Item = (&'p str, &'p Value)> {
+        let clashing = self.state.iter().filter(|(path, _)| self.is_argument(path, arguments));
+        self.fields.iter().chain(clashing).map(|(path, value)| (path.as_str(), value))
     }
 
     /// The logged fields that an action with these arguments does not have.
-    pub(super) fn uncompared(&self, arguments: &Map<String, Value>) -> impl Iterator<Item = &str> {
-        let names = self.fields.iter().map(|(path, _)| root(path));
-        names.filter(|name| !arguments.contains_key(*name) && !METADATA.contains(name))
+    pub(super) fn uncompared(&self, arguments: &Arguments<'_>) -> impl Iterator<Item = &str> {
+        let paths = self.fields.iter().map(|(path, _)| path.as_str());
+        paths.filter(|path| arguments.get(root(path)).is_none() && !is_metadata(path))
     }
 
-    /// The differences from an action with these arguments, each of which is wrapped in `Some`.
-    pub(super) fn action_differences(&self, arguments: &Map<String, Value>) -> Vec<Difference<'_>> {
-        let fields = self.fields.iter();
-        fields
-            .filter_map(|(path, logged)| difference(path, logged, &arguments.get(root(path))?["value"]))
-            .collect()
+    /// The arguments that the event leaves open.
+    pub(super) fn missing(&self, arguments: &Arguments<'_>) -> Vec<String> {
+        if self.whole.is_some() { Vec::new() } else { arguments.missing(self.logged(arguments)) }
     }
 
-    pub(super) fn state_differences(&self, state: &Value) -> Vec<Difference<'_>> {
-        self.state.iter().filter_map(|(path, logged)| difference(path, logged, state)).collect()
+    pub(super) fn action_differences(&self, action: &Value) -> Vec<Difference<'_>> {
+        let arguments = Arguments::of(action);
+        let mut differences = Vec::new();
+        if let Some(whole) = &self.whole {
+            differences.extend(difference("action", whole, action));
+        }
+        for (path, logged) in self.logged(&arguments) {
+            differences
+                .extend(arguments.get(root(path)).and_then(|argument| difference(path, logged, argument)));
+        }
+        differences
+    }
+
+    /// The differences from the state after `action`. The state is converted only if the event observes it.
+    pub(super) fn state_differences(
+        &self,
+        action: Option<&Value>,
+        state: &dyn Fn() -> Value,
+    ) -> Vec<Difference<'_>> {
+        if self.state.is_empty() {
+            return Vec::new();
+        }
+
+        let arguments = action.map(Arguments::of).unwrap_or_default();
+        let state = state();
+        let observed = self.state.iter().filter(|(path, _)| !self.is_argument(path, &arguments));
+        observed.filter_map(|(path, logged)| difference(path, logged, &state)).collect()
     }
 }
 
@@ -63,8 +190,18 @@ pub(super) struct Difference<'p> {
     modelled: Option<Value>,
 }
 
-impl std::fmt::Display for Difference<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+impl Difference<'_> {
+    /// The number of fields that differ. The `Debug` text of a whole action has several.
+    pub(super) fn size(&self) -> usize {
+        match (self.path, self.logged, &self.modelled) {
+            ("action", Value::String(text), Some(action)) => changes(&parsed(text), action).len().max(1),
+            _ => 1,
+        }
+    }
+}
+
+impl fmt::Display for Difference<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let logged = shortened(&self.logged.to_string(), 120);
         let modelled =
             self.modelled.as_ref().map_or("absent".to_owned(), |value| shortened(&show(value), 120));
@@ -72,8 +209,11 @@ impl std::fmt::Display for Difference<'_> {
     }
 }
 
-fn root(path: &str) -> &str {
-    path.split('.').next().unwrap_or(path)
+/// Equal for differences in the same field, with the same value in the model.
+impl std::hash::Hash for Difference<'_> {
+    fn hash<H: std::hash::Hasher>(&self, state: &mut H) {
+        (self.path, &self.modelled).hash(state);
+    }
 }
 
 /// Compares a logged field with the part of `whole` that its path names. `whole` is the value of the path's root.
@@ -83,72 +223,4 @@ fn difference<'p>(path: &'p str, logged: &'p Value, whole: &Value) -> Option<Dif
         return None;
     }
     Some(Difference { path, logged, modelled: modelled.cloned() })
-}
-
-/// The name and the contents of a variant, or of a struct that `Debug` has named.
-fn as_variant(value: &Value) -> Option<(&str, &Value)> {
-    let fields = value.as_object().filter(|fields| fields.len() == 2)?;
-    Some((fields.get("tag")?.as_str()?, fields.get("value")?))
-}
-
-fn as_sequence(value: &Value) -> Option<&Vec<Value>> {
-    value.get("#tup").unwrap_or(value).as_array()
-}
-
-/// A field of a record, a value of a map, an item of a sequence, or the contents of a variant.
-fn member<'v>(value: &'v Value, name: &str) -> Option<&'v Value> {
-    if let Some((tag, contents)) = as_variant(value) {
-        return if tag == name { Some(contents) } else { member(contents, name) };
-    }
-    if let Some(Value::Array(pairs)) = value.get("#map") {
-        let key = Value::from(name);
-        return pairs.iter().find(|pair| matches(&key, &pair[0])).map(|pair| &pair[1]);
-    }
-
-    match as_sequence(value) {
-        Some(items) => items.get(name.parse::<usize>().ok()?),
-        None => value.get(name),
-    }
-}
-
-/// Compares an object with all entries of a map, or with those parts of another value that it names.
-fn matches_fields(logged: &Map<String, Value>, modelled: &Value) -> bool {
-    let is_whole = modelled["#map"].as_array().is_none_or(|pairs| pairs.len() == logged.len());
-    is_whole
-        && logged.iter().all(|(name, part)| member(modelled, name).is_some_and(|other| matches(part, other)))
-}
-
-fn matches(logged: &Value, modelled: &Value) -> bool {
-    if logged == modelled || logged.as_str().and_then(parse_debug).as_ref() == Some(modelled) {
-        return true;
-    }
-
-    match (logged, as_variant(modelled)) {
-        (Value::Object(fields), _) => matches_fields(fields, modelled),
-        (Value::Null, Some((tag, contents))) => {
-            tag == "None" || (as_variant(contents).is_some() && matches(logged, contents))
-        }
-        (_, Some(("None", _))) => false,
-        (_, Some((tag, contents))) => logged == tag || matches(logged, contents),
-        (Value::Null, None) => modelled.get("#tup").is_some() && matches_items(&[], modelled),
-        (Value::Array(items), None) => matches_items(items, modelled),
-        (Value::Number(number), None) => match modelled["#unserializable"].as_str() {
-            Some(fraction) => fraction.parse().ok() == number.as_f64(),
-            None => modelled["#bigint"].as_str() == Some(&number.to_string()),
-        },
-        (Value::Bool(_) | Value::String(_), None) => false,
-    }
-}
-
-/// Compares a list with a sequence in order, or with a set or the pairs of a map in any order.
-fn matches_items(logged: &[Value], modelled: &Value) -> bool {
-    if let Some(items) = as_sequence(modelled) {
-        return logged.len() == items.len()
-            && logged.iter().zip(items).all(|(one, other)| matches(one, other));
-    }
-
-    let Some(Value::Array(items)) = modelled.get("#set").or(modelled.get("#map")) else { return false };
-    logged.len() == items.len()
-        && logged.iter().all(|one| items.iter().any(|other| matches(one, other)))
-        && items.iter().all(|other| logged.iter().any(|one| matches(one, other)))
 }

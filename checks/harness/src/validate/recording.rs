@@ -1,7 +1,9 @@
 //! Reads the files of a run, and orders their events by cause.
 //!
-//! An event follows the earlier events of its file, and a send of each message that it receives.
+//! An event follows the earlier events of its file, and the first send of each message that it receives.
 
+use super::line::{Line, is_metadata, root, shortened};
+use crate::plural::plural;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -10,24 +12,6 @@ use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 
 const MAX_LINE_BYTES: u64 = 64 << 20;
-
-/// The fields that link events, and those that loggers add.
-pub(super) const METADATA: [&str; 14] = [
-    "action",
-    "send",
-    "receive",
-    "message",
-    "time",
-    "timestamp",
-    "level",
-    "target",
-    "span",
-    "spans",
-    "filename",
-    "line_number",
-    "threadId",
-    "threadName",
-];
 
 /// Why a run cannot be validated. An error in a file begins with `FILE:LINE:`.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -48,33 +32,28 @@ pub(super) struct Event {
     /// The numbers of the messages that it sends and receives.
     pub(super) sends: Vec<usize>,
     pub(super) receives: Vec<usize>,
+    /// Whether it has an action or a state.
+    pub(super) is_observation: bool,
 }
 
 impl Event {
-    pub(super) fn fields(&self) -> Map<String, Value> {
-        parse(&self.text).expect("the line was parsed when it was read")
+    pub(super) fn parsed(&self) -> Line {
+        Line::parse(&self.text).expect("the line was parsed when it was read")
     }
 
     /// The action and its fields in a few words: `Grant client=1 token=7`.
     pub(super) fn summary(&self) -> String {
-        let fields = self.fields();
+        let fields = self.parsed().fields;
         let title = ["action", "message"].iter().filter_map(|name| fields.get(*name)?.as_str());
         let mut words: Vec<String> = title.map(str::to_owned).collect();
 
         for (name, value) in &fields {
-            if !METADATA.contains(&name.as_str()) {
+            if !is_metadata(name) || (name == "action" && value.is_object()) {
                 words.push(format!("{name}={}", shortened(&value.to_string(), 120)));
             }
         }
 
         if words.is_empty() { shortened(&self.text, 120) } else { words.join(" ") }
-    }
-}
-
-pub(super) fn shortened(text: &str, characters: usize) -> String {
-    match text.char_indices().nth(characters) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
     }
 }
 
@@ -88,14 +67,14 @@ pub(super) struct Recording {
     pub(super) processes: Vec<Process>,
     /// All events, in one of the orders that their causes allow.
     pub(super) order: Vec<EventId>,
-    /// Remarks on the lines that were skipped.
+    /// Remarks on the lines that were skipped, and on message ids.
     pub(super) notes: Vec<String>,
     /// The number of each message, by its id.
     numbers: BTreeMap<String, usize>,
-    /// For each message, its first send in each process that sends it.
-    senders: Vec<Vec<EventId>>,
-    /// Whether any event has an action or a state.
-    has_observation: bool,
+    /// The first send of each message.
+    senders: Vec<Option<EventId>>,
+    /// The events that send a message again.
+    resends: Vec<EventId>,
 }
 
 impl Recording {
@@ -108,10 +87,16 @@ impl Recording {
             recording.read_file(file)?;
         }
 
-        if !recording.has_observation {
+        if !recording.processes.iter().flat_map(|process| &process.events).any(|event| event.is_observation) {
             let names: Vec<_> = files.iter().map(|file| file.to_string_lossy()).collect();
             let cause = "expected a line with an `action` or a `state`, found none";
             return Err(InputError(format!("{cause} in [{}]", names.join(", "))));
+        }
+
+        if let Some(first) = recording.resends.first() {
+            recording.notes.push(format!(
+"Took {} with an earlier id as retransmitted, the first at {}. Only the first send orders a receipt.",
+plural(recording.resends.len(), "send"), recording.location(*first)));
         }
 
         recording.sort()?;
@@ -137,6 +122,11 @@ impl Recording {
         self.heads(positions).filter(is_ready).collect()
     }
 
+    /// The first send of each message that an event receives.
+    pub(super) fn sends_received_by(&self, id: EventId) -> impl Iterator<Item = EventId> {
+        self.event(id).receives.iter().filter_map(|message| self.senders[*message])
+    }
+
     /// The next event of each process that has one.
     fn heads(&self, positions: &[usize]) -> impl Iterator<Item = EventId> {
         let ids = positions.iter().enumerate().map(|(process, &index)| EventId { process, index });
@@ -157,7 +147,8 @@ impl Recording {
         self.processes.push(Process { file: path.to_owned(), events: Vec::new() });
 
         let mut bytes = Vec::new();
-        let mut skipped = 0;
+        let mut plain = Vec::new();
+        let mut unrelated = Vec::new();
         for line in 1.. {
             let invalid = |cause: String| InputError(format!("{name}:{line}: {cause}"));
             bytes.clear();
@@ -169,56 +160,92 @@ impl Recording {
                 _ => {}
             }
 
-            if is_torn(&bytes) {
+            let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes).trim_ascii_start();
+            if is_torn(bytes) {
                 self.notes.push(format!("Skipped {name}:{line}, an unfinished last line."));
                 break;
             }
 
-            let text = str::from_utf8(&bytes).map_err(|_| invalid("expected text in UTF-8".to_owned()))?;
-            let text = text.trim_start_matches('\u{feff}').trim_end();
-            if !text.is_empty() && !self.add(line, text).map_err(invalid)? {
-                skipped += 1;
+            if is_json(bytes) {
+                let text = str::from_utf8(bytes).map_err(|_| invalid("expected text in UTF-8".to_owned()))?;
+                if !self.add(line, text.trim_end()).map_err(invalid)? {
+                    unrelated.push(line);
+                }
+            } else if !bytes.is_empty() {
+                plain.push(line);
             }
         }
 
-        if skipped > 0 {
-            let lines = crate::plural::plural(skipped, "line");
-            self.notes
-                .push(format!("Skipped {lines} of {name} without `action`, `state`, `send` or `receive`."));
+        for (lines, cause) in
+            [(plain, "with plain text"), (unrelated, "without `action`, `state`, `send` or `receive`")]
+        {
+            if let Some(first) = lines.first() {
+                let count = plural(lines.len(), "line");
+                self.notes.push(format!("Skipped {count} of {name} {cause}, the first at line {first}."));
+            }
+        }
+        if self.processes.last().is_some_and(|process| process.events.is_empty()) {
+            self.notes.push(format!("Found no event in {name}."));
         }
         Ok(())
     }
 
     /// Adds a line to the last process. Returns whether it is an event.
     fn add(&mut self, line: usize, text: &str) -> Result<bool, String> {
-        let fields = parse(text)?;
-        if let Some(action) = fields.get("action").filter(|action| !action.is_string()) {
-            return Err(format!(
-                "expected a string as `action`, found {}",
-                shortened(&action.to_string(), 60)
-            ));
+        if !text.starts_with('{') {
+            return Err(format!("expected a JSON object, found {}", shortened(text, 60)));
+        }
+
+        let fields = Line::parse(text)?.fields;
+        if let Some(action) = fields.get("action")
+            && !action.is_string()
+            && action.as_object().is_none_or(|variant| variant.len() != 1)
+        {
+            let found = shortened(&action.to_string(), 60);
+            return Err(format!("expected a string as `action`, found {found}"));
         }
 
         let sends = self.messages(&fields, "send")?;
         let receives = self.messages(&fields, "receive")?;
-        let is_observation =
-            fields.keys().any(|name| name == "action" || name.split('.').next() == Some("state"));
+        let is_observation = fields.keys().any(|name| name == "action" || root(name) == "state");
         if !is_observation && sends.is_empty() && receives.is_empty() {
             return Ok(false);
         }
-        self.has_observation |= is_observation;
 
         let process = self.processes.len() - 1;
-        let events = &mut self.processes[process].events;
+        let id = EventId { process, index: self.processes[process].events.len() };
         for message in &sends {
-            let senders = &mut self.senders[*message];
-            if senders.last().is_none_or(|earlier| earlier.process != process) {
-                senders.push(EventId { process, index: events.len() });
-            }
+            self.note_send(*message, id)?;
         }
 
-        events.push(Event { line, text: text.into(), sends, receives });
+        self.processes[process].events.push(Event {
+            line,
+            text: text.into(),
+            sends,
+            receives,
+            is_observation,
+        });
         Ok(true)
+    }
+
+    fn note_send(&mut self, message: usize, id: EventId) -> Result<(), String> {
+        let first = *self.senders[message].get_or_insert(id);
+        if first.process != id.process {
+            return Err(format!(
+                "the message id {:?} is ambiguous, because {} sends it too; put the sender into the id",
+                self.name_of(message),
+                self.location(first)
+            ));
+        }
+
+        if first != id {
+            self.resends.push(id);
+        }
+        Ok(())
+    }
+
+    fn name_of(&self, message: usize) -> &str {
+        self.numbers.iter().find(|(_, number)| **number == message).map_or("", |(name, _)| name)
     }
 
     /// The numbers of the messages whose ids are in the field `name`.
@@ -232,7 +259,8 @@ impl Recording {
         let mut messages = Vec::new();
         for id in ids {
             let id = match id {
-                Value::String(text) => text.clone(),
+                Value::String(text) if text == "None" => continue,
+                Value::String(text) => bare_id(text).to_owned(),
                 Value::Number(number) => number.to_string(),
                 _ => return Err(format!("expected a string, a number or a list of them as `{name}`")),
             };
@@ -241,7 +269,7 @@ impl Recording {
             messages.push(*self.numbers.entry(id).or_insert(next));
         }
 
-        self.senders.resize(self.numbers.len(), Vec::new());
+        self.senders.resize(self.numbers.len(), None);
         Ok(messages)
     }
 
@@ -269,18 +297,19 @@ impl Recording {
         }
 
         // A message that nobody sends may be the cause of the other waits.
-        let Some((id, message)) = waits.into_iter().min_by_key(|(_, message)| self.senders[*message].len())
+        let Some((id, message)) =
+            waits.into_iter().min_by_key(|(_, message)| self.senders[*message].is_some())
         else {
             return Ok(());
         };
-        let cause = match self.senders[message].first() {
+        let cause = match self.senders[message] {
             Some(send) => {
-                format!("its send at {} cannot come first: the events form a cycle", self.location(*send))
+                format!("its send at {} cannot come first: the events form a cycle", self.location(send))
             }
             None => "no file sends it; a file may be missing or cut short".to_owned(),
         };
 
-        let name = self.numbers.iter().find(|(_, number)| **number == message).map_or("", |(name, _)| name);
+        let name = self.name_of(message);
         Err(self.error(id, format!("the message {name:?} is received, but {cause}")))
     }
 }
@@ -292,21 +321,12 @@ fn is_torn(line: &[u8]) -> bool {
         && serde_json::from_slice::<Value>(line).is_err_and(|error| error.is_eof())
 }
 
-fn parse(line: &str) -> Result<Map<String, Value>, String> {
-    let mut fields = match serde_json::from_str(line) {
-        Ok(Value::Object(fields)) => fields,
-        Ok(_) => return Err(format!("expected a JSON object, found {}", shortened(line, 60))),
-        Err(error) => {
-            let cause = error.to_string().replace("line 1 column", "column");
-            return Err(format!("expected a JSON object on one line: {cause}"));
-        }
-    };
+/// Whether the line is meant as JSON. Plain text may begin with a bracket too, as in `[INFO] ready`.
+fn is_json(line: &[u8]) -> bool {
+    line.starts_with(b"{") || (line.starts_with(b"[") && serde_json::from_slice::<Value>(line).is_ok())
+}
 
-    // `tracing` nests an event's own fields. Those around them, such as `target`, could be mistaken for an action's.
-    if !fields.contains_key("action")
-        && let Some(Value::Object(own)) = fields.get_mut("fields")
-    {
-        return Ok(std::mem::take(own));
-    }
-    Ok(fields)
+/// A message id without the `Some` and the quotes that `Debug` adds.
+fn bare_id(id: &str) -> &str {
+    id.strip_prefix("Some(").and_then(|id| id.strip_suffix(')')).unwrap_or(id).trim_matches('"')
 }

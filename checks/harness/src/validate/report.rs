@@ -1,11 +1,12 @@
 //! The result of a validation, and its text.
 
+use super::gaps;
+use super::line::shortened;
 use super::outcome::{Outcome, Stop};
-use super::recording::{Recording, shortened};
+use super::recording::Recording;
 use super::trace::to_trace;
 use crate::escape::visible;
 use crate::plural::plural;
-use crate::stated::not_evaluated;
 use crate::trace::{Trace, show};
 use indicatif::HumanCount;
 use quorate_spec::Kind;
@@ -53,13 +54,16 @@ pub struct Validation {
     pub never_taken: Vec<Kind>,
     /// Unless the run is accepted: its last explained steps and the next event, for the explorer.
     pub trace: Option<Trace>,
+    /// What the validation left unchecked, one line each. The report ends with them.
+    pub caveats: Vec<String>,
     /// The report. Its first line is the verdict.
     pub(crate) lines: Vec<String>,
 }
 
 impl Validation {
     pub(super) fn new(model: &str, recording: &Recording, outcome: Outcome) -> Validation {
-        let Outcome { kinds: mut never_taken, taken, states, uncompared, stop } = outcome;
+        let caveats = gaps::caveats(recording, &outcome);
+        let Outcome { kinds: mut never_taken, taken, states, stop, .. } = outcome;
         never_taken.retain(|kind| !taken.kinds.contains(kind));
 
         let events = recording.order.len();
@@ -69,6 +73,7 @@ impl Validation {
             states,
             never_taken,
             trace: None,
+            caveats,
             lines: Vec::new(),
         };
         match &stop {
@@ -85,11 +90,7 @@ impl Validation {
             plural(recording.processes.len(), "file"),
             plural(HumanCount(states), "state"),
         ));
-        lines.extend_from_slice(&recording.notes);
-
-        let uncompared: Vec<&str> = uncompared.iter().map(String::as_str).collect();
-        lines.extend(not_evaluated(&uncompared, "logged, but the action has no such field"));
-        lines.extend(not_evaluated(&Vec::from_iter(taken.unevaluated), "only a search decides these claims"));
+        lines.extend_from_slice(&validation.caveats);
 
         validation.trace = stop.map(|stop| to_trace(model, recording, &stop, &validation.lines[0]));
         validation
@@ -108,7 +109,7 @@ impl Validation {
         self.verdict = Verdict::Unknown;
         self.lines
             .push(format!("Unknown: the budget ran out before {} was explained.", recording.location(event)));
-        self.lines.push(format!("  event    {}", recording.event(event).summary()));
+        self.describe(recording, stop);
         self.lines.push("Log more fields, steps or messages, or raise the budget.".to_owned());
     }
 
@@ -123,14 +124,7 @@ impl Validation {
         });
 
         self.lines.push(format!("Rejected: no action explains {}.", recording.location(misfit.event)));
-        self.lines.push(format!("  event    {}", event.summary()));
-        if let Some(nearest) = &misfit.nearest {
-            self.lines.push(format!("  nearest  {nearest}"));
-        }
-        self.lines.push(format!("  why not  {}", misfit.reason));
-        if let Some(last) = stop.steps.last() {
-            self.lines.push(format!("  state    {}", shortened(&show(&last.state.clone().into()), 200)));
-        }
+        self.describe(recording, stop);
 
         for other in &stop.concurrent {
             let summary = recording.event(*other).summary();
@@ -138,6 +132,25 @@ impl Validation {
                 "The concurrent event {} does not fit either: {summary}",
                 recording.location(*other)
             ));
+        }
+
+        if stop.is_reduced {
+            self.lines.push(format!(
+"Reduction: concurrent events were taken as independent, because {} that swap every pair of them \
+                 agree. Set a budget to try every order.",
+plural(recording.processes.len(), "order")));
+        }
+    }
+
+    fn describe(&mut self, recording: &Recording, stop: &Stop) {
+        let misfit = &stop.misfit;
+        self.lines.push(format!("  event    {}", recording.event(misfit.event).summary()));
+        if let Some(nearest) = &misfit.nearest {
+            self.lines.push(format!("  nearest  {nearest}"));
+        }
+        self.lines.push(format!("  why not  {}", misfit.reason));
+        if let Some(last) = stop.steps.last() {
+            self.lines.push(format!("  state    {}", shortened(&show(&last.state.clone().into()), 200)));
         }
     }
 }

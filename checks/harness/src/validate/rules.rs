@@ -4,7 +4,7 @@ use crate::refine::Walk;
 use crate::stated::{self, titled};
 use quorate_spec::{Claim, Kind, Shape, Spec, Truth};
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
 /// Why an event is not accepted.
@@ -36,6 +36,8 @@ pub struct Taken {
     pub(super) count: u64,
     /// The claims that one unfinished run cannot decide.
     pub(super) unevaluated: BTreeSet<&'static str>,
+    /// For each of the other claims, whether it has applied to a state or a step.
+    pub(super) is_triggered: BTreeMap<&'static str, bool>,
     /// The actions as text, while a trace is recorded.
     pub(super) texts: Option<Vec<String>>,
 }
@@ -44,7 +46,7 @@ pub struct Taken {
 pub struct Rules<M: Spec> {
     pub(super) model: M,
     claims: Vec<Claim<M>>,
-    pub(super) unevaluated: Vec<&'static str>,
+    unevaluated: Vec<&'static str>,
 }
 
 impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
@@ -69,16 +71,43 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
         let mut walk = Walk::new(&self.model, &self.claims, Cow::Borrowed(&*state));
         walk.take(action.clone());
         let next = self.finish(walk);
-        *state = next.map_err(|reason| Objection::new(&action, self.explain(state, &action, reason)))?;
+        let next = next.map_err(|reason| Objection::new(&action, self.explain(state, &action, reason)))?;
 
+        self.note_step(state, &action, &next, taken);
+        *state = next;
+        Ok(())
+    }
+
+    /// Counts the initial state of a run.
+    pub(super) fn note_start(&self, state: &M::State, taken: &mut Taken) {
+        taken.unevaluated.extend(&self.unevaluated);
+        for claim in &self.claims {
+            taken.is_triggered.insert(claim.id(), claim.at_state(&self.model, state) == Truth::Holds);
+        }
+    }
+
+    /// Counts a step of a run.
+    pub(super) fn note_step(
+        &self,
+        before: &M::State,
+        action: &M::Action,
+        after: &M::State,
+        taken: &mut Taken,
+    ) {
         taken.count += 1;
-        if taken.kinds.insert(self.model.kind(&action)) {
+        if taken.kinds.insert(self.model.kind(action)) {
             taken.unevaluated.extend(&self.unevaluated);
         }
         if let Some(texts) = &mut taken.texts {
             texts.push(format!("{action:?}"));
         }
-        Ok(())
+
+        for claim in &self.claims {
+            let is_triggered = taken.is_triggered.entry(claim.id()).or_default();
+            *is_triggered = *is_triggered
+                || claim.at_state(&self.model, after) == Truth::Holds
+                || claim.over_step(&self.model, before, action, after) == Truth::Holds;
+        }
     }
 
     /// The state after an action that the model lists in `state`.

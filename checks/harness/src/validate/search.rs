@@ -2,17 +2,18 @@
 //!
 //! A *candidate* is a state of the model together with a position in each file. Missing fields, unlogged steps and
 //! concurrent events each give a candidate several successors. The search always extends the candidate that explains
-//! most events, so it accepts a correct run without trying every order. It rejects only when no candidate is left.
+//! most events, so it accepts a correct run without trying every order. It rejects when no candidate is left, or
+//! when it has long been stuck at an event to which the order of the others makes no difference.
 
+use super::arguments::Arguments;
+use super::independence::Independence;
+use super::matcher::{Matcher, Successor};
 use super::nearest;
 use super::outcome::{Outcome, SHOWN_STEPS, Shown, Stop};
-use super::pattern::{Pattern, kind_named};
-use super::recording::{EventId, InputError, Recording};
-use super::rules::Rules;
+use super::recording::{EventId, InputError};
 use crate::engine::fingerprint;
 use crate::steps;
-use crate::trace::Form;
-use quorate_spec::{Kind, Spec};
+use quorate_spec::Spec;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
 use std::fmt::Debug;
@@ -20,6 +21,35 @@ use std::hash::Hash;
 
 /// The nearest action is looked for in this many of the candidates that explain most events.
 const MAX_FURTHEST: usize = 64;
+
+/// The search is stuck after it has extended this many candidates without progress, and at least one for each event.
+const STUCK_AFTER: usize = 4_096;
+
+/// With fewer candidates than this for each event that it goes back, the search will soon end by itself.
+const STUCK_WIDTH: usize = 8;
+
+/// The work since the search last explained a further event.
+#[derive(Default)]
+struct Backtracking {
+    candidates: usize,
+    /// The most events that it has gone back.
+    depth: usize,
+    is_stuck: bool,
+}
+
+impl Backtracking {
+    /// Counts a candidate that is `depth` events behind. Returns `true` at most once.
+    fn gets_stuck(&mut self, depth: usize, events: usize) -> bool {
+        if self.is_stuck {
+            return false;
+        }
+
+        self.candidates += 1;
+        self.depth = self.depth.max(depth);
+        self.is_stuck = self.candidates >= STUCK_AFTER.max(events).max(STUCK_WIDTH * self.depth);
+        self.is_stuck
+    }
+}
 
 struct Candidate<S> {
     state: S,
@@ -46,12 +76,7 @@ enum Origin<M: Spec> {
 type Priority = (Reverse<usize>, usize, usize);
 
 struct Search<'a, M: Spec> {
-    rules: &'a Rules<M>,
-    form: &'a Form<M>,
-    recording: &'a Recording,
-    /// By process, the pattern of each event and its index in the recording's order.
-    patterns: Vec<Vec<(Pattern, usize)>>,
-    unlogged: Vec<Kind>,
+    matcher: &'a Matcher<'a, M>,
     visited: HashSet<u128>,
     origins: Vec<Origin<M>>,
     queue: BTreeMap<Priority, Candidate<M::State>>,
@@ -61,20 +86,14 @@ struct Search<'a, M: Spec> {
 }
 
 pub(super) fn validate<M: Spec<State: Clone + Hash, Action: Clone + Debug>>(
-    rules: &Rules<M>,
-    form: &Form<M>,
-    recording: &Recording,
-    unlogged: &[String],
+    matcher: &Matcher<'_, M>,
     budget: u64,
+    tries_every_order: bool,
 ) -> Result<Outcome, InputError> {
-    let kinds = rules.model.kinds();
-    let start = vec![0; recording.processes.len()];
+    let rules = &matcher.subject.rules;
+    let start = vec![0; matcher.recording.processes.len()];
     let mut search = Search {
-        rules,
-        form,
-        recording,
-        patterns: patterns(recording, &kinds)?,
-        unlogged: unlogged_kinds(unlogged, &kinds)?,
+        matcher,
         visited: HashSet::new(),
         origins: Vec::new(),
         queue: BTreeMap::new(),
@@ -92,103 +111,83 @@ pub(super) fn validate<M: Spec<State: Clone + Hash, Action: Clone + Debug>>(
         return Err(InputError("the model has no initial state".to_owned()));
     }
 
-    Ok(search.run(budget))
+    Ok(search.run(budget, !tries_every_order && start.len() > 1))
 }
 
-fn patterns(recording: &Recording, kinds: &[Kind]) -> Result<Vec<Vec<(Pattern, usize)>>, InputError> {
-    let mut patterns: Vec<_> = recording.processes.iter().map(|_| Vec::new()).collect();
-    for (rank, id) in recording.order.iter().enumerate() {
-        let pattern = Pattern::new(recording.event(*id).fields(), kinds);
-        patterns[id.process].push((pattern.map_err(|cause| recording.error(*id, cause))?, rank));
-    }
-    Ok(patterns)
-}
-
-fn unlogged_kinds(names: &[String], kinds: &[Kind]) -> Result<Vec<Kind>, InputError> {
-    let named: Result<_, _> = names.iter().map(|name| kind_named(name, kinds)).collect();
-    named.map_err(|cause| InputError(format!("unlogged: {cause}")))
+/// Why a search ends without a run that explains all events.
+#[derive(Clone, Copy, PartialEq)]
+enum End {
+    Exhausted,
+    Cut,
+    /// No other order is expected to explain this event.
+    Reduced(EventId),
 }
 
 impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
-    fn run(&mut self, budget: u64) -> Outcome {
-        while let Some((_, candidate)) = self.queue.pop_first() {
-            if candidate.explained() == self.recording.order.len() {
-                return self.outcome(&candidate, None);
-            }
+    fn run(&mut self, budget: u64, may_reduce: bool) -> Outcome {
+        let events = self.matcher.recording.order.len();
+        let mut independence = Independence { matcher: self.matcher, budget };
+        let mut backtracking = Backtracking::default();
 
+        while let Some((_, candidate)) = self.queue.pop_first() {
+            if candidate.explained() == events {
+                return self.replay(&candidate, 0).0;
+            }
             if self.origins.len() as u64 >= budget {
                 self.note_furthest(candidate);
-                return self.stop(true);
+                return self.stop(End::Cut);
             }
+
+            if candidate.explained() > self.most_explained() {
+                backtracking = Backtracking::default();
+            }
+            let depth = self.most_explained().saturating_sub(candidate.explained());
             self.extend(&candidate);
             self.note_furthest(candidate);
+
+            if may_reduce
+                && backtracking.gets_stuck(depth, events)
+                && let Some(event) = self.impossible_event(&mut independence)
+            {
+                return self.stop(End::Reduced(event));
+            }
         }
-        self.stop(false)
+        self.stop(End::Exhausted)
     }
 
-    fn pattern(&self, id: EventId) -> &Pattern {
-        &self.patterns[id.process][id.index].0
-    }
-
-    fn ready(&self, candidate: &Candidate<M::State>) -> Vec<EventId> {
-        let mut ready = self.recording.ready(&candidate.positions);
-        ready.sort_unstable_by_key(|id| self.patterns[id.process][id.index].1);
+    /// A next event that no candidate has explained, and that does not depend on the order of the others.
+    fn impossible_event(&self, independence: &mut Independence<'_, M>) -> Option<EventId> {
+        let positions = &self.furthest.first()?.positions;
+        let mut ready = self.matcher.ready(positions).into_iter();
         ready
+            .find(|event| event.index >= self.reached[event.process] && independence.holds(positions, *event))
     }
 
     /// Adds the successors of a candidate.
     fn extend(&mut self, from: &Candidate<M::State>) {
-        let model = &self.rules.model;
-        let ready = self.ready(from);
+        let matcher = self.matcher;
+        let ready = matcher.ready(&from.positions);
 
         // An event that only sends or receives disables nothing, so no other order needs to be tried.
-        let is_link =
-            |id: &&EventId| self.pattern(**id).kind.is_none() && !self.pattern(**id).observes_state();
-        if let Some(link) = ready.iter().find(is_link) {
-            return self.explain(from, *link, None, from.state.clone());
+        if let Some(link) = ready.iter().find(|event| matcher.pattern(**event).is_link()) {
+            return self.explain(from, *link, (None, from.state.clone()));
         }
 
-        let offers = steps::offers(model, &from.state);
+        let offers = steps::offers(matcher.model, &from.state);
         for event in ready {
-            let Some(kind) = self.pattern(event).kind else {
-                self.explain(from, event, None, from.state.clone());
-                continue;
-            };
-
-            for action in offers.iter().filter(|action| model.kind(action) == kind) {
-                if self.pattern(event).action_differences(&self.form.picks(model, action)).is_empty()
-                    && let Ok(next) = self.rules.after(&from.state, action)
-                {
-                    self.explain(from, event, Some(action.clone()), next);
-                }
+            for successor in matcher.explanations(&from.state, &offers, event) {
+                self.explain(from, event, successor);
             }
         }
 
-        for action in offers {
-            if self.unlogged.contains(&model.kind(&action))
-                && let Ok(next) = self.rules.after(&from.state, &action)
-            {
-                let origin = Origin::Step { parent: from.origin, event: None, action: Some(action) };
-                self.add(next, from.positions.clone(), from.unlogged_steps + 1, origin);
-            }
+        for (action, next) in matcher.unlogged_steps(&from.state, offers) {
+            let origin = Origin::Step { parent: from.origin, event: None, action };
+            self.add(next, from.positions.clone(), from.unlogged_steps + 1, origin);
         }
     }
 
-    /// Adds the candidate that explains `event` by `action`, unless the event has observed another state than `next`.
-    fn explain(
-        &mut self,
-        from: &Candidate<M::State>,
-        event: EventId,
-        action: Option<M::Action>,
-        next: M::State,
-    ) {
-        let pattern = self.pattern(event);
-        if pattern.observes_state()
-            && !pattern.state_differences(&(self.form.state)(&self.rules.model, &next)).is_empty()
-        {
-            return;
-        }
-
+    /// Adds the candidate that explains `event` by this step.
+    fn explain(&mut self, from: &Candidate<M::State>, event: EventId, (action, next): Successor<M>) {
         let mut positions = from.positions.clone();
         positions[event.process] += 1;
         self.reached[event.process] = self.reached[event.process].max(event.index + 1);
@@ -207,8 +206,12 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
         self.queue.insert((Reverse(candidate.explained()), unlogged_steps, candidate.origin), candidate);
     }
 
+    fn most_explained(&self) -> usize {
+        self.furthest.first().map_or(0, Candidate::explained)
+    }
+
     fn note_furthest(&mut self, candidate: Candidate<M::State>) {
-        let most = self.furthest.first().map_or(0, Candidate::explained);
+        let most = self.most_explained();
         if candidate.explained() > most {
             self.furthest.clear();
         }
@@ -218,28 +221,38 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
     }
 
     /// Finds the event to report: one that no candidate has explained if possible, and the nearest to fitting.
-    fn stop(&self, is_cut: bool) -> Outcome {
+    fn stop(&self, end: End) -> Outcome {
         let mut misfits = Vec::new();
         for candidate in &self.furthest {
-            for event in self.ready(candidate) {
-                let (distance, misfit) =
-                    nearest::find(self.rules, self.form, &candidate.state, event, self.pattern(event));
+            for event in self.matcher.ready(&candidate.positions) {
+                let (distance, misfit) = nearest::find(self.matcher, &candidate.state, event);
                 let is_explained_elsewhere = event.index < self.reached[event.process];
-                misfits.push(((is_explained_elsewhere, distance), candidate, misfit));
+                misfits.push((
+                    (end != End::Reduced(event), is_explained_elsewhere, distance),
+                    candidate,
+                    misfit,
+                ));
             }
         }
 
         let best = misfits.into_iter().min_by_key(|(order, ..)| *order);
         let (_, candidate, misfit) = best.expect("an unfinished candidate has a next event");
-        let mut concurrent = self.ready(candidate);
+        let mut concurrent = self.matcher.ready(&candidate.positions);
         concurrent.retain(|event| *event != misfit.event);
 
-        let mut steps = self.replay(candidate);
-        let state = self.form.vars(&self.rules.model, &candidate.state);
+        let (outcome, mut steps) = self.replay(candidate, SHOWN_STEPS + 1);
+        let state = self.matcher.subject.form.vars(self.matcher.model, &candidate.state);
         steps.push(Shown { event: Some(misfit.event), actions: Vec::new(), state });
 
-        let stop = Stop { is_cut, explained: candidate.explained(), misfit, concurrent, steps };
-        self.outcome(candidate, Some(stop))
+        let stop = Stop {
+            is_cut: end == End::Cut,
+            is_reduced: matches!(end, End::Reduced(_)),
+            explained: candidate.explained(),
+            misfit,
+            concurrent,
+            steps,
+        };
+        Outcome { stop: Some(stop), ..outcome }
     }
 
     /// The origins of a candidate and of its ancestors, the newest first.
@@ -250,30 +263,12 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
         })
     }
 
-    fn outcome(&self, candidate: &Candidate<M::State>, stop: Option<Stop>) -> Outcome {
-        let model = &self.rules.model;
-        let mut outcome =
-            Outcome { kinds: model.kinds(), states: self.origins.len() as u64, stop, ..Outcome::default() };
-        outcome.taken.unevaluated.extend(&self.rules.unevaluated);
-
-        for origin in self.ancestry(candidate) {
-            let Origin::Step { event, action: Some(action), .. } = origin else { continue };
-            let kind = model.kind(action);
-            outcome.taken.kinds.insert(kind);
-
-            if let Some(event) = event {
-                for field in self.pattern(*event).uncompared(&self.form.picks(model, action)) {
-                    outcome.uncompared.insert(format!("{kind}.{field}"));
-                }
-            }
-        }
-        outcome
-    }
-
-    /// The last steps of a candidate's run, with their states.
-    fn replay(&self, candidate: &Candidate<M::State>) -> Vec<Shown> {
-        let model = &self.rules.model;
+    /// Follows a candidate's run. Returns what it has checked, and its `last` steps with their states.
+    fn replay(&self, candidate: &Candidate<M::State>, last: usize) -> (Outcome, Vec<Shown>) {
+        let Matcher { model, subject, .. } = *self.matcher;
         let ancestry: Vec<_> = self.ancestry(candidate).collect();
+        let mut outcome =
+            Outcome { kinds: model.kinds(), states: self.origins.len() as u64, ..Outcome::default() };
         let mut state = candidate.state.clone();
         let mut shown = Vec::new();
 
@@ -282,20 +277,50 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
                 Origin::Step { event, action, .. } => (*event, action.as_ref()),
                 Origin::Initial(initial) => {
                     state = M::State::clone(initial);
+                    subject.rules.note_start(&state, &mut outcome.taken);
                     (None, None)
                 }
             };
-            if let Some(action) = action {
-                state = model
-                    .next_state(&state, action.clone())
-                    .expect("expected `next_state` to be a pure function");
-            }
 
-            if steps_left <= SHOWN_STEPS {
+            if let Some(action) = action {
+                let next = model.next_state(&state, action.clone());
+                let next = next.expect("expected `next_state` to be a pure function");
+                subject.rules.note_step(&state, action, &next, &mut outcome.taken);
+                state = next;
+            }
+            self.note_gaps(event, action, &mut outcome);
+
+            if steps_left < last {
                 let actions = Vec::from_iter(action.map(|action| model.format_action(action)));
-                shown.push(Shown { event, actions, state: self.form.vars(model, &state) });
+                shown.push(Shown { event, actions, state: subject.form.vars(model, &state) });
             }
         }
-        shown
+        (outcome, shown)
+    }
+
+    /// Records what a step leaves unchecked.
+    fn note_gaps(&self, event: Option<EventId>, action: Option<&M::Action>, outcome: &mut Outcome) {
+        let matcher = self.matcher;
+        match (event, action) {
+            (None, None) => {}
+            (None, Some(action)) => *outcome.assumed.entry(matcher.model.kind(action)).or_default() += 1,
+            (Some(event), None) => {
+                for field in matcher.pattern(event).uncompared(&Arguments::default()) {
+                    outcome.uncompared.insert(format!("{field} without an action"));
+                }
+            }
+            (Some(event), Some(action)) => {
+                let kind = matcher.model.kind(action);
+                let value = matcher.value(event, action);
+                let arguments = Arguments::of(&value);
+
+                for field in matcher.pattern(event).uncompared(&arguments) {
+                    outcome.uncompared.insert(format!("{kind}.{field}"));
+                }
+                for field in matcher.pattern(event).missing(&arguments) {
+                    *outcome.missing.entry(format!("{kind}.{field}")).or_default() += 1;
+                }
+            }
+        }
     }
 }

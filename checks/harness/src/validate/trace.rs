@@ -1,7 +1,8 @@
 //! The trace of a run that is not accepted. Each file is a lane, and the last step is the unexplained event.
 
+use super::line::shortened;
 use super::outcome::{Shown, Stop};
-use super::recording::{EventId, Recording, shortened};
+use super::recording::{EventId, Recording};
 use crate::trace::states::States;
 use crate::trace::{
     ACTION_TAKEN, CheckInfo, Delivery, Harness, Lane, Message, PICKS, PropertyRow, SCHEMA, Step, Trace,
@@ -140,7 +141,7 @@ impl Builder {
     fn step_of(&mut self, recording: &Recording, id: EventId) -> Step {
         let index = self.steps.len();
         let event = recording.event(id);
-        let fields = event.fields();
+        let fields = event.parsed().fields;
         let text = |name: &str| fields.get(name).and_then(Value::as_str);
 
         let mut step = Step {

@@ -8,6 +8,7 @@ pub(super) fn untyped_form(has_marks: bool, has_beside: bool, fidelity: &'static
     Form {
         names: |model: &Untyped| model.0.names(),
         state: |model: &Untyped, state| model.0.state_value(state),
+        named_state: |model: &Untyped, state| model.0.named_state_value(state),
         written: |_| None,
         action: |model: &Untyped, action| model.0.action_value(action),
         event: |model: &Untyped, action| model.0.event(action),

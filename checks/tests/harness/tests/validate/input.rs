@@ -23,7 +23,7 @@ fn bad_input_names_the_file_the_line_and_the_cause() {
 
 #[test]
 fn a_run_without_events_is_not_accepted() {
-    for line in ["", r#"{"event": "Lock"}"#, r#"{"send": 1}"#] {
+    for line in ["", "a banner", r#"{"event": "Lock"}"#, r#"{"send": 1}"#] {
         let error = try_validate(&mutex(), &[&[line]]).unwrap_err().to_string();
         assert!(error.contains("found none"), "{error}");
     }
@@ -50,4 +50,15 @@ fn the_json_of_tracing_is_read_and_other_lines_are_counted() {
     let validation = accepted(&mutex(), &[&[other, event, UNLOCK_1]]);
     assert!(validation.to_string().contains("Skipped 1 line of"), "{validation}");
     assert_eq!(rejected(&mutex(), &[&[other, event, UNLOCK_0]]).line, 3);
+}
+
+#[test]
+fn an_id_that_two_files_send_is_ambiguous() {
+    let send = r#"{"send": "m"}"#;
+    let error = try_validate(&mutex(), &[&[LOCK_0, send], &[send]]).unwrap_err().to_string();
+    assert!(error.contains("p1:1: the message id \"m\" is ambiguous") && error.contains("p0:2"), "{error}");
+
+    // A retransmission, a duplicate and a broadcast are not.
+    let receive = r#"{"receive": "m"}"#;
+    accepted(&mutex(), &[&[LOCK_0, send, send], &[receive, receive], &[receive]]);
 }

@@ -1,8 +1,12 @@
 //! Trace validation, with the model of a mutex.
 
+mod caveats;
 mod command;
+mod drawn;
 mod input;
-mod random;
+mod logs;
+mod mapped;
+mod orders;
 mod values;
 mod verdicts;
 
@@ -75,6 +79,9 @@ impl Spec for Mutex {
         claims.always_step("brief", "no tick while held", |_, before, action, _| {
             *action != Action::Tick || before.holder.is_none()
         });
+        claims
+            .always("early", "the clock does not overflow", |_, state| state.ticks < u64::MAX)
+            .when(|_, state| state.ticks > 0);
         claims.sometimes("held", "the mutex is held", |_, state| state.holder.is_some());
     }
 
@@ -121,4 +128,12 @@ fn rejected(validator: &Validator, processes: &[&[&str]]) -> Unexplained {
     let validation = try_validate(validator, processes).unwrap();
     let Verdict::Rejected(unexplained) = validation.verdict else { panic!("{validation}") };
     unexplained
+}
+
+#[track_caller]
+fn assert_named(validation: &Validation, caveat: &str) {
+    assert!(
+        validation.caveats.iter().any(|line| line.contains(caveat)),
+        "expected {caveat:?} in\n{validation}"
+    );
 }

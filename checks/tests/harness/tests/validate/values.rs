@@ -62,6 +62,16 @@ fn a_value_matches_its_json_and_its_debug_text() {
         ("{1, 2}", "[2, 1]", "[1, 1]"),
         ("{1: 5, 2: 6}", r#"{"2": 6, "1": 5}"#, r#"{"1": 5}"#),
         ("{}", "{}", "[1]"),
+        ("{1}", "[1]", "{}"),
+        ("[1]", "[1]", "{}"),
+        ("1", "1", "{}"),
+        ("Point { x: 1 }", r#"{"x": 1}"#, "{}"),
+        ("Idle", r#""Idle""#, "[]"),
+        ("Some({1: 5, 2: 6})", r#"{"1": 5, "2": 6}"#, r#"{"1": 5}"#),
+        ("Err(1)", r#""Err(1)""#, r#""Ok(1)""#),
+        ("Some(1.5s)", r#""Some(1.5s)""#, r#""Some(2s)""#),
+        // serde writes a set of newtypes as a list of their contents.
+        ("[2, 1]", r#""{Id(1), Id(2)}""#, r#""[Id(1), Id(2)]""#),
     ];
 
     for (value, same, other) in cases {
@@ -79,4 +89,11 @@ fn a_dotted_name_selects_a_part() {
 
     let reason = rejected(&validator, &[&[r#"{"state.value.b": 5}"#]]).reason;
     assert_eq!(reason, "`state.value.b` is 5 in the event, but absent in the model");
+}
+
+#[test]
+fn the_debug_text_of_a_state_includes_its_name() {
+    let validator = Validator::new(Constant("1"));
+    accepted(&validator, &[&[r#"{"state": "State { value: 1 }"}"#]]);
+    rejected(&validator, &[&[r#"{"state": "Other { value: 1 }"}"#]]);
 }

@@ -114,3 +114,12 @@ fn ten_times_the_events_take_at_most_eleven_times_the_steps() {
         assert!(long <= 11 * short, "{short} steps for {events} events, and {long} for ten times as many");
     }
 }
+
+#[test]
+fn an_unknown_run_has_the_nearest_action_and_the_reason() {
+    let validator = mutex().unlogged(["Tick"]).budget(50);
+    let report = try_validate(&validator, &[&[LOCK_0, LOCK_1]]).unwrap().to_string();
+    for line in ["Unknown: ", "nearest  Lock { client: 1 }", "why not  client 0 holds the mutex"] {
+        assert!(report.contains(line), "{report}");
+    }
+}

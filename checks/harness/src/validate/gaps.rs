@@ -1,0 +1,61 @@
+//! The lines of a report that say what the validation left unchecked.
+
+use super::causality::unordered_pairs;
+use super::outcome::Outcome;
+use super::recording::Recording;
+use crate::plural::plural;
+use crate::stated::not_evaluated;
+use quorate_spec::words::list;
+
+/// A report names this many pairs of unordered files, and counts the rest.
+const NAMED_PAIRS: usize = 3;
+
+pub(super) fn caveats(recording: &Recording, outcome: &Outcome) -> Vec<String> {
+    let mut lines = recording.notes.clone();
+
+    let uncompared: Vec<&str> = outcome.uncompared.iter().map(String::as_str).collect();
+    lines.extend(not_evaluated(&uncompared, "logged, but the action has no such field"));
+    let unevaluated = Vec::from_iter(outcome.taken.unevaluated.iter().copied());
+    lines.extend(not_evaluated(&unevaluated, "only a search decides these claims"));
+
+    // The others weaken only an acceptance.
+    if outcome.stop.is_some() {
+        return lines;
+    }
+
+    let untriggered = outcome.taken.is_triggered.iter().filter(|(_, is_triggered)| !**is_triggered);
+    lines.extend(not_evaluated(
+        &Vec::from_iter(untriggered.map(|(id, _)| *id)),
+        "never triggered in this run",
+    ));
+
+    if !outcome.missing.is_empty() {
+        let fields =
+            outcome.missing.iter().map(|(field, count)| format!("{field} in {}", plural(count, "event")));
+        lines.push(format!("Not logged, so any value was accepted: {}.", list(fields)));
+    }
+    if !outcome.assumed.is_empty() {
+        let total = plural(outcome.assumed.values().sum::<usize>(), "unlogged step");
+        let kinds = outcome.assumed.iter().map(|(kind, count)| format!("{kind} ×{count}"));
+        lines.push(format!("Assumed {total}: {}.", list(kinds)));
+    }
+
+    lines.extend(unordered(recording));
+    lines
+}
+
+fn unordered(recording: &Recording) -> Option<String> {
+    let pairs = unordered_pairs(recording);
+    let name = |process: usize| recording.processes[process].file.display();
+
+    let mut named = Vec::new();
+    for (one, other) in pairs.iter().take(NAMED_PAIRS) {
+        named.push(format!("{} and {}", name(*one), name(*other)));
+    }
+    if pairs.len() > NAMED_PAIRS {
+        named.push(plural(pairs.len() - NAMED_PAIRS, "more pair"));
+    }
+
+    let advice = "Steps that overlap go unnoticed unless `send` and `receive` link them.";
+    (!named.is_empty()).then(|| format!("Nothing orders these files: {}. {advice}", named.join("; ")))
+}
