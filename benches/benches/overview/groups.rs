@@ -1,7 +1,7 @@
 //! The criterion groups of benches, and what each group measures.
 
 /// The name of each group in criterion, and the work that it times.
-pub(super) const GROUPS: [(&str, &str); 10] = [
+pub(super) const GROUPS: [(&str, &str); 11] = [
     (
         "node/latency",
         "One operation at a follower of three servers in one thread. Nothing is encoded or synced.",
@@ -17,6 +17,10 @@ pub(super) const GROUPS: [(&str, &str); 10] = [
         "A complete search of stateright's Paxos register with 3 clients: 1,194,428 large states.",
     ),
     ("engine/validate", "Trace validation of three files with unlogged steps, by the number of events."),
+    (
+        "engine/validate-cluster",
+        "Ten linked files of 370 events each, without and with one impossible value.",
+    ),
     (
         "paxos/decided",
         "Three replicas in one thread decide 10,000 commands, by the number in flight. Nothing is synced.",

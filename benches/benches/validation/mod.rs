@@ -1,4 +1,6 @@
-//! Trace validation of runs of growing length.
+//! Trace validation of runs of growing length, and of a sound and a damaged run of ten processes.
+
+mod cluster;
 
 use criterion::{BenchmarkId, Criterion, SamplingMode, Throughput};
 use quorate::prelude::{Claims, Kind, Model, Spec};
@@ -71,6 +73,32 @@ fn record(events: usize) -> Vec<PathBuf> {
 }
 
 pub(crate) fn bench(criterion: &mut Criterion) {
+    lengths(criterion);
+    ten_files(criterion);
+}
+
+fn ten_files(criterion: &mut Criterion) {
+    let validator = Validator::new(cluster::Cluster);
+    let mut group = criterion.benchmark_group("engine/validate-cluster");
+    group.sample_size(10).sampling_mode(SamplingMode::Flat);
+
+    for (name, is_damaged) in [("accepted", false), ("rejected", true)] {
+        let files = cluster::record(is_damaged);
+        let (server, line) = cluster::DAMAGED;
+        group.bench_function(name, |bencher| {
+            bencher.iter(|| match validator.validate(&files).map(|run| run.verdict) {
+                Ok(Verdict::Accepted) if !is_damaged => {}
+                Ok(Verdict::Rejected(event)) if is_damaged => {
+                    assert_eq!((&event.file, event.line), (&files[server], line))
+                }
+                other => panic!("expected the run to be {name}, found {other:?}"),
+            });
+        });
+    }
+    group.finish();
+}
+
+fn lengths(criterion: &mut Criterion) {
     let validator = Validator::new(Lease).unlogged(["Expire"]);
     let mut group = criterion.benchmark_group("engine/validate");
     group.sample_size(10).sampling_mode(SamplingMode::Flat);
