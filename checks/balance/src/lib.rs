@@ -9,7 +9,7 @@
 //! | `catalog` | replicated | nodes, services, checks, keys and sessions (`records` in results); refines the model `catalog` |
 //! | `legacy` | both | the superseded registry, keys and blocking queries |
 //!
-//! The folders `refine/` map the production code to the models, and no other folder uses both. The package in
+//! The modules `refine` map the production code to the models, and no other module uses both. The package in
 //! `checks/models` checks the models alone.
 //!
 //! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see

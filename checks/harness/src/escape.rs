@@ -55,7 +55,7 @@ pub fn file_name(parts: &[&str]) -> String {
         name.pop();
     }
     let shown = name.trim_start_matches('.');
-    format!("{shown}-{}", &crate::trace::digest(&text)[..8])
+    format!("{shown}-{}", &blake3::hash(text.as_bytes()).to_hex()[..8])
 }
 
 #[cfg(test)]

@@ -62,7 +62,7 @@ pub fn fingerprint<T: Hash + ?Sized>(value: &T) -> u128 {
 
 /// A bijection on 128-bit values whose high output bits depend on all bits of `packed`. It turns a packed state
 /// into a well-distributed fingerprint without collisions.
-pub(super) fn scatter(packed: u128) -> u128 {
+pub(crate) fn scatter(packed: u128) -> u128 {
     let folded = packed ^ (packed >> 67);
     let spread = folded.wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
     let folded = spread ^ (spread >> 71);

@@ -35,7 +35,7 @@
 //! assert!(!steps::is_end(&Count, &3), "only the boundary stops the run here");
 //! ```
 
-use crate::engine::fingerprint;
+use crate::fingerprint::fingerprint;
 use quorate_spec::Spec;
 use stateright::Model;
 use std::hash::Hash;

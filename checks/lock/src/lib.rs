@@ -7,7 +7,7 @@
 //! | `service` | replicated | the tree and the locks together: guarded writes, several locks, lock-delays, access lists, limits and rollbacks |
 //! | `legacy` | machines | the superseded front end and session expiry, with the production client |
 //!
-//! The folders `refine/` map the production code to the models, and no other folder uses both. The package in
+//! The modules `refine` map the production code to the models, and no other module uses both. The package in
 //! `checks/models` checks the models alone.
 //!
 //! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see

@@ -5,8 +5,8 @@
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `server.rs`, `disk.rs` | the production node, which also announces what the history needs; a disk that deletes what a checkpoint allows |
-//! | `client.rs` | a client that follows a script, or the requests of a random run |
+//! | `server/`, `disk.rs` | the production node, which also announces what the history needs; a disk that deletes what a checkpoint allows |
+//! | `client/` | a client of the tree, the locks and the catalog, which follows a script or the requests of a random run |
 //! | `history/` | the chosen log, the traffic of each connection, and the drift of the clocks |
 //! | `property.rs` | the properties |
 //! | `start.rs` | the state in which every scope begins: a leader is elected, and sessions are open |

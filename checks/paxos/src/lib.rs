@@ -6,8 +6,8 @@
 //! | `server` | machine | the server, which executes the log for clients; it refines the model `agreed` |
 //! | `channel` | shared value | the request channel through which threads reach a machine; loom checks it, in `checks/tests/loom/tests/channel.rs` |
 //!
-//! `refine/` holds the mappings from the core to the models, and is the only folder that uses both:
-//! `refine/log.rs` for the bare core, `refine/agreed` for the server. The package in `checks/models` checks
+//! The folders `refine/` hold the mappings from the core to the models, and no other folder uses both:
+//! `log/refine` for the bare core, `refine/agreed` for the server. The package in `checks/models` checks
 //! the models alone, and has the part of the server's mapping that all logs share.
 //!
 //! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see

@@ -5,6 +5,7 @@
 //! | `machine.rs` | the check and its instance |
 //! | `history.rs` | the history of a run, and what the registry has |
 //! | `property.rs` | the claims on timers, in addition to those of the specification |
+//! | `refine.rs` | the mapping to the model `health` |
 //! | `scopes.rs` | the bounds |
 //! | `planted.rs` | known defects |
 //! | `diagram.rs` | the status of the instance, for the explorer |
@@ -14,14 +15,12 @@ pub mod history;
 pub mod machine;
 pub mod planted;
 pub mod property;
+pub mod refine;
 pub mod scopes;
 
 pub use crate::legacy::registered;
 
-use super::{
-    PROTOCOL,
-    refine::health::{Refining, refining},
-};
+use super::PROTOCOL;
 use history::History;
 use machine::Party;
 use quorate::{
@@ -32,6 +31,7 @@ use quorate::{
     world::{Event, Scope, World, WorldModel},
 };
 use quorate_spec::Tier;
+use refine::{Refining, refining};
 
 /// Registers the exhaustive searches, the random runs and the planted defects of the health check.
 #[inline]

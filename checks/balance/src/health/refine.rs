@@ -1,6 +1,6 @@
 //! The health check refines the model `health`.
 
-use crate::health::{history::History, machine::Party, scopes};
+use super::{history::History, machine::Party, scopes};
 use quorate::{
     refine::{OnWorld, Refinement, Refines, Walk},
     world::{Observation, Scope},

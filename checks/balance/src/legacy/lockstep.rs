@@ -10,7 +10,7 @@ use quorate::lockstep::{Choices, choice_driven_for};
 #[inline]
 pub fn registry(choices: Choices, demanded: &[&str]) -> Result<(), String> {
     choice_driven_for(
-        &super::registry::refining(2, registry::scopes::requests(2, choices.longest as u64)),
+        &registry::refine::refining(2, registry::scopes::requests(2, choices.longest as u64)),
         choices,
         demanded,
     )
@@ -23,7 +23,7 @@ pub fn registry(choices: Choices, demanded: &[&str]) -> Result<(), String> {
 #[inline]
 pub fn keys(choices: Choices, demanded: &[&str]) -> Result<(), String> {
     choice_driven_for(
-        &super::keys::refining(keys::scopes::requests(choices.longest as u64)),
+        &keys::refine::refining(keys::scopes::requests(choices.longest as u64)),
         choices,
         demanded,
     )
@@ -35,5 +35,5 @@ pub fn keys(choices: Choices, demanded: &[&str]) -> Result<(), String> {
 /// If a claim is violated or not triggered; see [`choice_driven_for`].
 #[inline]
 pub fn queries(choices: Choices, demanded: &[&str]) -> Result<(), String> {
-    choice_driven_for(&super::queries::refining(queries::scopes::long()), choices, demanded)
+    choice_driven_for(&queries::refine::refining(queries::scopes::long()), choices, demanded)
 }

@@ -1,5 +1,5 @@
 //! The refinement mappings from the production code to the models, and the harnesses that make that code
-//! searchable. Only this folder and `legacy/refine/` use both production code and models.
+//! searchable. A subject with a folder of its own has its mapping there, in `refine.rs`.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -11,20 +11,20 @@
 //! | `choose/handles.rs` | the publisher and a picker in every short sequence of calls, with claims of their own |
 //! | `choose/choice.rs` | what each policy promises about one of these picks |
 //! | `dispatch.rs` | the dispatcher refines the model `dispatch` |
-//! | `health.rs` | the health check refines the model `health` |
 //! | `lockstep.rs` | long runs of the refinements, for tests |
-//! | `requests.rs` | the attempts of requests refine the model `requests` |
 //! | `schedule/claim.rs` | the schedule of smooth round robin refines the model `schedule` |
 
 pub(crate) mod catalog;
 pub mod choose;
 pub(crate) mod dispatch;
-pub mod health;
 pub mod lockstep;
-pub mod requests;
 pub mod schedule;
 
-pub use crate::legacy::refine::{keys, queries, registry};
+pub use crate::health::refine as health;
+pub use crate::legacy::keys::refine as keys;
+pub use crate::legacy::queries::refine as queries;
+pub use crate::legacy::registry::refine as registry;
+pub use crate::requests::refine as requests;
 
 #[doc(hidden)]
 pub use crate::renamed::refine::*;

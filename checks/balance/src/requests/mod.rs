@@ -5,6 +5,7 @@
 //! | `machine.rs` | a minimal proxy around the requests, and the hosts |
 //! | `history.rs` | what clients, hosts and the proxy have done |
 //! | `property.rs` | the claims on timers, in addition to those of the specification |
+//! | `refine.rs` | the mapping to the model `requests` |
 //! | `scopes.rs` | the bounds |
 //! | `planted.rs` | known defects |
 //! | `diagram.rs` | which host has each request, for the explorer |
@@ -14,12 +15,10 @@ pub mod history;
 pub mod machine;
 pub mod planted;
 pub mod property;
+pub mod refine;
 pub mod scopes;
 
-use super::{
-    PROTOCOL,
-    refine::requests::{Refining, refining},
-};
+use super::PROTOCOL;
 use history::History;
 use machine::Party;
 use quorate::{
@@ -29,6 +28,7 @@ use quorate::{
     trace::{Form, Mark},
     world::{Event, Scope, World, WorldModel},
 };
+use refine::{Refining, refining};
 
 /// Registers the exhaustive searches, the random runs and the planted defects of the retry logic.
 #[inline]

@@ -1,6 +1,6 @@
 //! The refinement mapping from the production retry logic to the model `requests`.
 
-use crate::requests::{
+use super::{
     history::{AttemptRecord, Client, History, RequestRecord},
     machine::{Party, Seen},
     scopes,

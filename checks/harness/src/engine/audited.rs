@@ -7,8 +7,8 @@
 //! states with different hashes, and `apart` is such a pair.
 
 use super::audit::Audit;
-use super::fingerprint::fingerprint;
 use super::sample::{Like, lock};
+use crate::fingerprint::fingerprint;
 use hashbrown::HashMap;
 use stateright::Model;
 use std::collections::VecDeque;

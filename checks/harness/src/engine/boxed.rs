@@ -1,8 +1,8 @@
 //! Type-erased states and actions.
 
-use super::fingerprint::fingerprint;
 use super::frontier::Queue;
 use super::sample::Like;
+use crate::fingerprint::fingerprint;
 use std::any::Any;
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};

@@ -3,7 +3,6 @@
 use super::audit::Audit;
 use super::conclude::conclude;
 use super::erased::{Casts, Typed, Watch};
-use super::fingerprint::fingerprint;
 use super::keep::{Encoded, Exact, Packed, Plain};
 use super::options::{Options, Store};
 use super::recast::Recast;
@@ -12,6 +11,7 @@ use super::shared::search_erased;
 use super::split::conclude_together;
 use super::subject::{ByProperties, BySpec, Subject};
 use super::symmetry::{Quotient, Symmetry};
+use crate::fingerprint::fingerprint;
 use quorate_spec::{Claim, Spec};
 use serde::{Serialize, de::DeserializeOwned};
 use stateright::Model;

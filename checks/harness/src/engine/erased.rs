@@ -12,15 +12,15 @@
 use super::boxed::{Action, AnyState, State, States};
 use super::deviations::Bound;
 use super::expand::{Lists, Notes, Rules, Visit};
-use super::fingerprint::fingerprint;
 use super::frontier::{Chunk, Queue};
-use super::liveness::Label;
+use super::label::Label;
 use super::options::Options;
 use super::recast::Recast;
 use super::report::Report;
 use super::subject::Subject;
 use super::table::Seen;
 use crate::expansion::Expansion;
+use crate::fingerprint::fingerprint;
 use crate::guard::quietly;
 use crate::steps::converted;
 use quorate_spec::{Claim, Claims, Fairness, Kind, OfState, OfStep, Reason, Remarks, Shape, Trigger};

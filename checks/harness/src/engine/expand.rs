@@ -13,10 +13,10 @@
 //! * A *stutter* is a step that the model declares to change nothing.
 
 use super::frontier::link;
-use super::liveness::Recording;
 use super::reach::Steps;
 use super::rebuild::{Ancestors, Policy};
 use super::recent::Recent;
+use super::recording::Recording;
 use super::sample;
 use super::subject::Subject;
 use super::table::Seen;

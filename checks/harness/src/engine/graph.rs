@@ -1,6 +1,6 @@
 //! Builds the explicit state graph of a model, for display and for checking properties of cycles.
 
-use super::fingerprint::fingerprint;
+use crate::fingerprint::fingerprint;
 use crate::steps;
 use hashbrown::HashTable;
 use stateright::Model;

@@ -9,12 +9,12 @@
 use super::audit::Audit;
 use super::audited::Audited;
 use super::expand::{Buffers, Notes, Rules, Visit};
-use super::fingerprint::{fingerprint, scatter};
 use super::frontier::{Chunk, Queue};
 use super::sample::{Like, Sample, is_always_sampled};
 use super::subject::Subject;
 use super::table::Seen;
 use crate::expansion::Expansion;
+use crate::fingerprint::{fingerprint, scatter};
 use serde::{Serialize, de::DeserializeOwned};
 use stateright::Model;
 use std::cell::RefCell;

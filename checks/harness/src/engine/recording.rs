@@ -10,8 +10,8 @@
 //! * Each thread writes a `Recording`. A state is *pending* there until its successors have ids.
 //! * A *piece* is one allocation of records in the `Graph`.
 
-use super::constraints::{Class, Label};
-use crate::engine::table::Table;
+use super::label::{Class, Label};
+use super::table::Table;
 use hashbrown::HashMap;
 
 /// A record begins within the first 2^20 bytes of a piece, so that its position fits 32 bits.
@@ -60,7 +60,7 @@ struct PendingState {
 
 /// The records that one thread writes during a level.
 #[derive(Default)]
-pub(in crate::engine) struct Recording {
+pub(super) struct Recording {
     /// The thread's number, and the number of threads. They keep the threads' label indices apart.
     thread: u32,
     threads: u32,
@@ -80,12 +80,12 @@ pub(in crate::engine) struct Recording {
 }
 
 impl Recording {
-    pub(in crate::engine) fn new(thread: usize, threads: usize) -> Recording {
+    pub(super) fn new(thread: usize, threads: usize) -> Recording {
         Recording { thread: thread as u32, threads: threads as u32, ..Recording::default() }
     }
 
     /// The index of `label`.
-    pub(in crate::engine) fn index(&mut self, label: Label) -> u32 {
+    pub(super) fn index(&mut self, label: Label) -> u32 {
         // Threads interleave their indices, so that they need no shared counter.
         let next = self.indices.len() as u32 * self.threads + self.thread;
         *self.indices.entry(label).or_insert_with_key(|label| {
@@ -96,7 +96,7 @@ impl Recording {
 
     /// Like [`Recording::index`], but usually without hashing. `kind` is a small number for the label's kind.
     #[inline]
-    pub(in crate::engine) fn index_in_kind(&mut self, kind: usize, label: Label) -> u32 {
+    pub(super) fn index_in_kind(&mut self, kind: usize, label: Label) -> u32 {
         // `recent` caches the last label of each kind, but has no room for a list of postponed actions.
         if !label.postpones.is_empty() {
             return self.index(label);
@@ -120,23 +120,23 @@ impl Recording {
 
     /// Adds a step to the state with this fingerprint.
     #[inline]
-    pub(in crate::engine) fn step(&mut self, label: u32, to: u128) {
+    pub(super) fn step(&mut self, label: u32, to: u128) {
         self.steps.push((label, Target::State(to)));
     }
 
     /// Adds a step that leaves the state unchanged.
-    pub(in crate::engine) fn stutter(&mut self, label: u32) {
+    pub(super) fn stutter(&mut self, label: u32) {
         self.steps.push((label, Target::Unchanged));
     }
 
     /// Adds a step that only a bound disables.
-    pub(in crate::engine) fn withheld(&mut self, label: u32) {
+    pub(super) fn withheld(&mut self, label: u32) {
         self.has_withheld = true;
         self.steps.push((label, Target::Withheld));
     }
 
     /// Notes whether the goal and the premise of the liveness claim `index` hold. Claims must come in order.
-    pub(in crate::engine) fn claim(&mut self, index: usize, goal: bool, premise: bool) {
+    pub(super) fn claim(&mut self, index: usize, goal: bool, premise: bool) {
         // A claim takes two bits, so four claims share a byte.
         if index.is_multiple_of(4) {
             self.flags.push(0);
@@ -147,13 +147,13 @@ impl Recording {
     }
 
     /// Assigns the steps and flags since the last call to the state `id`.
-    pub(in crate::engine) fn close(&mut self, id: u32) {
+    pub(super) fn close(&mut self, id: u32) {
         self.pending.push(PendingState { id, steps_end: self.steps.len(), flags_end: self.flags.len() });
     }
 
     /// Writes the records of the pending states. A state with a successor that is not in `table`, because the table
     /// is full, gets no record.
-    pub(in crate::engine) fn resolve(&mut self, table: &Table) {
+    pub(super) fn resolve(&mut self, table: &Table) {
         // Prefetch the bucket of every successor first, so that the memory accesses overlap.
         let mut touched = 0;
         for (_, target) in &self.steps {

@@ -8,7 +8,7 @@ use super::erased::{Comparison, Erased};
 use super::expand::{Buffers, Notes, Rules, Visit};
 use super::frontier::{Chunk, Queue};
 use super::keep::{Flaws, Keep, Plain};
-use super::liveness::Label;
+use super::label::Label;
 use super::options::{Options, Store};
 use super::report::Report;
 use super::split::conclude_together;

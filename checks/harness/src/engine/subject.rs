@@ -1,6 +1,6 @@
 //! The parts of a model that a search needs besides its transitions: claims, and kinds of actions.
 
-use super::liveness::{Class, Label};
+use super::label::{Class, Label};
 use crate::stated;
 use quorate_spec::{Claim, Fairness, Kind, Remarks, Spec};
 use stateright::Model;

@@ -20,10 +20,10 @@
 //! * Two states are *merged* if they have the same canonical form.
 
 use super::expand::Buffers;
-use super::fingerprint::fingerprint;
 use super::keep::{Flaws, Keep};
 use super::sample::{Store, lock};
 use super::subject::{BySpec, Subject};
+use crate::fingerprint::fingerprint;
 use quorate_spec::{Claim, Shape, Spec, Truth};
 use stateright::Model;
 use std::collections::BTreeSet;

@@ -1,12 +1,7 @@
 //! For refinement checks: records the specification's state next to each state of the code in a trace.
 
-use super::debug::from_debug;
-use super::diff::changes;
-use super::form::{Form, names, without_name};
-use super::format::Expected;
-use super::marks::Arrival;
-use super::tree::to_itf;
-use crate::refine::{Mapping, Mismatch, Refinement};
+use super::{Mapping, Mismatch, Refinement};
+use crate::trace::{Arrival, Expected, Form, changes, from_debug, names, to_itf, without_name};
 use serde::Serialize;
 use stateright::Model;
 use std::fmt::Debug;

@@ -28,6 +28,7 @@
 
 mod adequacy;
 mod allowed;
+mod beside;
 mod explain;
 mod index_set;
 mod lifted;

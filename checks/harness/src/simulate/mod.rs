@@ -19,14 +19,13 @@
 //! ```
 
 mod chooser;
-mod random;
 mod sample;
 mod split;
 mod spread;
 pub mod steer;
 
+pub use crate::random::Random;
 pub use chooser::{ONE_IN, Pick};
-pub use random::Random;
 pub(crate) use sample::Panicked;
 pub use sample::{Plan, Sample, Sampled, Steering, Tally, random_runs, steered_runs};
 pub(crate) use split::runs_together;

@@ -111,7 +111,7 @@ fn tree_or_debug(captured: Result<Captured, CaptureError>, value: &dyn Debug) ->
 
 /// Removes the type name that wraps a state parsed from `Debug`, so that the state's fields become the trace
 /// variables.
-pub(super) fn without_name(state: Value) -> Value {
+pub(crate) fn without_name(state: Value) -> Value {
     match state {
         Value::Object(mut whole) if whole.contains_key("tag") && whole["value"].is_object() => {
             whole.remove("value").unwrap_or_default()
@@ -175,7 +175,7 @@ fn event(action: Result<Captured, CaptureError>) -> Option<Value> {
     serde_json::to_value(action.ok()?).ok()
 }
 
-pub(super) fn names<M: Model>(_: &M) -> [&'static str; 3] {
+pub(crate) fn names<M: Model>(_: &M) -> [&'static str; 3] {
     [std::any::type_name::<M>(), std::any::type_name::<M::State>(), std::any::type_name::<M::Action>()]
 }
 

@@ -27,7 +27,7 @@
 //! | `format.rs` | the parts of a trace file |
 //! | `record.rs`, `builder.rs` | observe a model, and put the trace of a run together |
 //! | `form.rs`, `captured.rs`, `tree.rs`, `debug.rs` | turn states and actions into data |
-//! | `marks.rs`, `messages.rs`, `beside.rs` | track intervals, message deliveries and the specification's states |
+//! | `marks.rs`, `messages.rs` | track intervals and message deliveries |
 //! | `explain.rs`, `evidence.rs` | find the steps that a violation needs, and the values that cause it |
 //! | `lasso.rs` | the loop of a liveness violation, and the waits of a deadlock |
 //! | `write.rs`, `read.rs`, `json.rs`, `states.rs` | write and read files |
@@ -44,7 +44,6 @@
 //! they are written as sorted lists.
 
 mod apalache;
-mod beside;
 mod builder;
 mod captured;
 mod debug;
@@ -83,6 +82,7 @@ pub(crate) use diff::step_changes;
 pub use diff::{Change, changes, show};
 pub use error::TraceError;
 pub use form::Form;
+pub(crate) use form::{names, without_name};
 pub use format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Delivery, Evidence, Expected, Harness, Lane, Message,
     Minimised, Operation, PICKS, PropertyRow, SCHEMA, Span, Step, Trace,
@@ -91,6 +91,7 @@ pub(crate) use growth::explain_growth;
 pub(crate) use json::text as decode_text;
 pub(crate) use lasso::{ending, loop_heading};
 pub(crate) use markdown::markdown;
+pub(crate) use marks::Arrival;
 pub use marks::{Mark, MarksFn};
 pub use minimise::minimise;
 pub(crate) use plain::PlainRun;

@@ -14,6 +14,7 @@ use super::{
     Shared, World, WorldModel, digest,
     node::{self, Step, Transition},
     recorded_steps::Recorded,
+    stage,
 };
 use crate::guard::quietly;
 use quorate_machine::NodeId;
@@ -159,9 +160,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Starts a node for the first time, and records the step for the test of determinism. `writes` says when its writes
     /// become durable.
     fn boot(&self, id: NodeId, writes: node::Writes) -> Arc<Transition<M>> {
-        let blank = node::blank(self.scope(), id, &self.first_inputs);
+        let blank = stage::blank(self.scope(), id, &self.first_inputs);
         let node = Shared::new(blank.clone());
-        let stage = node::perform(self.scope(), &self.interner, id, blank, &Step::Restart, writes, None);
+        let stage = stage::perform(self.scope(), &self.interner, id, blank, &Step::Restart, writes, None);
         let booted = Arc::new(stage.finish(&node));
 
         self.repeats.record(digest(&(id, writes)), &|| {
@@ -221,7 +222,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         let mut nodes = Vec::new();
         for (id, node) in self.ids().zip(started) {
-            nodes.push(node.unwrap_or_else(|| Shared::new(node::unstarted(scope, id, &self.first_inputs))));
+            nodes.push(node.unwrap_or_else(|| Shared::new(stage::unstarted(scope, id, &self.first_inputs))));
         }
 
         World {

@@ -1,6 +1,11 @@
 //! What a node of an [extended world](super::extended) gets besides its event: a clock reading, and choices.
 
-use super::extended::{Clock, DiskFaults};
+mod clock;
+mod disk_faults;
+
+pub use clock::Clock;
+pub use disk_faults::DiskFaults;
+
 use quorate_machine::environment::{self, Entered, Environment};
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -1,12 +1,9 @@
 //! One replica in a world: its driver, its disk, and what one event does to both.
 
 mod display;
-mod stage;
-
-pub(super) use stage::{blank, perform, unstarted};
 
 use super::{
-    Observation, Persistence, Renaming, Scope, Shared, Symmetric,
+    Codec, Observation, Renaming, Shared, Symmetric,
     disk_past::{DiskPast, SharedDisk},
     idle::IdleMessages,
     incarnation::Incarnation,
@@ -26,21 +23,31 @@ use std::{
 pub trait Checkable: Machine + Clone + Eq + Hash + Debug + Send + Sync + 'static {}
 impl<M: Machine + Clone + Eq + Hash + Debug + Send + Sync + 'static> Checkable for M {}
 
+/// When a write reaches the disk.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Persistence {
+    /// Every write is durable before anything else happens.
+    Atomic,
+    /// Writes become durable at a sync, which is a separate event. A crash loses any suffix of the unsynced
+    /// writes.
+    Asynchronous,
+}
+
 /// One replica.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Node<M: Machine> {
     pub(super) ignored: IdleMessages,
     /// `None` while the replica is down.
-    driver: Option<Driver<M>>,
+    pub(super) driver: Option<Driver<M>>,
     /// The contents of its disk.
-    durable: Shared<M::Durable>,
+    pub(super) durable: Shared<M::Durable>,
     /// The unsynced writes, oldest first.
-    unsynced: VecDeque<M::Write>,
+    pub(super) unsynced: VecDeque<M::Write>,
     /// The synced bytes of the log, where the scope has a codec.
-    log: Vec<u8>,
+    pub(super) log: Vec<u8>,
     /// How many times the replica has lost its disk.
-    lost: u8,
-    incarnation: Incarnation,
+    pub(super) lost: u8,
+    pub(super) incarnation: Incarnation,
     /// Whether the machine is built, but has yet to get its first `Input::Start`.
     pub(super) is_unstarted: bool,
     pub(super) inputs: NodeInputs,
@@ -89,7 +96,7 @@ impl<M: Machine> Node<M> {
 
 impl<M: Checkable + Symmetric> Node<M> {
     /// This replica, with all node ids (including its own) permuted by `ids`.
-    pub(super) fn renamed<G>(&self, scope: &Scope<M, G>, ids: &Renaming) -> Self {
+    pub(super) fn renamed(&self, codec: Option<&dyn Codec<M>>, ids: &Renaming) -> Self {
         let rename_machine = |mut machine: M| {
             machine.rename(ids);
             machine
@@ -117,7 +124,7 @@ impl<M: Checkable + Symmetric> Node<M> {
         }
 
         let mut log = Vec::new();
-        if let Some(codec) = &scope.codec {
+        if let Some(codec) = codec {
             let (writes, _) = codec.recover(&self.log);
             for mut write in writes {
                 M::rename_write(&mut write, ids);

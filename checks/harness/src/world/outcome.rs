@@ -9,8 +9,8 @@
 
 use super::{
     Checkable, Connections, Envelope, Event, Ghost, Links, Network, NetworkKind, Observation, Partition,
-    Shared, World, WorldModel, interner::Operation, local::MessageStatus, node::Transition,
-    reducing::Reducer, remaining::Spent,
+    Shared, World, WorldModel, interner::Operation, local::MessageStatus, node::Transition, possible::Spent,
+    reducing::Reducer,
 };
 use quorate_spec::Spec;
 use std::sync::Arc;

@@ -6,14 +6,22 @@
 //! The *interner* lets equal parts of worlds share an allocation, and caches operations on them by *serial* number.
 
 use super::{
-    Checkable, Event, Ghost, Network, NetworkKind, Shared, World, WorldModel,
+    Checkable, Connections, Event, Ghost, Network, NetworkKind, RemainingBudgets, Shared, World, WorldModel,
     interner::{Operation, Part},
     network::Envelope,
     pace::Pace,
-    remaining::Spent,
     scope::CrashLoss,
 };
-use quorate_machine::NodeId;
+use quorate_machine::{Machine, NodeId};
+
+/// The budgets that are left after an event.
+pub(super) struct Spent<M: Machine> {
+    pub(super) left: RemainingBudgets,
+    /// The network, if the event consumed a datagram.
+    pub(super) network: Option<Shared<Network<M>>>,
+    /// The connections, if one changed.
+    pub(super) connections: Option<Shared<Connections<M>>>,
+}
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Consumes the budget and the message that `event` needs; `None` if they are not available.

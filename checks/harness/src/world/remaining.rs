@@ -1,7 +1,6 @@
 //! The budgets of a scope that remain in a state.
 
-use super::{Connections, Network, Shared};
-use quorate_machine::{Machine, NodeId};
+use quorate_machine::NodeId;
 
 /// The maximum number of timer budgets in a scope. Each kind of timer counts as one, and each role-specific
 /// budget counts as one more.
@@ -64,15 +63,6 @@ pub struct RemainingBudgets {
     pub cuts: u8,
     /// The number of requests sent so far, which is also the index of the next request.
     pub next_request: u16,
-}
-
-/// The budgets that are left after an event.
-pub(super) struct Spent<M: Machine> {
-    pub(super) left: RemainingBudgets,
-    /// The network, if the event consumed a datagram.
-    pub(super) network: Option<Shared<Network<M>>>,
-    /// The connections, if one changed.
-    pub(super) connections: Option<Shared<Connections<M>>>,
 }
 
 fn is_zero(count: &u8) -> bool {

@@ -6,7 +6,7 @@
 //! A *local step* is one node's handling of one input. A machine is *impure* if the result depends on anything else.
 
 use super::{
-    Checkable, Ghost, Node, WorldModel, node, recorded_steps::Recorded, wall_clock::TimestampFinder,
+    Checkable, Ghost, Node, WorldModel, recorded_steps::Recorded, stage, wall_clock::TimestampFinder,
 };
 use crate::guard::quietly;
 use std::hash::Hash;
@@ -64,7 +64,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     fn has_same_result(&self, recorded: &Recorded<M>) -> bool {
         let Recorded { id, node, step, writes, crash_point, result } = recorded;
         let stage =
-            node::perform(self.scope(), &self.interner, *id, Node::clone(node), step, *writes, *crash_point);
+            stage::perform(self.scope(), &self.interner, *id, Node::clone(node), step, *writes, *crash_point);
         match result {
             Some(result) => stage.matches(result),
             None => stage.is_idle(node),

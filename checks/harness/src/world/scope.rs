@@ -2,20 +2,10 @@
 
 mod display;
 
-use super::{Codec, Dead, Role, Streams, World, network::NetworkKind};
+use super::{Codec, Envelope, Node, Persistence, Role, Streams, World, network::NetworkKind};
 use quorate_flat::Map;
 use quorate_machine::{Machine, NodeId};
 use std::sync::Arc;
-
-/// When a write reaches the disk.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub enum Persistence {
-    /// Every write is durable before anything else happens.
-    Atomic,
-    /// Writes become durable at a sync, which is a separate event. A crash loses any suffix of the unsynced
-    /// writes.
-    Asynchronous,
-}
 
 /// When a crashed replica restarts.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -48,6 +38,10 @@ pub type RequestsFn<M, G> = fn(&World<M, G>, &mut Vec<<M as Machine>::Request>);
 
 /// A custom bound: whether a world is within the scope. Events that lead outside it are not taken.
 pub type BoundFn<M, G> = fn(&World<M, G>) -> bool;
+
+/// A predicate that says whether a message is dead: delivering it to this node can never have an effect again.
+/// The `u8` is the number of crashes that the node may still suffer.
+pub type Dead<M> = fn(&Node<M>, u8, &Envelope<<M as Machine>::Message>) -> bool;
 
 /// The bounds of a world. [`Scope::new`] has no requests, timers or faults. The builder methods add them, and
 /// [`Scope::world`] builds the model.

@@ -7,8 +7,8 @@
 //! * *Atomic* writes are synced within their step. A send or reply is *early* if it precedes the sync of a write, in a
 //!   scope that never loses one.
 
-use super::{Checkable, CrashPoint, Node, Outputs, Step, Transition, Writes};
-use crate::world::{
+use super::node::{Checkable, CrashPoint, Node, Outputs, Step, Transition, Writes};
+use super::{
     Codec, Envelope, Observation, Persistence, RestartPolicy, Scope, Shared,
     disk_past::{DiskPast, SharedDisk, Tail},
     idle::IdleMessages,

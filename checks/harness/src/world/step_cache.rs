@@ -11,8 +11,9 @@ use super::{
     Checkable, Envelope, Event, Ghost, Memo, Persistence, Shared, World, WorldModel,
     acting::step_of,
     digest, mix,
-    node::{self, CrashPoint, Node, Step, Transition, Writes},
+    node::{CrashPoint, Node, Step, Transition, Writes},
     recorded_steps::Recorded,
+    stage,
 };
 use quorate_machine::NodeId;
 use std::sync::Arc;
@@ -52,7 +53,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         crash_point: Option<CrashPoint>,
     ) -> Arc<Transition<M>> {
         let compute = || {
-            node::perform(self.scope(), &self.interner, id, Node::clone(node), step, writes, crash_point)
+            stage::perform(self.scope(), &self.interner, id, Node::clone(node), step, writes, crash_point)
                 .finish(node)
         };
         let Some(steps) = &self.steps else { return Arc::new(compute()) };
@@ -134,7 +135,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             Some((owner, copy)) if owner == id => copy,
             _ => Node::clone(node),
         };
-        let stage = node::perform(self.scope(), &self.interner, id, copy, &step, writes, None);
+        let stage = stage::perform(self.scope(), &self.interner, id, copy, &step, writes, None);
         let is_idle = stage.is_idle(node);
 
         // A delivery with an effect is about to be taken, so its result goes into the step cache.

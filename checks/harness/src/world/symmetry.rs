@@ -70,7 +70,7 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
 
         for (id, node) in self.ids().zip(&world.nodes) {
             add(Part::Node, digest(&(id, node)), &|ids| {
-                digest(&(ids.of(id), node.renamed(self.scope(), ids)))
+                digest(&(ids.of(id), node.renamed(self.scope().codec.as_deref(), ids)))
             });
         }
 
@@ -100,7 +100,8 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
     fn renamed(&self, world: &World<M, G>, ids: &Renaming) -> World<M, G> {
         let mut nodes = world.nodes.clone();
         for (old, new) in ids.pairs() {
-            nodes[usize::from(new.0)] = Shared::new(world.node(old).renamed(self.scope(), ids));
+            nodes[usize::from(new.0)] =
+                Shared::new(world.node(old).renamed(self.scope().codec.as_deref(), ids));
         }
 
         let mut network = Network::default();

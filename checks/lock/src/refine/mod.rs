@@ -1,4 +1,4 @@
-//! The refinement mappings from production code to the models. Only this folder and `legacy/refine/` use both.
+//! The refinement mappings from production code to the models. Those of superseded code are in `legacy/`.
 //!
 //! | file | what refines what |
 //! |---|---|
@@ -8,7 +8,8 @@
 pub mod native;
 pub mod tree;
 
-pub use crate::legacy::refine::{expiry, frontend};
+pub use crate::legacy::expiry::refine as expiry;
+pub use crate::legacy::frontend::refine as frontend;
 
 #[doc(hidden)]
 pub use crate::renamed::refine::*;

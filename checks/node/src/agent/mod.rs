@@ -3,11 +3,9 @@
 //! | file | what it holds |
 //! |---|---|
 //! | `mod.rs`, `refinements.rs`, `runs.rs` | the scopes in which no server fails; those in which one can; the workload of random runs |
-//! | `call.rs`, `shell.rs` | the requests of clients; the program around an agent |
 //! | `refine/` | the mappings to `watchers`, `health` and `clock` |
 //! | `property.rs`, `findings.rs`, `replies.rs`, `outlook.rs` | the properties, and how they are judged |
 
-mod call;
 mod findings;
 mod outlook;
 mod property;
@@ -15,10 +13,6 @@ mod refine;
 mod refinements;
 mod replies;
 pub(crate) mod runs;
-mod shell;
-
-pub(crate) use call::Call;
-pub(crate) use shell::{Shell, Step};
 
 use crate::client::Client;
 use crate::history::History;

@@ -3,12 +3,12 @@
 //! A server is ready for four ticks after a confirmed heartbeat, and server `n` fails after a silence of `5 + n` ticks. Unless a scope says
 //! otherwise, it has one voter and an observer, links keep their order, and servers send no heartbeats.
 
-use super::call::{Call, Rules, Topic};
 use super::property::{
     awaited, blocking, deaths_show, pace, recent, recovery, remembered, reply, sessions_last, stored,
 };
 use super::refine::{clock, health, observing, watchers};
 use super::runs;
+use crate::client::call::{Call, Rules, Topic};
 use crate::client::{Action, Client};
 use crate::history::History;
 use crate::operator::Change;

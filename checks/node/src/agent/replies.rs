@@ -1,7 +1,7 @@
 //! Judges the contents of the agent's replies, which the model `watchers` leaves out.
 
 use super::findings::{Findings, Rule};
-use super::shell::{Step, Stimulus, Version, render};
+use crate::server::shell::{Step, Stimulus, Version, render};
 use quorate_core::catalog::Catalog;
 use quorate_core::node::{CatalogReply, CatalogRequest, Consistency, Entry, State};
 use quorate_core::paxos::Value;

@@ -1,11 +1,11 @@
 //! What random runs with agents add: the catalog's clients, and the results of probes.
 
-use super::call::{Call, KEYS, Rules, Topic};
 use super::property::{
     awaited, blocking, deaths_show, pace, recent, recovery, remembered, reply, sessions_last, stored,
 };
 use super::refine;
 use crate::client::Action;
+use crate::client::call::{Call, KEYS, Rules, Topic};
 use crate::property::Property;
 use crate::refine::Layer;
 use crate::server::{Server, digest};

@@ -1,6 +1,6 @@
 //! The requests of the catalog's clients, as small values. Names have capitals, which the catalog must ignore.
 
-use super::shell;
+use crate::server::shell;
 use quorate_core::catalog::{
     Check, Definition, Entry, Name, Operation, Query, SERVER_CHECK, Service, Session, Status, Target,
 };
@@ -8,7 +8,7 @@ use quorate_core::node::{CatalogRequest, Consistency, Message};
 use quorate_machine::{Connection, NodeId};
 use serde::{Deserialize, Serialize};
 
-pub(super) const KEYS: [&str; 3] = ["k/a", "k/ab", "k/b"];
+pub(crate) const KEYS: [&str; 3] = ["k/a", "k/ab", "k/b"];
 
 /// A request for the catalog. Instances and checks belong to the server that gets it. Numbers name keys, sessions and checks.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -148,7 +148,7 @@ fn instance_id(check: u8) -> Name {
 }
 
 impl Topic {
-    pub(super) fn query(self) -> Query {
+    pub(crate) fn query(self) -> Query {
         let name = |server: NodeId| Name::from(server.to_string());
         match self {
             Topic::Nodes => Query::Nodes,
@@ -218,7 +218,7 @@ impl Call {
         Message::CatalogCall(on, self.request(server).into())
     }
 
-    pub(super) fn request(self, server: NodeId) -> CatalogRequest {
+    pub(crate) fn request(self, server: NodeId) -> CatalogRequest {
         let node = Name::from(server.to_string());
         let write = |operation| CatalogRequest::Execute(vec![operation].into(), Consistency::Default);
         let delete = |target| write(Operation::Delete(target, None));

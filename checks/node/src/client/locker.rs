@@ -67,16 +67,16 @@ pub(crate) enum Stage {
 pub(crate) struct Locker {
     client: LockClient,
     plan: Plan,
-    pub(super) stage: Stage,
+    pub(crate) stage: Stage,
     /// The client's newest connection, with its server.
     connection: Option<(Connection, NodeId)>,
     armed: Set<Timer>,
     /// The messages that are not yet sent, with their receivers.
     #[serde(skip)]
-    pub(super) outbox: Vec<(NodeId, Message)>,
+    pub(crate) outbox: Vec<(NodeId, Message)>,
     /// The announcements that are not yet made.
     #[serde(skip)]
-    pub(super) events: Vec<LockEvent>,
+    pub(crate) events: Vec<LockEvent>,
 }
 
 impl Locker {
@@ -100,7 +100,7 @@ impl Locker {
         self.connection.map(|(_, server)| server)
     }
 
-    pub(super) fn allows(&self, action: LockAction) -> bool {
+    pub(crate) fn allows(&self, action: LockAction) -> bool {
         match action {
             LockAction::Acquire => self.stage == Stage::Idle,
             LockAction::Write => matches!(self.stage, Stage::Holding(_)),

@@ -1,15 +1,19 @@
 //! A client that never waits for a reply. It follows its script, or the requests of a random run.
 
-use crate::agent::Call;
-use crate::locks::locker::{LockAction, LockEvent, Locker};
-use crate::locks::tree_action::TreeAction;
+pub(crate) mod call;
+pub(crate) mod locker;
+pub(crate) mod tree_action;
+
 use crate::operator::Change;
+use call::Call;
+use locker::{LockAction, LockEvent, Locker};
 use quorate_core::lock::{self, Data, Lifetime, Permissions, SessionId};
 use quorate_core::node::{
     AclEntry, CatalogRequest, ClientRequest, ConnectRequest, ConnectResponse, Message, Operation, Read,
 };
 use quorate_machine::{Connection, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
+use tree_action::TreeAction;
 
 /// The node whose data all clients write and read.
 pub(crate) const REGISTER: &str = "/";

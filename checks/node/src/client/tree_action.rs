@@ -24,7 +24,7 @@ pub enum Target {
 }
 
 impl Target {
-    pub(super) fn path(self) -> &'static str {
+    pub(crate) fn path(self) -> &'static str {
         match self {
             Target::Parent => "/a",
             Target::Child => "/a/b",

@@ -2,7 +2,6 @@
 //!
 //! Unless a scope says otherwise, it has one voter and an observer.
 
-use super::locker::Plan::{Keep, Release, Repeat, Try};
 use super::prelude::InFlight::{self, Create, Handshake, List};
 use super::prelude::Prelude;
 use super::property::{
@@ -10,8 +9,9 @@ use super::property::{
     own_release, reaches_change, reaches_failover, results, sequence, tokens_grow, watches,
 };
 use super::refine;
-use super::tree_action::TreeAction::Revoke;
 use crate::client::Action::{Change, Connect, Tree};
+use crate::client::locker::Plan::{Keep, Release, Repeat, Try};
+use crate::client::tree_action::TreeAction::Revoke;
 use crate::operator::Change::Swap;
 use crate::property::{Property, reaches_install, reaches_resume};
 use crate::refine::Layer;

@@ -2,7 +2,6 @@
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `locker.rs`, `tree_action.rs` | an application with the production lock client; the requests of clients that change and watch the tree |
 //! | `refine/` | the mapping to the model `recipe` |
 //! | `versions.rs`, `traffic.rs`, `watches.rs` | the tree after each entry, and the replies and events that follow from it |
 //! | `reaping.rs` | the scopes and properties of containers and TTL nodes |
@@ -10,7 +9,6 @@
 //! | `prelude.rs`, `lock_scopes.rs`, `watch_scopes.rs`, `runs.rs` | the complete searches, and the share of random runs |
 
 mod lock_scopes;
-pub(crate) mod locker;
 mod prelude;
 mod property;
 pub(crate) mod reaping;
@@ -18,7 +16,6 @@ mod refine;
 mod rules;
 pub(crate) mod runs;
 mod traffic;
-pub(crate) mod tree_action;
 mod versions;
 mod watch_scopes;
 mod watches;

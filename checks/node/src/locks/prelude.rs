@@ -1,8 +1,8 @@
 //! Prepares the servers and clients with which a scope begins.
 
-use super::locker::{LockAction, Locker, Plan};
 use super::refine::Locks;
-use super::tree_action::{Target, TreeAction};
+use crate::client::locker::{LockAction, Locker, Plan};
+use crate::client::tree_action::{Target, TreeAction};
 use crate::client::{Action, Client};
 use crate::history::History;
 use crate::scopes::{LEADER, with_roles};

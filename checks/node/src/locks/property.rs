@@ -1,9 +1,9 @@
 //! The properties of locks and watches. The model adds LK-S1, LK-S7, LK-S12 and LK-S14.
 
-use super::locker::Stage;
 use super::refine::Locks;
 use super::rules::Rule;
-use super::tree_action::Target;
+use crate::client::locker::Stage;
+use crate::client::tree_action::Target;
 use crate::history::Mechanism;
 use crate::start::{Model, State};
 use quorate::world::Member;

@@ -3,10 +3,10 @@
 
 use super::prelude::Prelude;
 use super::refine::Locks;
-use super::tree_action::Target::{Child, Lock, Parent, Sibling};
-use super::tree_action::TreeAction::{Create, Set};
 use super::watch_scopes::at;
 use crate::client::Action::{self, Close, Connect};
+use crate::client::tree_action::Target::{Child, Lock, Parent, Sibling};
+use crate::client::tree_action::TreeAction::{Create, Set};
 use crate::members::recovery::{self, ELECTION_TICKS};
 use crate::scopes::{Checked, FOLLOWER, LEADER, Tiered, chain, settings, with_election, with_ticks};
 use crate::start::{Bounds, Model, State};

@@ -1,9 +1,9 @@
 //! Locks and watches in random runs.
 
-use super::locker::{LockAction, Locker, Plan, Stage};
 use super::property;
 use super::refine::{self, Locks};
-use super::tree_action::{Target, TreeAction};
+use crate::client::locker::{LockAction, Locker, Plan, Stage};
+use crate::client::tree_action::{Target, TreeAction};
 use crate::client::{Action, Client};
 use crate::history::History;
 use crate::property::Property;

@@ -4,11 +4,11 @@
 
 use super::prelude::Prelude;
 use super::property::{ended_session, ephemerals, reaches_change, reaches_failover, results, swept, watches};
-use super::tree_action::Target::{Child, Grandchild, Members, Parent, Sibling};
-use super::tree_action::TreeAction::{
+use crate::client::Action::{self, Change, Close, Connect, Tree};
+use crate::client::tree_action::Target::{Child, Grandchild, Members, Parent, Sibling};
+use crate::client::tree_action::TreeAction::{
     self, Add, Create, Delete, Get, Hide, Rearm, RearmOne, Recreate, Remove, RollBack, Set, Watch,
 };
-use crate::client::Action::{self, Change, Close, Connect, Tree};
 use crate::operator::Change::Swap;
 use crate::property::{Property, reaches_install, reaches_resume};
 use crate::scopes::{

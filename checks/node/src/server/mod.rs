@@ -1,15 +1,17 @@
 //! The production node as a server of a world. It also announces what the history needs to know.
 
-use crate::agent::{Shell, Step};
+pub(crate) mod sessions;
+pub(crate) mod shell;
+
 use crate::disk::Disk;
 use crate::operator::founders;
-use crate::sessions;
 use quorate_core::batch::Batch;
 use quorate_core::lock::SessionId;
 use quorate_core::node::{self, Entry, MembershipRequest, Message, Node, Request, Timer, Write};
 use quorate_core::paxos::{self, Slot, Value};
 use quorate_machine::{Connected, Connection, Effect, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
+use shell::{Shell, Step};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 

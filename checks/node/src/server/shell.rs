@@ -23,17 +23,17 @@ const MARK: u64 = u64::MAX;
 const INNER: u16 = 0x4000;
 
 /// A blocking query by a client that has seen this index.
-pub(super) fn blocking(query: Query, consistency: Consistency, seen: u64) -> CatalogRequest {
+pub(crate) fn blocking(query: Query, consistency: Consistency, seen: u64) -> CatalogRequest {
     CatalogRequest::Read { query, consistency, seen, cached: MARK }
 }
 
 /// The deadline of one of the server's unanswered requests passes.
-pub(super) fn give_up() -> CatalogRequest {
+pub(crate) fn give_up() -> CatalogRequest {
     CatalogRequest::Watch(Query::Nodes, Consistency::Stale, MARK)
 }
 
 /// One of the server's probes ends; `position` counts from the oldest in flight.
-pub(super) fn probed(position: u8, status: Status) -> CatalogRequest {
+pub(crate) fn probed(position: u8, status: Status) -> CatalogRequest {
     let report = Operation::Report {
         node: Name::default(),
         check: Name::default(),
@@ -45,7 +45,7 @@ pub(super) fn probed(position: u8, status: Status) -> CatalogRequest {
 }
 
 /// The digest of a response. Like `?passing`, it hides some changes of the result.
-pub(super) fn render(found: &Found) -> u64 {
+pub(crate) fn render(found: &Found) -> u64 {
     let mut visible = found.clone();
     visible.instances.retain(|instance| instance.status() == Status::Passing);
     BuildHasherDefault::<DefaultHasher>::new().hash_one(visible)
@@ -53,7 +53,7 @@ pub(super) fn render(found: &Found) -> u64 {
 
 /// An input of the node, as it concerns the agent.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub(super) enum Stimulus {
+pub(crate) enum Stimulus {
     /// The agent starts. The node holds these values behind those that it has executed.
     Start(Vec<Value<Entry>>),
     Tick,
@@ -67,12 +67,12 @@ pub(super) enum Stimulus {
 
 /// A server's catalog at one index.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
-pub(super) struct Version {
-    pub(super) index: u64,
-    pub(super) catalog: Catalog,
-    pub(super) is_snapshot: bool,
+pub(crate) struct Version {
+    pub(crate) index: u64,
+    pub(crate) catalog: Catalog,
+    pub(crate) is_snapshot: bool,
     /// The transaction that led to it, if this server proposed that.
-    pub(super) own: Option<Transaction>,
+    pub(crate) own: Option<Transaction>,
 }
 
 impl Version {
@@ -84,31 +84,31 @@ impl Version {
 /// One input of a node, and what its agent did.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub struct Step {
-    pub(super) stimulus: Stimulus,
+    pub(crate) stimulus: Stimulus,
     /// The catalog before the input, and after each entry or snapshot.
-    pub(super) versions: Vec<Version>,
-    pub(super) replies: Vec<(Connection, CatalogReply)>,
-    pub(super) probes: Vec<Probe>,
+    pub(crate) versions: Vec<Version>,
+    pub(crate) replies: Vec<(Connection, CatalogReply)>,
+    pub(crate) probes: Vec<Probe>,
     /// If the request begins a blocking query: the client's index.
-    pub(super) blocks_at: Option<u64>,
+    pub(crate) blocks_at: Option<u64>,
     /// The blocking queries that have returned, each with its index and response.
-    pub(super) returned: BTreeMap<Connection, (u64, u64)>,
-    pub(super) before: AgentStatus,
-    pub(super) after: AgentStatus,
-    pub(super) is_ready: bool,
+    pub(crate) returned: BTreeMap<Connection, (u64, u64)>,
+    pub(crate) before: AgentStatus,
+    pub(crate) after: AgentStatus,
+    pub(crate) is_ready: bool,
     /// Whether the node leads, and has heard no quorum for the configured `ready_ticks`.
     is_overdue_leader: bool,
-    pub(super) leads: bool,
-    pub(super) has_proposals: bool,
+    pub(crate) leads: bool,
+    pub(crate) has_proposals: bool,
 }
 
 impl Step {
-    pub(super) fn newest(&self) -> &Version {
+    pub(crate) fn newest(&self) -> &Version {
         self.versions.last().expect("a step has the version before it")
     }
 
     /// Whether the agent's clock must advance.
-    pub(super) fn counts_tick(&self) -> bool {
+    pub(crate) fn counts_tick(&self) -> bool {
         self.stimulus == Stimulus::Tick && self.is_ready && !self.is_overdue_leader
     }
 }
@@ -126,9 +126,9 @@ pub(crate) struct Shell {
     /// `None` until an agent whose server can fail is started. Until then, inputs and effects only pass through.
     member: Option<Arc<Member>>,
     /// The probes in flight, oldest first.
-    pub(super) probes: Vec<Probe>,
+    pub(crate) probes: Vec<Probe>,
     /// The unanswered requests, and whether each is a watch.
-    pub(super) unanswered: BTreeMap<Connection, bool>,
+    pub(crate) unanswered: BTreeMap<Connection, bool>,
     reads: BTreeMap<Connection, BlockingRead<u64>>,
 }
 

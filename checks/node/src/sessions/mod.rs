@@ -2,14 +2,13 @@
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `events.rs`, `refine/` | what each input did to a node, and the models' actions for that |
+//! | `refine/` | the models' actions for what each input did to a node |
 //! | `property.rs`, `reports.rs`, `handshakes.rs`, `calm.rs` | a session in use lives, and a silent one ends |
 //! | `timeouts.rs`, `requests.rs` | the scopes of `clock`, and those of `agreed` |
 //! | `silence.rs` | the scopes of `clock` in which servers ask the leader about silent sessions |
 //! | `slowness.rs` | the scopes with slow commits, and with data in transit |
 
 mod calm;
-mod events;
 mod handshakes;
 mod property;
 mod refine;
@@ -19,7 +18,6 @@ mod silence;
 mod slowness;
 mod timeouts;
 
-pub(crate) use events::{Before, Event};
 pub(crate) use slowness::TIERED;
 
 use crate::history::History;

@@ -1,6 +1,6 @@
 //! The link between a client's requests and the heartbeats that the clock model counts.
 
-use super::Event;
+use crate::server::sessions::Event;
 use quorate_core::lock::SessionId;
 use quorate_flat::Set;
 use quorate_machine::NodeId;

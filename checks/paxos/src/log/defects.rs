@@ -1,13 +1,13 @@
 //! The checks that the defects planted in the Paxos core are caught. Each defect runs in the smallest scope
 //! that catches it. Some also run in a scope with one bound lowered, where they must go undetected.
 
+use super::refine::claim::refining_with_a_defect;
 use super::{
     USES, check,
     history::Scope,
     planted::{Defect, P01, P03, P05, P07, P09, P09Observer, P11, P13, P15, P17, P21, P23, P27},
     scopes,
 };
-use crate::refine::claim::refining_with_a_defect;
 use quorate::{
     engine::Stop,
     registry::{Check, Expect},

@@ -10,9 +10,9 @@ use super::{
 };
 use crate::{
     PROTOCOL,
-    refine::{
-        RefinesLog,
+    log::refine::{
         claim::{Refining, form},
+        mapping::RefinesLog,
     },
 };
 use quorate::{

@@ -4,9 +4,9 @@
 use super::{history::Scope, scopes};
 use crate::{
     PROTOCOL,
-    refine::{
-        RefinesLog,
+    log::refine::{
         claim::{Refining, executing, form, refining, refining_by},
+        mapping::RefinesLog,
     },
 };
 use quorate::spec::Tier;

@@ -1,13 +1,11 @@
-//! The refinement mappings from production code to the models. No other folder uses both.
+//! The refinement mappings from production code to the models.
 //!
-//! | file | what refines what |
+//! | module | what refines what |
 //! |---|---|
-//! | `log.rs`, `log/execution.rs` | the bare core refines Paxos over slots |
-//! | `claim.rs` | the refinement claim of the bare core, for any scope |
-//! | `agreed/` | the server refines the agreed log; what it shares with the harness's sequencer is in `checks/models` |
+//! | [`log`], [`claim`] | the bare core refines Paxos over slots; the files are in `log/refine/` |
+//! | [`agreed`] | the server refines the agreed log; what it shares with the harness's sequencer is in `checks/models` |
 
 pub mod agreed;
-pub mod claim;
-pub mod log;
 
+pub use crate::log::refine::{claim, mapping as log};
 pub use log::RefinesLog;

@@ -7,7 +7,7 @@
 //! batch of consecutive slots with one ballot. `partial` collects a snapshot's chunks, and is whole once it has
 //! `of` of them.
 
-use super::{entry::Entry, membership::Membership, snapshot::Chunk, statement::Fault};
+use super::{entry::Entry, fault::Fault, membership::Membership, snapshot::Chunk};
 use crate::batch::Batch;
 use crate::paxos::{self, Ballot, Slot, Snapshot, Value};
 use quorate_machine::NodeId;

@@ -7,10 +7,10 @@
 
 use super::durable::{Checkpoint, Write};
 use super::entry::{Entry, EntryKind};
+use super::fault::Fault;
 use super::message::{Notice, Peer, Timer};
 use super::snapshot::Chunk;
 use super::state::{Applied, State};
-use super::statement::Fault;
 use super::{Log, Node};
 use crate::batch::Batch;
 use crate::lock::Noted;

@@ -1,13 +1,14 @@
 //! The inputs and outputs of a node.
 
-use super::agent::message::{CatalogReply, CatalogRequest, Probe};
+use super::catalog_message::{CatalogReply, CatalogRequest, Probe};
 use super::change::{MembershipReply, MembershipRequest};
 use super::client::{Body, ClientRequest, ConnectRequest, ConnectResponse};
 use super::entry::{Entry, Proposal};
+use super::fault::Fault;
 use super::membership::Membership;
 use super::report::{Report, Vitals};
 use super::snapshot::Chunk;
-use super::statement::{Fault, Statement};
+use super::statement::Statement;
 use crate::batch::Batch;
 use crate::lock::{Change, SessionId, Zxid};
 use crate::paxos::{self, Slot};

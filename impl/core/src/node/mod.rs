@@ -27,7 +27,7 @@
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `config.rs`, `message.rs`, `client.rs`, `operation.rs` | settings, and what the node exchanges with its program, peers and clients |
+//! | `config.rs`, `message.rs`, `client.rs`, `catalog_message.rs`, `operation.rs` | settings, and what the node exchanges with its program, peers and clients |
 //! | `entry.rs`, `durable.rs`, `snapshot.rs` | the stored formats: log entries, disk records, snapshot chunks |
 //! | `state.rs`, `read.rs`, `access.rs`, `identity.rs` | the replicated state: executing entries, answering reads, access control |
 //! | `policy.rs`, `settings.rs`, `quota.rs` | the settings that go through the log; the quota on stored bytes |
@@ -39,7 +39,7 @@
 //! | `leader.rs` | the leader's duties: session expiry, containers and TTL nodes |
 //! | `timing.rs`, `pacing.rs`, `transit.rs` | slow disks and links: timeouts adapt, commands share syncs, and data is sent once |
 //! | `membership.rs`, `change.rs`, `report.rs`, `cluster/` | the members, and how a stop entry changes them |
-//! | `history.rs`, `statement.rs`, `audit/` | the hash of the executed entries, and how a disk that has forgotten is found out |
+//! | `history.rs`, `statement.rs`, `fault.rs`, `audit/` | the hash of the executed entries, and how a disk that has forgotten is found out |
 //! | `lock_client/` | the other end of a connection: the lock client in the node's messages, and its lease |
 //! | `monitor.rs` | views of the connections, for scheduling and for operators |
 //! | `read_only.rs` | reads without a quorum |
@@ -48,6 +48,7 @@
 mod access;
 mod agent;
 mod audit;
+mod catalog_message;
 mod change;
 mod client;
 mod cluster;
@@ -56,6 +57,7 @@ mod config;
 mod deadlines;
 mod durable;
 mod entry;
+mod fault;
 mod frontend;
 mod heartbeat;
 mod history;
@@ -93,13 +95,14 @@ mod work_tests;
 
 pub use agent::blocking::BlockingRead;
 pub use agent::inspect::AgentStatus;
-pub use agent::message::{CatalogReply, CatalogRequest, Consistency, Probe};
 pub use agent::standalone::{HostAgent, HostConfig, HostEffect, Registrations, SyncStatus};
+pub use catalog_message::{CatalogReply, CatalogRequest, Consistency, Probe};
 pub use change::{Edit, MembershipReply, MembershipRequest, Refusal};
 pub use client::{Body, ClientRequest, ConnectRequest, ConnectResponse, Error, Read, WatchKind};
 pub use config::{Config, ConfigError, Limits, Timing};
 pub use durable::{Checkpoint, Durable, Write};
 pub use entry::Entry;
+pub use fault::Fault;
 pub use history::FORMAT;
 pub use identity::{AclEntry, Identity, Schemes};
 pub use lock_client::LockClient;
@@ -112,7 +115,7 @@ pub use report::{Progress, Vitals};
 pub use seed::{Seed, SeedError};
 pub use snapshot::Chunk;
 pub use state::State;
-pub use statement::{Fault, PeerHealth};
+pub use statement::PeerHealth;
 
 use crate::lock::{SessionId, Zxid};
 use crate::paxos::{self, Replica};

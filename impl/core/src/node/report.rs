@@ -1,6 +1,6 @@
 //! What nodes tell each other about their progress, whatever configurations they are in.
 
-use super::statement::Fault;
+use super::fault::Fault;
 use crate::lock::Zxid;
 use serde::{Deserialize, Serialize};
 

@@ -22,7 +22,7 @@
 //! # What refines it
 //!
 //! `quorate_core::balance::health`, with an instance that answers late, twice or never.
-//! `checks/balance/src/refine/health.rs` maps its steps to actions.
+//! `checks/balance/src/health/refine.rs` maps its steps to actions.
 //!
 //! Also the agent of `quorate_core::node`, with instances of the model for each check: see
 //! `checks/node/src/agent/refine/health.rs`.

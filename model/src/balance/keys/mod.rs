@@ -17,7 +17,7 @@
 //!
 //! # What refines it
 //!
-//! `quorate_core::balance::keys::Keys`, in every sequence of requests of this scope. `checks/balance/src/legacy/refine/keys.rs` maps its
+//! `quorate_core::balance::keys::Keys`, in every sequence of requests of this scope. `checks/balance/src/legacy/keys/refine.rs` maps its
 //! steps to actions.
 //!
 //! # Properties

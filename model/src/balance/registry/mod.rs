@@ -19,7 +19,7 @@
 //! # What refines it
 //!
 //! `quorate_core::balance::registry::Registry`, in every sequence of requests of this scope.
-//! `checks/balance/src/legacy/refine/registry.rs` maps its steps to actions.
+//! `checks/balance/src/legacy/registry/refine.rs` maps its steps to actions.
 //!
 //! # Properties
 //!

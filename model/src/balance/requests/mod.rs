@@ -25,7 +25,7 @@
 //! # What refines it
 //!
 //! `quorate_core::balance::requests`, with hosts that answer late, twice or never.
-//! `checks/balance/src/refine/requests.rs` maps its steps to actions.
+//! `checks/balance/src/requests/refine.rs` maps its steps to actions.
 //!
 //! # Properties
 //!

@@ -3,21 +3,23 @@
 //!
 //! | file | what it holds |
 //! |---|---|
+//! | `refine.rs` | the mapping to the model `keys` |
 //! | `scopes.rs` | the requests on offer |
 //! | `property.rs` | the claims in addition to those of the specification |
 //! | `planted.rs` | known defects |
 
 pub mod planted;
 pub mod property;
+pub mod refine;
 pub mod scopes;
 
-use super::refine::keys::{Refining, refining};
 use crate::PROTOCOL;
 use quorate::{
     engine::Stop,
     registry::{Expect, Registry, Search},
     trace::Form,
 };
+use refine::{Refining, refining};
 
 /// Sequences of requests for keys.
 pub type Sequences = quorate::replicated::Sequences<quorate_core::balance::keys::Keys>;

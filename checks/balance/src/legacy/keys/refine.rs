@@ -1,6 +1,6 @@
 //! The refinement mapping from the production keys and sessions to the model `keys`.
 
-use crate::legacy::keys::scopes::{KEY, LATE_MS, SESSIONS, session};
+use super::scopes::{KEY, LATE_MS, SESSIONS, session};
 use quorate::{
     engine::fingerprint,
     refine::{Mapping, Refinement, Walk},

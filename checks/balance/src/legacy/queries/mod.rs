@@ -8,6 +8,7 @@
 //! | `ages.rs` | the freshness of answers |
 //! | `property.rs` | the claims |
 //! | `routing.rs` | a balancer that follows the registry |
+//! | `refine.rs` | the mapping to the model `queries` |
 //! | `scopes.rs` | the bounds |
 //! | `planted.rs` | known defects |
 //! | `diagram.rs` | what each client knows and when, for the explorer |
@@ -21,10 +22,10 @@ pub mod history;
 pub mod machine;
 pub mod planted;
 pub mod property;
+pub mod refine;
 pub mod routing;
 pub mod scopes;
 
-use super::refine::queries::{Refining, refining};
 use crate::PROTOCOL;
 use planted::Defect;
 use quorate::{
@@ -32,6 +33,7 @@ use quorate::{
     registry::{Expect, Registry, Search},
     trace::Form,
 };
+use refine::{Refining, refining};
 use scopes::InScope;
 
 /// Registers the exhaustive searches and the planted defects of blocking queries.

@@ -3,7 +3,7 @@
 //! The log is read from the history. A waiting query is on no disk and sends no message, so this mapping also
 //! reads the memory of servers and clients, and the messages in flight on their connections.
 
-use crate::legacy::queries::{
+use super::{
     history::History,
     machine::{Party, Serving},
     planted::Core,

@@ -2,21 +2,23 @@
 //!
 //! | file | what it holds |
 //! |---|---|
+//! | `refine.rs` | the mapping to the model `registry` |
 //! | `scopes.rs` | the requests on offer |
 //! | `property.rs` | the claims in addition to those of the specification |
 //! | `planted.rs` | known defects |
 
 pub mod planted;
 pub mod property;
+pub mod refine;
 pub mod scopes;
 
-use super::refine::registry::{Refining, refining};
 use crate::PROTOCOL;
 use quorate::{
     engine::Stop,
     registry::{Expect, Registry, Search},
     trace::Form,
 };
+use refine::{Refining, refining};
 
 /// Sequences of requests to the registry.
 pub type Sequences = quorate::replicated::Sequences<quorate_core::balance::registry::Registry>;

@@ -1,6 +1,6 @@
 //! The refinement mapping from the production registry to the model `registry`.
 
-use crate::legacy::registry::scopes::{SERVICE, TAG, name};
+use super::scopes::{SERVICE, TAG, name};
 use quorate::{
     engine::fingerprint,
     refine::{Mapping, Refinement, Walk},

@@ -1,35 +1,8 @@
 //! Splits fairness assumptions into constraints. A *fairness constraint* is one assumption for one owner: "node 2 keeps sending".
-//!
-//! * A step's *label* holds what fairness depends on, such as the kind and the owner of its action.
-//! * An action's *owner* is the party that takes it, such as a node. Its *class* is its kind, its owner, and
-//!   whether it is a fault.
 
+use crate::engine::label::{Class, Label};
 use hashbrown::HashMap;
 use quorate_spec::{Fairness, Kind};
-
-/// The properties of an action on which fairness depends.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(in crate::engine) struct Class {
-    pub(in crate::engine) kind: Kind,
-    pub(in crate::engine) is_fault: bool,
-    pub(in crate::engine) owner: Option<u64>,
-}
-
-/// The properties of a step on which fairness depends.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(in crate::engine) struct Label {
-    pub(in crate::engine) class: Class,
-    /// The actions whose wait begins anew.
-    pub(in crate::engine) postpones: Vec<Class>,
-    /// Whether the action only counts as enabled, although no bound disables it.
-    pub(in crate::engine) is_deferred: bool,
-}
-
-impl From<Class> for Label {
-    fn from(class: Class) -> Label {
-        Label { class, postpones: Vec::new(), is_deferred: false }
-    }
-}
 
 /// The constraints that a step concerns, by number.
 #[derive(Clone, Default)]

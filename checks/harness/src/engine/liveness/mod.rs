@@ -8,7 +8,7 @@
 //! | file | what it does |
 //! |---|---|
 //! | `constraints.rs` | splits the fairness assumptions into constraints, and says which constraints a step fulfils |
-//! | `graph.rs` | records and stores the graph |
+//! | `../recording.rs` | records and stores the graph |
 //! | `components.rs` | finds the fair components |
 //! | `lasso.rs` | builds a short run into one of them, and a fair loop inside it |
 //! | `verdict.rs` | decides each claim, and replays its lasso in the model |
@@ -16,13 +16,10 @@
 
 mod components;
 mod constraints;
-mod graph;
 mod lasso;
 mod run;
 mod verdict;
 
 pub(crate) use constraints::assumptions;
-pub(super) use constraints::{Class, Label};
-pub(super) use graph::Recording;
 pub(crate) use run::{Steps, loop_of};
 pub(super) use verdict::{Cycles, Replayer, UNRECORDED};

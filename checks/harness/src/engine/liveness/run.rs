@@ -11,7 +11,8 @@
 //! * A step is *withheld* if only a bound of the model disables it.
 //! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
 
-use super::constraints::{Constraints, Label};
+use super::constraints::Constraints;
+use crate::engine::label::Label;
 use crate::engine::subject::{BySpec, Subject};
 use crate::steps::{self, Attempt};
 use hashbrown::HashSet;

@@ -12,10 +12,10 @@
 
 use super::components::{Components, Query};
 use super::constraints::{Constraints, Effect};
-use super::graph::{Graph, Recording};
 use super::lasso::{self, Lasso, Step};
 use super::run::loop_by;
 use crate::engine::keep::Keep;
+use crate::engine::recording::{Graph, Recording};
 use crate::engine::subject::Subject;
 use crate::engine::table::Table;
 use crate::steps;

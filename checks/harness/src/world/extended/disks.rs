@@ -3,89 +3,24 @@
 //! A *rollback* is a crash after which the node has an earlier disk. The extended world computes that disk, and leaves
 //! it *pending* in the node. The *plain* world, which it wraps, then takes a crash that installs the disk.
 
-use super::{ExtendedEvent, ExtendedWorld};
-use crate::plural::plural;
+use super::{DiskFaults, ExtendedEvent, ExtendedWorld};
 use crate::world::disk_past::{DiskCopy, Past};
 use crate::world::{Checkable, Event, Ghost, Node, Shared, World, interner::Part};
 use quorate_machine::NodeId;
 use quorate_spec::Kind;
 use serde::{Deserialize, Serialize};
-use std::fmt;
 
 pub(super) const COPY_DISK: Kind = Kind("copy-disk");
 const TRUNCATE: Kind = Kind("truncate");
 const REVERT: Kind = Kind("revert");
 
-/// The budgets of disks that forget: see [`Scope::disk_faults`](crate::world::Scope::disk_faults).
-///
-/// ```
-/// use quorate::world::DiskFaults;
-///
-/// let faults = DiskFaults::new().truncations(1, 2).reverts(1);
-/// assert_eq!(faults.to_string(), "1 crash with the loss of up to 2 synced writes, 1 restart from an earlier disk");
-/// ```
-///
-/// Each budget is summed over all nodes, and is separate from that of crashes. A fault hits a running node whose role
-/// may crash. The node also loses its memory and its unsynced writes, and restarts as it does after any crash.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
-#[must_use]
-pub struct DiskFaults {
-    truncations: u8,
-    max_writes: u8,
-    reverts: u8,
-}
-
 impl DiskFaults {
-    /// No faults.
-    pub fn new() -> Self {
-        DiskFaults::default()
-    }
-
-    /// Up to `times` crashes also lose the newest synced writes: at least one, and at most `max_writes`.
-    ///
-    /// # Panics
-    /// If `max_writes` is 0.
-    #[track_caller]
-    pub fn truncations(self, times: u8, max_writes: u8) -> Self {
-        assert!(max_writes > 0, "a truncation must lose at least 1 write, got a maximum of 0");
-        DiskFaults { truncations: times, max_writes, ..self }
-    }
-
-    /// Up to `times` disks are copied, between any two events. Up to `times` crashes replace the node's disk by one of
-    /// its own copies that differs from it.
-    pub fn reverts(self, times: u8) -> Self {
-        DiskFaults { reverts: times, ..self }
-    }
-
-    pub(in crate::world) fn is_none(self) -> bool {
-        self.truncations == 0 && self.reverts == 0
-    }
-
-    /// The number of writes that all truncations together can lose.
-    pub(in crate::world) fn tail_length(self) -> usize {
-        usize::from(self.truncations) * usize::from(self.max_writes)
-    }
-
     pub(super) fn push_kinds(self, kinds: &mut Vec<Kind>) {
         if self.truncations > 0 {
             kinds.push(TRUNCATE);
         }
         if self.reverts > 0 {
             kinds.extend([COPY_DISK, REVERT]);
-        }
-    }
-}
-
-impl fmt::Display for DiskFaults {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let writes = plural(self.max_writes, "synced write");
-        let truncations = format!("{} with the loss of up to {writes}", plural(self.truncations, "crash"));
-        let reverts = format!("{} from an earlier disk", plural(self.reverts, "restart"));
-        match (self.truncations, self.reverts) {
-            (0, 0) => write!(f, "no disk faults"),
-            (_, 0) => write!(f, "{truncations}"),
-            (0, _) => write!(f, "{reverts}"),
-            _ => write!(f, "{truncations}, {reverts}"),
         }
     }
 }

@@ -35,8 +35,8 @@ mod disks;
 mod inherited;
 mod spec;
 
-pub use clock::Clock;
-pub use disks::{DiskFaults, Rollback};
+pub use super::inputs::{Clock, DiskFaults};
+pub use disks::Rollback;
 
 use super::{
     Checkable, Event, Ghost, Node, Scope, Shared, World, WorldModel, inputs::Inputs, interner::Part,

@@ -13,7 +13,8 @@
 
 use super::super::{Checkable, Envelope, Node, Shared};
 use super::parts::is_idle;
-use super::{Dead, StateKey, bits};
+use super::{StateKey, bits};
+use crate::world::Dead;
 use foldhash::fast::FixedState;
 use quorate_machine::Machine;
 use std::collections::{HashMap, HashSet};

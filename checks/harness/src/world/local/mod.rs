@@ -25,11 +25,11 @@
 mod alive;
 mod bits;
 mod checked;
-#[cfg(test)]
-mod cut;
 mod graph;
 mod label;
 mod parts;
+#[cfg(test)]
+mod tests;
 mod transitions;
 
 pub(super) use checked::{Checked, Refuted};
@@ -44,10 +44,6 @@ use quorate_machine::{Machine, NodeId};
 use std::collections::HashMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-
-/// A predicate that says whether a message is dead: delivering it to this node can never have an effect again.
-/// The `u8` is the number of crashes that the node may still suffer.
-pub type Dead<M> = fn(&Node<M>, u8, &Envelope<<M as Machine>::Message>) -> bool;
 
 /// Identifies a local state: the replica, the digest of its node, and its remaining crashes.
 type StateKey = (u16, u128, u8);

@@ -5,6 +5,7 @@
 //! | `machine.rs` | a server: the log, and the clock beside it |
 //! | `history.rs` | the history of a run |
 //! | `property.rs` | the claims in addition to those of the specification |
+//! | `refine.rs` | the mapping to the model `clock` |
 //! | `scopes.rs` | the bounds |
 //! | `timeouts.rs` | a scope with timeouts that are not whole ticks |
 //! | `planted.rs` | known defects |
@@ -15,10 +16,10 @@ pub mod history;
 pub mod machine;
 pub mod planted;
 pub mod property;
+pub mod refine;
 pub mod scopes;
 mod timeouts;
 
-use super::refine::expiry::{Refining, refining};
 use crate::PROTOCOL;
 use history::History;
 use machine::Server;
@@ -30,6 +31,7 @@ use quorate::{
     trace::{Form, Mark},
     world::{Event, Scope, World},
 };
+use refine::{Refining, refining};
 
 /// Registers the exhaustive search and the planted defects of session expiry.
 #[inline]

@@ -1,6 +1,6 @@
 //! Servers with session expiry refine the model `clock`.
 
-use crate::legacy::expiry::{
+use super::{
     history::{Entry, History},
     machine::{Server, Shown},
     scopes,

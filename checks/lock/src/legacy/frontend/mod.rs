@@ -8,6 +8,7 @@
 //! | `history.rs` | the log, and the state after it |
 //! | `story.rs` | the history of one lock, in the terms of the recipe's model |
 //! | `property.rs` | the claims in addition to those of the specification |
+//! | `refine.rs` | the mapping to the model `recipe` |
 //! | `scopes.rs` | the bounds |
 //! | `fencing.rs` | the scopes and claims about guarded writes |
 //! | `waiters.rs` | the scopes and claims about herds, and about waiters that reconnect |
@@ -24,11 +25,11 @@ pub mod labels;
 pub mod machine;
 pub mod planted;
 pub mod property;
+pub mod refine;
 pub mod scopes;
 pub mod story;
 pub mod waiters;
 
-use super::refine::frontend::refining;
 use crate::PROTOCOL;
 use planted::Defect;
 use quorate::{
@@ -38,6 +39,7 @@ use quorate::{
     world::WorldModel,
 };
 use quorate_spec::Tier::{self, Deep, Full, Quick};
+use refine::refining;
 use scopes::InScope;
 
 /// A world of servers and clients.

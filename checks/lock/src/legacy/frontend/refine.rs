@@ -1,6 +1,6 @@
 //! Servers with their clients refine the model of the lock recipe.
 
-use crate::legacy::frontend::{
+use super::{
     history::History,
     machine::Party,
     scopes::InScope,

@@ -3,10 +3,10 @@
 
 use super::event::{self, Appended, Event};
 use crate::agent::findings::{Findings, Rule};
-use crate::agent::shell::{Step, Stimulus, Version};
 use crate::disk::Disk;
 use crate::history::{History, Observer, Party};
 use crate::server::digest;
+use crate::server::shell::{Step, Stimulus, Version};
 use quorate::world::Observation;
 use quorate_core::catalog::{Countdown, Operation, Timer};
 use quorate_machine::NodeId;

@@ -1,8 +1,8 @@
 //! The observations that concern the agent.
 
-use crate::agent::shell::Step;
 use crate::history::{History, Party};
 use crate::server::Notice;
+use crate::server::shell::Step;
 use quorate::world::{Member, Observation};
 use quorate_core::catalog::{Countdown, Operation};
 use quorate_core::node::State;

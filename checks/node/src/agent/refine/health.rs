@@ -6,9 +6,9 @@
 use super::event::{self, Appended, Event};
 use super::family::{Family, Instance, Instances, Move, Part, Recorder};
 use crate::agent::findings::{Findings, Rule};
-use crate::agent::shell::{Step, Stimulus};
 use crate::disk::Disk;
 use crate::history::{History, Observer, Party};
+use crate::server::shell::{Step, Stimulus};
 use quorate::world::Observation;
 use quorate_core::catalog::{self, Catalog, Name, Operation, Query, Timer};
 use quorate_core::node::{CatalogRequest, Probe};

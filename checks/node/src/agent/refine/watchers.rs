@@ -4,9 +4,9 @@
 use super::event::{self, Event};
 use super::family::{Family, Instances, Move, Part, Recorder};
 use crate::agent::replies::Replies;
-use crate::agent::shell::{Step, Stimulus};
 use crate::disk::Disk;
 use crate::history::{History, Observer, Party};
+use crate::server::shell::{Step, Stimulus};
 use quorate::world::Observation;
 use quorate_core::catalog::{Name, Query};
 use quorate_core::node::{CatalogReply, CatalogRequest};

@@ -1,7 +1,7 @@
 //! Maps what the production clients say and send to the model.
 
 use super::queue::{NO_NODE, Queue};
-use crate::locks::locker::LockEvent;
+use crate::client::locker::LockEvent;
 use crate::locks::rules::{Findings, Rule};
 use quorate_core::lock::Zxid;
 use quorate_core::lock::client::Notice;

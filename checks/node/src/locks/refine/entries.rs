@@ -1,8 +1,8 @@
 //! Maps the chosen entries to the model.
 
 use super::queue::{Queue, Ticket};
+use crate::client::tree_action::Target;
 use crate::locks::rules::{Findings, Rule};
-use crate::locks::tree_action::Target;
 use crate::locks::versions::{Version, parent};
 use quorate_core::lock::{Change, Zxid};
 use quorate_machine::NodeId;

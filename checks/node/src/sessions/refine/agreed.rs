@@ -9,7 +9,7 @@ use crate::disk::Disk;
 use crate::history::{History, Observer, Party};
 use crate::refine::Layer;
 use crate::server::Notice;
-use crate::sessions::Event;
+use crate::server::sessions::Event;
 use quorate::world::{Member, Observation};
 use quorate_core::lock::Zxid;
 use quorate_core::node::{Body, ClientRequest, Message, inspect};

@@ -1,7 +1,7 @@
 //! The loop of a blocking query: which requests it makes, when it returns, and with which index.
 
-use super::message::{CatalogRequest, Consistency};
 use crate::catalog::Query;
+use crate::node::catalog_message::{CatalogRequest, Consistency};
 
 /// A client's read, which waits for a change if the client already has the result.
 ///

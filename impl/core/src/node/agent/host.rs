@@ -1,8 +1,8 @@
 //! The parts of a node that its agent works with.
 
-use super::message::CatalogReply;
 use super::term::Leadership;
 use crate::catalog::{Catalog, Operation};
+use crate::node::catalog_message::CatalogReply;
 use crate::node::entry::Command;
 use crate::node::heartbeat::Heartbeats;
 use crate::node::proposer::Proposer;

@@ -3,8 +3,8 @@
 
 use super::Agent;
 use super::host::Host;
-use super::message::{CatalogReply, CatalogRequest};
 use crate::catalog::{Name, Operation, Timer};
+use crate::node::catalog_message::{CatalogReply, CatalogRequest};
 use crate::node::message::Peer;
 use smol_str::StrExt;
 

@@ -11,7 +11,7 @@
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `message.rs`, `host.rs` | what the agent exchanges with clients, and with its node |
+//! | `host.rs` | what the agent exchanges with its node |
 //! | `requests.rs`, `watches.rs`, `blocking.rs` | reads and writes; watches; the loop of a blocking query |
 //! | `timers.rs`, `probes.rs` | waits for the catalog's timers; runs this node's checks |
 //! | `results.rs` | renews and voids the results of checks |
@@ -23,7 +23,6 @@ pub(super) mod blocking;
 mod host;
 mod hosts;
 pub(super) mod inspect;
-pub(super) mod message;
 mod probes;
 mod requests;
 mod results;
@@ -33,12 +32,12 @@ mod timers;
 mod watches;
 
 use super::Node;
+use super::catalog_message::{CatalogReply, CatalogRequest};
 use super::deadlines::Deadlines;
 use crate::batch::Batch;
 use crate::catalog::{Catalog, Change, Member, Operation, Outcome, SERVER_CHECK, Status, Timer};
 use crate::lock::SessionId;
 use host::{Host, JOIN};
-use message::{CatalogReply, CatalogRequest};
 use probes::Monitors;
 use quorate_machine::{Connection, Effects, NodeId};
 use serde::{Deserialize, Serialize};

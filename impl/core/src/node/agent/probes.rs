@@ -6,11 +6,11 @@
 
 use super::Agent;
 use super::host::{Host, UNANSWERED};
-use super::message::Probe;
 use super::results::VOIDED;
 use crate::balance::health::{self, Health, HealthRequest, INSTANCE, Incarnation, ProbeMessage, Timer};
 use crate::catalog::{Check, Definition, Name, Operation, Query, Status};
 use crate::node::Notice;
+use crate::node::catalog_message::Probe;
 use crate::node::deadlines::Deadlines;
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
 use serde::{Deserialize, Serialize};

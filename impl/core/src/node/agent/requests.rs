@@ -6,8 +6,8 @@
 use super::Agent;
 use super::host::Host;
 use super::hosts::{must_turn_away, relay_heartbeat};
-use super::message::{CatalogReply, CatalogRequest, Consistency};
 use crate::catalog::Query;
+use crate::node::catalog_message::{CatalogReply, CatalogRequest, Consistency};
 use crate::node::entry::Command;
 use quorate_machine::{Connection, Replicated};
 

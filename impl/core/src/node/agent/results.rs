@@ -2,8 +2,8 @@
 
 use super::Agent;
 use super::host::{Host, UNANSWERED};
-use super::message::{CatalogReply, CatalogRequest, Consistency};
 use crate::catalog::{Check, Name, Operation, Query, SERVER_CHECK, Status, Timer};
+use crate::node::catalog_message::{CatalogReply, CatalogRequest, Consistency};
 use quorate_machine::{Connection, Replicated};
 use smol_str::StrExt;
 

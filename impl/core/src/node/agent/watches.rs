@@ -4,8 +4,8 @@
 //! already has. `Host` is the agent's view of its node.
 
 use super::host::Host;
-use super::message::{CatalogReply, Consistency};
 use crate::catalog::{Key, Query, Topic};
+use crate::node::catalog_message::{CatalogReply, Consistency};
 use quorate_machine::{Connection, Replicated};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};

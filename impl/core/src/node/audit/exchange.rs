@@ -6,9 +6,10 @@
 use super::Contact;
 use crate::node::Node;
 use crate::node::entry::{Entry, EntryKind, ProposerId};
+use crate::node::fault::Fault;
 use crate::node::history::Position;
 use crate::node::message::{LogMessage, Peer};
-use crate::node::statement::{Fault, Review, Run, Statement, Synced};
+use crate::node::statement::{Review, Run, Statement, Synced};
 use crate::paxos::{self, Ballot, Slot, Value};
 use quorate_machine::{Effects, NodeId};
 

@@ -22,7 +22,8 @@ mod quarantine;
 mod upkeep;
 
 use super::Node;
-use super::statement::{Fault, PeerHealth, Statement, Synced};
+use super::fault::Fault;
+use super::statement::{PeerHealth, Statement, Synced};
 use crate::paxos::{Ballot, Slot};
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};

@@ -5,10 +5,10 @@ mod local;
 mod uplink;
 
 use super::Agent;
-use super::message::{CatalogReply, CatalogRequest, Consistency, Probe};
 use crate::catalog::{
     Check, HostStatus, Inventory, Name, Node, Operation, Query, Record, Refusal, Status, Target,
 };
+use crate::node::catalog_message::{CatalogReply, CatalogRequest, Consistency, Probe};
 use crate::node::{Message, Notice};
 use local::Local;
 use quorate_machine::{Connection, Effect};
