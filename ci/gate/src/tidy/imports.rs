@@ -1,5 +1,6 @@
 //! Rules about which file may import what.
 
+use super::cycles::Siblings;
 use super::workspace::{Crate, Findings, Workspace};
 use anyhow::Result;
 use std::collections::BTreeMap;
@@ -12,6 +13,19 @@ const CORE_ALIASES: &str = "impl/core/src/renamed.rs";
 /// The crates with a top-level module for each protocol.
 const BY_PROTOCOL: [&str; 5] =
     ["quorate_model", "quorate_core", "quorate_core_loom", "quorate_checks", "quorate_model_checks"];
+
+/// The top-level modules of the server, from the highest layer to the lowest.
+const SERVER_LAYERS: &[&[&str]] = &[
+    &["commands"],
+    &["config"],
+    &["console"],
+    &["zookeeper", "consul", "dns", "admin"],
+    &["access", "http"],
+    &["engine"],
+    &["cluster"],
+    &["storage"],
+    &["system"],
+];
 
 /// Checks that, within `checks/`, only the `refine` modules use both the model crate and the core crate.
 pub(super) fn model_meets_core(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
@@ -143,15 +157,103 @@ fn edges<'a>(krate: &'a Crate<'_>) -> BTreeMap<(&'a [String], &'a [String]), usi
     edges
 }
 
-/// Checks that no two files import each other, so that a reader can understand one before the other.
-pub(super) fn mutual(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+/// Whether this is a `tests.rs` file, or a part of one. Nothing imports it, so it may use higher modules.
+fn is_unit_test(module: &[String]) -> bool {
+    module.iter().any(|name| name == "tests")
+}
+
+/// Checks that sibling modules form no import cycle, so that a reader can understand one after the other.
+pub(super) fn cycles(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     for krate in workspace.crates() {
-        let edges = edges(&krate);
-        for (&(from, to), line) in edges.iter().filter(|((from, to), _)| from < to) {
-            if let Some(back) = edges.get(&(to, from)) {
-                let message =
-                    format!("imports {}, which imports this file on line {back}", krate.modules[to].0);
-                findings.add(krate.modules[from].0, *line, message);
+        let mut siblings = Siblings::default();
+        for ((from, to), line) in edges(&krate) {
+            if !is_unit_test(from) || is_unit_test(to) {
+                siblings.add(from, to, krate.modules[from].0, line);
+            }
+        }
+        siblings.report_cycles(findings);
+    }
+    Ok(())
+}
+
+/// Like [`cycles`], for the files and folders of TypeScript. Imports of types and re-exports count too.
+pub(super) fn typescript_cycles(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    let mut siblings = Siblings::default();
+    for (path, text) in &workspace.files {
+        let Some(stem) = typescript_stem(path) else { continue };
+        let from: Vec<String> = stem.split('/').map(String::from).collect();
+
+        for (index, line) in text.lines().enumerate() {
+            for specifier in relative_imports(line) {
+                siblings.add(&from, &resolve(&from, specifier), path, index + 1);
+            }
+        }
+    }
+    siblings.report_cycles(findings);
+    Ok(())
+}
+
+fn typescript_stem(path: &str) -> Option<&str> {
+    path.strip_suffix(".ts").or_else(|| path.strip_suffix(".tsx"))
+}
+
+/// The relative paths that follow `from` or `import` in a line of TypeScript.
+fn relative_imports(line: &str) -> Vec<&str> {
+    if line.trim_start().starts_with(['/', '*']) {
+        return Vec::new();
+    }
+
+    let is_import = |before: &str| {
+        let before = before.trim_end_matches([' ', '(']);
+        before.ends_with("from") || before.ends_with("import")
+    };
+    let pieces: Vec<&str> = line.split(['"', '\'']).collect();
+    pieces
+        .windows(2)
+        .filter(|pair| is_import(pair[0]) && pair[1].starts_with('.'))
+        .map(|pair| pair[1])
+        .collect()
+}
+
+/// The module that a relative path names in the TypeScript module `from`.
+fn resolve(from: &[String], specifier: &str) -> Vec<String> {
+    let mut module = from[..from.len() - 1].to_vec();
+    for segment in typescript_stem(specifier).unwrap_or(specifier).split('/') {
+        match segment {
+            "." => {}
+            ".." => drop(module.pop()),
+            _ => module.push(segment.to_owned()),
+        }
+    }
+    module
+}
+
+/// Checks that every module of the server has a layer, and neither imports nor re-exports a higher one.
+pub(super) fn server_layers(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    let layer_of = |name: &str| SERVER_LAYERS.iter().position(|layer| layer.contains(&name));
+
+    for krate in workspace.crates() {
+        for (module, (path, source)) in &krate.modules {
+            if !path.starts_with("impl/server/src/") || is_unit_test(module) {
+                continue;
+            }
+            let Some(own) = module.first() else { continue };
+            let Some(layer) = layer_of(own) else {
+                findings.add(path, 1, format!("`{own}` is in no layer; see SERVER_LAYERS in {}", file!()));
+                continue;
+            };
+
+            for reference in &source.references {
+                let used = krate.absolute(module, reference).and_then(|item| krate.definition(&item, 8));
+                if let Some([other, ..]) = used
+                    && layer_of(other).is_some_and(|imported| imported < layer)
+                {
+                    findings.add(
+                        path,
+                        reference.at.line,
+                        format!("the layer `{own}` imports the higher layer `{other}`"),
+                    );
+                }
             }
         }
     }

@@ -2,6 +2,7 @@
 //! `clippy.toml` files.
 
 mod code;
+mod cycles;
 mod documents;
 mod imports;
 mod packages;
@@ -28,8 +29,10 @@ const RULES: &[Rule] = &[
     imports::model_meets_core,
     imports::protocols,
     imports::legacy,
-    imports::mutual,
+    imports::cycles,
+    imports::typescript_cycles,
     imports::layers,
+    imports::server_layers,
     imports::synchronisation,
     code::attributes,
     code::driver,

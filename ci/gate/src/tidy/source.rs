@@ -70,6 +70,11 @@ impl Attribute {
 }
 
 impl Position {
+    /// Whether this position is outside every inline module and function.
+    pub(super) fn is_top_level(&self) -> bool {
+        self.modules.is_empty() && self.function.is_none()
+    }
+
     /// Whether this position in the file `path` is in test code.
     pub(super) fn is_test(&self, path: &str) -> bool {
         is_test_file(path) || self.modules.iter().any(|module| module == "tests")

@@ -193,9 +193,71 @@ fn mutual_imports_are_found_through_reexports() {
     ];
     expect(
         &package("x", "x", &files),
-        imports::mutual,
-        &["x/src/a.rs:1: imports x/src/b.rs, which imports this file on line 2"],
+        imports::cycles,
+        &["x/src/a.rs:1: import cycle a -> b -> a, continued at x/src/b.rs:2"],
     );
+}
+
+#[test]
+fn a_long_cycle_through_a_folder_is_named_once() {
+    let files = [
+        ("src/lib.rs", "mod a; mod b; mod c; mod d; use a::A;"),
+        ("src/a.rs", "use crate::{b::x::X, d::D};"),
+        ("src/b/mod.rs", "mod x; mod y; use x::X;"),
+        ("src/b/x.rs", "use super::B;"),
+        ("src/b/y.rs", "use crate::c::C;"),
+        ("src/c.rs", "use crate::d::D;"),
+        ("src/d.rs", "mod tests;"),
+        ("src/d/tests.rs", "use crate::a::A;"),
+    ];
+    let fixture = package("x", "x", &files);
+    expect(&fixture, imports::cycles, &[]);
+
+    fixture.write("x/src/c.rs", "\nuse super::A;");
+    let cycle = "x/src/a.rs:1: import cycle a -> b -> c -> a, continued at x/src/b/y.rs:1, x/src/c.rs:2";
+    expect(&fixture, imports::cycles, &[cycle]);
+}
+
+#[test]
+fn every_form_of_typescript_import_can_close_a_cycle() {
+    let files = [
+        ("view/a.tsx", "import {\n b,\n} from \"./b.ts\";"),
+        ("view/b.ts", "import { c } from './c.ts';"),
+        ("view/c.ts", "import '../core/a.ts'; import 'a'; open('./a.tsx');\n// import './a.tsx';"),
+        ("core/a.ts", ""),
+    ];
+    let fixture = package("x", "x", &files);
+    expect(&fixture, imports::typescript_cycles, &[]);
+
+    fixture.write("x/core/a.ts", "import '../view/other.ts';");
+    expect(&fixture, imports::typescript_cycles, &["x/core/a.ts:1: import cycle core -> view -> core"]);
+
+    for import in ["import type { A } from './a.tsx'", "export * from './a'", "await import('../view/a.tsx')"]
+    {
+        fixture.write("x/view/c.ts", import);
+        expect(&fixture, imports::typescript_cycles, &["x/view/a.tsx:3: import cycle a -> b -> c -> a"]);
+    }
+}
+
+#[test]
+fn the_layers_of_the_server_may_not_import_upwards() {
+    let files = [
+        ("src/lib.rs", "mod commands; mod dns; mod consul; mod storage; mod loose; pub use commands::main;"),
+        ("src/commands.rs", "use crate::{dns, storage};"),
+        ("src/dns.rs", "use crate::consul;"),
+        ("src/consul.rs", ""),
+        ("src/storage/mod.rs", "mod log; mod tests; pub use crate::consul::Key;"),
+        ("src/storage/log.rs", "fn f() { crate::main() }"),
+        ("src/storage/tests.rs", "use crate::commands;"),
+        ("src/loose.rs", ""),
+    ];
+    let expected = [
+        "impl/server/src/loose.rs:1: `loose` is in no layer",
+        "impl/server/src/storage/log.rs:1: the layer `storage` imports the higher layer `commands`",
+        "impl/server/src/storage/mod.rs:1: the layer `storage` imports the higher layer `consul`",
+    ];
+    expect(&package("impl/server", "server", &files), imports::server_layers, &expected);
+    expect(&package("impl/proxy", "proxy", &files), imports::server_layers, &[]);
 }
 
 #[test]

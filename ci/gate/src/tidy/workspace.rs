@@ -111,16 +111,16 @@ impl Crate<'_> {
         Some(path)
     }
 
-    /// The module that defines the item at an absolute path. Follows at most `hops` re-exports, and no glob
-    /// imports.
+    /// The module that defines the item at an absolute path. Follows at most `hops` `use` declarations, and no
+    /// glob imports.
     pub(super) fn definition(&self, path: &[String], hops: usize) -> Option<&[String]> {
         let (module, (_, source)) =
             (0..=path.len()).rev().find_map(|depth| self.modules.get_key_value(&path[..depth]))?;
         let reexported = path[module.len()..].split_first().filter(|_| hops > 0).and_then(|(name, rest)| {
-            let reexport = source
-                .references
-                .iter()
-                .find(|reference| reference.is_reexport && reference.binding.as_ref() == Some(name))?;
+            let reexport = source.references.iter().find(|reference| {
+                reference.binding.as_ref() == Some(name)
+                    && (reference.is_reexport || reference.at.is_top_level())
+            })?;
             self.definition(&[&self.absolute(module, reexport)?, rest].concat(), hops - 1)
         });
         reexported.or(Some(module))
