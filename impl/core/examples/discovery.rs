@@ -3,6 +3,8 @@
 //! One server holds the registry, and one client watches it. Messages and writes stay in memory here; a real
 //! program would use a network and a disk.
 
+#![allow(deprecated, reason = "this example runs on superseded modules")]
+
 use quorate_core::{
     balance::{
         self, Config, Outcome, Picker, Publisher,

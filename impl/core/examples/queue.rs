@@ -4,6 +4,8 @@
 //! write that succeeds only while it holds the lock. If its connection breaks before the response, the worker
 //! waits to learn that it still holds the lock, and lists the tasks again. No other worker can have taken the task.
 
+#![allow(deprecated, reason = "this example runs on superseded modules")]
+
 use quorate_core::{
     lock::{
         Answer, Create, Grant, Lifetime, Operation, Operations, Query, Service,

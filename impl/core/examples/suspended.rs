@@ -4,6 +4,8 @@
 //! reconnects. So the program stops work that needs the lock, or continues only where every write is checked
 //! against the fencing token.
 
+#![allow(deprecated, reason = "this example runs on superseded modules")]
+
 use quorate_core::{
     lock::{
         Command, Entry, Service,

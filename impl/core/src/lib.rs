@@ -123,6 +123,8 @@
 //!
 //! The documentation of [`paxos`] follows a command from `submit` to `wait`, step by step.
 
+#![cfg_attr(test, allow(deprecated, reason = "the test runner lists the unit tests of superseded modules"))]
+
 // The loom build skips the modules that share nothing between threads.
 pub mod balance;
 pub mod batch;

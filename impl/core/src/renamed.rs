@@ -1,5 +1,7 @@
 //! Earlier names and paths of public items. Each module here is re-exported, hidden, by the module whose path it spells.
 
+#![allow(deprecated, reason = "superseded modules keep their earlier paths")]
+
 pub(crate) mod balance {
     pub use crate::balance::InFlight as Running;
     pub use crate::balance::PickReason as Why;

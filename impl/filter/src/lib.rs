@@ -1,6 +1,7 @@
 //! A parser for Consul's filter language: `Service.Meta.env == "prod" and "v2" in Service.Tags`.
 //!
 //! ```
+//! # #![allow(deprecated)]
 //! use quorate_core::balance::registry::{Command, Found, Instance, Name, Query, Registry, Set};
 //! use quorate_machine::Replicated;
 //!

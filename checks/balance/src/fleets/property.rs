@@ -5,8 +5,6 @@ use quorate_core::balance::{
     Change, Config, Host, PickReason, PickRequest, Policy,
     health::{Incarnation, Status},
     open,
-    registry::{Checked, Instance, Name, Record},
-    watch,
 };
 use quorate_spec::Claims;
 use quorate_spec::words::{list, named};
@@ -187,7 +185,11 @@ pub(super) fn maintenance(claims: &mut Claims<Fleets>) {
         .when(|_, fleet| fleet.iter().any(|host| host.is_maintained || host.is_new));
 }
 
+#[allow(deprecated, reason = "checks the superseded `watch`")]
 fn spares_withheld_instances(config: Config, fleet: &[Profile]) -> Result<(), String> {
+    use quorate_core::balance::registry::{Checked, Instance, Name, Record};
+    use quorate_core::balance::watch;
+
     let record = |(id, host): (u64, &Profile)| Record {
         instance: Instance::new(Name::new("web", &id.to_string()), "host", 80).check("http").into(),
         incarnation: Incarnation(id),

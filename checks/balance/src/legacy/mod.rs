@@ -12,11 +12,13 @@
 //!
 //! Every function here is generic or `#[inline]`, so that only a program that runs these checks compiles them.
 
+#![allow(deprecated, reason = "checks superseded code")]
+
 pub mod keys;
 mod liveness;
+pub(crate) mod lockstep;
 pub mod queries;
 mod recent;
-pub(crate) mod refine;
 pub mod registered;
 pub mod registry;
 pub mod registry_on_paxos;

@@ -8,11 +8,12 @@
 //!
 //! Every function here is generic or `#[inline]`, so that only a program that runs these checks compiles them.
 
+#![allow(deprecated, reason = "checks superseded code")]
+
 pub mod expiry;
 pub mod frontend;
 mod liveness;
 pub mod lock_on_paxos;
-pub(crate) mod refine;
 
 use quorate::registry::Registry;
 

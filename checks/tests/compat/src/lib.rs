@@ -3,6 +3,8 @@
 //! This library and the generator also compile against the release that wrote the data, so they use that release's names.
 //! `data/README.md` describes the files.
 
+#![allow(deprecated, reason = "superseded modules keep their formats")]
+
 mod specimen;
 
 pub use specimen::specimens;

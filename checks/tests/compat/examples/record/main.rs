@@ -1,5 +1,7 @@
 //! Writes the files of `data/logs` to the directory that is its argument. Run it in a checkout of a release.
 
+#![allow(deprecated, reason = "superseded modules keep their formats")]
+
 mod cluster;
 mod lock;
 mod store;

@@ -1,5 +1,7 @@
 //! The balancer: its picker, the messages of its machines, and its tower layer.
 
+#![allow(deprecated, reason = "superseded modules keep their formats")]
+
 use quorate_core::balance::health::{self, Incarnation, Status};
 use quorate_core::balance::{
     self, Ask, Change, Config, Host, HostId, Near, Outcome, Panic, Policy, Retries, Turns, Why,

@@ -1,5 +1,7 @@
 //! The lock service on Paxos: behind a bare server, behind its front end, and between threads.
 
+#![allow(deprecated, reason = "superseded modules keep their formats")]
+
 use quorate_core::desk::{self, Desk, Handle, Outcome};
 use quorate_core::lives::{Disk, Write};
 use quorate_core::lock::door::{self, Door, Order};

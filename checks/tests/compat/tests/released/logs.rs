@@ -1,5 +1,7 @@
 //! Log records and snapshot chunks that 30a3ba3 wrote. If a test here fails, change the code and never the data.
 
+#![allow(deprecated, reason = "superseded modules keep their formats")]
+
 use quorate_compat::{
     LockNode, RECORDED, Record, StoreNode, config, encode, json_lines, replay, specimens, unwrap,
 };

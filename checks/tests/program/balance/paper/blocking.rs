@@ -1,6 +1,8 @@
 //! Statements of Consul's documentation of blocking queries and consistency modes, tested on the production server and client.
 //! `impl/tests/library/tests/library/balance/queries.rs` has further tests, on Paxos.
 
+#![allow(deprecated, reason = "tests superseded code")]
+
 use quorate::world::sequencer;
 use quorate_checks::balance::queries::planted::Core;
 use quorate_core::balance::{

@@ -1,6 +1,8 @@
 //! Differential test of watches: given the same watches, changes and reconnections, our front end and a real
 //! ZooKeeper send the same events in the same order.
 
+#![allow(deprecated, reason = "tests superseded code")]
+
 use super::{
     client::{Client, LONG_MS},
     draw::Draw,

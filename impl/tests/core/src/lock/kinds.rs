@@ -3,6 +3,8 @@
 //! Each list expands to an exhaustive `match`. So a new variant does not compile until it is listed here, and then fails the tests until
 //! a generator produces it.
 
+#![allow(deprecated, reason = "tests superseded code")]
+
 use crate::runner::Kinds;
 use quorate_core::lock::{
     Answer, Change, Chunk, Command, Entry, Error, Event as ExpiryEvent, ExpiryMessage, ExpiryRequest, Holder,

@@ -1,5 +1,7 @@
 //! One test for each statement in Consul's documentation of filtering. Each test quotes its statement.
 
+#![allow(deprecated, reason = "applies filters in the superseded registry")]
+
 use quorate_core::balance::{
     filter::Invalid,
     health::Status,

@@ -1,5 +1,7 @@
 //! Scenarios for the session front end and its clients, on a single-server log.
 
+#![allow(deprecated, reason = "tests superseded code")]
+
 use quorate_core::{
     lock::{
         Demand, LockReply, LockRequest, Service, ServiceOutput,

@@ -6,6 +6,8 @@
 //! | `frontend` | several servers, with raw connections | `frontend::model` |
 //! | `clients` | several clients and servers, on a faulty network | the lock properties, read from `model` |
 
+#![allow(deprecated, reason = "tests superseded code")]
+
 mod clients;
 mod cluster;
 mod expiry;
