@@ -1,7 +1,5 @@
 //! Tests of the lock service and the registry on top of Paxos, as the server composes them.
 
-mod kazoo;
-
 use quorate::{
     registry::{Check, Context, Judgement},
     simulate::Plan,
