@@ -8,6 +8,8 @@ use std::{
     time::Instant,
 };
 
+pub(crate) use quorate_memory::resident_bytes;
+
 /// CPU time of this thread in nanoseconds. Linux only; `None` elsewhere.
 pub(crate) fn thread_nanoseconds() -> Option<u64> {
     let statistics = fs::read_to_string("/proc/thread-self/schedstat").ok()?;
@@ -44,14 +46,6 @@ impl Stopwatch {
         let cpu_seconds = thread_seconds_since(self.cpu_start).unwrap_or(wall_seconds);
         Elapsed { cpu_seconds, wall_seconds }
     }
-}
-
-/// The resident set size of this process in bytes. Linux only; `None` elsewhere.
-pub(crate) fn resident_bytes() -> Option<u64> {
-    let status = fs::read_to_string("/proc/self/status").ok()?;
-    let line = status.lines().find(|line| line.starts_with("VmRSS:"))?;
-    let kilobytes: u64 = line.split_whitespace().nth(1)?.parse().ok()?;
-    Some(kilobytes * 1024)
 }
 
 /// Describes the memory limit that has been reached, if any. `initial_bytes` is the resident set size when the work

@@ -24,10 +24,9 @@ pub struct Limits {
     pub depth: Option<u32>,
     /// The maximum duration, in wall-clock seconds.
     pub seconds: Option<f64>,
-    /// Bytes by which the memory of this process (its resident set) may grow during the search. Linux only.
+    /// Bytes by which the memory of this process (its resident set) may grow during the search.
     pub bytes: Option<u64>,
     /// Bytes of memory that this process may hold during the search, including what it held before the search began.
-    /// Linux only.
     pub process: Option<u64>,
 }
 

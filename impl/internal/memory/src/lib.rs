@@ -1,12 +1,28 @@
-//! The memory that this process may use. The server derives its default quota from it, and searches their budgets.
+//! The memory that this process uses and may use. The server derives its default quota from it, and searches their budgets.
 
 use std::path::Path;
 
 /// The lowest of the host's memory, the limits of this process's control groups, and its limits on data and address space, in bytes.
 ///
-/// Linux only; `None` elsewhere.
+/// Outside Linux, only the host's memory counts.
 pub fn limit() -> Option<u64> {
-    lowest_limit(&|path| std::fs::read_to_string(path).unwrap_or_default())
+    let limit = lowest_limit(&|path| std::fs::read_to_string(path).unwrap_or_default());
+    #[cfg(not(target_os = "linux"))]
+    let limit = limit.or_else(host_bytes);
+    limit
+}
+
+/// The resident set size of this process in bytes, on Linux, macOS, Windows and FreeBSD.
+pub fn resident_bytes() -> Option<u64> {
+    memory_stats::memory_stats().map(|usage| usage.physical_mem as u64)
+}
+
+/// Linux has this figure in `/proc`, so its programs need not compile the library.
+#[cfg(any(test, not(target_os = "linux")))]
+fn host_bytes() -> Option<u64> {
+    let mut system = sysinfo::System::new();
+    system.refresh_memory();
+    Some(system.total_memory()).filter(|bytes| *bytes > 0)
 }
 
 /// `read` returns the text of a file, which is empty if the file is missing.
@@ -47,6 +63,16 @@ fn number_after(text: &str, label: &str) -> Option<u64> {
 mod tests {
     use super::*;
     use std::collections::BTreeMap;
+
+    #[test]
+    fn used_memory_is_counted_and_lies_below_the_limit_and_the_hosts_memory() {
+        let before = resident_bytes().unwrap();
+        let _used = std::hint::black_box(vec![1_u8; 32 << 20]);
+        let after = resident_bytes().unwrap();
+
+        assert!((24 << 20..64 << 20).contains(&(after - before)), "from {before} to {after}");
+        assert!((after..=host_bytes().unwrap()).contains(&limit().unwrap()));
+    }
 
     #[test]
     fn the_lowest_limit_applies() {

@@ -70,7 +70,6 @@ fn a_search_that_hits_a_limit_exits_3_and_is_not_reported_as_holding() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn a_command_stays_within_its_memory_limit() {
     use quorate::registry::Expect;
     let endless = || {

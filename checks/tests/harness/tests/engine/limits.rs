@@ -127,7 +127,6 @@ fn tests_have_default_state_and_memory_limits() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn a_search_cut_by_the_memory_limit_fails_the_test_and_reports_the_limit() {
     // The memory limit should end the search. The time limit is a fallback, in case concurrent tests free
     // memory as fast as this one allocates it.
@@ -137,7 +136,6 @@ fn a_search_cut_by_the_memory_limit_fails_the_test_and_reports_the_limit() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn memory_held_before_a_search_counts_for_the_process_limit() {
     // This process uses more than 64 KiB before the search begins.
     let whole = Limits { process: Some(64 << 10), seconds: Some(60.0), ..Limits::default() };

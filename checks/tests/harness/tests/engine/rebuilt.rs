@@ -114,7 +114,6 @@ fn a_state_that_cannot_be_rebuilt_makes_the_result_unsound() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn levels_are_stored_while_memory_lasts() {
     in_own_process(0, || {
         let (report, steps) = searched(3, Quirk::None, 1);

@@ -101,7 +101,6 @@ fn an_interrupt_after_the_last_step_does_not_leave_the_check_undecided() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn random_runs_that_hit_the_memory_limit_are_cut_and_report_the_limit() {
     use quorate::engine::Limits;
     let limits = |bytes| Context {
