@@ -1,17 +1,26 @@
 //! The shared `main` of the programs that `quorate-ci claims` runs. Each has the registered checks of one protocol.
 
+use crate::registered;
 use quorate::engine::Limits;
 use quorate::registry::{Check, Conclusion, Context, Identity, Registry};
 use quorate_allocator as _;
 use std::{env, process::ExitCode};
 
 /// With the arguments `falsify STEPS STATES CHECK=PROPERTY…`, prints those of the last arguments that are violated. It takes
-/// `STEPS` random steps in each check, and searches up to `STATES` states. Other arguments are those of `quorate`.
+/// `STEPS` random steps in each check, and searches up to `STATES` states. With `KIND/MODEL/SCOPE`, it runs that check for
+/// `quorate-ci mutants`. Other arguments are those of `quorate`.
 pub fn main(program: &'static str, register: fn(&mut Registry)) -> ExitCode {
     let mut registry = Registry::new(program, "Runs checks on the mutant that QUORATE_MUTANT names");
     register(&mut registry);
     let arguments: Vec<String> = env::args().skip(1).collect();
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
+    if let [name, flags @ ..] = &arguments[..]
+        && let Some(check) = registered::find(&registry, name)
+    {
+        registered::search(check, flags);
+        return ExitCode::SUCCESS;
+    }
+
     let ["falsify", steps, states, claims @ ..] = &arguments[..] else { return quorate::cli::main(registry) };
     let (Ok(steps), Ok(states)) = (steps.parse(), states.parse()) else {
         eprintln!("expected numbers of steps and states, got {steps} and {states}");

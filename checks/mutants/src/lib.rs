@@ -2,6 +2,7 @@
 //! result as one line of JSON.
 
 pub mod claims;
+mod registered;
 
 use quorate::engine::{Ended, Limits, Options, Report, Stop, search};
 use quorate::refine::{Mapping, Mismatch, Refinement};

@@ -142,7 +142,7 @@ fn baselines(
     let mut reports = BTreeMap::new();
     for Mutant { scope, .. } in group {
         if !reports.contains_key(scope) {
-            reports.insert(scope.clone(), workspace.search(&program, "", scope, false)?);
+            reports.insert(scope.clone(), workspace.search(&program, None, scope, false)?);
         }
     }
     print(&format!(
@@ -166,7 +166,7 @@ fn detect(
     ensure!(!baseline.vacuous.contains(property), "{property} is never triggered in {program} {scope}");
     let start = Instant::now();
     let files = if schema.ids.contains(id) { &schema.files } else { &mutant.files };
-    let report = workspace.search(&workspace.build(program, files)?, id, scope, trace)?;
+    let report = workspace.search(&workspace.build(program, files)?, Some(mutant), scope, trace)?;
     let is_detected =
         report.violated.iter().any(|found| found.property == *property && found.steps == *steps);
     ensure!(is_detected, "expected {program} {scope} to violate {property} in {steps} steps, got {report:?}");

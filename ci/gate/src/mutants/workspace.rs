@@ -4,6 +4,7 @@
 //! package by its path relative to the workspace root, so it reuses the harness and the models that the tests built. The
 //! patched packages get other profile settings, which keeps their artifacts apart from those of the real core.
 
+use super::patch::Mutant;
 use super::schema::VARIABLE;
 use crate::job::Job;
 use crate::tree::{self, Files};
@@ -97,11 +98,20 @@ impl<'a> Workspace<'a> {
         Ok(self.metadata.target_directory.join(directory).join(name).into())
     }
 
-    /// Searches a scope with this mutant selected, or none if `id` is empty. With `trace`, prints the counterexample.
-    pub(super) fn search(&self, program: &Path, id: &str, scope: &str, trace: bool) -> Result<Report> {
+    /// Searches a scope with this mutant selected, or with none. With `trace`, prints the counterexample.
+    pub(super) fn search(
+        &self,
+        program: &Path,
+        mutant: Option<&Mutant>,
+        scope: &str,
+        trace: bool,
+    ) -> Result<Report> {
+        let id = mutant.map_or("", |mutant| &mutant.id);
         let mut command = self.job.command(program)?;
         // Disable backtraces, because a mutant may panic thousands of times in one search.
         command.arg(scope).args(trace.then_some("--trace")).env("RUST_BACKTRACE", "0").env(VARIABLE, id);
+        command.args(mutant.map(|mutant| format!("--depth={}", mutant.steps + 1)));
+
         let output = command.output().with_context(|| format!("cannot run {}", program.display()))?;
         let errors = String::from_utf8_lossy(&output.stderr);
         if trace {
