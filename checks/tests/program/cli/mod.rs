@@ -8,3 +8,9 @@ mod page;
 mod quorate;
 mod reasons;
 mod tracing;
+
+#[cfg(not(target_os = "linux"))]
+#[test]
+fn histories() {
+    quorate_skip::skip("Linux");
+}

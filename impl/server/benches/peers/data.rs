@@ -2,7 +2,6 @@
 
 use crate::cluster::{Cluster, SERVERS, bounded};
 use crate::load::{self, Limit, Load, READS, Round, WRITES};
-use crate::lock;
 use crate::protocol::Request;
 use crate::system::System;
 use crate::table::{self, median, number};
@@ -48,7 +47,10 @@ impl Work {
     async fn run(self, cluster: &mut Cluster, limit: Limit) -> Result<Round> {
         match self {
             Work::Requests(load) => load::run_until(cluster, load, limit).await,
-            Work::Lock { sessions } => lock::run(cluster, sessions, limit.duration).await,
+            #[cfg(unix)]
+            Work::Lock { sessions } => crate::lock::run(cluster, sessions, limit.duration).await,
+            #[cfg(not(unix))]
+            Work::Lock { sessions } => anyhow::bail!("a lock with {sessions} sessions needs Unix"),
         }
     }
 }

@@ -19,6 +19,7 @@ mod consul;
 mod data;
 mod etcd;
 mod load;
+#[cfg(unix)]
 mod lock;
 mod protocol;
 mod scale;

@@ -8,7 +8,6 @@ use crate::system::System;
 use crate::table::{self, median, number};
 use anyhow::{Result, ensure};
 use load::{Client, INSTANCES, Load, SERVICES};
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::json;
 use std::time::{Duration, Instant};
 
@@ -41,7 +40,15 @@ pub(crate) async fn run(plan: &Plan) -> Result<String> {
     Ok(comparison + "\n" + &bounded("running health checks", scale(plan)).await?)
 }
 
+#[cfg(not(unix))]
 fn raise_file_limit() -> Result<()> {
+    Ok(())
+}
+
+#[cfg(unix)]
+fn raise_file_limit() -> Result<()> {
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
     let files = getrlimit(Resource::Nofile);
     Ok(setrlimit(Resource::Nofile, Rlimit { current: files.maximum, ..files })?)
 }
