@@ -48,6 +48,10 @@ jobs:
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           rustup component add clippy rustfmt llvm-tools
 
+      # The deep gate shows that a build from nothing works.
+      - uses: Swatinem/rust-cache@v2
+        if: ${{ !inputs.deep }}
+
       - name: Restore the record of passed steps
         if: inputs.resume
         uses: actions/download-artifact@v5
