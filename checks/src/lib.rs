@@ -1,4 +1,6 @@
 //! Checks that our production code agrees with the models of its protocols.
+//!
+//! To test this crate, run `cargo test --workspace --test other-quick --test checks` in the repository.
 
 use quorate_allocator as _;
 

@@ -12,6 +12,8 @@
 //!
 //! Models depend on stateright's `Model` trait and on `quorate-spec`, but not on production code: they are a second,
 //! independent statement of the same protocols.
+//!
+//! To test this crate, run `cargo test --workspace --test checks models::` in the repository.
 
 pub mod balance;
 mod expectation;

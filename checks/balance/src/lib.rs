@@ -24,6 +24,10 @@
 //!
 //! Known defects of balancers are planted in the models, in wrappers of the production code, and in the state
 //! that threads share (`checks/tests/loom/tests/balance.rs`). The source patches are in `checks/mutants`.
+//!
+//! # Tests
+//!
+//! To test this crate, run `cargo test --workspace --test quick --test other-quick --test checks balance::` in the repository.
 
 pub mod fleets;
 pub mod health;

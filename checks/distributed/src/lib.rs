@@ -22,6 +22,8 @@
 //! | `mesh.rs` | the dataflow: rounds of messages among all processes |
 //! | `job.rs` | one check, on any process |
 //! | `search.rs`, `visited.rs`, `paths.rs` | the levels of a search; a shard of its fingerprints; its frontier |
+//!
+//! To test this crate, run `cargo test --workspace --test distributed` in the repository.
 
 mod coordinator;
 mod handshake;

@@ -1,5 +1,7 @@
 //! Fault injection for the random runs of every service on Paxos: log settings, fault budgets and event
 //! weights.
+//!
+//! To test this crate, run `cargo test --workspace --test other-quick --test checks` in the repository.
 
 use quorate::{
     simulate::Random,

@@ -23,6 +23,10 @@
 //! * L23, a server that rejoins keeps an entry of an old leader that no quorum has: `P15`, and `answers-of-an-earlier-ballot`.
 //! * L25, servers confuse the epoch that they have proposed with the one that they have joined, and never
 //!   settle on a leader: `strict-comparison`.
+//!
+//! # Tests
+//!
+//! To test this crate, run `cargo test --workspace --test quick --test other-quick --test checks lock::` in the repository.
 
 mod legacy;
 pub mod native;

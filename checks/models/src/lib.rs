@@ -2,6 +2,8 @@
 //! with known results.
 //!
 //! They are a separate package, so that a change to a protocol's core does not recompile them.
+//!
+//! To test this crate, run `cargo test --workspace --test checks models::` in the repository.
 
 pub mod balance;
 pub mod calibration;

@@ -19,6 +19,8 @@
 //! | `operator.rs`, `members/` | changes of the membership: their requests, scopes and properties |
 //! | `whole/` | random runs of all features, against all models |
 //! | `hosts/` | the agent of an application host, while servers fail |
+//!
+//! To test this crate, run `cargo test --workspace --test quick --test other-quick node::` in the repository.
 
 mod agent;
 mod client;

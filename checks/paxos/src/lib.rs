@@ -12,6 +12,8 @@
 //!
 //! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see
 //! `checks/registry/src/lib.rs`).
+//!
+//! To test this crate, run `cargo test --workspace --test quick --test other-quick --test checks paxos::` in the repository.
 
 pub mod log;
 pub mod refine;

@@ -4,6 +4,8 @@
 //! their registrations `#[inline]`, so a registration is compiled in the crate that calls it, and a small
 //! program pays only for the checks that it runs. This crate calls all of them. The `quorate` program and its
 //! tests reuse its instances, and it reuses those of `checks/quick` and of the tour.
+//!
+//! To test this crate, run `cargo test --workspace --test other-quick --test checks` in the repository.
 
 pub mod together;
 

@@ -10,6 +10,8 @@
 //! | `log.rs` | the servers' disks and messages, across restarts and configurations |
 //! | `tree.rs`, `versions.rs` | the model of the tree, and its past states |
 //! | `clients.rs` | requests and replies |
+//!
+//! To test this crate, run `cargo test --workspace --test server chaos::` in the repository.
 
 mod clients;
 mod event;

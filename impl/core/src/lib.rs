@@ -122,6 +122,11 @@
 //! ```
 //!
 //! The documentation of [`paxos`] follows a command from `submit` to `wait`, step by step.
+//!
+//! # Tests
+//!
+//! To test this crate, run `cargo test --test core --test core-units` and
+//! `cargo test --workspace --test library` in the repository.
 
 #![cfg_attr(test, allow(deprecated, reason = "the test runner lists the unit tests of superseded modules"))]
 

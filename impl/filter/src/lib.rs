@@ -61,6 +61,10 @@
 //! character classes in total. Parsing takes time linear in the length of the text, for any input.
 //!
 //! Sources: Consul's documentation of filtering; the grammar of `go-bexpr`.
+//!
+//! # Tests
+//!
+//! To test this crate, run `cargo test --test core filter::` in the repository.
 
 mod error;
 mod grammar;

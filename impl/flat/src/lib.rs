@@ -16,6 +16,8 @@
 //! assert_eq!(votes, Map::from([(1, Set::from(["a"])), (2, Set::from(["a", "b"]))]));
 //! assert_eq!(votes.first_key_value().map(|(ballot, _)| *ballot), Some(1));
 //! ```
+//!
+//! To test this crate, run `cargo test --test core flat::` in the repository.
 
 mod map;
 mod set;

@@ -70,6 +70,10 @@
 //!    its [`environment`] answers. `handle` is a function of the state, the input and those answers.
 //!
 //! To test a machine, start with a scripted [`cluster`].
+//!
+//! # Tests
+//!
+//! To test this crate, run `cargo test --test core driver::` in the repository.
 
 mod agreed;
 pub mod cluster;

@@ -6,6 +6,9 @@
 //!                                                │       └── checks
 //!                                                └── instances ◄── registry, a static list, DNS
 //! ```
+//!
+//! To test this crate, run `cargo test --test cluster proxy::` and
+//! `cargo test --workspace --test server proxy::` in the repository.
 #![cfg(unix)]
 
 mod access;

@@ -41,6 +41,10 @@
 //!
 //! A log ends at the first incomplete or corrupt record. A crash can tear only the unsynced tail. Corruption of
 //! synced data also ends the log at that record, and this crate cannot tell the two cases apart.
+//!
+//! # Tests
+//!
+//! To test this crate, run `cargo test --test core wire::` in the repository.
 
 pub mod zookeeper;
 

@@ -1,5 +1,7 @@
 //! The network code that `quorated`, its proxy and `quorate-tower` share. It serves only those packages, so its
 //! interface may change.
+//!
+//! To test this crate, run `cargo test --workspace --test server` in the repository.
 
 #[cfg(feature = "probe")]
 pub mod address;
