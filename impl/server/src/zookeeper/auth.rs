@@ -6,6 +6,7 @@ use constant_time_eq::constant_time_eq;
 use quorate_auth::digest_md5::{Challenge, Verified};
 use quorate_auth::x509;
 use quorate_core::node::{Identity, Schemes};
+use sha1::{Digest, Sha1};
 use std::collections::BTreeMap;
 
 /// The passwords of SASL users, by name.
@@ -95,7 +96,7 @@ impl Login {
 /// The identity of a client that has sent `user:password`: the user, and the Base64 of the SHA-1 of the whole text.
 pub(super) fn digest_identity(credentials: &[u8], super_digest: Option<&str>) -> Identity {
     let user = credentials.split(|byte| *byte == b':').next().unwrap_or_default();
-    let digest = BASE64_STANDARD.encode(sha1_smol::Sha1::from(credentials).digest().bytes());
+    let digest = BASE64_STANDARD.encode(Sha1::digest(credentials));
     let id = format!("{}:{digest}", String::from_utf8_lossy(user));
     if super_digest.is_some_and(|known| constant_time_eq(known.as_bytes(), id.as_bytes())) {
         Identity::Super(id)
