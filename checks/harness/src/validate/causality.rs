@@ -30,7 +30,8 @@ pub(super) fn earliest_for(recording: &Recording, first: usize, end: &[usize]) -
 /// The pairs of processes in which no action or state of one is known to precede one of the other.
 pub(super) fn unordered_pairs(recording: &Recording) -> Vec<(usize, usize)> {
     // The processes that have an observation in the past of each process, of its last observation, and of each send.
-    let mut known = vec![Rc::new(BTreeSet::new()); recording.processes.len()];
+    let nobody = Rc::new(BTreeSet::new());
+    let mut known = vec![nobody; recording.processes.len()];
     let mut observed = BTreeMap::new();
     let mut sent: BTreeMap<EventId, Rc<BTreeSet<usize>>> = BTreeMap::new();
 
