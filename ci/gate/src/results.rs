@@ -23,6 +23,8 @@ struct PropertyResult {
     scope: String,
     property: String,
     verdict: String,
+    /// Present if the property holds in every run within this bound on deviations.
+    deviations: Option<u8>,
     unique_states: u64,
     trace: Option<String>,
 }
@@ -50,10 +52,12 @@ pub(crate) fn compare(root: &Path, json: &Path) -> Result<()> {
 }
 
 /// Fails if a limit cut a search whose results are in the file `json`. `quorate check` itself accepts that in the deep tier.
+///
+/// A search that examined every run within its bound on deviations is not cut.
 pub(crate) fn require_uncut(json: &Path) -> Result<()> {
     let mut problems = Vec::new();
-    for (check, row) in summarise(json)? {
-        if row.contains("bounded=") {
+    for (check, results) in by_check(json)? {
+        if results.iter().any(|result| result.verdict == "bounded" && result.deviations.is_none()) {
             problems.push(format!("{check}: a limit cut the search; make the scope smaller"));
         }
     }
@@ -105,14 +109,18 @@ fn read(json: &Path) -> Result<Vec<PropertyResult>> {
         .collect()
 }
 
-fn summarise(json: &Path) -> Result<Table> {
+fn by_check(json: &Path) -> Result<BTreeMap<String, Vec<PropertyResult>>> {
     let mut checks: BTreeMap<String, Vec<PropertyResult>> = BTreeMap::new();
     for result in read(json)? {
         let identity = format!("{}/{}/{}/{}", result.protocol, result.check, result.model, result.scope);
         checks.entry(identity).or_default().push(result);
     }
     ensure!(!checks.is_empty(), "{} contains no result", json.display());
-    Ok(checks.into_iter().map(|(identity, results)| (identity, row(&results))).collect())
+    Ok(checks)
+}
+
+fn summarise(json: &Path) -> Result<Table> {
+    Ok(by_check(json)?.into_iter().map(|(identity, results)| (identity, row(&results))).collect())
 }
 
 fn row(results: &[PropertyResult]) -> String {
@@ -161,6 +169,17 @@ mod tests {
         check(&complete).unwrap();
         assert_fails(check(&(complete + &result("b", "S1", "bounded"))), "tree/b: a limit cut the search");
         assert_fails(check(""), "contains no result");
+    }
+
+    #[test]
+    fn a_bound_on_deviations_passes_only_if_every_run_within_it_was_searched() {
+        let fixture = Fixture::new();
+        let check = |json: &str| require_uncut(&fixture.write("run.json", json).root.join("run.json"));
+        let finished = result("a", "S1", "bounded").replace('{', r#"{"deviations":2,"#);
+        let cut = result("a", "S2", "bounded").replace('{', r#"{"bounds":{"deviations":2},"#);
+
+        check(&finished).unwrap();
+        assert_fails(check(&(finished + &cut)), "tree/a: a limit cut the search");
     }
 
     #[test]
