@@ -11,6 +11,7 @@
 //! | `property.rs` | the properties |
 //! | `start.rs` | the state in which every scope begins: a leader is elected, and sessions are open |
 //! | `scopes.rs`, `random.rs` | the complete searches and the random runs of clients that write and read one register |
+//! | `deviations.rs` | larger scopes, searched within a bound on deviations |
 //! | `refine/`, `erased.rs` | the product of the models that a check follows, and the mapping to `reconfiguration` |
 //! | `locks/` | locks, watches, containers and TTL nodes; the mapping to `recipe` |
 //! | `sessions/` | session timeouts, commands and syncs; the mappings to `clock` and `agreed` |
@@ -24,6 +25,7 @@
 
 mod agent;
 mod client;
+mod deviations;
 mod disk;
 mod erased;
 mod forgetting;
@@ -65,6 +67,7 @@ pub fn register(registry: &mut Registry) {
     }
     whole::register(registry);
     hosts::register(registry);
+    deviations::register(registry);
 }
 
 /// Adds the complete searches, and the refutation of the lease without its assumption.

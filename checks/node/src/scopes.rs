@@ -92,7 +92,12 @@ pub(crate) const FOLLOWER: NodeId = NodeId(1);
 pub(crate) const CANDIDATE: NodeId = NodeId(2);
 
 pub(crate) fn role(server: NodeId) -> Role {
-    Role { name: ["first leader", "follower", "candidate"][usize::from(server.0)], ..Role::SERVER }
+    let name = match server {
+        LEADER => "first leader",
+        CANDIDATE => "candidate",
+        _ => "follower",
+    };
+    Role { name, ..Role::SERVER }
 }
 
 /// Settings without the optional mechanisms of Paxos, which has its own checks for them.
@@ -119,7 +124,7 @@ pub(crate) fn without_confirmations(mut nodes: Vec<Config>) -> Vec<Config> {
 }
 
 /// A client that has a session at this server when the scope begins.
-fn at(server: NodeId, within: &[Action]) -> Script<'_> {
+pub(crate) fn at(server: NodeId, within: &[Action]) -> Script<'_> {
     const CONNECT: [[Action; 1]; 3] = [[Connect(LEADER)], [Connect(FOLLOWER)], [Connect(CANDIDATE)]];
     Script { before: &CONNECT[usize::from(server.0)], within, shares_session: false }
 }
@@ -129,7 +134,7 @@ fn resuming(within: &[Action]) -> Script<'_> {
     Script { before: &[], within, shares_session: true }
 }
 
-fn scope(name: &'static str, nodes: Vec<Config>, scripts: &[Script]) -> Bounds {
+pub(crate) fn scope(name: &'static str, nodes: Vec<Config>, scripts: &[Script]) -> Bounds {
     with_roles(start::scope(name, nodes, scripts))
 }
 

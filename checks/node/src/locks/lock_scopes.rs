@@ -16,7 +16,7 @@ use crate::operator::Change::Swap;
 use crate::property::{Property, reaches_install, reaches_resume};
 use crate::refine::Layer;
 use crate::scopes::{
-    Checked, FOLLOWER, LEADER, chain, role, settings, snapshotting, with_election, with_ticks,
+    CANDIDATE, Checked, FOLLOWER, LEADER, chain, role, settings, snapshotting, with_election, with_ticks,
     without_confirmations,
 };
 use crate::start::{Bounds, Model};
@@ -226,4 +226,16 @@ fn members() -> Refined {
         &[own_release, monotonic, granted, reaches_change],
     );
     (checked, layer(&["LK-S7", "LK-R1"], &["Create", "Release"]))
+}
+
+/// Each of three voters has a client, which can move to the next server. `fault` must be able to break a connection.
+pub(crate) fn three_clients(name: &'static str, says: &'static str, fault: fn(Bounds) -> Bounds) -> Refined {
+    let prelude = Prelude::with_folder(settings(3, 0))
+        .locker(&[LEADER, FOLLOWER], Release, Create)
+        .locker(&[FOLLOWER, CANDIDATE], Release, Create)
+        .locker(&[CANDIDATE, LEADER], Release, Create);
+
+    let checked =
+        checked(fault(prelude.scope(name)), says, &[own_release, sequence, monotonic, reaches_resume]);
+    (checked, layer(&["LK-S7", "LK-R1", "LK-R4"], &["Create", "Release", "Lose"]))
 }

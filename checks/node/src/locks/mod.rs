@@ -21,6 +21,7 @@ mod watch_scopes;
 mod watches;
 
 use crate::PROTOCOL;
+pub(crate) use lock_scopes::three_clients;
 use quorate::registry::{Registry, Search};
 use quorate::trace::Form;
 
