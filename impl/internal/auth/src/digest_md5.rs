@@ -1,4 +1,4 @@
-//! The server's side of SASL DIGEST-MD5 (RFC 2831), with ZooKeeper's realm. It authenticates, and does not protect later messages.
+//! Both sides of SASL DIGEST-MD5 (RFC 2831), with ZooKeeper's realm. It authenticates, and does not protect later messages.
 
 use crate::hex;
 use constant_time_eq::constant_time_eq;
@@ -93,6 +93,39 @@ impl Challenge {
 
         Err(if password.is_some() { Failure::WrongPassword(user.to_owned()) } else { Failure::UnknownUser })
     }
+}
+
+/// A client's answer to a challenge.
+#[non_exhaustive]
+pub struct Answer {
+    /// The token for the server.
+    pub token: String,
+    /// The last token of a server that knows the password too.
+    pub confirmation: String,
+}
+
+impl Answer {
+    /// `None` if the challenge is malformed, or the name too long. `client_nonce` must be unpredictable.
+    pub fn new(challenge: &[u8], user: &str, password: &str, client_nonce: [u8; 16]) -> Option<Answer> {
+        let directives = format!(
+            "charset=utf-8,username={},realm=\"{REALM}\",nonce={},nc={NONCE_COUNT},cnonce=\"{}\",\
+             digest-uri=\"{DIGEST_URI}\",qop=auth",
+            quote(user),
+            quote(Response::parse(challenge)?.get("nonce").ok()?),
+            hex(&client_nonce),
+        );
+
+        let response = Response::parse(directives.as_bytes())?;
+        let secret = Md5::digest([user, REALM, password].map(latin1_or_utf8).join(&b':'));
+        Some(Answer {
+            token: format!("{directives},response={}", response.proof(&secret, "AUTHENTICATE").ok()?),
+            confirmation: format!("rspauth={}", response.proof(&secret, "").ok()?),
+        })
+    }
+}
+
+fn quote(text: &str) -> String {
+    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
 fn latin1_or_utf8(text: &str) -> Vec<u8> {

@@ -8,8 +8,8 @@ use std::fs;
 const HOLD: &str = "(trap '' TERM; exec sleep 300) & echo $! > child; echo $QUORATE_FENCING_TOKEN > token
                     until [ -e stop ]; do sleep 0.05; done";
 
-/// A timeout that no test outlasts.
-const PATIENT: &str = "--session-timeout-ms 300000";
+/// A timeout that no test outlasts, and a short wait for the child of [`HOLD`].
+const PATIENT: &str = "--session-timeout-ms 300000 --grace-ms 100";
 
 /// Starts `quorated lock` in a directory of its own.
 fn start(arguments: &str, command: &[&str]) -> Server {

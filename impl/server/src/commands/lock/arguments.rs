@@ -1,5 +1,7 @@
 //! The command line of `quorated lock`.
 
+use super::login::{Login, Scheme};
+use crate::system::text::{self, Secret};
 use crate::system::tls::read_pem;
 use anyhow::{Result, ensure};
 use quorate_core::lock::{Path, Zxid};
@@ -34,6 +36,21 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "MS", default_value_t = 15_000)]
     #[arg(value_parser = clap::value_parser!(u32).range(1_000..=i64::from(i32::MAX)))]
     pub(super) session_timeout_ms: u32,
+    /// Print nothing if the wait ends because another client has the lock
+    #[arg(long, short)]
+    pub(super) quiet: bool,
+    /// The time that the command's children get to finish after it has exited
+    #[arg(long, value_name = "MS", default_value_t = 2_000)]
+    pub(super) grace_ms: u32,
+    /// Authenticate as this user
+    #[arg(long, value_name = "NAME", requires = "password_file")]
+    user: Option<String>,
+    /// A file with that user's password
+    #[arg(long, value_name = "FILE", requires = "user")]
+    password_file: Option<PathBuf>,
+    /// How that user authenticates
+    #[arg(long, value_name = "SCHEME", default_value = "sasl", requires = "user")]
+    auth_scheme: Scheme,
     /// Connect with TLS
     #[arg(long)]
     tls: bool,
@@ -62,6 +79,12 @@ impl Arguments {
         let mut command = Command::new(&self.command[0]);
         command.args(&self.command[1..]).env("QUORATE_FENCING_TOKEN", token.0.to_string());
         command
+    }
+
+    pub(super) fn login(&self) -> Result<Option<Login>> {
+        let (Some(user), Some(file)) = (&self.user, &self.password_file) else { return Ok(None) };
+        let password = Secret(text::read(file)?.trim_end_matches(['\r', '\n']).to_owned());
+        Ok(Some(Login { scheme: self.auth_scheme, user: user.clone(), password }))
     }
 
     /// `None` if no flag asks for TLS.

@@ -1,6 +1,7 @@
 //! The client's side of ZooKeeper's frames, for the requests that `quorated lock` makes.
 
-use anyhow::{Context, Result, bail};
+use super::login::{AUTH_REQUIRED, Denial};
+use anyhow::{Context, Result, bail, ensure};
 use quorate_core::lock::{self, Change, Error, Lifetime, Outcome, Permissions, SessionId, Stat, Zxid};
 use quorate_core::node::{Body, ClientRequest, Message, Read};
 use quorate_machine::Connection;
@@ -38,6 +39,7 @@ impl Codec {
 
     pub(super) fn decode(&mut self, on: Connection, frame: &[u8]) -> Result<Message> {
         let (Reply { xid, zxid, error }, mut rest) = wire::open(frame)?;
+        ensure!(error != AUTH_REQUIRED, Denial::Required);
         if xid == EVENT_XID {
             return Ok(Message::Event(on, change(wire::Decode::decode(&mut rest)?)?));
         }

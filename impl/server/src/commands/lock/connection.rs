@@ -1,16 +1,20 @@
 //! One connection to a server's ZooKeeper port, as a task that exchanges the node's messages.
 
 use super::codec::Codec;
+use super::login::{Denial, Login, Scheme};
 use crate::system::tls::{self, Stream};
 use anyhow::{Result, anyhow, ensure};
 use bytes::BytesMut;
-use quorate_core::lock::SessionId;
+use quorate_auth::digest_md5::Answer;
+use quorate_core::lock::{Error, SessionId};
 use quorate_core::node::{ClientRequest, ConnectRequest, ConnectResponse, Message};
 use quorate_machine::Connection;
 use quorate_net::address::Address;
-use quorate_wire::zookeeper::{Connect, Connected, frame, open};
+use quorate_wire::zookeeper::{Connect, Connected, Header, Operation, Reply, Response, frame, open};
 use rustls::ClientConfig;
+use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
@@ -18,6 +22,12 @@ use tokio::task::JoinHandle;
 
 /// The longest reply: enough for a queue of 300,000 clients.
 const MAX_FRAME_BYTES: usize = 16 << 20;
+
+/// The xid that ZooKeeper reserves for credentials.
+const AUTH_XID: i32 = -4;
+
+/// A holder keeps reconnecting after a denial, since another server may still admit it. This limits the rate.
+const DENIAL_PAUSE: Duration = Duration::from_millis(100);
 
 #[derive(Debug, thiserror::Error)]
 #[error("got a frame of {0} bytes; is that a ZooKeeper port, and does it need TLS?")]
@@ -37,6 +47,7 @@ pub(super) struct Dial {
     pub(super) on: Connection,
     pub(super) address: Address,
     pub(super) tls: Option<Arc<ClientConfig>>,
+    pub(super) login: Option<Login>,
     pub(super) request: ConnectRequest,
     pub(super) password: Vec<u8>,
 }
@@ -59,7 +70,14 @@ impl Link {
             let end = match dial.connect().await {
                 Ok(stream) => {
                     let Err(error) = dial.exchange(stream, call_receiver, &sender).await;
-                    if error.is::<Oversized>() {
+                    if error.is::<Denial>() {
+                        tokio::time::sleep(DENIAL_PAUSE).await;
+                    }
+
+                    // In TLS 1.3, the refusal of a client's certificate arrives after the handshake.
+                    let is_alert =
+                        error.downcast_ref().map(io::Error::kind) == Some(io::ErrorKind::InvalidData);
+                    if is_alert || error.is::<Oversized>() {
                         Incoming::Unreachable(error)
                     } else {
                         Incoming::Broken(error)
@@ -122,6 +140,11 @@ impl Dial {
             ..=0 => Message::Connected(self.on, ConnectResponse::Expired),
             timeout_ms => Message::opened(self.on, SessionId(connected.session as u64), timeout_ms as u32),
         };
+        if let Some(login) = &self.login
+            && connected.timeout_ms > 0
+        {
+            authenticate(login, &mut stream, &mut buffer).await?;
+        }
         incoming.send(Incoming::Password(connected.password)).await?;
         incoming.send(Incoming::Message(response)).await?;
 
@@ -136,6 +159,51 @@ impl Dial {
             }
         }
     }
+}
+
+/// An identity belongs to a connection, so each connection begins with this.
+async fn authenticate(login: &Login, stream: &mut Stream, buffer: &mut BytesMut) -> Result<()> {
+    let Login { scheme, user, password } = login;
+    match scheme {
+        Scheme::Digest => {
+            let credentials = format!("{user}:{}", password.0);
+            let operation = Operation::Auth { scheme: "digest", credentials: Some(credentials.as_bytes()) };
+            send_credentials(operation, stream, buffer).await?;
+        }
+        Scheme::Sasl => {
+            let mut nonce = [0; 16];
+            getrandom::fill(&mut nonce).map_err(|error| anyhow!("cannot draw a nonce: {error}"))?;
+
+            let challenge = send_credentials(Operation::Sasl(Some(&[])), stream, buffer).await?;
+            let answer = Answer::new(&challenge, user, &password.0, nonce).ok_or(Denial::Unconfirmed)?;
+            let proof =
+                send_credentials(Operation::Sasl(Some(answer.token.as_bytes())), stream, buffer).await?;
+            ensure!(proof == answer.confirmation.as_bytes(), Denial::Unconfirmed);
+        }
+    }
+    Ok(())
+}
+
+/// Returns the server's token, which may be empty.
+async fn send_credentials(
+    operation: Operation<'_>,
+    stream: &mut Stream,
+    buffer: &mut BytesMut,
+) -> Result<Vec<u8>> {
+    let code = operation.opcode();
+    stream.write_all(&frame(&(Header { xid: AUTH_XID, code }, operation))).await?;
+
+    let reply = read_frame(stream, buffer).await?;
+    let (Reply { error, .. }, rest) = open(&reply)?;
+    for transient in [Error::SessionExpired, Error::SessionMoved] {
+        ensure!(error != transient.code(), transient);
+    }
+    ensure!(error == 0, Denial::Refused(error));
+
+    Ok(match Response::decode(code, rest)? {
+        Response::Token(Some(token)) => token.to_vec(),
+        _ => Vec::new(),
+    })
 }
 
 /// Reads a frame without its length. If this is cancelled, `buffer` keeps what was read.

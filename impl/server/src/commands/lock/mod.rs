@@ -6,15 +6,18 @@
 //! |---|---|
 //! | `arguments.rs` | the command line |
 //! | `session.rs` | the client, with its timers and its clock |
-//! | `connection.rs`, `codec.rs` | one connection, and its frames |
+//! | `connection.rs`, `codec.rs`, `login.rs` | one connection, its frames, and its credentials |
 //! | `job.rs`, `signals.rs` | the command's processes, and the signals that are passed on to them |
+//! | `terminal.rs` | lending the terminal to the command |
 
 mod arguments;
 mod codec;
 mod connection;
 mod job;
+mod login;
 mod session;
 mod signals;
+mod terminal;
 
 pub(crate) use arguments::Arguments;
 
@@ -29,6 +32,8 @@ use std::fmt::Display;
 use std::io::{self, Write};
 use std::ops::ControlFlow;
 use std::os::unix::process::ExitStatusExt;
+use std::time::{Duration, Instant};
+use terminal::Terminal;
 
 // The exit codes. Those from 124 on have the meanings that `timeout` gives them.
 const LOST: i32 = 123;
@@ -38,9 +43,16 @@ const NOT_EXECUTABLE: i32 = 126;
 const NOT_FOUND: i32 = 127;
 const SIGNALLED: i32 = 128;
 
+/// No signal reports the exit of the command's children.
+const SURVIVOR_POLL: Duration = Duration::from_millis(10);
+
 /// Returns the exit code.
 pub(crate) async fn run(arguments: &Arguments) -> i32 {
-    run_in_session(arguments).await.unwrap_or_else(|error| fail(FAILED, format!("{error:#}")))
+    let code = run_in_session(arguments).await.unwrap_or_else(|error| fail(FAILED, format!("{error:#}")));
+    if code == SIGNALLED + Signal::INT.as_raw() {
+        terminal::exit_as_interrupted();
+    }
+    code
 }
 
 fn fail(code: i32, message: impl Display) -> i32 {
@@ -93,6 +105,9 @@ async fn acquire(
             Some(0) => session.is_queued() || elapsed_ms >= arguments.session_timeout_ms.into(),
             Some(limit_ms) => elapsed_ms >= limit_ms,
         };
+        if is_overdue && arguments.quiet && session.is_connected() && session.is_queued() {
+            return Ok(ControlFlow::Break(TIMED_OUT));
+        }
         if is_overdue {
             let message = format!("timed out after {elapsed_ms} ms, waiting for {path}: {}", session.delay());
             return Ok(ControlFlow::Break(fail(TIMED_OUT, message)));
@@ -116,12 +131,17 @@ async fn execute(
         }
     };
 
+    let mut terminal = Terminal::open();
+    if terminal.is_some() {
+        signals.add_terminal_stops()?;
+    }
+
     // Nothing is printed while the command runs: a full pipe would block this loop.
     let mut loss = None;
     let status = loop {
         let lease = session.lease();
         if lease != LeaseState::Valid && loss.is_none() {
-            job.signal(Signal::TERM);
+            job.deliver(Signal::TERM);
             loss = Some(match lease {
                 LeaseState::Revoked => "its node was deleted, or its session has ended",
                 _ => "no server with a quorum has confirmed the session in time",
@@ -135,14 +155,22 @@ async fn execute(
         if let Some(status) = child.try_wait()? {
             break status;
         }
+        if let Some(terminal) = &mut terminal {
+            terminal.serve(&job);
+        }
 
         tokio::select! {
             () = session.step() => {}
-            signal = signals.next() => if signal != Signal::CHILD {
-                job.signal(signal);
-            }
+            signal = signals.next() => handle_signal(signal, &job, terminal.as_ref()),
         }
     };
+
+    if let Some(terminal) = terminal {
+        terminal.close(&job, status.signal() == Some(Signal::INT.as_raw()));
+    }
+    if loss.is_none() {
+        wait_for_survivors(arguments, &mut job, session, signals).await;
+    }
     drop(job);
 
     Ok(match loss {
@@ -151,4 +179,30 @@ async fn execute(
         }
         None => status.code().unwrap_or_else(|| SIGNALLED + status.signal().unwrap_or_default()),
     })
+}
+
+/// Lets the command's children finish, such as a `tee` that writes its log, while the lease is valid.
+async fn wait_for_survivors(
+    arguments: &Arguments,
+    job: &mut Job,
+    session: &mut Session,
+    signals: &mut Signals,
+) {
+    let deadline = Instant::now() + Duration::from_millis(arguments.grace_ms.into());
+
+    while job.has_survivors() && Instant::now() < deadline && session.lease() == LeaseState::Valid {
+        tokio::select! {
+            () = session.step_within(SURVIVOR_POLL) => {}
+            signal = signals.next() => handle_signal(signal, job, None),
+        }
+    }
+}
+
+fn handle_signal(signal: Signal, job: &Job, terminal: Option<&Terminal>) {
+    match (signal, terminal) {
+        (Signal::TTIN | Signal::TTOU, Some(terminal)) => _ = terminal.reclaim(job),
+        (Signal::TTIN | Signal::TTOU | Signal::CHILD, _) => {}
+        (Signal::USR1 | Signal::USR2, _) => job.signal(signal),
+        _ => job.deliver(signal),
+    }
 }

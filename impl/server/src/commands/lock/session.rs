@@ -2,6 +2,7 @@
 
 use super::arguments::Arguments;
 use super::connection::{Dial, Incoming, Link};
+use super::login::{Denial, Login};
 use anyhow::{Result, bail};
 use quorate_core::lock::client::{Client, Config, Lock, Notice, Request, SessionState, Timer};
 use quorate_core::lock::{self, Create, Grant, Lifetime, Operation, Operations, Password, Zxid};
@@ -37,6 +38,9 @@ pub(super) struct Session {
     /// The servers, by node id.
     servers: Vec<Server>,
     tls: Option<Arc<ClientConfig>>,
+    login: Option<Login>,
+    /// Why a server has ended the last connection, if it was for the credentials.
+    denial: Option<Denial>,
     /// The connection, with its server.
     link: Option<(NodeId, Link)>,
     password: Vec<u8>,
@@ -83,6 +87,8 @@ impl Session {
             folder,
             servers: arguments.servers.iter().cloned().map(server).collect(),
             tls: arguments.tls_config()?.map(Arc::new),
+            login: arguments.login()?,
+            denial: None,
             link: None,
             password: config.password.to_vec(),
             timers: BTreeMap::new(),
@@ -131,6 +137,11 @@ impl Session {
     /// Handles the next message or timer. Returns within a fortieth of the session timeout, and may be cancelled.
     pub(super) async fn step(&mut self) {
         let pause = Duration::from_millis((self.timeout_ms() / 40).clamp(1, RETRY_MS));
+        self.step_within(pause).await;
+    }
+
+    /// Like [`Self::step`], but waits for a message only for `pause`.
+    pub(super) async fn step_within(&mut self, pause: Duration) {
         let incoming = async {
             match &mut self.link {
                 Some((server, link)) => (*server, link.receive().await),
@@ -152,6 +163,10 @@ impl Session {
 
     /// Makes a client that has stopped trying queue again. Fails if that cannot help.
     pub(super) fn keep_trying(&mut self) -> Result<()> {
+        if let Some(denial) = self.denial {
+            bail!(denial);
+        }
+
         let is_hopeless =
             self.servers.iter().all(|server| server.is_unreachable) || self.elapsed_ms() >= self.timeout_ms();
         if !self.has_connected && is_hopeless {
@@ -176,6 +191,10 @@ impl Session {
 
     /// Releases the lock, and ends the session. If that takes too long, the session's expiry does both.
     pub(super) async fn close(mut self) {
+        if self.denial.is_some() && !self.is_connected() {
+            return;
+        }
+
         let limit = Duration::from_millis(self.timeout_ms() / 3);
         let _ = timeout(limit, async {
             self.ending = None;
@@ -198,7 +217,7 @@ impl Session {
         self.driver.machine().client()
     }
 
-    fn is_connected(&self) -> bool {
+    pub(super) fn is_connected(&self) -> bool {
         self.client().standing() == SessionState::Connected
     }
 
@@ -239,6 +258,7 @@ impl Session {
             }
             Incoming::Message(message) => message,
             Incoming::Unreachable(error) | Incoming::Broken(error) => {
+                self.denial = error.downcast_ref().copied();
                 server.error = Some(error);
                 let Some((_, link)) = self.link.take() else { return };
                 Message::Closed(link.on)
@@ -288,8 +308,14 @@ impl Session {
         match (message, &self.link) {
             (Message::Connect(on, request), _) => {
                 let address = self.servers[usize::from(server.0)].address.clone();
-                let dial =
-                    Dial { on, address, tls: self.tls.clone(), request, password: self.password.clone() };
+                let dial = Dial {
+                    on,
+                    address,
+                    tls: self.tls.clone(),
+                    login: self.login.clone(),
+                    request,
+                    password: self.password.clone(),
+                };
                 self.link = Some((server, Link::open(dial)));
             }
             (Message::Call { xid, request, .. }, Some((_, link))) => link.call(xid, request),

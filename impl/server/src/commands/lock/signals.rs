@@ -13,8 +13,6 @@ pub(super) struct Signals(Vec<(Signal, unix::Signal)>);
 
 impl Signals {
     pub(super) fn register() -> io::Result<Signals> {
-        let listen = |signal: Signal| unix::signal(SignalKind::from_raw(signal.as_raw()));
-
         // Ctrl-Z would stop the renewals, but not the command. The handler outlives its listener.
         drop(listen(Signal::TSTP)?);
 
@@ -28,6 +26,14 @@ impl Signals {
         Ok(Signals(listeners))
     }
 
+    /// Also reports `TTIN` and `TTOU`, which would stop the renewals when another process of this group uses the terminal.
+    pub(super) fn add_terminal_stops(&mut self) -> io::Result<()> {
+        for signal in [Signal::TTIN, Signal::TTOU] {
+            self.0.push((signal, listen(signal)?));
+        }
+        Ok(())
+    }
+
     pub(super) async fn next(&mut self) -> Signal {
         std::future::poll_fn(|context| {
             for (signal, listener) in &mut self.0 {
@@ -39,6 +45,10 @@ impl Signals {
         })
         .await
     }
+}
+
+fn listen(signal: Signal) -> io::Result<unix::Signal> {
+    unix::signal(SignalKind::from_raw(signal.as_raw()))
 }
 
 /// On Linux, the signals that this process ignores. A handler for one of them would undo `nohup`, also for the command.

@@ -13,6 +13,7 @@ mod founding;
 mod health;
 mod hosts;
 mod import;
+mod lock;
 mod members;
 mod metrics;
 mod nginx;
