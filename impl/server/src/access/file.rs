@@ -178,6 +178,10 @@ impl AclFile {
         self.tokens.borrow().scope_of(token)
     }
 
+    pub(super) fn explicit_dns_scope(&self) -> Option<Arc<Scope>> {
+        self.tokens.borrow().dns.clone()
+    }
+
     pub(super) fn dns_scope(&self) -> Arc<Scope> {
         let tokens = self.tokens.borrow();
         tokens.dns.as_ref().or(tokens.anonymous.as_ref()).map_or_else(Scope::none, Arc::clone)

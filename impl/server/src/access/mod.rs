@@ -51,6 +51,8 @@ pub(crate) enum Denial {
     MissingToken,
     #[error("ACL not found: the token is wrong")]
     WrongToken,
+    #[error("Permission denied: no server answers to verify the token")]
+    Unverified,
     /// It has no name, since that of a stored record may be outside the scope.
     #[error("Permission denied: the token lacks {0}:{1}")]
     Lacks(Resource, Level),
@@ -74,6 +76,14 @@ impl Access {
                 None => Err(Denial::MissingToken),
             },
             Access::Scoped(file) => file.scope_of(token),
+        }
+    }
+
+    /// The rules of the section `[dns]`, if there is one.
+    pub(crate) fn explicit_dns_scope(&self) -> Option<Arc<Scope>> {
+        match self {
+            Access::Scoped(file) => file.explicit_dns_scope(),
+            _ => None,
         }
     }
 

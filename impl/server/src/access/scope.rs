@@ -67,6 +67,19 @@ impl Rules {
         self.exact.get(name).copied().unwrap_or_else(|| self.level_by_prefix(name))
     }
 
+    /// For each name, the lower of the two levels.
+    fn intersection(&self, other: &Rules) -> Rules {
+        let mut both = Rules { exact: Levels::new(), prefixes: Levels::new() };
+        for name in self.exact.keys().chain(other.exact.keys()) {
+            both.exact.insert(name.clone(), self.level(name).min(other.level(name)));
+        }
+        for prefix in self.prefixes.keys().chain(other.prefixes.keys()) {
+            both.prefixes
+                .insert(prefix.clone(), self.level_by_prefix(prefix).min(other.level_by_prefix(prefix)));
+        }
+        both
+    }
+
     fn level_by_prefix(&self, name: &str) -> Level {
         // Of the prefixes of one name, the longest sorts last.
         let longest = self.prefixes.iter().rfind(|(prefix, _)| name.starts_with(*prefix));
@@ -101,6 +114,21 @@ impl Scope {
         let mut digest = [0; 8];
         hasher.finalize_xof().fill(&mut digest);
         Scope { is_unrestricted: false, rules, digest: u64::from_le_bytes(digest) }
+    }
+
+    /// What both scopes allow.
+    pub(crate) fn intersection(self: Arc<Scope>, other: Arc<Scope>) -> Arc<Scope> {
+        if self.is_unrestricted {
+            return other;
+        }
+        if other.is_unrestricted {
+            return self;
+        }
+
+        let shared = self.rules.iter().filter_map(|(resource, rules)| {
+            Some((*resource, rules.intersection(other.rules.get(resource)?)))
+        });
+        Scope::new(shared.collect()).into()
     }
 
     pub(crate) fn is_unrestricted(&self) -> bool {

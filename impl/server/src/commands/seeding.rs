@@ -6,7 +6,7 @@
 
 use crate::config::{CommandLine, Config};
 use crate::storage::backup::Backup;
-use crate::storage::origin::{self, Origin};
+use crate::storage::origin::{self, Generation, Origin};
 use crate::storage::{CONFIGURED_ID_BYTES, Identity, Storage};
 use anyhow::{Result, anyhow, bail};
 use quorate_core::node::{Seed, SeedError};
@@ -91,8 +91,10 @@ impl Target {
             );
         }
 
+        // A backup does not tell the later generations apart, and a restore must not open what was closed.
         let is_new_cluster = backup.is_none_or(|backup| backup.state.is_new_cluster());
-        origin::record(&data_dir, &Origin { identity: identity.clone(), is_new_cluster })?;
+        let generation = if is_new_cluster { Generation::LATEST } else { Generation::First };
+        origin::record(&data_dir, &Origin { identity: identity.clone(), generation })?;
         Storage::seed(&data_dir, &identity, &seed)?;
 
         let mut report = format!(

@@ -33,6 +33,17 @@ pub(super) fn authentication(options: &Options, opt_in: &mut OptIn) -> Result<Au
     if required.contains("sasl") && users.is_empty() {
         bail!("clients must use SASL, but there are no users: name a JAAS file with --jaas-file");
     }
+    let sign_of_sasl =
+        options.jaas_file.as_ref().map(|_| "jaas_file").or(options.java.sign_of_sasl.as_deref());
+    if let Some(sign) = sign_of_sasl
+        && users.is_empty()
+        && opt_in.allows(Feature::SaslUsers, &format!("that SASL has no users ({sign})"))
+    {
+        bail!(
+            "{sign} asks for SASL, but there are no users. Were ZooKeeper's JVM flags left behind? Put them into \
+             SERVER_JVMFLAGS, name a JAAS file with --jaas-file, or remove the setting"
+        );
+    }
     if required.contains("x509") && !has_certificates {
         bail!(
             "clients must have a certificate, but no port asks for one: set zk_client_ca_file (ssl.trustStore.location)"

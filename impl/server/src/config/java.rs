@@ -9,6 +9,8 @@ pub(super) struct JavaOptions {
     /// The features that apply only because the cluster is new.
     pub(super) implied_features: Vec<Feature>,
     pub(super) sasl_users: Users,
+    /// A setting that shows that clients are meant to use SASL.
+    pub(super) sign_of_sasl: Option<String>,
     pub(super) has_sasl_provider: bool,
     pub(super) has_x509_provider: bool,
     pub(super) tolerates_failed_sasl: bool,

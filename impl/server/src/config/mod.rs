@@ -18,6 +18,7 @@ pub(crate) use opt_in::Feature;
 pub(crate) use options::CommandLine;
 
 use crate::cluster::peers;
+use crate::storage::origin::Generation;
 use crate::system::text;
 use crate::{consul, storage, zookeeper};
 use anyhow::{Result, anyhow, bail};
@@ -45,7 +46,9 @@ pub(crate) struct Config {
     pub(crate) cluster_name: Option<String>,
     /// The setting `join`.
     pub(crate) joins: bool,
-    /// The features that apply only because the cluster is [new](crate::storage::origin).
+    /// An empty server only presumes it.
+    pub(crate) generation: Generation,
+    /// The features that apply only because of that generation.
     pub(crate) implied_features: Vec<Feature>,
     pub(crate) trace_events: Option<PathBuf>,
     pub(crate) zk_addr: Option<Address>,
@@ -97,7 +100,7 @@ impl Config {
         zookeeper.authentication = access::authentication(options, &mut opt_in)?;
         node.required_schemes = zookeeper.authentication.required;
         node.skip_acl = options.skip_acl;
-        node.is_new_cluster = opt_in.is_new_cluster;
+        node.is_new_cluster = opt_in.generation.is_new_cluster();
 
         // An address that is not set is taken from this server's entry among the members.
         let this_server = members.iter().find(|member| member.id == id);
@@ -107,6 +110,13 @@ impl Config {
 
         let mut consul = agent::settings(options, &peers, http_addr.as_ref())?;
         consul.znodes = access::znode_policy(options, zk_addr.is_some(), &opt_in);
+        consul.limits_agent_dns = agent::limits_agent_dns(&consul.access, &mut opt_in);
+
+        let has_clients = zk_addr.is_some() || options.zk_tls_addr.is_some();
+        let mut security = Security::new(options, &peers.tls)?;
+        if has_clients && !consul.znodes.serves_anonymous_clients {
+            security.require_admin_token(http_addr.as_ref(), &mut opt_in);
+        }
 
         Ok(Config {
             data_dir,
@@ -119,6 +129,7 @@ impl Config {
             },
             cluster_name: options.cluster_id.clone(),
             joins: options.join,
+            generation: opt_in.generation,
             implied_features: [opt_in.implied, options.java.implied_features.clone()].concat(),
             trace_events: options.trace_events.clone(),
             zk_addr,
@@ -127,7 +138,7 @@ impl Config {
             http_addr,
             dns_addr,
             is_http_optional,
-            security: Security::new(options, &peers.tls)?,
+            security,
             node,
             zookeeper,
             peers,

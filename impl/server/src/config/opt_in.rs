@@ -1,7 +1,7 @@
-//! Settings that releases up to 0.1.2 ignore. A cluster that such a release has founded must opt in to each, so that an upgrade
-//! neither weakens access nor opens a port.
+//! Settings that earlier releases ignore. A cluster that such a release has founded must opt in to each, so that an upgrade
+//! weakens no access, opens no port and locks nobody out.
 
-use crate::storage::origin;
+use crate::storage::origin::Generation;
 use clap::ValueEnum;
 use serde::Deserialize;
 use std::path::Path;
@@ -18,11 +18,27 @@ pub(crate) enum Feature {
     MetricsPort,
     PeerPort,
     UiZnodes,
+    StartScripts,
+    SaslUsers,
+    AdminToken,
+    AgentDns,
+}
+
+impl Feature {
+    /// The first generation of clusters that need not opt in.
+    pub(crate) fn default_since(self) -> Generation {
+        match self {
+            Feature::StartScripts | Feature::SaslUsers | Feature::AdminToken | Feature::AgentDns => {
+                Generation::Strict
+            }
+            _ => Generation::Format2,
+        }
+    }
 }
 
 #[derive(Default)]
 pub(super) struct OptIn {
-    pub(super) is_new_cluster: bool,
+    pub(super) generation: Generation,
     granted: Vec<Feature>,
     /// The features that apply only because the cluster is new.
     pub(super) implied: Vec<Feature>,
@@ -31,7 +47,7 @@ pub(super) struct OptIn {
 impl OptIn {
     pub(super) fn new(data_dir: &Path, granted: Option<&[Feature]>) -> OptIn {
         OptIn {
-            is_new_cluster: origin::is_new_cluster(data_dir),
+            generation: Generation::of(data_dir),
             granted: granted.unwrap_or_default().to_vec(),
             implied: Vec::new(),
         }
@@ -41,13 +57,22 @@ impl OptIn {
         self.granted.contains(&feature)
     }
 
-    /// Whether `setting`, which the configuration has, takes effect. Warns if it does not.
-    pub(super) fn allows(&mut self, feature: Feature, setting: &str) -> bool {
+    /// Whether the feature takes effect.
+    pub(super) fn applies(&mut self, feature: Feature) -> bool {
         if self.is_granted(feature) {
             return true;
         }
-        if self.is_new_cluster {
+
+        let is_default = self.generation >= feature.default_since();
+        if is_default {
             self.implied.push(feature);
+        }
+        is_default
+    }
+
+    /// Whether `setting`, which the configuration has, takes effect. Warns if it does not.
+    pub(super) fn allows(&mut self, feature: Feature, setting: &str) -> bool {
+        if self.applies(feature) {
             return true;
         }
 

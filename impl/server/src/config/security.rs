@@ -1,5 +1,6 @@
 //! The settings for TLS and for the admin API.
 
+use super::opt_in::{Feature, OptIn};
 use super::options::Options;
 use crate::admin;
 use crate::engine::probes;
@@ -83,6 +84,20 @@ impl Security {
             https: https.map_or(Acceptor::Plain, Acceptor::Tls),
             admin: admin_access(options)?,
         })
+    }
+
+    /// Closes an admin API that is open to local programs, since a backup holds what clients must authenticate for.
+    pub(super) fn require_admin_token(&mut self, http_addr: Option<&Address>, opt_in: &mut OptIn) {
+        let has_port = http_addr.is_some() || self.https_addr.is_some();
+        if has_port
+            && matches!(self.admin, admin::Access::Loopback)
+            && opt_in.allows(
+                Feature::AdminToken,
+                "that a backup on loopback bypasses the authentication of clients",
+            )
+        {
+            self.admin = admin::Access::Closed("ZooKeeper's clients must authenticate");
+        }
     }
 }
 

@@ -4,6 +4,8 @@ mod access;
 mod groups;
 mod jvm_flags;
 mod monitoring;
+mod shell;
+mod start_scripts;
 mod tls;
 
 use super::access::NO_KERBEROS;
@@ -42,8 +44,8 @@ pub(super) fn read(path: &Path, flags: &Options) -> Result<Options> {
     let data_dir = flags.data_dir.clone().or(file.take("dataDir")?);
     let data_dir = data_dir.with_context(|| format!("{}: dataDir is not set", path.display()))?;
 
-    let jvm_flags = jvm_flags::from_environment();
     file.opt_in = OptIn::new(&data_dir, flags.opt_in.as_deref());
+    let jvm_flags = file.collect_jvm_flags(flags)?;
     file.add_jvm_flags(&jvm_flags);
 
     let mut options = Options { members: file.take_members()?, ..Options::default() };

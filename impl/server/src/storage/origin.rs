@@ -1,7 +1,7 @@
-//! Whether a cluster is *new*: founded by releases with format 2. Any other keeps the defaults that it was founded with.
+//! Which releases founded a cluster. A cluster keeps the defaults that it was founded with.
 //!
-//! The configuration depends on the answer before the log is read, so a file in the data directory holds it. An empty server
-//! presumes that its cluster is new, until it has asked the members.
+//! The configuration depends on the answer before the log is read, so files in the data directory hold it. An empty server
+//! presumes the latest generation, until it has asked the members.
 
 use super::{Identity, Storage};
 use anyhow::{Context, Result};
@@ -10,19 +10,46 @@ use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
-/// Every release tolerates this name in a data directory.
-const MARKER: &str = "origin.toml";
-const CONTENTS: &str =
-    "# Keep this file with the data. Without it, some settings need --opt-in.\nfirst_format = 2\n";
-
-/// A server's place in its cluster, and whether that cluster is new.
-pub(crate) struct Origin {
-    pub(crate) identity: Identity,
-    pub(crate) is_new_cluster: bool,
+/// Each generation has the defaults of the one before, and more.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub(crate) enum Generation {
+    /// Releases up to 0.1.2.
+    #[default]
+    First,
+    /// Release 0.1.3.
+    Format2,
+    /// Later releases, which read start scripts and restrict the other ports.
+    Strict,
 }
 
-pub(crate) fn is_new_cluster(data_dir: &Path) -> bool {
-    !Storage::exists(data_dir) || data_dir.join(MARKER).exists()
+/// The file that each generation adds, with its setting. Every release tolerates these names in a data directory.
+const MARKERS: [(Generation, &str, &str); 2] = [
+    (Generation::Format2, "origin.toml", "first_format = 2"),
+    (Generation::Strict, "strict.toml", "strict = true"),
+];
+
+impl Generation {
+    pub(crate) const LATEST: Generation = Generation::Strict;
+
+    pub(crate) fn of(data_dir: &Path) -> Generation {
+        if !Storage::exists(data_dir) {
+            return Generation::LATEST;
+        }
+
+        let present = MARKERS.iter().take_while(|(_, name, _)| data_dir.join(name).exists());
+        present.last().map_or(Generation::First, |(generation, ..)| *generation)
+    }
+
+    /// Whether the cluster is *new* to the node: founded by releases with format 2.
+    pub(crate) fn is_new_cluster(self) -> bool {
+        self >= Generation::Format2
+    }
+}
+
+/// A server's place in its cluster, and the generation of that cluster.
+pub(crate) struct Origin {
+    pub(crate) identity: Identity,
+    pub(crate) generation: Generation,
 }
 
 /// Records the answer in a directory that is about to be used for the first time. Does nothing to any other.
@@ -32,18 +59,24 @@ pub(crate) fn record(data_dir: &Path, origin: &Origin) -> Result<()> {
     }
 
     let _lock = Storage::reserve(data_dir, &origin.identity)?;
-    set_marker(data_dir, origin.is_new_cluster)
-        .with_context(|| format!("cannot write {}", data_dir.join(MARKER).display()))
+    for (generation, name, setting) in MARKERS {
+        set_marker(data_dir, name, (origin.generation >= generation).then_some(setting))
+            .with_context(|| format!("cannot write {}", data_dir.join(name).display()))?;
+    }
+    Ok(())
 }
 
-fn set_marker(data_dir: &Path, is_present: bool) -> io::Result<()> {
-    let path = data_dir.join(MARKER);
+fn set_marker(data_dir: &Path, name: &str, setting: Option<&str>) -> io::Result<()> {
+    let path = data_dir.join(name);
     if path.exists() {
         fs::remove_file(&path)?;
     }
-    if is_present {
+    if let Some(setting) = setting {
         let mut file = File::options().write(true).create_new(true).mode(0o600).open(path)?;
-        file.write_all(CONTENTS.as_bytes())?;
+        writeln!(
+            file,
+            "# Keep this file with the data. Without it, some settings need --opt-in.\n{setting}"
+        )?;
         file.sync_all()?;
     }
     File::open(data_dir)?.sync_all()

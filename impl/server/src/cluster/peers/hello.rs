@@ -3,6 +3,7 @@
 use super::connection::Refusal;
 use crate::cluster::founding::Vote;
 use crate::storage::Identity;
+use crate::storage::origin::Generation;
 use quorate_core::node::{self, Member, Membership};
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
@@ -20,8 +21,9 @@ const BLANK: &str = "own.blank";
 const ROUND: &str = "own.round";
 const DRAW: &str = "own.draw";
 
-/// Present only if the server takes its cluster to be [new](crate::storage::origin).
+/// Each is present only if the server takes its cluster to have at least that [`Generation`].
 const NEW_CLUSTER: &str = "new_cluster";
+const STRICT: &str = "strict";
 
 const OTHER_CLUSTER: &str =
     "the data directories belong to different clusters. A new server must begin with an empty one and --join";
@@ -96,8 +98,20 @@ impl Terms {
         self.value_of(BLANK).is_some()
     }
 
-    pub(super) fn is_new_cluster(&self) -> bool {
-        self.value_of(NEW_CLUSTER).is_some()
+    /// Adds the part of the generation that the node's configuration does not hold.
+    pub(crate) fn with_generation(mut self, generation: Generation) -> Terms {
+        if generation >= Generation::Strict {
+            self.settings.push((STRICT.to_owned(), 1));
+        }
+        self
+    }
+
+    pub(super) fn generation(&self) -> Generation {
+        match (self.value_of(NEW_CLUSTER), self.value_of(STRICT)) {
+            (None, _) => Generation::First,
+            (Some(_), None) => Generation::Format2,
+            (Some(_), Some(_)) => Generation::Strict,
+        }
     }
 
     pub(super) fn with_vote(mut self, vote: Vote) -> Terms {

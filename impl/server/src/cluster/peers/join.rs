@@ -69,7 +69,7 @@ async fn ask_all(settings: &Settings) -> Result<Origin> {
     }
 
     info!(configuration = membership.number(), "joining the cluster");
-    Ok(Origin { identity: terms.identity_of(this_server), is_new_cluster: terms.is_new_cluster() })
+    Ok(Origin { identity: terms.identity_of(this_server), generation: terms.generation() })
 }
 
 /// The arguments that describe this server to `quorated member add` and `replace`.

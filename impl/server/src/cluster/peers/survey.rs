@@ -7,9 +7,10 @@ use super::throttle::Throttle;
 use super::{dial, handshake, join};
 use crate::cluster::founding::{Answer, Vote};
 use crate::storage::CONFIGURED_ID_BYTES;
+use crate::storage::origin::Generation;
 use crate::system::files::peer_handshakes;
 use quorate_net::address::Address;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, ErrorKind};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -43,8 +44,8 @@ struct Shared {
     answers: mpsc::Sender<(u64, Answer)>,
     /// By server id: signalled to ask that member without the pause.
     ask_again: BTreeMap<u64, Notify>,
-    /// The cluster ids of the members that do not take their cluster to be new.
-    old_clusters: Mutex<BTreeSet<[u8; 16]>>,
+    /// By cluster id: the earliest generation that a member has reported.
+    generations: Mutex<BTreeMap<[u8; 16], Generation>>,
 }
 
 impl Survey {
@@ -64,7 +65,7 @@ impl Survey {
             is_named,
             vote: watch::Sender::new(vote),
             answers: sender,
-            old_clusters: Mutex::default(),
+            generations: Mutex::default(),
             ask_again: others.clone().map(|member| (member.id, Notify::new())).collect(),
         });
 
@@ -83,10 +84,11 @@ impl Survey {
         self.answers.recv().await.expect("the survey holds a sender")
     }
 
-    /// Whether this cluster is [new](crate::storage::origin). An older release that helps to found it answers with the configured id.
-    pub(crate) fn is_new_cluster(&self, cluster: [u8; 16]) -> bool {
-        let old_clusters = self.shared.old_clusters();
-        !old_clusters.contains(&cluster) && !old_clusters.contains(&self.shared.terms.cluster())
+    /// The generation of this cluster. An older release that helps to found it answers with the configured id.
+    pub(crate) fn generation(&self, cluster: [u8; 16]) -> Generation {
+        let generations = self.shared.generations();
+        let reported = [cluster, self.shared.terms.cluster()].map(|id| generations.get(&id).copied());
+        reported.into_iter().flatten().min().unwrap_or(Generation::LATEST)
     }
 
     pub(crate) fn publish(&self, vote: Vote) {
@@ -99,8 +101,8 @@ impl Survey {
 }
 
 impl Shared {
-    fn old_clusters(&self) -> MutexGuard<'_, BTreeSet<[u8; 16]>> {
-        self.old_clusters.lock().unwrap_or_else(PoisonError::into_inner)
+    fn generations(&self) -> MutexGuard<'_, BTreeMap<[u8; 16], Generation>> {
+        self.generations.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn hello(&self, to: u64) -> Hello {
@@ -154,9 +156,12 @@ async fn keep_asking(member: Member, shared: Arc<Shared>) {
         let answer = match dial::open(address, &shared.settings, &shared.hello(member.id)).await {
             Ok(outbound) => {
                 let terms = &outbound.theirs.terms;
-                if !terms.is_new_cluster() {
-                    shared.old_clusters().insert(terms.cluster());
-                }
+                let reported = terms.generation();
+                shared
+                    .generations()
+                    .entry(terms.cluster())
+                    .and_modify(|earliest| *earliest = reported.min(*earliest))
+                    .or_insert(reported);
                 shared.interpret(&outbound.theirs)
             }
             Err(error) => {

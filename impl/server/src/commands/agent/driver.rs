@@ -44,10 +44,11 @@ impl Driver {
     ) -> (Driver, AgentChannels) {
         let (requests, commands) = Handle::without_cluster();
         let (declare, declarations) = mpsc::channel(1);
+        let token = TokenStanding { was_unscoped: store.was_unscoped(), ..TokenStanding::default() };
         let standing = watch::Sender::new(Standing {
             sync: agent.sync_status(),
             failure: String::new(),
-            token: TokenStanding::default(),
+            token: token.clone(),
         });
         let channels = AgentChannels { requests, declarations: declare, standing: standing.subscribe() };
 
@@ -62,7 +63,7 @@ impl Driver {
             clients: BTreeMap::new(),
             call: JoinSet::new(),
             failure: String::new(),
-            token: TokenStanding::default(),
+            token,
             synced_scope: None,
         };
         (driver, channels)
@@ -83,24 +84,41 @@ impl Driver {
 
         loop {
             tokio::select! {
-                biased;
-                _ = ticks.tick() => {
-                    self.agent.tick(last_tick.elapsed().unwrap_or(tick).as_millis() as u64);
-                    last_tick = SystemTime::now();
-                }
-                Some(ended) = self.call.join_next() => {
-                    let (number, reply) = ended?;
-                    self.receive(number, reply);
-                }
-                Some(declaration) = self.declarations.recv() => self.declare(declaration).await?,
-                1.. = self.commands.recv_many(&mut batch, BATCH) => {
-                    for command in batch.drain(..) {
-                        self.handle_command(command);
-                    }
-                }
-            }
+                            biased;
+                            _ = ticks.tick() => {
+                                self.agent.tick(last_tick.elapsed().unwrap_or(tick).as_millis() as u64);
+                                last_tick = SystemTime::now();
+                            }
+                            Some(ended) = self.call.join_next() => {
+                                let (number, reply) = ended?;
+                                self.receive(number, reply);
+            self.store_scoping().await?;
+                            }
+                            Some(declaration) = self.declarations.recv() => self.declare(declaration).await?,
+                            1.. = self.commands.recv_many(&mut batch, BATCH) => {
+                                for command in batch.drain(..) {
+                                    self.handle_command(command);
+                                }
+                            }
+                        }
             self.flush().await?;
         }
+    }
+
+    /// Records whether the servers have scopes, for a start at which none of them answers.
+    async fn store_scoping(&mut self) -> Result<()> {
+        let is_unscoped = self.token.is_unscoped;
+        let is_known = self.token.was_accepted || self.token.refusal.is_some();
+        if !is_known || is_unscoped == self.token.was_unscoped {
+            return Ok(());
+        }
+
+        self.token.was_unscoped = is_unscoped;
+        let store = Arc::clone(&self.store);
+        if let Err(error) = tokio::task::spawn_blocking(move || store.set_unscoped(is_unscoped)).await? {
+            tracing::warn!("cannot record whether the servers have scopes: {error:#}");
+        }
+        Ok(())
     }
 
     async fn declare(&mut self, (operations, reply): Declaration) -> Result<()> {

@@ -1,4 +1,4 @@
-//! An agent's data directory: one JSON file, which is replaced as a whole.
+//! An agent's data directory: one JSON file, which is replaced as a whole, and one mark.
 
 use anyhow::{Context, Result, anyhow, ensure};
 use quorate_core::node::Registrations;
@@ -9,6 +9,8 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 const FILE: &str = "agent.json";
+/// An empty file that exists while the servers have no scopes.
+const UNSCOPED: &str = "unscoped";
 const FORMAT: u32 = 1;
 
 #[derive(Serialize, Deserialize)]
@@ -66,6 +68,20 @@ impl Store {
             "it belongs to the node {owner}, not {node}: pass --node-name {owner}, or empty it"
         );
         Ok((seed, registrations))
+    }
+
+    pub(super) fn was_unscoped(&self) -> bool {
+        self.path.with_file_name(UNSCOPED).exists()
+    }
+
+    pub(super) fn set_unscoped(&self, is_unscoped: bool) -> Result<()> {
+        let path = self.path.with_file_name(UNSCOPED);
+        if is_unscoped {
+            File::create(path)?;
+        } else {
+            fs::remove_file(path)?;
+        }
+        Ok(self.directory.sync_all()?)
     }
 
     /// A crash leaves the old file or the new one.

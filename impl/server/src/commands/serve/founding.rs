@@ -43,7 +43,7 @@ pub(crate) async fn run(config: &Config, listeners: &mut Listeners) -> Result<Or
     let reason = match founder.decide() {
         // A single server has nobody to ask.
         Decision::Found(identity) | Decision::Enter(identity) => {
-            return Ok(Origin { identity, is_new_cluster: true });
+            return Ok(Origin { identity, generation: config.generation });
         }
         Decision::Wait(reason) => watch::Sender::new(reason),
     };
@@ -51,7 +51,7 @@ pub(crate) async fn run(config: &Config, listeners: &mut Listeners) -> Result<Or
     let _lock = Storage::reserve(&config.data_dir, &config.identity).map_err(startup::advise)?;
     listeners.announce()?;
     let listener = listeners.peers.as_ref().map(duplicate).transpose()?;
-    let terms = Terms::new(&config.identity, &config.node);
+    let terms = Terms::new(&config.identity, &config.node).with_generation(config.generation);
     let survey = Survey::start(&config.peers, terms, config.cluster_name.is_some(), listener, founder.vote());
 
     tokio::select! {
@@ -83,7 +83,7 @@ async fn decide(mut founder: Founder, mut survey: Survey, reason: &watch::Sender
         };
 
         info!(cluster = %format_args!("{:032x}", u128::from_be_bytes(identity.cluster)), "{event}");
-        return Origin { is_new_cluster: survey.is_new_cluster(identity.cluster), identity };
+        return Origin { generation: survey.generation(identity.cluster), identity };
     }
 }
 

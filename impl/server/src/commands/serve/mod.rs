@@ -56,7 +56,7 @@ pub(super) async fn run(mut config: Config) -> Result<()> {
 
     let Opened { storage, durable, node, links } = startup::open(&config, &origin)?;
     listeners.require_deferred_ports()?;
-    config.consul.znodes.is_new_cluster = origin.is_new_cluster;
+    config.consul.znodes.is_new_cluster = origin.generation.is_new_cluster();
 
     let recorder = match &config.trace_events {
         Some(path) => Some(Recorder::start(path, storage.identity(), &durable)?),

@@ -16,7 +16,7 @@ pub(crate) async fn identify(config: &Config) -> Result<Origin> {
     if !config.joins || Storage::exists(&config.data_dir) {
         let identity =
             Identity { joined: config.joins.then(|| config.peers.own_id()), ..config.identity.clone() };
-        return Ok(Origin { identity, is_new_cluster: config.node.is_new_cluster });
+        return Ok(Origin { identity, generation: config.generation });
     }
 
     let origin = peers::join(&config.peers).await?;
@@ -59,7 +59,7 @@ pub(crate) fn open(config: &Config, origin: &Origin) -> Result<Opened> {
     // The cluster id must match only if the user has named the cluster.
     let open = if config.cluster_name.is_some() { Storage::open_exact } else { Storage::open };
     let (storage, durable) = open(&config.data_dir, &origin.identity).map_err(advise)?;
-    if !config.implied_features.is_empty() && !origin.is_new_cluster {
+    if config.implied_features.iter().any(|feature| feature.default_since() > origin.generation) {
         drop(storage);
         info!(
             "an earlier release has founded this cluster; starting again without the settings that need --opt-in"
@@ -75,7 +75,7 @@ pub(crate) fn open(config: &Config, origin: &Origin) -> Result<Opened> {
     let replicas = identity.voters;
     let observers = identity.members.len() as u16 - identity.voters;
     node.log = paxos::Config { replicas, observers, quorums: Quorums::majority(replicas), ..node.log };
-    node.is_new_cluster = origin.is_new_cluster;
+    node.is_new_cluster = origin.generation.is_new_cluster();
     node.has_joined = identity.joined.is_some();
 
     let membership = durable.membership().cloned().unwrap_or_else(|| config.peers.initial(identity).into());
@@ -87,6 +87,7 @@ pub(crate) fn open(config: &Config, origin: &Origin) -> Result<Opened> {
         );
     }
 
-    let links = Links::new(config.peers.clone(), Terms::new(identity, &node), identity.node, &membership);
+    let terms = Terms::new(identity, &node).with_generation(origin.generation);
+    let links = Links::new(config.peers.clone(), terms, identity.node, &membership);
     Ok(Opened { storage, durable, node, links })
 }

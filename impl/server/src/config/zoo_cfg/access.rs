@@ -18,6 +18,7 @@ impl File {
         flags: &Options,
         jvm_flags: &str,
     ) -> Result<()> {
+        options.java.sign_of_sasl = self.sign_of_sasl();
         self.take_providers(options)?;
         self.take_sasl_users(options, flags, jvm_flags)?;
         options.require_auth = self.take_required_schemes()?;
@@ -35,6 +36,23 @@ impl File {
             }
         };
         Ok(())
+    }
+
+    fn sign_of_sasl(&self) -> Option<String> {
+        let property = self.properties.values().find(|property| match property.key.as_str() {
+            "requireClientAuthScheme" => property.value.eq_ignore_ascii_case("sasl"),
+            JAAS_FILE | "sasl.serverconfig" | "superUser" | "SASLAuthenticationProvider.superPassword" => {
+                !property.value.is_empty()
+            }
+            _ => property.value.ends_with(".SASLAuthenticationProvider"),
+        });
+        if let Some(property) = property {
+            return Some(self.location(property));
+        }
+
+        // Bitnami's image writes a JAAS file if this is set.
+        let switch = std::env::var("ZOO_ENABLE_AUTH").ok()?.to_ascii_lowercase();
+        matches!(switch.as_str(), "yes" | "true" | "1").then(|| "$ZOO_ENABLE_AUTH".to_owned())
     }
 
     fn take_providers(&mut self, options: &mut Options) -> Result<()> {

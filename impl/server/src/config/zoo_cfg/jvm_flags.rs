@@ -1,4 +1,4 @@
-//! Adds the system properties in `$SERVER_JVMFLAGS` and `$JVMFLAGS` to those of the file.
+//! Adds the system properties in the JVM flags to those of the file.
 
 use super::access::JAAS_FILE;
 use super::{File, begins_with_any, parse_bytes};
@@ -22,10 +22,19 @@ const FILE_ONLY: &str = "dataDir dataLogDir clientPort secureClientPort tickTime
 const UNRELATED: &str =
     "log. root.logger console. jmx. datadir.autocreate client.secure clientCnxnSocket sasl.client";
 
-/// The flags, in the order in which ZooKeeper's script passes them.
-pub(super) fn from_environment() -> String {
-    let read = |name| std::env::var_os(name).unwrap_or_default().to_string_lossy().into_owned();
-    ["SERVER_JVMFLAGS", "JVMFLAGS"].map(read).join(" ")
+/// The variables with the flags, in the order in which ZooKeeper's script passes them.
+pub(super) const VARIABLES: [&str; 2] = ["SERVER_JVMFLAGS", "JVMFLAGS"];
+
+/// Whether a system property is meant for a ZooKeeper server.
+pub(super) fn is_for_server(name: &str) -> bool {
+    match name.strip_prefix("zookeeper.") {
+        Some(key) => !begins_with_any(key, UNRELATED),
+        None => UNPREFIXED.contains(&name),
+    }
+}
+
+pub(super) fn for_server(flags: &str) -> Vec<(&str, &str)> {
+    jvm::system_properties(flags).into_iter().filter(|(name, _)| is_for_server(name)).collect()
 }
 
 impl File {
@@ -51,16 +60,14 @@ impl File {
 /// The properties that configure a ZooKeeper server, under their keys in `zoo.cfg`.
 fn server_properties(flags: &str) -> Vec<Property> {
     let mut properties = Vec::new();
-    for (name, value) in jvm::system_properties(flags) {
+    for (name, value) in for_server(flags) {
         match name.strip_prefix("zookeeper.") {
-            Some(key) if begins_with_any(key, UNRELATED) => {}
             Some(key) if begins_with_any(key, FILE_ONLY) => {
                 warn!("the JVM flags: {name} is ignored; as in ZooKeeper, it belongs in zoo.cfg");
             }
             Some(key) => properties.push(Property::jvm_flag(key, value)),
             None if name == MAX_BUFFER => properties.push(Property::jvm_flag(name, &capped_buffer(value))),
-            None if UNPREFIXED.contains(&name) => properties.push(Property::jvm_flag(name, value)),
-            None => {}
+            None => properties.push(Property::jvm_flag(name, value)),
         }
     }
     properties

@@ -45,7 +45,9 @@ pub(in crate::consul) async fn serve(State(api): State<Arc<Api>>, request: Reque
         }
         Ok(CatalogRequest::Read { query, cached, .. }) => {
             let deadline = Instant::now() + QUORUM_TIMEOUT;
-            encode(&api, call.scope.read_for_dns(&api.engine, query, cached, deadline).await)?
+            let limit = api.settings.access.explicit_dns_scope().filter(|_| api.settings.limits_agent_dns);
+            let scope = limit.unwrap_or_else(Scope::all).intersection(Arc::clone(&call.scope));
+            encode(&api, scope.read_for_dns(&api.engine, query, cached, deadline).await)?
         }
         Ok(CatalogRequest::Execute(transaction, _)) => sync_host(&api, &call.scope, transaction).await?,
         _ => return Err(unknown_request()),

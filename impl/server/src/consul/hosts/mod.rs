@@ -86,6 +86,8 @@ pub(crate) struct TokenStanding {
     pub(crate) blocked: Option<String>,
     /// Whether the servers are known to have no scopes.
     pub(crate) is_unscoped: bool,
+    /// Whether they had none at the last contact, which may have been before the agent's start.
+    pub(crate) was_unscoped: bool,
 }
 
 impl Standing {
@@ -160,10 +162,15 @@ impl HostApi {
 
     async fn scope_of(&self, token: Option<&str>) -> Result<Arc<Scope>, Denial> {
         let fallback = self.api.settings.access.scope_of(token);
-        if self.agent.standing.borrow().token.is_unscoped {
+        let TokenStanding { is_unscoped, was_unscoped, .. } = self.agent.standing.borrow().token;
+        if is_unscoped {
             return fallback;
         }
-        self.scopes.resolve(&self.uplink, token, fallback.is_ok()).await?.map_or(fallback, Ok)
+
+        // An agent without a token of its own cannot tell a wrong one.
+        let needs_server = token.is_some() && self.uplink.token().is_none() && !was_unscoped;
+        let unverified = if needs_server { Err(Denial::Unverified) } else { fallback.clone() };
+        self.scopes.resolve(&self.uplink, token, fallback, unverified).await
     }
 
     async fn has_same_scope(&self, call: &Call) -> bool {

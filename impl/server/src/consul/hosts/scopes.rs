@@ -37,23 +37,24 @@ impl Scopes {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The scope that the servers give a token, or have last given it if none answers. `None` if there is no such
-    /// scope, so that the agent's own settings decide; `has_fallback` says whether those admit the token.
+    /// The scope that the servers give a token, or have last given it if none answers. `unscoped` applies if the
+    /// servers have no scopes, and `unverified` if no server has judged the token.
     pub(super) async fn resolve(
         &self,
         uplink: &Uplink,
         token: Option<&str>,
-        has_fallback: bool,
-    ) -> Result<Option<Arc<Scope>>, Denial> {
+        unscoped: Result<Arc<Scope>, Denial>,
+        unverified: Result<Arc<Scope>, Denial>,
+    ) -> Result<Arc<Scope>, Denial> {
         let hash = blake3::hash(token.unwrap_or_default().as_bytes());
         let known = self.known().get(&hash).cloned();
         if let Some(known) = &known
             && known.asked_at.elapsed() < MAX_AGE
         {
-            return Ok(Some(Arc::clone(&known.scope)));
+            return Ok(Arc::clone(&known.scope));
         }
 
-        let limit = if has_fallback || known.is_some() { SHORT_TIMEOUT } else { LONG_TIMEOUT };
+        let limit = if unverified.is_ok() || known.is_some() { SHORT_TIMEOUT } else { LONG_TIMEOUT };
         let verdict = timeout(limit, ask(uplink, token)).await.ok().flatten();
 
         let mut known = self.known();
@@ -62,10 +63,11 @@ impl Scopes {
             (Some(Verdict::Granted(scope)), _) | (None, Some(Known { scope, .. })) => scope,
             (Some(Verdict::Refused), _) if token.is_some() => return Err(Denial::WrongToken),
             (Some(Verdict::Refused), _) => return Err(Denial::MissingToken),
-            (Some(Verdict::Unscoped), _) | (None, None) => return Ok(None),
+            (Some(Verdict::Unscoped), _) => return unscoped,
+            (None, None) => return unverified,
         };
         known.insert(hash, Known { scope: Arc::clone(&scope), asked_at: Instant::now() });
-        Ok(Some(scope))
+        Ok(scope)
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod certificates;
 mod deployment;
+mod scripts;
 mod settings;
 mod stock;
 mod upgrade;

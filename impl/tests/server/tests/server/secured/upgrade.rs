@@ -51,6 +51,7 @@ fn an_emptied_server_of_a_new_cluster_needs_no_opt_in() {
     cluster[0].wipe();
     start(&mut cluster, SKIP_ACL);
     assert!(cluster[0].data_dir().join("origin.toml").exists());
+    assert!(cluster[0].data_dir().join("strict.toml").exists());
 }
 
 #[test]

@@ -2,7 +2,9 @@
 
 use super::{REGISTER, WEB, assert_denied, begin_get, client, reload, start, start_agent, token};
 use crate::consul::dns::{dig, has_dig};
+use crate::hosts;
 use quorate_server_fixtures::cluster::{Cluster, wait_until};
+use quorate_server_fixtures::rest::Rest;
 use serde_json::json;
 
 const HOST: &str = "node.host-1 = 'write'\nservice.web = 'write'";
@@ -70,4 +72,51 @@ fn an_agent_follows_revocations_and_keeps_known_scopes_during_an_outage() {
     assert_eq!(web.get("agent/health/service/id/web?format=text"), "passing");
     assert_denied(&mut web, "PUT", "agent/maintenance?enable=true", "", "lacks node:");
     assert_denied(&mut old, "GET", "agent/services", "", "ACL not found");
+}
+
+#[test]
+fn an_agent_without_a_token_refuses_unknown_ones_in_an_outage_only_if_the_servers_have_scopes() {
+    for (mut cluster, status) in [(start(&format!("[anonymous]\n{HOST}"), ""), 403), (Cluster::start(1), 200)]
+    {
+        let (mut agent, _) = hosts::start_agent(&cluster, 1, "");
+        cluster[0].kill();
+
+        for _ in ["before a restart", "after it"] {
+            agent.wait_until_unready_with("no server takes this agent");
+            let response = client(agent.http_addr(), "wrong").call("PUT", REGISTER, r#"{"Name": "web"}"#);
+            assert_eq!(response.status, status);
+            Rest::new(agent.http_addr()).put(REGISTER, json!({"Name": "web"}));
+
+            agent.kill();
+            agent.start();
+        }
+    }
+}
+
+#[test]
+fn an_agent_resolves_only_what_both_its_token_and_the_section_dns_allow() {
+    if !has_dig() {
+        return;
+    }
+
+    let host = token("host", "node_prefix.'' = 'write'\nservice_prefix.w = 'write'");
+    let dns = "[dns]\nnode_prefix.'' = 'read'\nservice_prefix = { '' = 'read', wi = 'deny' }";
+    let mut cluster = start(&host, "");
+    let agent = start_agent(&cluster, "host");
+    for name in ["web", "wiki"] {
+        client(agent.http_addr(), "host").put(REGISTER, json!({"Name": name}));
+    }
+
+    let resolves = |name| dig(&agent, &format!("+short {name}.service.consul")) == ["127.0.0.1"];
+    let expect =
+        |found: [bool; 3]| wait_until("the names", || ["web", "wiki", "consul"].map(resolves) == found);
+    expect([true, true, false]);
+    reload(&cluster[0], &(host + dns));
+    expect([true, false, false]);
+
+    cluster[0].kill();
+    std::fs::remove_file(cluster[0].data_dir().join("strict.toml")).unwrap();
+    cluster.start_all();
+    cluster[0].wait_for_log("--opt-in agent-dns");
+    expect([true, true, false]);
 }

@@ -1,0 +1,238 @@
+//! Collects the JVM flags that the start scripts of ZooKeeper, Kafka and their images would pass to the server.
+//!
+//! It follows plain assignments. A security setting that is mentioned anywhere else must also be in effect, or the start fails.
+
+use super::access::JAAS_FILE;
+use super::shell::{Command, Script, UNKNOWN, Variables};
+use super::{File, jvm_flags};
+use crate::config::opt_in::Feature;
+use crate::config::options::Options;
+use crate::system::text;
+use anyhow::{Context, Result, ensure};
+use quorate_auth::jvm;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+/// The variables that Java, Debian's service and Kafka's scripts read. Later ones take precedence, and ZooKeeper's own follow.
+const OTHER_VARIABLES: [&str; 11] = [
+    "JAVA_TOOL_OPTIONS",
+    "JDK_JAVA_OPTIONS",
+    "JAVA_OPTS",
+    "KAFKA_HEAP_OPTS",
+    "KAFKA_JVM_PERFORMANCE_OPTS",
+    "KAFKA_GC_LOG_OPTS",
+    "KAFKA_JMX_OPTS",
+    "KAFKA_LOG4J_OPTS",
+    "KAFKA_OPTS",
+    "EXTRA_ARGS",
+    "_JAVA_OPTIONS",
+];
+
+/// The files beside `zoo.cfg` that the scripts source, in their order.
+const SOURCED: [&str; 3] = ["environment", "zookeeper-env.sh", "java.env"];
+
+/// The scripts in `../bin`, into which many guides put the flags.
+const LAUNCHERS: [&str; 4] = ["zkEnv.sh", "zkServer.sh", "zookeeper-server-start.sh", "kafka-run-class.sh"];
+
+/// The parts of a key, in lower case, that mark it as a security setting.
+const SECURITY_WORDS: [&str; 8] =
+    ["auth", "sasl", "ssl", "secure", "acl", "super", "kerberos", "unification"];
+
+const REMEDY: &str =
+    "quorated does not run scripts. Put the flags into a plain assignment to SERVER_JVMFLAGS in java.env";
+
+impl File {
+    /// The JVM flags that apply to this cluster.
+    pub(super) fn collect_jvm_flags(&mut self, options: &Options) -> Result<String> {
+        let environment = environment();
+        let direct = join(&environment, &jvm_flags::VARIABLES);
+        let scripted = self.follow_scripts(environment, options);
+
+        let difference = match &scripted {
+            Ok(flags) if jvm_flags::for_server(flags) == jvm_flags::for_server(&direct) => {
+                // A JAAS file may refer to the other properties.
+                return Ok(format!("{flags} {direct}"));
+            }
+            Ok(_) => "the JVM flags in start scripts and their variables".to_owned(),
+            Err(error) => format!("the start scripts ({error:#})"),
+        };
+        if self.opt_in.allows(Feature::StartScripts, &difference) { scripted } else { Ok(direct) }
+    }
+
+    fn follow_scripts(&self, environment: Variables, options: &Options) -> Result<String> {
+        let path = std::path::absolute(&self.path)?;
+        let dir = path.parent().unwrap_or(&path);
+
+        let mut reader = Reader::new(environment, dir);
+        for file in sourced_files(dir, Path::new(&reader.variables["ZOOCFGDIR"])) {
+            reader.read(&file, Reader::follow)?;
+        }
+        for name in LAUNCHERS {
+            reader.read(&dir.join("../bin").join(name), |_, _| Ok(()))?;
+        }
+
+        let flags = reader.flags()?;
+        let in_effect = jvm::system_properties(&flags);
+        for (name, location) in &reader.mentions {
+            let is_replaced = match name.strip_prefix("zookeeper.") {
+                Some(key) => self.properties.contains_key(key),
+                None => options.jaas_file.is_some(),
+            };
+            ensure!(
+                is_replaced || in_effect.contains_key(name.as_str()),
+                "{location} mentions {name}, which would not take effect: {REMEDY}"
+            );
+        }
+        Ok(flags)
+    }
+}
+
+fn environment() -> Variables {
+    let pairs = std::env::vars_os();
+    pairs.map(|(name, value)| (name.display().to_string(), value.display().to_string())).collect()
+}
+
+/// `configured` is `$ZOOCFGDIR`, which need not be the directory of `zoo.cfg`.
+fn sourced_files(dir: &Path, configured: &Path) -> Vec<PathBuf> {
+    let mut files = Vec::from(SOURCED.map(|name| dir.join(name)));
+    if dir.ends_with("etc/zookeeper/conf")
+        && let Some(etc) = dir.ancestors().nth(2)
+    {
+        files.insert(1, etc.join("default/zookeeper"));
+    }
+    if configured != dir {
+        files.extend(SOURCED.map(|name| configured.join(name)));
+    }
+    files
+}
+
+struct Reader {
+    variables: Variables,
+    /// The security properties that were seen, each with its location.
+    mentions: BTreeMap<String, String>,
+}
+
+impl Reader {
+    fn new(environment: Variables, dir: &Path) -> Reader {
+        let mut reader = Reader { variables: environment, mentions: BTreeMap::new() };
+        for (name, suffix) in [("ZOOCFGDIR", ""), ("ZOOBINDIR", "/../bin"), ("ZOOKEEPER_PREFIX", "/..")] {
+            reader.variables.entry(name.to_owned()).or_insert_with(|| format!("{}{suffix}", dir.display()));
+        }
+
+        for name in flag_variables() {
+            reader.note_mentions(&join(&reader.variables, &[name]), &format!("${name}"));
+        }
+        // The official image turns this variable into lines of `zoo.cfg`.
+        for line in join(&reader.variables, &["ZOO_CFG_EXTRA"]).split_whitespace() {
+            reader.note_mentions(&format!("-Dzookeeper.{line}"), "$ZOO_CFG_EXTRA");
+        }
+        reader
+    }
+
+    /// Notes the mentions in a file, if it exists, and passes each command to `visit`.
+    fn read(&mut self, path: &Path, visit: fn(&mut Reader, &Command) -> Result<()>) -> Result<()> {
+        if !path.is_file() && !path.is_symlink() {
+            return Ok(());
+        }
+
+        let text = text::read(path)?;
+        let mut script = Script::new(&text);
+        while let Some(command) = script.next_command(&self.variables) {
+            let location = format!("{}:{}", path.display(), command.line);
+            let is_for_clients =
+                matches!(&command.assignments(&self.variables)[..], [(name, _)] if name == "CLIENT_JVMFLAGS");
+            if !is_for_clients && command.program() != "echo" {
+                self.note_mentions(command.source, &location);
+            }
+            visit(self, &command).context(location)?;
+        }
+        Ok(())
+    }
+
+    fn note_mentions(&mut self, text: &str, location: &str) {
+        for rest in text.split("-D").skip(1) {
+            let name = rest.split(|next: char| !next.is_ascii_alphanumeric() && next != '.').next();
+            if let Some(name) = name.filter(|name| is_security(name)) {
+                self.mentions.insert(name.to_owned(), location.to_owned());
+            }
+        }
+    }
+
+    fn follow(&mut self, command: &Command) -> Result<()> {
+        let program = command.program();
+        ensure!(!matches!(program, "." | "source" | "eval"), "`{program}` may set security flags: {REMEDY}");
+
+        for (name, value) in command.assignments(&self.variables) {
+            let holds_flags = flag_variables().any(|known| known == name);
+            if holds_flags {
+                require_known(&name, &value)?;
+            }
+
+            let current = self.variables.entry(name.clone()).or_default();
+            if !command.is_conditional {
+                *current = value;
+            } else if holds_flags {
+                ensure!(
+                    security_properties(current) == security_properties(&value),
+                    "the security flags in {name} depend on a condition: {REMEDY}"
+                );
+            } else if *current != value {
+                *current = UNKNOWN.to_owned();
+            }
+        }
+        Ok(())
+    }
+
+    fn flags(&self) -> Result<String> {
+        for name in flag_variables() {
+            require_known(name, &join(&self.variables, &[name]))?;
+        }
+
+        // Whether a variable reached ZooKeeper depends on the script that started it.
+        let others = join(&self.variables, &OTHER_VARIABLES);
+        ensure!(
+            jvm::system_properties(&others).get("zookeeper.skipACL") != Some(&"yes"),
+            "zookeeper.skipACL is in a variable that not every start script reads. Move it to zoo.cfg, or remove it"
+        );
+        Ok(format!("{others} {}", join(&self.variables, &jvm_flags::VARIABLES)))
+    }
+}
+
+fn flag_variables() -> impl Iterator<Item = &'static str> {
+    OTHER_VARIABLES.into_iter().chain(jvm_flags::VARIABLES)
+}
+
+fn join(variables: &Variables, names: &[&str]) -> String {
+    let values: Vec<&str> =
+        names.iter().filter_map(|name| variables.get(*name)).map(String::as_str).collect();
+    values.join(" ")
+}
+
+/// Fails if the flags may hide a setting of the server. A computed heap size or log file does not.
+fn require_known(variable: &str, flags: &str) -> Result<()> {
+    for flag in flags.split_ascii_whitespace() {
+        let is_hidden = match flag.split_once(UNKNOWN) {
+            Some((known, _)) if known.starts_with("-D") => {
+                !known.contains('=') || !jvm_flags::for_server(known).is_empty()
+            }
+            Some((known, _)) => known.len() < 2,
+            None => false,
+        };
+        let names_file = flag.starts_with('@') || flag.starts_with("-XX:VMOptionsFile");
+        ensure!(
+            !is_hidden && !names_file,
+            "{variable} has a flag that is computed, or read from a file: {REMEDY}"
+        );
+    }
+    Ok(())
+}
+
+fn is_security(name: &str) -> bool {
+    let lower = name.to_ascii_lowercase();
+    name == JAAS_FILE
+        || (jvm_flags::is_for_server(name) && SECURITY_WORDS.iter().any(|word| lower.contains(word)))
+}
+
+fn security_properties(flags: &str) -> BTreeMap<&str, &str> {
+    jvm::system_properties(flags).into_iter().filter(|(name, _)| is_security(name)).collect()
+}

@@ -1,0 +1,191 @@
+//! A server is never more open than ZooKeeper was with the same files and variables.
+
+use super::deployment::{JAAS_FLAG, SASL_PROVIDER, append, assert_refused, configure, start};
+use quorate_server_fixtures::client::{Client, get};
+use quorate_server_fixtures::cluster::{Cluster, Server, program};
+use quorate_server_fixtures::operator::{assert_fails, quorated, run};
+use quorate_skip::require;
+use std::fs;
+use std::process::Command;
+
+const REQUIRE: &str = "-Dzookeeper.sessionRequireClientSASLAuth=true";
+const CONF: &str = "etc/zookeeper/conf";
+
+fn expand(text: &str) -> String {
+    text.replace("BOTH", "JAAS REQUIRE").replace("JAAS", JAAS_FLAG).replace("REQUIRE", REQUIRE)
+}
+
+/// A server that is not started, with this file beside its `zoo.cfg`.
+fn with_file(name: &str, text: &str) -> Cluster {
+    let mut cluster = configure(1, "");
+    let server = &mut cluster[0];
+    server.args[1] = format!("{CONF}/zoo.cfg");
+    server.write(&server.args[1], fs::read(server.dir().join("zoo.cfg")).unwrap());
+    server.write(&format!("{CONF}/{name}"), expand(text));
+    cluster
+}
+
+fn spawn_with_variable(name: &str, value: &str) -> Cluster {
+    let mut cluster = configure(1, "");
+    let mut command = Command::new(program());
+    command.env(name, expand(value));
+    cluster[0].spawn_with(command);
+    cluster
+}
+
+fn admits_strangers(server: &Server) -> bool {
+    let error = Client::connect(server.zk_addr()).call(get("/")).error();
+    assert!([0, -124].contains(&error), "the error is {error}");
+    error == 0
+}
+
+fn back_up(server: &Server, args: &str) -> Result<String, String> {
+    quorated(server.dir(), &format!("snapshot save {args} --addr {}", server.http_addr()))
+}
+
+#[test]
+fn plain_assignments_have_the_effect_that_they_have_in_bash() {
+    if !require(run("sh", ".".as_ref(), "-c bash").is_ok(), "bash") {
+        return;
+    }
+
+    for text in [
+        "SERVER_JVMFLAGS=\"BOTH\"",
+        "export JVMFLAGS='JAAS\n  REQUIRE' # it's required",
+        "A=JAAS; B=REQUIRE\nJVMFLAGS=\"${JVMFLAGS:-} $A \\\n ${B}\"\nexport JVMFLAGS",
+        "JVMFLAGS=JAAS\nJVMFLAGS+=\\ REQUIRE",
+        "if true; then H=1g; fi\nJVMFLAGS=\"-Xmx$H -Xloggc:$(touch ran).log BOTH\"",
+        "JVMFLAGS=\"BOTH\"\n[ -d /tmp ] && JVMFLAGS=\"$JVMFLAGS -Xmx1g\"",
+        "# JVMFLAGS=\"BOTH\"\nulimit -c 0; touch ran",
+        "CLIENT_JVMFLAGS=\"BOTH\"\nJVMFLAGS=-Dcom.sun.management.jmxremote.authenticate=false",
+    ] {
+        let mut cluster = with_file("java.env", text);
+        start(&mut cluster, "");
+        let server = &cluster[0];
+        assert!(!server.dir().join("ran").exists());
+
+        server.write("print", format!(". {CONF}/java.env; echo $SERVER_JVMFLAGS $JVMFLAGS"));
+        let flags = run("bash", server.dir(), "print").unwrap();
+        assert_eq!(admits_strangers(server), !flags.contains(REQUIRE), "{text}");
+    }
+}
+
+#[test]
+fn the_flags_apply_from_each_file_and_variable() {
+    for name in ["zookeeper-env.sh", "environment", "../../default/zookeeper"] {
+        let mut cluster = with_file(name, "JAVA_OPTS=\"BOTH\"\r\n");
+        start(&mut cluster, "");
+        assert!(!admits_strangers(&cluster[0]), "{name}");
+    }
+    for name in ["KAFKA_OPTS", "EXTRA_ARGS", "JAVA_TOOL_OPTIONS"] {
+        assert!(!admits_strangers(&spawn_with_variable(name, "BOTH")[0]), "{name}");
+    }
+}
+
+#[test]
+fn security_that_cannot_be_followed_is_refused() {
+    let doubling = format!("A=-Xa\n{}JVMFLAGS=$A", "A=$A$A\n".repeat(64));
+    for (text, reason) in [
+        ("if [ -e x ]; then\nJVMFLAGS=\"BOTH\"\nfi", "java.env:2: the security flags in JVMFLAGS depend"),
+        ("test -e x && \\\n export JVMFLAGS=\"BOTH\"", "depend on a condition"),
+        ("never() { JVMFLAGS=-Dzookeeper.skipACL=yes; }", "depend on a condition"),
+        ("JVMFLAGS=$(cat flags)", "computed"),
+        ("JVMFLAGS=-Dzookeeper.ssl.keyStore.password=hunter2`id`", "computed"),
+        ("JVMFLAGS=@flags", "read from a file"),
+        ("JVMFLAGS=\"-Xmx1g", "computed"),
+        (&doubling, "computed"),
+        (". ./other.sh", "may set security flags"),
+        ("OWN_FLAGS=REQUIRE", "java.env:1 mentions zookeeper.sessionRequireClientSASLAuth"),
+        ("KAFKA_OPTS=-Dzookeeper.skipACL=yes", "Move it to zoo.cfg"),
+    ] {
+        assert_refused(&mut with_file("java.env", text)[0], "", reason);
+    }
+
+    let overwriting = &mut with_file("java.env", "SERVER_JVMFLAGS=-Xmx1g")[0];
+    assert_refused(overwriting, &expand("BOTH"), "$SERVER_JVMFLAGS mentions");
+}
+
+#[test]
+fn an_edited_launcher_is_refused_until_its_flags_are_given() {
+    let mut cluster = with_file("../bin/zookeeper-server-start.sh", "exec java BOTH \"$@\"");
+    assert_refused(&mut cluster[0], "", "zookeeper-server-start.sh:1 mentions");
+
+    start(&mut cluster, &expand("BOTH"));
+    assert!(!admits_strangers(&cluster[0]));
+}
+
+#[test]
+fn zookeepers_stock_scripts_are_accepted() {
+    let read = |name| fs::read_to_string(format!("/usr/share/zookeeper/bin/{name}"));
+    if !require(read("zkServer.sh").is_ok(), "zookeeper") {
+        return;
+    }
+
+    for name in ["zkServer.sh", "zkEnv.sh"] {
+        let cluster = with_file(&format!("../bin/{name}"), &read(name).unwrap());
+        quorated(cluster[0].dir(), &format!("--check --zoo-cfg {CONF}/zoo.cfg")).unwrap();
+    }
+}
+
+#[test]
+fn signs_of_authentication_without_users_are_refused() {
+    for line in [SASL_PROVIDER, "requireClientAuthScheme=sasl", "java.security.auth.login.config=jaas.conf"] {
+        assert_refused(&mut configure(1, line)[0], "", "there are no users");
+    }
+    for (name, value) in [("ZOO_ENABLE_AUTH", "yes"), ("ZOO_CFG_EXTRA", "sessionRequireClientSASLAuth=true")]
+    {
+        let server = &mut spawn_with_variable(name, value)[0];
+        assert_eq!(server.wait_for_exit().code(), Some(2));
+        assert!(server.log().contains(name));
+    }
+}
+
+#[test]
+fn a_backup_of_authenticated_data_needs_the_token_and_its_restore_stays_closed() {
+    let mut cluster = with_file("java.env", "JVMFLAGS=\"BOTH\"");
+    start(&mut cluster, "");
+    assert_fails(back_up(&cluster[0], "backup"), "clients must authenticate");
+
+    cluster[0].kill();
+    cluster[0].write("token", "0123456789abcdef");
+    cluster[0].add_args(&["--admin-token-file", "token"]);
+    start(&mut cluster, "");
+    back_up(&cluster[0], "backup --token-file token").unwrap();
+
+    cluster[0].wipe();
+    quorated(cluster[0].dir(), "snapshot restore backup").unwrap();
+    start(&mut cluster, "");
+    assert!(!admits_strangers(&cluster[0]));
+}
+
+#[test]
+fn a_cluster_of_0_1_3_locks_nobody_out_until_it_opts_in() {
+    let mut cluster = configure(3, "");
+    start(&mut cluster, "");
+    for server in &mut cluster.servers {
+        server.kill();
+        fs::remove_file(server.data_dir().join("strict.toml")).unwrap();
+        server.write("java.env", expand("JVMFLAGS=\"BOTH\""));
+        append(server, SASL_PROVIDER);
+    }
+    cluster[2].write("java.env", ". ./other.sh");
+    start(&mut cluster, "");
+
+    // An emptied server learns the generation from the members.
+    cluster[0].wipe();
+    start(&mut cluster, "");
+    for server in &cluster.servers {
+        server.wait_for_log("--opt-in start-scripts");
+        server.wait_for_log("--opt-in sasl-users");
+        assert!(admits_strangers(server));
+    }
+
+    for (feature, allows_backup) in [("start-scripts", true), ("admin-token", false)] {
+        cluster[0].kill();
+        cluster[0].add_args(&["--opt-in", feature]);
+        start(&mut cluster, "");
+        assert!(!admits_strangers(&cluster[0]));
+        assert_eq!(back_up(&cluster[0], feature).is_ok(), allows_backup);
+    }
+    cluster[0].wait_for_log("--opt-in admin-token");
+}
