@@ -53,7 +53,7 @@ pub fn main_with_version(version: &'static str) -> ExitCode {
 fn run(command: Option<Command>, check: bool, command_line: CommandLine) -> ExitCode {
     let result = match command {
         Some(command) => block_on(command.run()),
-        None => match Config::load(command_line) {
+        None => match load(command_line, check) {
             Ok(_) if check => {
                 info!("the configuration is valid");
                 Ok(())
@@ -71,6 +71,14 @@ fn run(command: Option<Command>, check: bool, command_line: CommandLine) -> Exit
         return ExitCode::FAILURE;
     }
     ExitCode::SUCCESS
+}
+
+fn load(command_line: CommandLine, check: bool) -> Result<Config> {
+    let config = Config::load(command_line)?;
+    if check {
+        serve::check(&config)?;
+    }
+    Ok(config)
 }
 
 fn print_error(error: &anyhow::Error) {

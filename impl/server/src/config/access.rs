@@ -17,10 +17,7 @@ pub(super) const NO_KERBEROS: &str =
     "quorated has no Kerberos. Use DigestLoginModule with users in the JAAS file, or client certificates";
 
 pub(super) fn authentication(options: &Options, opt_in: &mut OptIn) -> Result<Authentication> {
-    let users = match &options.jaas_file {
-        Some(path) => read_users(path, DEFAULT_SECTION, &BTreeMap::new())?,
-        None => options.java.sasl_users.clone(),
-    };
+    let users = sasl_users(options.jaas_file.as_deref(), options)?;
     let has_certificates = options.zk_client_ca_file.is_some();
 
     let mut required = Schemes::default();
@@ -85,6 +82,14 @@ pub(super) fn znode_policy(options: &Options, has_plain_port: bool, opt_in: &Opt
         has_opted_in: opt_in.is_granted(Feature::UiZnodes),
         serves_anonymous_clients: has_open_port && options.require_auth.as_ref().is_none_or(Vec::is_empty),
         is_new_cluster: false,
+    }
+}
+
+/// The users in `jaas_file`, or else those that the JVM flags name.
+pub(super) fn sasl_users(jaas_file: Option<&Path>, options: &Options) -> Result<Users> {
+    match jaas_file {
+        Some(path) => read_users(path, DEFAULT_SECTION, &BTreeMap::new()),
+        None => Ok(options.java.sasl_users.clone()),
     }
 }
 

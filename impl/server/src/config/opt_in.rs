@@ -22,15 +22,18 @@ pub(crate) enum Feature {
     SaslUsers,
     AdminToken,
     AgentDns,
+    ListedClients,
 }
 
 impl Feature {
     /// The first generation of clusters that need not opt in.
     pub(crate) fn default_since(self) -> Generation {
         match self {
-            Feature::StartScripts | Feature::SaslUsers | Feature::AdminToken | Feature::AgentDns => {
-                Generation::Strict
-            }
+            Feature::StartScripts
+            | Feature::SaslUsers
+            | Feature::AdminToken
+            | Feature::AgentDns
+            | Feature::ListedClients => Generation::Strict,
             _ => Generation::Format2,
         }
     }

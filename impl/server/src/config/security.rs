@@ -51,8 +51,9 @@ impl Security {
             };
 
             let mut port = port_options(options, &options.java.client_tls);
-            // `ssl.clientAuth` must not open the HTTPS port.
+            // The settings for ZooKeeper's clients must not open the HTTPS port.
             port.is_certificate_optional &= purpose == Purpose::ZooKeeper;
+            port.trusts_listed_clients &= purpose == Purpose::ZooKeeper;
             Credentials::load_with(
                 purpose,
                 Paths { cert: cert.clone(), key: key.clone(), ca: ca.clone() },

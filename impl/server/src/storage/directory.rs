@@ -69,6 +69,14 @@ impl SystemDirectory {
         let thread = thread.map_err(Problem::io("start a thread"))?;
         Ok(SystemDirectory { path: path.to_owned(), handle, remover: Some((sender, thread)) })
     }
+
+    /// Opens the directory only for reading, without keeping a server from it. Also returns whether a server has it now.
+    pub(super) fn observe(path: &Path) -> Result<(SystemDirectory, bool), Problem> {
+        let handle = fs::File::open(path).map_err(Problem::io("open the directory"))?;
+        let is_in_use = handle.try_lock_shared().is_err();
+        handle.unlock().map_err(Problem::io("unlock the directory"))?;
+        Ok((SystemDirectory { path: path.to_owned(), handle, remover: None }, is_in_use))
+    }
 }
 
 /// Creates a directory with its ancestors, and syncs the entry of each in its parent.

@@ -165,6 +165,25 @@ impl Storage {
         Ok(Reservation { _disk: disk })
     }
 
+    /// Checks that an existing directory could be opened, and changes nothing. Returns what a server would recover, or `None` if
+    /// the directory is new or in use.
+    pub(crate) fn check(
+        dir: &Path,
+        identity: &Identity,
+        cluster: Option<[u8; 16]>,
+    ) -> Result<Option<(Identity, Durable)>, StorageError> {
+        let (directory, is_in_use) =
+            directory::SystemDirectory::observe(dir).map_err(|problem| StorageError::new(dir, problem))?;
+        let disk = Disk::new(dir, Box::new(directory));
+        if is_in_use && Storage::exists(dir) {
+            recover::check_manifest(&disk, identity, cluster)?;
+            return Ok(None);
+        }
+
+        let Recovered { stored, durable, .. } = recover::read(&disk, identity, cluster)?;
+        Ok(stored.map(|stored| (stored, durable)))
+    }
+
     /// Reads the directory of any stopped server, and changes nothing. Returns that server's id, and what it would recover.
     pub(crate) fn read(dir: &Path) -> Result<(u64, Durable), StorageError> {
         let disk = Disk::lock_existing(dir)?;

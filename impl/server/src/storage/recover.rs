@@ -83,6 +83,16 @@ pub(super) fn read(
     Ok(Recovered { owner: Some(owner), stored: Some(stored), durable, tail: Some(tail), obsolete })
 }
 
+/// Checks only that the directory belongs to this server.
+pub(super) fn check_manifest(
+    disk: &Disk,
+    identity: &Identity,
+    cluster: Option<[u8; 16]>,
+) -> Result<(), StorageError> {
+    with_file(disk, Name::MANIFEST, |reader| read_own_manifest(reader, identity, cluster))?;
+    Ok(())
+}
+
 /// The identity that the manifest stores.
 pub(super) fn identity(disk: &Disk) -> Result<Identity, StorageError> {
     let (identity, _) = with_file(disk, Name::MANIFEST, read_manifest)?;
@@ -118,7 +128,7 @@ fn check_new(disk: &Disk, listed: &[String]) -> Result<(), StorageError> {
 
 /// Whether operators or file systems commonly put such a file into a new data directory.
 fn is_tolerated(name: &str) -> bool {
-    ["myid", "initialize", "lost+found"].contains(&name)
+    ["myid", "initialize", "lost+found", "conf"].contains(&name)
         || name.starts_with('.')
         || name.starts_with(CUT_PREFIX)
         || [".cfg", ".toml", ".pid", ".log"].iter().any(|ending| name.ends_with(ending))

@@ -7,6 +7,9 @@ mod protection;
 
 pub use contents::{KeyEntry, Store, StoreError};
 
+use der::asn1::AnyRef;
+use der::{Decode, Encode};
+
 /// The first bytes of a JCEKS store.
 const JCEKS: [u8; 4] = [0xce; 4];
 
@@ -25,4 +28,12 @@ pub fn open(bytes: &[u8], password: &str) -> Result<Store, StoreError> {
     } else {
         pfx::open(bytes, password)
     }
+}
+
+/// Decrypts an `EncryptedPrivateKeyInfo` of PKCS #8.
+pub fn decrypt_key(encrypted: &[u8], password: &str) -> Result<Vec<u8>, StoreError> {
+    let [algorithm, ciphertext] = Vec::<AnyRef>::from_der(encrypted)?[..] else {
+        return Err(StoreError::Malformed);
+    };
+    protection::decrypt(&algorithm.to_der()?, ciphertext.value(), password)
 }

@@ -15,9 +15,7 @@ const RETRY: Duration = Duration::from_millis(250);
 
 /// Waits until the cluster lists this server, and returns the identity of its new data directory.
 pub(crate) async fn join(settings: &Settings) -> Result<Origin> {
-    if settings.members.len() == 1 {
-        bail!("--join needs a configuration file that lists this server and at least one running member");
-    }
+    require_others(settings)?;
 
     let mut throttle = Throttle::default();
     loop {
@@ -32,6 +30,13 @@ pub(crate) async fn join(settings: &Settings) -> Result<Origin> {
         }
         tokio::time::sleep(RETRY).await;
     }
+}
+
+pub(crate) fn require_others(settings: &Settings) -> Result<()> {
+    if settings.members.len() == 1 {
+        bail!("--join needs a configuration file that lists this server and at least one running member");
+    }
+    Ok(())
 }
 
 /// What a member knows about its cluster.

@@ -28,7 +28,7 @@ mod throttle;
 
 pub(crate) use frame::MAX_FRAME_BYTES;
 pub(crate) use hello::Terms;
-pub(crate) use join::join;
+pub(crate) use join::{join, require_others};
 pub(crate) use links::{Event, Links, PeerStatus};
 pub(crate) use settings::{Member, Secret, Settings};
 pub(crate) use survey::Survey;

@@ -19,7 +19,7 @@ use crate::engine::replies::Budget;
 use crate::engine::{Command, Handle};
 use crate::http::Remote;
 use crate::system::files::Files;
-use crate::system::{text, tls};
+use crate::system::{paths, text, tls};
 use crate::{console, dns, http};
 use anyhow::{Context, Result, anyhow, bail};
 use driver::Driver;
@@ -116,6 +116,7 @@ pub(crate) async fn run(flags: HostFlags) -> Result<()> {
 /// Applies the definition files to a copy of the stored registrations. It opens no port, and writes nothing.
 async fn check(flags: &HostFlags, settings: Settings) -> Result<()> {
     let data_dir = format!("the data directory {}", flags.data_dir.display());
+    paths::require_writable_dir(&flags.data_dir).context(data_dir.clone())?;
     let (seed, stored) = Store::read(&flags.data_dir, &settings.node).context(data_dir.clone())?;
     let member = settings.member(seed);
     let config = HostConfig::new((*member.node).clone(), 1);

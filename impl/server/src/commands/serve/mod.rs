@@ -1,9 +1,12 @@
 //! The server's process: it opens ports and storage, starts the tasks, and handles signals.
 
+mod check;
 mod founding;
 mod listeners;
 mod monitoring;
 mod startup;
+
+pub(super) use check::check;
 
 use crate::access::Access;
 use crate::cluster::peers;
@@ -22,7 +25,7 @@ use std::sync::Arc;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
-use tracing::info;
+use tracing::{info, warn};
 
 /// The most batches of peer messages that wait for the engine. While the queue is full, the peers' sockets are not read.
 const PEER_EVENTS: usize = 32;
@@ -31,6 +34,11 @@ const PEER_EVENTS: usize = 32;
 pub(super) async fn run(mut config: Config) -> Result<()> {
     // SIGHUP asks for a reload, and must not end a server that has nothing to reload.
     let _hangup = signal(SignalKind::hangup())?;
+
+    // The peers may know this server by another name.
+    if let Err(error) = config.peers.tls.check_own_name(&config.peers.advertised) {
+        warn!("{error:#}");
+    }
 
     let mut origin = startup::identify(&config).await?;
     let mut listeners = Listeners::open(&config).await?;

@@ -5,8 +5,9 @@ use crate::config::Config;
 use crate::storage::origin::{self, Origin};
 use crate::storage::{CONFIGURED_ID_BYTES, Identity, Storage, StorageError};
 use anyhow::{Result, anyhow, bail};
-use quorate_core::node::{self, Durable};
+use quorate_core::node::{self, Durable, Membership};
 use quorate_core::paxos::{self, quorum::Quorums};
+use quorate_machine::NodeId;
 use std::os::unix::process::CommandExt;
 use std::process::Command;
 use tracing::info;
@@ -14,9 +15,7 @@ use tracing::info;
 /// The identity with which the data directory is opened. With `--join`, a new directory waits until the cluster lists this server.
 pub(crate) async fn identify(config: &Config) -> Result<Origin> {
     if !config.joins || Storage::exists(&config.data_dir) {
-        let identity =
-            Identity { joined: config.joins.then(|| config.peers.own_id()), ..config.identity.clone() };
-        return Ok(Origin { identity, generation: config.generation });
+        return Ok(Origin { identity: configured_identity(config), generation: config.generation });
     }
 
     let origin = peers::join(&config.peers).await?;
@@ -28,6 +27,10 @@ pub(crate) async fn identify(config: &Config) -> Result<Origin> {
         bail!("cannot join: cluster_id is {name:?}, but the members belong to another cluster");
     }
     Ok(origin)
+}
+
+pub(super) fn configured_identity(config: &Config) -> Identity {
+    Identity { joined: config.joins.then(|| config.peers.own_id()), ..config.identity.clone() }
 }
 
 /// Adds the repair to the refusal of a damaged directory.
@@ -79,15 +82,20 @@ pub(crate) fn open(config: &Config, origin: &Origin) -> Result<Opened> {
     node.has_joined = identity.joined.is_some();
 
     let membership = durable.membership().cloned().unwrap_or_else(|| config.peers.initial(identity).into());
-    let has_peers = membership.members().iter().any(|member| member.node != identity.node);
+    require_peer_port(config, &membership, identity.node)?;
+
+    let terms = Terms::new(identity, &node).with_generation(origin.generation);
+    let links = Links::new(config.peers.clone(), terms, identity.node, &membership);
+    Ok(Opened { storage, durable, node, links })
+}
+
+pub(super) fn require_peer_port(config: &Config, membership: &Membership, own: NodeId) -> Result<()> {
+    let has_peers = membership.members().iter().any(|member| member.node != own);
     if has_peers && config.peers.listen.is_none() {
         bail!(
             "the data directory belongs to a cluster, but this server has no port for peers. List the members in its \
                     configuration, or pass --peer-addr"
         );
     }
-
-    let terms = Terms::new(identity, &node).with_generation(origin.generation);
-    let links = Links::new(config.peers.clone(), terms, identity.node, &membership);
-    Ok(Opened { storage, durable, node, links })
+    Ok(())
 }

@@ -1,7 +1,7 @@
 //! Translates ZooKeeper's settings for authentication and access lists.
 
 use super::File;
-use crate::config::access::{DEFAULT_SECTION, read_users};
+use crate::config::access::{DEFAULT_SECTION, read_users, sasl_users};
 use crate::config::opt_in::Feature;
 use crate::config::options::Options;
 use crate::system::text::Secret;
@@ -21,6 +21,7 @@ impl File {
         options.java.sign_of_sasl = self.sign_of_sasl();
         self.take_providers(options)?;
         self.take_sasl_users(options, flags, jvm_flags)?;
+        self.take_principal_rules(options, flags)?;
         options.require_auth = self.take_required_schemes()?;
         options.super_users = self.take_super_users()?;
         options.java.tolerates_failed_sasl = self
@@ -95,6 +96,21 @@ impl File {
             && let Some(listed) = users.get_mut("super")
         {
             *listed = Secret(password);
+        }
+        Ok(())
+    }
+
+    /// These keys shorten names such as `user/host@REALM`. They are taken if no user has such a name, and else refused.
+    fn take_principal_rules(&mut self, options: &Options, flags: &Options) -> Result<()> {
+        for key in ["kerberos.removeHostFromPrincipal", "kerberos.removeRealmFromPrincipal"] {
+            if !self.properties.contains_key(key) {
+                continue;
+            }
+
+            let users = sasl_users(flags.jaas_file.as_deref(), options)?;
+            if !users.is_empty() && !users.keys().any(|name| name.contains(['/', '@'])) {
+                self.properties.remove(key);
+            }
         }
         Ok(())
     }

@@ -68,6 +68,9 @@ impl File {
             options.zk_client_ca_file = trusted;
             options.java.client_tls.is_certificate_optional = true;
         }
+
+        options.java.client_tls.trusts_listed_clients =
+            options.zk_client_ca_file.is_some() && self.opt_in.applies(Feature::ListedClients);
         Ok(())
     }
 
@@ -120,7 +123,8 @@ impl File {
             key_store_password: self.take_password(&format!("{prefix}keyStore"))?,
             trust_store_password: self.take_password(&format!("{prefix}trustStore"))?,
             needs_tls13: by_list.or(by_protocol) == Some(true),
-            is_certificate_optional: false,
+            cipher_suites: self.take(&format!("{prefix}ciphersuites"))?,
+            ..PortOptions::default()
         })
     }
 

@@ -1,9 +1,11 @@
 //! The certificates of one port. They are replaced when their files change, if the new ones are valid.
 
+use super::pinned::Pinned;
 use super::store::{Password, Source};
+use super::suites;
 use anyhow::Result;
 use quorate_net::tls::{self, Pem, PemError};
-use rustls::pki_types::UnixTime;
+use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::{NoServerSessionStorage, danger::ClientCertVerifier};
 use rustls::{ClientConfig, ServerConfig};
 use std::path::PathBuf;
@@ -36,6 +38,10 @@ pub(crate) struct PortOptions {
     pub(crate) key_store_password: Option<Password>,
     pub(crate) trust_store_password: Option<Password>,
     pub(crate) needs_tls13: bool,
+    /// The only suites that the port accepts, by their standard names, separated by commas.
+    pub(crate) cipher_suites: Option<String>,
+    /// Whether a client's own certificate among the authorities admits it.
+    pub(crate) trusts_listed_clients: bool,
     /// Whether a client may connect without a certificate, although the port has authorities.
     pub(crate) is_certificate_optional: bool,
 }
@@ -59,6 +65,7 @@ impl Paths {
 
 struct Loaded {
     files: Files,
+    certificate: CertificateDer<'static>,
     server: Arc<ServerConfig>,
     /// Only peers and checks open connections.
     client: Option<Arc<ClientConfig>>,
@@ -71,7 +78,7 @@ impl Loaded {
     /// Validates the files, and builds the port's configurations from them.
     fn new(purpose: Purpose, files: Files, options: &PortOptions) -> Result<Loaded> {
         let cert = &files.cert.identity()?;
-        let key = &files.key.identity()?;
+        let key = &files.key.key()?;
         let ca = &files.ca.as_ref().map(Source::authorities).transpose()?;
 
         let identity = tls::identity(cert, key)?;
@@ -82,10 +89,14 @@ impl Loaded {
                 .into());
         }
 
-        let verifier = match ca {
+        let mut verifier = match ca {
             Some(ca) if options.is_certificate_optional => tls::optional_client_verifier(ca)?,
             _ => tls::client_verifier(ca.as_ref())?,
         };
+        if let Some(ca) = ca.as_ref().filter(|_| options.trusts_listed_clients) {
+            verifier = Arc::new(Pinned::new(ca, verifier)?);
+        }
+
         let mut expiries = vec![("cert", expiry)];
         if let Some(ca) = ca {
             expiries.push(("ca", ca.expiry()?));
@@ -105,12 +116,16 @@ impl Loaded {
         }
 
         let configure = if options.needs_tls13 { tls::tls13_server_config } else { tls::server_config };
-        let mut server = configure(identity, verifier);
+        let mut server = configure(identity, Arc::clone(&verifier));
+        if let Some(names) = &options.cipher_suites {
+            server = suites::restrict(&server, verifier, names, options.needs_tls13)?;
+        }
         // A resumed session would outlive the certificate that opened it.
         server.session_storage = Arc::new(NoServerSessionStorage {});
         server.send_tls13_tickets = 0;
 
-        Ok(Loaded { files, server: server.into(), client, expiries, reload_error: None })
+        let certificate = cert.certificates()?.swap_remove(0);
+        Ok(Loaded { files, certificate, server: server.into(), client, expiries, reload_error: None })
     }
 }
 
@@ -152,6 +167,10 @@ impl Credentials {
 
     fn loaded(&self) -> MutexGuard<'_, Loaded> {
         self.loaded.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn certificate(&self) -> CertificateDer<'static> {
+        self.loaded().certificate.clone()
     }
 
     pub(super) fn server(&self) -> Arc<ServerConfig> {

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `pem.rs`, `store.rs` | reading certificates and keys |
 //! | `credentials.rs` | the certificates of one port, and their reloading |
+//! | `pinned.rs`, `suites.rs` | clients that are trusted one by one; the choice of cipher suites |
 //! | `stream.rs` | a connection with or without TLS |
 //! | `handshake.rs`, `peers.rs` | accepting and opening connections; the policy between servers |
 
@@ -11,8 +12,10 @@ mod credentials;
 mod handshake;
 mod peers;
 mod pem;
+mod pinned;
 mod store;
 mod stream;
+mod suites;
 
 pub(crate) use credentials::{Credentials, Paths, PortOptions, Purpose, reloader};
 pub(crate) use handshake::{Acceptor, connect};

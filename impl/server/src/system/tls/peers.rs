@@ -3,6 +3,9 @@
 use super::credentials::Credentials;
 use super::handshake::{Acceptor, connect, refusal};
 use super::stream::Stream;
+use anyhow::bail;
+use quorate_net::address::Address;
+use rustls::CertificateError;
 use rustls::client::verify_server_name;
 use rustls::pki_types::ServerName;
 use rustls::server::ParsedCertificate;
@@ -47,6 +50,30 @@ impl Peers {
 
     pub(crate) fn credentials(&self) -> Option<&Credentials> {
         self.acceptor.credentials()
+    }
+
+    /// Verifies this server's certificate as a peer will that dials `address`.
+    pub(crate) fn check_own_name(&self, address: &Address) -> anyhow::Result<()> {
+        let Some(credentials) = self.credentials().filter(|_| self.dials_tls && address.port != 0) else {
+            return Ok(());
+        };
+        let Some(name) = self.name.clone().or_else(|| address.host.clone().try_into().ok()) else {
+            return Ok(());
+        };
+
+        let certificate = credentials.certificate();
+        match verify_server_name(&ParsedCertificate::try_from(&certificate)?, &name) {
+            Ok(()) => Ok(()),
+            // Only the peers know the name of a server that lists itself as 0.0.0.0.
+            Err(rustls::Error::InvalidCertificate(CertificateError::NotValidForNameContext {
+                presented,
+                ..
+            })) if self.name.is_none() && address.is_wildcard() && !presented.is_empty() => Ok(()),
+            Err(error) => bail!(
+                "the peers will refuse this server's certificate: {}",
+                quorate_net::tls::explain(&error)
+            ),
+        }
     }
 
     /// Starts TLS on a connection to `host`, if the mode asks for it.

@@ -7,6 +7,8 @@ use quorate_auth::store::{self, Store};
 use quorate_net::tls::Pem;
 use std::path::{Path, PathBuf};
 
+const ENCRYPTED_KEY: &str = "-----BEGIN ENCRYPTED PRIVATE KEY-----";
+
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) enum Password {
     Text(Secret),
@@ -25,7 +27,8 @@ pub(super) struct Source {
 impl Source {
     pub(super) fn read(path: &Path, password: Option<&Password>) -> Result<Source> {
         let bytes = text::read_bytes(path)?;
-        let password = match password.filter(|_| store::is_store(&bytes)) {
+        let is_protected = store::is_store(&bytes) || text::decode(&bytes).contains(ENCRYPTED_KEY);
+        let password = match password.filter(|_| is_protected) {
             Some(Password::Text(Secret(text))) => text.clone(),
             Some(Password::File(file)) => text::read(file)?.trim_end_matches(['\r', '\n']).to_owned(),
             None => String::new(),
@@ -42,6 +45,20 @@ impl Source {
                 .context("expected a private key with its certificate; is this the trust store?")?;
             Ok(section("PRIVATE KEY", &entry.key) + &certificates(&entry.chain))
         })
+    }
+
+    /// Like [`Self::identity`], but also decrypts a key in PEM format.
+    pub(super) fn key(&self) -> Result<Pem> {
+        let text = text::decode(&self.bytes);
+        let Some((_, rest)) = text.split_once(ENCRYPTED_KEY).filter(|_| !self.password.is_empty()) else {
+            return self.identity();
+        };
+
+        let context = || format!("{}: cannot decrypt the key", self.path.display());
+        let base64: String = rest.split('-').next().unwrap_or_default().split_whitespace().collect();
+        let encrypted = BASE64_STANDARD.decode(base64).with_context(context)?;
+        let key = store::decrypt_key(&encrypted, &self.password).with_context(context)?;
+        Ok(Pem::new(&self.path, section("PRIVATE KEY", &key).into_bytes()))
     }
 
     pub(super) fn authorities(&self) -> Result<Pem> {

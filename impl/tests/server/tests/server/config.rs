@@ -21,7 +21,7 @@ fn a_zoo_cfg_that_asks_for_security_or_other_quorums_is_refused() {
     let security = [
         "zookeeper.sslQuorum=true",
         "ssl.crl=true",
-        "ssl.quorum.ciphersuites=TLS_AES_256_GCM_SHA384",
+        "ssl.quorum.ocsp=true",
         "zookeeper.sessionRequireClientSASLAuth=true",
         "enforce.auth.enabled=yes",
     ];

@@ -145,3 +145,63 @@ fn an_old_cluster_has_the_scheme_x509_only_after_opting_in() {
         assert_eq!(Client::connect(cluster[0].zk_addr()).call(request).error(), error);
     }
 }
+
+#[test]
+fn only_the_listed_cipher_suites_are_accepted() {
+    let Some(mut cluster) = with_tls("ssl.ciphersuites=TLS_RSA_WITH_AES_128_CBC_SHA") else { return };
+    assert_refused(&mut cluster[0], "", "expected at least one of");
+
+    append(
+        &cluster[0],
+        "ssl.ciphersuites=OTHER, TLS_AES_256_GCM_SHA384,TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
+    );
+    start(&mut cluster, "");
+    for (options, is_accepted) in [
+        ("-tls1_3 -ciphersuites TLS_AES_256_GCM_SHA384 -cert own.pem", true),
+        ("-tls1_3 -ciphersuites TLS_AES_128_GCM_SHA256 -cert own.pem", false),
+        ("-tls1_2 -cipher AES256 -cert own.pem", true),
+        ("-tls1_2 -cipher AES128 -cert own.pem", false),
+        ("-tls1_2 -cipher AES256", false),
+    ] {
+        assert_eq!(completes_handshake(&cluster[0], options), is_accepted, "{options}");
+    }
+}
+
+#[test]
+fn a_pem_key_may_have_a_password() {
+    for algorithm in ["-v2 aes256", "-v1 PBE-SHA1-3DES"] {
+        let Some(mut cluster) = with_tls("ssl.keyStore.location=locked.pem\nssl.keyStore.password=wrong")
+        else {
+            return;
+        };
+        let server = &mut cluster[0];
+        let encrypt = format!("pkcs8 -topk8 {algorithm} -in own.pem -passout pass:{SECRET}");
+        let parts = [&encrypt, "x509 -in own.pem"].map(|args| run("openssl", server.dir(), args).unwrap());
+        server.write("locked.pem", parts.concat());
+        assert_refused(server, "", "locked.pem: ");
+
+        append(server, &format!("ssl.keyStore.password={SECRET}"));
+        start(&mut cluster, "");
+        assert!(completes_handshake(&cluster[0], "-tls1_2 -cert own.pem"));
+    }
+}
+
+#[test]
+fn a_trust_store_admits_the_clients_that_it_lists_unless_the_cluster_is_older() {
+    let Some((mut cluster, other)) = with_tls("").zip(Authority::new("other")) else { return };
+    let [listed, misused, sibling] =
+        ["", "-addext extendedKeyUsage=serverAuth", ""].map(|options| other.issue(options).concat());
+    cluster[0].write("ca.pem", format!("{listed}{misused}"));
+    let admits = |server: &Server, pem: &String| {
+        server.write("client.pem", pem);
+        completes_handshake(server, "-tls1_2 -cert client.pem")
+    };
+
+    start(&mut cluster, "");
+    assert_eq!([&listed, &misused, &sibling].map(|pem| admits(&cluster[0], pem)), [true, false, false]);
+
+    cluster[0].kill();
+    std::fs::remove_file(cluster[0].data_dir().join("strict.toml")).unwrap();
+    start(&mut cluster, "");
+    assert!(!admits(&cluster[0], &listed));
+}
