@@ -323,7 +323,16 @@ fn is_torn(line: &[u8]) -> bool {
 
 /// Whether the line is meant as JSON. Plain text may begin with a bracket too, as in `[INFO] ready`.
 fn is_json(line: &[u8]) -> bool {
-    line.starts_with(b"{") || (line.starts_with(b"[") && serde_json::from_slice::<Value>(line).is_ok())
+    line.starts_with(b"{")
+        || (line.starts_with(b"[") && serde_json::from_slice::<Value>(line).is_ok())
+        || ends_with_action(line)
+}
+
+/// Whether an action follows other text, such as a timestamp. Skipping that line could hide a forbidden step.
+fn ends_with_action(line: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(line);
+    let Some(start) = text.find("{\"") else { return false };
+    Line::parse(&text[start..]).is_ok_and(|line| line.fields.contains_key("action"))
 }
 
 /// A message id without the `Some` and the quotes that `Debug` adds.

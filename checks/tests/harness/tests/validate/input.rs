@@ -8,6 +8,7 @@ fn bad_input_names_the_file_the_line_and_the_cause() {
         ("{\"action\": \n", "p1:2: expected a JSON object on one line: EOF"),
         ("{]", "p1:2: expected a JSON object on one line: key must be a string at column 2"),
         ("[1]", "p1:2: expected a JSON object, found [1]"),
+        (r#"12:00 {"action": "Lock"}"#, "p1:2: expected a JSON object, found 12:00 {"),
         (r#"{"action": 1}"#, "p1:2: expected a string as `action`, found 1"),
         (r#"{"action": "lock"}"#, "p1:2: the model has no action \"lock\"; it has Lock, Unlock and Tick"),
         (r#"{"send": true}"#, "p1:2: expected a string, a number or a list of them as `send`"),
@@ -23,7 +24,7 @@ fn bad_input_names_the_file_the_line_and_the_cause() {
 
 #[test]
 fn a_run_without_events_is_not_accepted() {
-    for line in ["", "a banner", r#"{"event": "Lock"}"#, r#"{"send": 1}"#] {
+    for line in ["", "a banner", r#"settings: {"port": 1}"#, r#"{"event": "Lock"}"#, r#"{"send": 1}"#] {
         let error = try_validate(&mutex(), &[&[line]]).unwrap_err().to_string();
         assert!(error.contains("found none"), "{error}");
     }
