@@ -20,7 +20,7 @@ pub fn resident_bytes() -> Option<u64> {
 /// Linux has this figure in `/proc`, so its programs need not compile the library.
 #[cfg(any(test, not(target_os = "linux")))]
 fn host_bytes() -> Option<u64> {
-    let mut system = sysinfo::System::new();
+    let mut system = sysinfo::System::new().ok()?;
     system.refresh_memory();
     Some(system.total_memory()).filter(|bytes| *bytes > 0)
 }
