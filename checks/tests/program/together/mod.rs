@@ -43,6 +43,7 @@ fn holds(check: &Check) {
 /// If the leader changes during a write, ZooKeeper's clients get `ConnectionLoss` and must find out whether
 /// the write took effect. Our client gets its reply.
 #[test]
+#[allow(deprecated, reason = "this test is of the superseded front end")]
 fn a_client_gets_its_reply_across_a_leader_change() {
     let election = Member::Server(forwarder::Timer::Log(TimerKind::Election));
     let mut config = wild().config;
