@@ -76,6 +76,7 @@ pub fn tier() -> Tier {
 ///
 /// # Panics
 /// If any result is not green.
+#[track_caller]
 pub fn complete<M>(model: M) -> Report<M>
 where
     M: Spec + Sync,
@@ -89,6 +90,7 @@ where
 ///
 /// # Panics
 /// If any result is not green.
+#[track_caller]
 pub fn complete_within<M>(model: M, limits: Limits) -> Report<M>
 where
     M: Spec + Sync,
@@ -107,6 +109,7 @@ where
 /// # Panics
 /// If a claim is violated, if the runs within the bound miss a trigger, a goal or a kind of action, if the model has a
 /// liveness claim, or if [`LIMITS`] cut the search.
+#[track_caller]
 pub fn within_deviations<M>(model: M, deviations: u8) -> Report<M>
 where
     M: Spec + Sync,
@@ -116,6 +119,7 @@ where
     must_pass(model, LIMITS, Some(deviations))
 }
 
+#[track_caller]
 fn must_pass<M>(model: M, limits: Limits, deviations: Option<u8>) -> Report<M>
 where
     M: Spec + Sync,
@@ -225,6 +229,7 @@ pub fn refines<R: Refines>(
 ///
 /// # Panics
 /// If an expectation is not met, or nothing was checked.
+#[track_caller]
 pub fn check(check: impl Into<Check>) -> Outcome {
     hush();
     let check = check.into();
