@@ -41,6 +41,7 @@
 //! | `membership.rs`, `change.rs`, `report.rs`, `cluster/` | the members, and how a stop entry changes them |
 //! | `history.rs`, `statement.rs`, `fault.rs`, `audit/` | the hash of the executed entries, and how a disk that has forgotten is found out |
 //! | `lock_client/` | the other end of a connection: the lock client in the node's messages, and its lease |
+//! | `timed/` | the durations of timers and requests, for the server and its simulation |
 //! | `monitor.rs` | views of the connections, for scheduling and for operators |
 //! | `read_only.rs` | reads without a quorum |
 //! | `agent/` | the service for Consul's clients: reads, writes and blocking queries of the catalog, its timers, and health checks |
@@ -85,6 +86,8 @@ mod settings;
 mod snapshot;
 mod state;
 mod statement;
+#[doc(hidden)]
+pub mod timed;
 mod timing;
 mod transit;
 #[doc(hidden)]

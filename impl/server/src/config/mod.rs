@@ -193,14 +193,13 @@ fn default_quota(memory: u64) -> u64 {
 
 /// The configuration of the protocol core: its defaults, overridden by the options.
 fn node_config(options: &Options, peers: &peers::Settings) -> Result<node::Config> {
-    let mut config = node::Config::new(peers.voters);
+    let mut config = node::timed::server_config(peers.voters);
     config.log.observers = peers.members.len() as u16 - peers.voters;
     config.log.retain = options.retained_entries.unwrap_or(config.log.retain);
     config.quota_bytes = options.quota_bytes;
     config.default_quota_bytes = quorate_memory::limit().map(default_quota);
     // As in ZooKeeper, a standalone server lists no members.
     config.lists_members = peers.listen.is_some();
-    config.packs_listings = true;
     config.read_only = !options.no_read_only;
     config.auto_replace = !options.no_auto_replace;
     config.snapshot_bytes = options.snapshot_bytes.unwrap_or(config.snapshot_bytes);

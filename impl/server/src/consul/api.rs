@@ -8,14 +8,14 @@ use crate::access::{Owners, Rejection, Scope, View};
 use crate::engine::Handle;
 use axum::http::HeaderValue;
 use quorate_core::catalog::{Found, Member, Operation, Query, Record, Refusal, Transaction};
+use quorate_core::node::timed::QUORUM_TIMEOUT_MS;
 use quorate_core::node::{BlockingRead, CatalogReply, CatalogRequest, Consistency, Server};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
-/// How long a request waits for a quorum, as in Consul.
-pub(super) const QUORUM_TIMEOUT: Duration = Duration::from_secs(7);
+pub(super) const QUORUM_TIMEOUT: Duration = Duration::from_millis(QUORUM_TIMEOUT_MS);
 /// The most bytes of all request bodies in progress.
 const BODY_BYTES: usize = 256 << 20;
 /// A larger or filtered result is encoded on one of `ENCODERS` other threads, so that it does not delay the engine.

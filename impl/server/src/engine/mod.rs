@@ -19,7 +19,6 @@ pub(crate) mod replies;
 mod report;
 mod shutdown;
 mod status;
-mod timers;
 mod vitals;
 mod work;
 
@@ -34,15 +33,14 @@ use disk::{Commit, Commits, Disk};
 use outputs::Outputs;
 use periods::Period;
 use quorate_core::catalog::Member;
+use quorate_core::node::timed::Timers;
 use quorate_core::node::{
     self, CatalogRequest, Durable, MembershipRequest, Message, Node, Probe, Request, Timer,
 };
-use quorate_core::paxos::ReplicaRole;
 use quorate_machine::{Driver, NodeId, RequestId};
 use recorder::Recorder;
 use report::Report;
 use std::time::{Duration, SystemTime};
-use timers::{ELECTION, Timers};
 use tokio::sync::mpsc::{Receiver, UnboundedReceiver, UnboundedSender};
 use tokio::time::{Instant, sleep_until};
 use tracing::{info, warn};
@@ -111,8 +109,6 @@ pub(crate) struct Engine {
     commits: Commits,
     events: Receiver<Event>,
     report: Report,
-    /// Whether this server is hearing from a leader or a candidate. An election timeout or a lost connection to the leader clears it.
-    hears_leader: bool,
     /// The time at which a server that is stopping gives up waiting.
     stop_by: Option<Instant>,
     /// Whether the node led when it was asked to stop.
@@ -126,7 +122,6 @@ impl Engine {
     pub(crate) fn start(parts: Parts) -> Result<Engine, EngineError> {
         let Parts { mut config, storage, durable, links, reads, events, member, probes, recorder } = parts;
         config.audit_nonce = Some(getrandom::u64().map_err(EngineError::Random)?);
-        config.event_zxids = true;
         let initial = MembershipRequest::Start(links.settings().initial(storage.identity()).into());
         let (disk, commits) = Disk::spawn(storage, recorder.as_ref().map(Recorder::file))?;
         let (handle, commands) = Handle::new(links.clone());
@@ -138,8 +133,9 @@ impl Engine {
 
         let mut outputs = Outputs {
             now,
-            timers: Timers::new(Duration::from_millis(config.tick_ms.into()), config.timing, now),
-            has_armed_election: false,
+            started: now,
+            now_ms: 0,
+            timers: Timers::new(&config, fastrand::u64(..), 0),
             disk,
             links: links.clone(),
             clients: Default::default(),
@@ -152,9 +148,6 @@ impl Engine {
 
         let driver = Driver::start(&config, links.node(), &durable, &mut outputs);
         drop(durable);
-        // The replay of a long log is no stall.
-        outputs.now = Instant::now();
-        outputs.timers.restart(outputs.now);
 
         let mut engine = Engine {
             driver,
@@ -168,7 +161,6 @@ impl Engine {
             commits,
             events,
             report: Report::default(),
-            hears_leader: false,
             stop_by: None,
             has_led: false,
             has_stopped: false,
@@ -189,8 +181,8 @@ impl Engine {
             None,
         ));
 
-        // No leader is known yet, so the first election need not wait for the long timeout.
-        engine.suspect_leader();
+        engine.outputs.read_clock();
+        engine.outputs.timers.started(engine.driver.machine(), engine.outputs.now_ms);
         links.observe(engine.driver.machine());
         engine.finish_batch()?;
         Ok(engine)
@@ -237,18 +229,20 @@ impl Engine {
 
     fn next_wakeup(&self) -> Instant {
         match self.outputs.timers.next_deadline() {
-            Some(deadline) if self.stop_by.is_none() => deadline,
+            Some(deadline) if self.stop_by.is_none() => {
+                self.outputs.started + Duration::from_millis(deadline)
+            }
             _ => self.outputs.now + STOP_POLL,
         }
     }
 
     /// Handles the input that woke the engine, then the queued inputs, then the timers that are due.
     fn run_batch(&mut self, first: Option<Input>) -> Result<(), EngineError> {
-        self.outputs.now = Instant::now();
-        if let Some(stall) = self.outputs.timers.absorb_stall(self.outputs.now)
-            && stall >= Duration::from_secs(1)
+        self.outputs.read_clock();
+        if let Some(ms) = self.outputs.timers.absorb_stall(self.outputs.now_ms)
+            && ms >= 1_000
         {
-            warn!(ms = stall.as_millis(), "the server was paused, or too busy to keep time");
+            warn!(ms, "the server was paused, or too busy to keep time");
         }
 
         let clock = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
@@ -270,7 +264,7 @@ impl Engine {
 
         self.serve_clients();
 
-        while let Some(timer) = self.outputs.timers.pop_due(self.outputs.now) {
+        while let Some(timer) = self.outputs.timers.pop_due(self.outputs.now_ms) {
             self.fire(timer);
         }
         self.finish_batch()
@@ -311,18 +305,17 @@ impl Engine {
                 self.request(Request::PeerFormat(peer, Some(format)));
                 self.report_peer_version(peer);
                 self.request(Request::CatalogSupport(peer, has_catalog));
-                self.retry_election();
+                self.outputs.timers.peer_connected(self.driver.machine(), self.outputs.now_ms);
             }
             Event::Lost(peer) => {
                 if !self.outputs.links.is_connected(peer) {
                     self.request(Request::PeerFormat(peer, None));
                 }
                 self.report_peer_version(peer);
-                if self.hears_leader && self.leader() == Some(peer) {
-                    if let Some(leader) = self.outputs.links.id_of(peer) {
-                        info!(leader, "lost the connection to the leader");
-                    }
-                    self.suspect_leader();
+                if self.outputs.timers.peer_lost(peer, self.driver.machine(), self.outputs.now_ms)
+                    && let Some(leader) = self.outputs.links.id_of(peer)
+                {
+                    info!(leader, "lost the connection to the leader");
                 }
             }
         }
@@ -381,63 +374,32 @@ impl Engine {
         self.driver.persisted(commit.writes, &mut self.outputs);
     }
 
-    /// Delivers a peer's messages. If the node restarts its election timer, they came from a leader or a candidate.
+    /// Delivers a peer's messages.
     fn receive(&mut self, from: NodeId, messages: Vec<Message>) {
-        self.outputs.has_armed_election = false;
+        self.outputs.timers.before_messages();
         for message in messages {
             self.outputs.record(|recorder| recorder.receive(self.driver.machine(), from, &message));
             self.driver.message(from, message, &mut self.outputs);
         }
-
-        if self.outputs.has_armed_election {
-            self.hears_leader = true;
-            self.outputs.timers.reset_backoff();
-        }
+        self.outputs.timers.after_messages();
     }
 
-    /// Passes a timer to the node. An election timeout also shortens the next one, and a tick
-    /// refreshes the status.
+    /// Passes a timer to the node. A tick also refreshes the status.
     fn fire(&mut self, timer: Timer) {
         self.driver.timer(timer, &mut self.outputs);
-        match timer {
-            ELECTION => self.suspect_leader(),
-            Timer::Tick => {
-                for connection in self.reads.tick(self.driver.machine()) {
-                    if self.outputs.take_keep_alive(connection) {
-                        self.handle_command(Command::Client(keep_alive(connection), self.outputs.now));
-                    }
+        self.outputs.timers.fired(timer, self.driver.machine(), self.outputs.now_ms);
+
+        if timer == Timer::Tick {
+            for connection in self.reads.tick(self.driver.machine()) {
+                if self.outputs.take_keep_alive(connection) {
+                    self.handle_command(Command::Client(keep_alive(connection), self.outputs.now));
                 }
-
-                self.outputs.links.observe(self.driver.machine());
-                self.outputs.status.observe_members(&self.outputs.links);
-                self.outputs.status.observe_disk(&self.outputs.disk.clock);
-                self.report.tick(&self.outputs.status, &self.handle.health(), self.outputs.now);
             }
-            _ => {}
-        }
-    }
 
-    /// Shortens a follower's wait for a leader. A candidate and a leader wait for disks, and keep the long timeout.
-    fn suspect_leader(&mut self) {
-        let replica = self.driver.machine().replica();
-        if replica.standing() != ReplicaRole::Follower {
-            return;
-        }
-
-        self.hears_leader = false;
-        // A sole voter has no rival, and needs no random delay.
-        if replica.config().replicas == 1 {
-            self.outputs.timers.fire_election_by(self.outputs.now);
-        } else {
-            self.outputs.timers.hasten_election(self.outputs.now);
-        }
-    }
-
-    /// Campaigns again soon, after a peer has connected or this voter was admitted. Does nothing while a leader is heard.
-    fn retry_election(&mut self) {
-        if !self.hears_leader {
-            self.outputs.timers.reset_backoff();
-            self.suspect_leader();
+            self.outputs.links.observe(self.driver.machine());
+            self.outputs.status.observe_members(&self.outputs.links);
+            self.outputs.status.observe_disk(&self.outputs.disk.clock);
+            self.report.tick(&self.outputs.status, &self.handle.health(), self.outputs.now);
         }
     }
 
@@ -445,6 +407,7 @@ impl Engine {
     fn finish_batch(&mut self) -> Result<(), EngineError> {
         let mut notices = std::mem::take(&mut self.outputs.notices);
         for notice in notices.drain(..) {
+            self.outputs.timers.noticed(&notice, self.driver.machine(), self.outputs.now_ms);
             self.handle_notice(&notice)?;
         }
         // The empty buffer keeps its capacity for the next batch.
@@ -452,7 +415,7 @@ impl Engine {
 
         self.outputs.record(|recorder| recorder.follow(self.driver.machine()));
         self.outputs.disk.flush();
-        self.outputs.timers.adapt(self.driver.machine().timing(), self.outputs.now);
+        self.outputs.timers.adapt(self.driver.machine().timing(), self.outputs.now_ms);
 
         let log = self.driver.machine().replica().durable();
         self.outputs.links.set_blank(log.end().0 == 0 && log.snapshot.is_none());

@@ -42,7 +42,6 @@ impl Engine {
             }
             Notice::Log(paxos::Notice::Admitted) if !status.is_standalone => {
                 info!("admitted as a voter");
-                self.retry_election();
             }
             Notice::Log(paxos::Notice::Refused { by, .. }) => {
                 status.refused_by = self.outputs.links.id_of(*by);
@@ -61,7 +60,7 @@ impl Engine {
         }
     }
 
-    /// Logs a new membership, and hastens the election of its leader.
+    /// Logs a new membership.
     fn handle_reconfigured(&mut self, membership: &Membership) {
         let mut voters = Vec::new();
         let mut observers = Vec::new();
@@ -76,8 +75,6 @@ impl Engine {
 
         self.outputs.status.refused_by = None;
         self.outputs.status.observe_members(&self.outputs.links);
-        self.hears_leader = false;
-        self.retry_election();
     }
 
     /// Notes that the node has finished its hand-over, and logs the successor if this server led.

@@ -3,8 +3,8 @@
 use super::disk::Disk;
 use super::recorder::Recorder;
 use super::status::Status;
-use super::timers::{ELECTION, Timers};
 use crate::cluster::peers::Links;
+use quorate_core::node::timed::Timers;
 use quorate_core::node::{ClientRequest, ConnectResponse, Message, Node, Notice, Probe, Timer, Write};
 use quorate_core::paxos;
 use quorate_machine::{Connection, NodeId, RequestId, Shell};
@@ -20,9 +20,10 @@ const KEEP_ALIVES_PER_TIMEOUT: u32 = 10;
 pub(super) struct Outputs {
     /// The time at which the current batch of inputs began.
     pub(super) now: Instant,
+    /// The same time on the clock of the timers, which counts from `started`.
+    pub(super) now_ms: u64,
+    pub(super) started: Instant,
     pub(super) timers: Timers,
-    /// Set whenever the node arms its election timer.
-    pub(super) has_armed_election: bool,
     pub(super) disk: Disk,
     pub(super) links: Links,
     pub(super) clients: BTreeMap<Connection, Client>,
@@ -51,6 +52,11 @@ struct Unanswered {
 }
 
 impl Outputs {
+    pub(super) fn read_clock(&mut self) {
+        self.now = Instant::now();
+        self.now_ms = (self.now - self.started).as_millis() as u64;
+    }
+
     /// Records an event, if the server has `--trace-events`.
     pub(super) fn record(&mut self, event: impl FnOnce(&mut Recorder)) {
         if let Some(recorder) = &mut self.recorder {
@@ -184,10 +190,7 @@ impl Shell<Node> for Outputs {
     }
 
     fn set_timer(&mut self, timer: Timer) {
-        if timer == ELECTION {
-            self.has_armed_election = true;
-        }
-        self.timers.set(timer, self.now);
+        self.timers.set(timer, self.now_ms);
     }
 
     fn cancel_timer(&mut self, timer: Timer) {

@@ -33,7 +33,7 @@ impl Engine {
         let leads = status.role == Role::Leader;
         status.leading_since = leads.then(|| status.leading_since.unwrap_or(now.into_std()));
 
-        let is_in_contact = status.is_ready && (leads || self.hears_leader);
+        let is_in_contact = status.is_ready && (leads || self.outputs.timers.hears_leader());
         let is_settled = is_in_contact && node.leader() == node.state().leader();
         self.election.observe(!is_settled, status.leader_changes, now, &mut status.elections);
         self.snapshot.observe(node.is_taking_snapshot(), status.snapshot_slot, now, &mut status.snapshots);

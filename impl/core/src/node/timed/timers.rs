@@ -1,77 +1,91 @@
-//! The durations of the node's timers. Callers pass the current time, so tests need no clock.
+//! The durations of the node's timers.
 //!
 //! The election timer is long while a leader is heard, so that a slow disk or a long step causes no election. It is short once there is
 //! reason to think that nobody leads. That cannot depose a healthy leader: a campaign needs the pre-votes of a quorum, and a voter grants
 //! one only if its own timer has fired since it last heard the leader.
 
-use quorate_core::node::{Timer, Timing};
-use quorate_core::paxos::TimerKind;
+use crate::node::{Config, Node, Notice, Timer, Timing};
+use crate::paxos::{self, ReplicaRole, TimerKind};
+use quorate_machine::NodeId;
+use std::hash::BuildHasher;
 use std::ops::Range;
-use std::time::Duration;
-use tokio::time::Instant;
 
 const QUICK_ELECTION_MS: Range<u64> = 20..100;
 /// The quick timeout doubles after this many attempts, and at most `MAX_DOUBLINGS` times.
 const ATTEMPTS_PER_DOUBLING: u32 = 5;
 const MAX_DOUBLINGS: u32 = 3;
 /// A timer that is this late shows that the process has stalled.
-const STALL: Duration = Duration::from_millis(250);
+const STALL_MS: u64 = 250;
 /// After a stall, the time in which the leader, or a leader's quorum, can make itself heard.
-const GRACE: Duration = Duration::from_millis(500);
+const GRACE_MS: u64 = 500;
 
-pub(super) const ELECTION: Timer = Timer::Log(TimerKind::Election);
+const ELECTION: Timer = Timer::Log(TimerKind::Election);
 
-pub(super) struct Timers {
+/// The timers of one [`Node`]. The program also reports the events that bear on elections.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Timers {
     /// The armed timers with their deadlines.
-    armed: Vec<(Timer, Instant)>,
-    tick: Duration,
+    armed: Vec<(Timer, u64)>,
+    tick_ms: u64,
     timing: Timing,
+    seed: u64,
+    draws: u64,
     /// While the election timer runs for its long timeout: when it was armed, and its random factor.
-    election: Option<(Instant, f64)>,
+    election: Option<(u64, u64)>,
     /// The deadline of the last tick that was armed.
-    last_tick: Instant,
+    last_tick: u64,
     /// The quick election timeouts since a leader was last heard, or a peer came up.
     attempts: u32,
     /// Whether timers were put off for a stall, and no tick has fired since.
     is_recovering: bool,
+    /// Whether the node is hearing from a leader or a candidate. An election timeout or a lost connection to the leader clears it.
+    hears_leader: bool,
+    /// Set whenever the node arms its election timer.
+    has_armed_election: bool,
 }
 
 impl Timers {
-    pub(super) fn new(tick: Duration, timing: Timing, now: Instant) -> Timers {
+    /// Timers whose jitter derives from `seed`.
+    pub fn new(config: &Config, seed: u64, now: u64) -> Timers {
         Timers {
             armed: Vec::new(),
-            tick,
-            timing,
+            tick_ms: config.tick_ms.into(),
+            timing: config.timing,
+            seed,
+            draws: 0,
             election: None,
             last_tick: now,
             attempts: 0,
             is_recovering: false,
+            hears_leader: false,
+            has_armed_election: false,
         }
     }
 
     /// Arms a timer. The election timer gets its long timeout.
-    pub(super) fn set(&mut self, timer: Timer, now: Instant) {
+    pub fn set(&mut self, timer: Timer, now: u64) {
         let deadline = match timer {
             Timer::Tick => {
                 // Ticks keep their schedule, but those that were missed are not made up for: a burst would expire sessions early.
-                let scheduled = self.last_tick + self.tick;
-                self.last_tick = if scheduled > now { scheduled } else { now + self.tick };
+                let scheduled = self.last_tick + self.tick_ms;
+                self.last_tick = if scheduled > now { scheduled } else { now + self.tick_ms };
                 self.last_tick
             }
             ELECTION => {
-                let factor = 1.0 + fastrand::f64();
+                let factor = self.draw(1_000..2_000);
+                self.has_armed_election = true;
                 self.election = Some((now, factor));
-                now + millis(self.timing.election_ms).mul_f64(factor)
+                now + election_ms(self.timing, factor)
             }
-            Timer::Log(TimerKind::Resend) => now + millis(self.timing.resend_ms),
-            _ => now + millis(self.timing.heartbeat_ms),
+            Timer::Log(TimerKind::Resend) => now + u64::from(self.timing.resend_ms),
+            _ => now + u64::from(self.timing.heartbeat_ms),
         };
         self.cancel(timer);
         self.armed.push((timer, deadline));
     }
 
     /// Adopts the node's adapted durations. A running election timer follows them, unless it was hastened.
-    pub(super) fn adapt(&mut self, timing: Timing, now: Instant) {
+    pub fn adapt(&mut self, timing: Timing, now: u64) {
         let previous = std::mem::replace(&mut self.timing, timing);
 
         if previous.election_ms != timing.election_ms
@@ -79,59 +93,35 @@ impl Timers {
             && let Some((_, deadline)) = self.armed.iter_mut().find(|(timer, _)| *timer == ELECTION)
         {
             // A deadline in the past would look like a stall, and one that was put off for a stall must stay so.
-            let earliest = (now + GRACE).min(*deadline);
-            *deadline = earliest.max(armed_at + millis(timing.election_ms).mul_f64(factor));
+            let earliest = (now + GRACE_MS).min(*deadline);
+            *deadline = earliest.max(armed_at + election_ms(timing, factor));
         }
     }
 
-    /// Starts every armed timer anew.
-    pub(super) fn restart(&mut self, now: Instant) {
-        self.last_tick = now;
-        for (timer, _) in std::mem::take(&mut self.armed) {
-            self.set(timer, now);
-        }
-    }
-
-    pub(super) fn cancel(&mut self, timer: Timer) {
+    /// Disarms a timer.
+    pub fn cancel(&mut self, timer: Timer) {
         self.armed.retain(|(armed, _)| *armed != timer);
     }
 
-    /// Brings the election timer forward, until the node arms it again.
-    pub(super) fn hasten_election(&mut self, now: Instant) {
-        let doublings = (self.attempts / ATTEMPTS_PER_DOUBLING).min(MAX_DOUBLINGS);
-        self.attempts = self.attempts.saturating_add(1);
-        self.fire_election_by(now + Duration::from_millis(fastrand::u64(QUICK_ELECTION_MS) << doublings));
-    }
-
-    pub(super) fn fire_election_by(&mut self, latest: Instant) {
-        self.election = None;
-        if let Some((_, deadline)) = self.armed.iter_mut().find(|(timer, _)| *timer == ELECTION) {
-            *deadline = latest.min(*deadline);
-        }
-    }
-
-    pub(super) fn reset_backoff(&mut self) {
-        self.attempts = 0;
-    }
-
-    pub(super) fn next_deadline(&self) -> Option<Instant> {
+    /// When the next timer is due.
+    pub fn next_deadline(&self) -> Option<u64> {
         self.armed.iter().map(|(_, deadline)| *deadline).min()
     }
 
     /// After a stall, puts off the timers that judge silence, so that the input that piled up in the sockets is read first. Returns the
     /// length of the stall. A tick fires between two calls that do so, or an overloaded server would never tick.
-    pub(super) fn absorb_stall(&mut self, now: Instant) -> Option<Duration> {
-        let late = now.saturating_duration_since(self.next_deadline()?);
-        if late < STALL || self.is_recovering {
+    pub fn absorb_stall(&mut self, now: u64) -> Option<u64> {
+        let late = now.saturating_sub(self.next_deadline()?);
+        if late < STALL_MS || self.is_recovering {
             return None;
         }
 
         self.is_recovering = true;
-        self.last_tick = now + self.tick;
+        self.last_tick = now + self.tick_ms;
         for (timer, deadline) in &mut self.armed {
             match *timer {
                 Timer::Tick => *deadline = self.last_tick,
-                ELECTION => *deadline = (now + GRACE).max(*deadline),
+                ELECTION => *deadline = (now + GRACE_MS).max(*deadline),
                 _ => {}
             }
         }
@@ -139,7 +129,7 @@ impl Timers {
     }
 
     /// Disarms and returns a timer that is due.
-    pub(super) fn pop_due(&mut self, now: Instant) -> Option<Timer> {
+    pub fn pop_due(&mut self, now: u64) -> Option<Timer> {
         let index = self.armed.iter().position(|(_, deadline)| *deadline <= now)?;
         let (timer, _) = self.armed.remove(index);
         if timer == Timer::Tick {
@@ -147,26 +137,133 @@ impl Timers {
         }
         Some(timer)
     }
+
+    /// Starts every timer anew once the node has replayed its log, which is no stall. No leader is known yet, so the first election
+    /// does not wait for the long timeout.
+    pub fn started(&mut self, node: &Node, now: u64) {
+        self.last_tick = now;
+        for (timer, _) in std::mem::take(&mut self.armed) {
+            self.set(timer, now);
+        }
+        self.suspect_leader(node, now);
+    }
+
+    /// Whether the node is hearing from a leader or a candidate.
+    pub fn hears_leader(&self) -> bool {
+        self.hears_leader
+    }
+
+    /// Precedes the delivery of a peer's messages.
+    pub fn before_messages(&mut self) {
+        self.has_armed_election = false;
+    }
+
+    /// Follows that delivery. If the node has restarted its election timer, the messages came from a leader or a candidate.
+    pub fn after_messages(&mut self) {
+        if self.has_armed_election {
+            self.hears_leader = true;
+            self.attempts = 0;
+        }
+    }
+
+    /// Follows the node's handling of a timer. An election timeout shortens the next one.
+    pub fn fired(&mut self, timer: Timer, node: &Node, now: u64) {
+        if timer == ELECTION {
+            self.suspect_leader(node, now);
+        }
+    }
+
+    /// Follows a new connection to a peer.
+    pub fn peer_connected(&mut self, node: &Node, now: u64) {
+        self.retry_election(node, now);
+    }
+
+    /// Follows the loss of a connection. Returns whether the peer was the leader that this node heard.
+    pub fn peer_lost(&mut self, peer: NodeId, node: &Node, now: u64) -> bool {
+        let was_leader = self.hears_leader && node.leader() == Some(peer);
+        if was_leader {
+            self.suspect_leader(node, now);
+        }
+        was_leader
+    }
+
+    /// Follows a notice of the node.
+    pub fn noticed(&mut self, notice: &Notice, node: &Node, now: u64) {
+        match notice {
+            Notice::Log(paxos::Notice::Admitted) => self.retry_election(node, now),
+            Notice::Reconfigured(_) => {
+                self.hears_leader = false;
+                self.retry_election(node, now);
+            }
+            _ => {}
+        }
+    }
+
+    /// Campaigns again soon, unless a leader is heard.
+    fn retry_election(&mut self, node: &Node, now: u64) {
+        if !self.hears_leader {
+            self.attempts = 0;
+            self.suspect_leader(node, now);
+        }
+    }
+
+    /// Shortens a follower's wait for a leader. A candidate and a leader wait for disks, and keep the long timeout.
+    fn suspect_leader(&mut self, node: &Node, now: u64) {
+        let replica = node.replica();
+        if replica.standing() != ReplicaRole::Follower {
+            return;
+        }
+
+        self.hears_leader = false;
+        // A sole voter has no rival, and needs no random delay.
+        if replica.config().replicas == 1 {
+            self.fire_election_by(now);
+        } else {
+            self.hasten_election(now);
+        }
+    }
+
+    /// Brings the election timer forward, until the node arms it again.
+    fn hasten_election(&mut self, now: u64) {
+        let doublings = (self.attempts / ATTEMPTS_PER_DOUBLING).min(MAX_DOUBLINGS);
+        self.attempts = self.attempts.saturating_add(1);
+
+        let wait_ms = self.draw(QUICK_ELECTION_MS) << doublings;
+        self.fire_election_by(now + wait_ms);
+    }
+
+    fn fire_election_by(&mut self, latest: u64) {
+        self.election = None;
+        if let Some((_, deadline)) = self.armed.iter_mut().find(|(timer, _)| *timer == ELECTION) {
+            *deadline = latest.min(*deadline);
+        }
+    }
+
+    fn draw(&mut self, range: Range<u64>) -> u64 {
+        self.draws += 1;
+        let random = foldhash::quality::FixedState::default().hash_one((self.seed, self.draws));
+        range.start + random % (range.end - range.start)
+    }
 }
 
-fn millis(ms: u32) -> Duration {
-    Duration::from_millis(ms.into())
+/// The long election timeout, for a random factor in thousandths.
+fn election_ms(timing: Timing, factor: u64) -> u64 {
+    u64::from(timing.election_ms) * factor / 1_000
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// Timers with a tick of 100 ms that was armed at 0 ms, and the instant of each millisecond.
-    fn ticking() -> (Timers, impl Fn(u64) -> Instant) {
-        let start = Instant::now();
-        let mut timers = Timers::new(Duration::from_millis(100), Timing::default(), start);
-        timers.set(Timer::Tick, start);
-        (timers, move |ms| start + Duration::from_millis(ms))
+    /// Timers with a tick of 100 ms that was armed at 0 ms.
+    fn ticking() -> Timers {
+        let mut timers = Timers::new(&Config::new(3), 7, 0);
+        timers.set(Timer::Tick, 0);
+        timers
     }
 
     /// Does what the engine does in a batch, and returns the timers that fire.
-    fn wake(timers: &mut Timers, now: Instant) -> Vec<Timer> {
+    fn wake(timers: &mut Timers, now: u64) -> Vec<Timer> {
         timers.absorb_stall(now);
         let fire = || timers.pop_due(now).inspect(|timer| timers.set(*timer, now));
         std::iter::from_fn(fire).collect()
@@ -174,64 +271,63 @@ mod tests {
 
     #[test]
     fn late_ticks_keep_their_schedule() {
-        let (mut timers, at) = ticking();
+        let mut timers = ticking();
         for tick in 1..100 {
-            assert_eq!(wake(&mut timers, at(tick * 100 + 30)), [Timer::Tick]);
-            assert_eq!(timers.next_deadline(), Some(at(tick * 100 + 100)));
+            assert_eq!(wake(&mut timers, tick * 100 + 30), [Timer::Tick]);
+            assert_eq!(timers.next_deadline(), Some(tick * 100 + 100));
         }
     }
 
     #[test]
     fn missed_ticks_are_not_made_up_for() {
-        let (mut timers, at) = ticking();
-        assert_eq!(wake(&mut timers, at(340)), [Timer::Tick]);
-        assert_eq!(timers.next_deadline(), Some(at(440)));
+        let mut timers = ticking();
+        assert_eq!(wake(&mut timers, 340), [Timer::Tick]);
+        assert_eq!(timers.next_deadline(), Some(440));
     }
 
     #[test]
     fn after_a_stall_heartbeats_go_out_at_once_but_ticks_and_elections_wait_for_input() {
-        let (mut timers, at) = ticking();
+        let mut timers = ticking();
         let heartbeat = Timer::Log(TimerKind::Heartbeat);
-        timers.set(heartbeat, at(0));
-        timers.set(ELECTION, at(0));
-        assert_eq!(wake(&mut timers, at(60_000)), [heartbeat]);
+        timers.set(heartbeat, 0);
+        timers.set(ELECTION, 0);
+        assert_eq!(wake(&mut timers, 60_000), [heartbeat]);
         timers.cancel(heartbeat);
         for ms in [60_100, 60_200, 60_300, 60_400] {
-            assert_eq!(wake(&mut timers, at(ms)), [Timer::Tick]);
+            assert_eq!(wake(&mut timers, ms), [Timer::Tick]);
         }
-        assert!(wake(&mut timers, at(60_500)).contains(&ELECTION));
+        assert!(wake(&mut timers, 60_500).contains(&ELECTION));
     }
 
     #[test]
     fn a_server_that_always_stalls_still_ticks() {
-        let (mut timers, at) = ticking();
-        assert_eq!((1..=10).map(|second| wake(&mut timers, at(second * 1000)).len()).sum::<usize>(), 5);
+        let mut timers = ticking();
+        assert_eq!((1..=10).map(|second| wake(&mut timers, second * 1000).len()).sum::<usize>(), 5);
     }
 
     #[test]
     fn a_running_election_timer_adapts_unless_it_was_hastened() {
-        let (mut timers, at) = ticking();
-        let mut slow = Timing::default();
-        slow.election_ms = 5_000;
+        let mut timers = ticking();
+        let slow = Timing { election_ms: 5_000, ..Timing::default() };
 
-        timers.set(ELECTION, at(0));
-        timers.adapt(slow, at(50));
-        assert_eq!(timers.pop_due(at(100)), Some(Timer::Tick), "the tick never adapts");
-        assert!((at(5_000)..=at(10_000)).contains(&timers.next_deadline().unwrap()));
+        timers.set(ELECTION, 0);
+        timers.adapt(slow, 50);
+        assert_eq!(timers.pop_due(100), Some(Timer::Tick), "the tick never adapts");
+        assert!((5_000..=10_000).contains(&timers.next_deadline().unwrap()));
 
-        timers.adapt(Timing::default(), at(100));
-        assert!((at(1_000)..=at(2_000)).contains(&timers.next_deadline().unwrap()));
+        timers.adapt(Timing::default(), 100);
+        assert!((1_000..=2_000).contains(&timers.next_deadline().unwrap()));
 
-        timers.hasten_election(at(100));
-        timers.adapt(slow, at(100));
-        assert_eq!(timers.pop_due(at(200)), Some(ELECTION));
+        timers.hasten_election(100);
+        timers.adapt(slow, 100);
+        assert_eq!(timers.pop_due(200), Some(ELECTION));
     }
 
     #[test]
     fn a_hastened_election_comes_within_100_ms_and_then_backs_off() {
-        let now = Instant::now();
-        let mut timers = Timers::new(millis(100), Timing::default(), now);
-        let wait_ms = |timers: &Timers| (timers.next_deadline().unwrap() - now).as_millis() as u64;
+        let now = 0;
+        let mut timers = Timers::new(&Config::new(3), 7, now);
+        let wait_ms = |timers: &Timers| timers.next_deadline().unwrap() - now;
         for attempt in 0..100 {
             timers.set(ELECTION, now);
             assert!((1000..2000).contains(&wait_ms(&timers)));
@@ -245,7 +341,7 @@ mod tests {
             };
             assert!(expected.contains(&wait_ms(&timers)), "attempt {attempt}: {} ms", wait_ms(&timers));
         }
-        timers.reset_backoff();
+        timers.attempts = 0;
         timers.hasten_election(now);
         assert!(wait_ms(&timers) < 100);
     }

@@ -185,7 +185,7 @@ impl Driver {
     async fn flush(&mut self) -> Result<()> {
         // A client that gets its reply must find that its change is pending.
         self.publish_standing();
-        self.uplink.prefer(self.agent.server());
+        self.uplink.follow(self.agent.route());
 
         for effect in self.agent.effects() {
             match effect {

@@ -33,7 +33,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "MS")]
     pub(super) wait_ms: Option<u64>,
     /// The time after which the lock of a silent client passes on. The servers may adjust it
-    #[arg(long, value_name = "MS", default_value_t = 15_000)]
+    #[arg(long, value_name = "MS", default_value_t = quorate_core::node::timed::LOCK_SESSION_MS)]
     #[arg(value_parser = clap::value_parser!(u32).range(1_000..=i64::from(i32::MAX)))]
     pub(super) session_timeout_ms: u32,
     /// Print nothing if the wait ends because another client has the lock

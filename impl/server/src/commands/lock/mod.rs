@@ -5,7 +5,7 @@
 //! | file | what it holds |
 //! |---|---|
 //! | `arguments.rs` | the command line |
-//! | `session.rs` | the client, with its timers and its clock |
+//! | `session.rs` | the core's `LockSession`, with its connections and its clock |
 //! | `connection.rs`, `codec.rs`, `login.rs` | one connection, its frames, and its credentials |
 //! | `job.rs`, `signals.rs` | the command's processes, and the signals that are passed on to them |
 //! | `terminal.rs` | lending the terminal to the command |

@@ -1,29 +1,20 @@
-//! Drives the lock client: its connections, its timers, and the renewals of its lease.
+//! The connections and the clock of the core's [`LockSession`].
 
 use super::arguments::Arguments;
 use super::connection::{Dial, Incoming, Link};
 use super::login::{Denial, Login};
 use anyhow::{Result, bail};
-use quorate_core::lock::client::{Client, Config, Lock, Notice, Request, SessionState, Timer};
-use quorate_core::lock::{self, Create, Grant, Lifetime, Operation, Operations, Password, Zxid};
-use quorate_core::node::{Body, ClientRequest, Error, LeaseState, LockClient, LockLease, Message};
-use quorate_machine::{Driver, NodeId, Output, RequestId};
+use quorate_core::lock::client::{Config, Lock};
+use quorate_core::lock::{self, Password, Zxid};
+use quorate_core::node::timed::{LockFailure, LockSession};
+use quorate_core::node::{ClientRequest, LeaseState, Message};
+use quorate_machine::NodeId;
 use quorate_net::address::Address;
 use rustix::time::{ClockId, clock_gettime};
 use rustls::ClientConfig;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
-
-/// The id of the lease's requests.
-const RENEWAL: RequestId = RequestId(1);
-
-/// The id of requests whose responses nobody waits for.
-const UNANSWERED: RequestId = RequestId(0);
-
-/// The pause before the next server is tried.
-const RETRY_MS: u64 = 100;
 
 /// A lease also runs out while the machine is suspended.
 #[cfg(target_os = "linux")]
@@ -32,9 +23,7 @@ const CLOCK: ClockId = ClockId::Boottime;
 const CLOCK: ClockId = ClockId::Monotonic;
 
 pub(super) struct Session {
-    driver: Driver<LockClient>,
-    lease: LockLease,
-    folder: String,
+    core: LockSession,
     /// The servers, by node id.
     servers: Vec<Server>,
     tls: Option<Arc<ClientConfig>>,
@@ -44,16 +33,6 @@ pub(super) struct Session {
     /// The connection, with its server.
     link: Option<(NodeId, Link)>,
     password: Vec<u8>,
-    /// When each armed timer fires.
-    timers: BTreeMap<Timer, u64>,
-    started_ms: u64,
-    has_connected: bool,
-    /// The notice with which the client has stopped trying.
-    ending: Option<Notice>,
-    /// Whether this connection has asked for the creation of the folder.
-    has_created_folder: bool,
-    /// The last refusal that is no part of the normal course.
-    refusal: Option<lock::Error>,
 }
 
 struct Server {
@@ -77,46 +56,38 @@ impl Session {
             servers: (0..u16::try_from(arguments.servers.len())?).map(NodeId).collect(),
             timeout_ms: arguments.session_timeout_ms,
             password: Password::default(),
-            lock: Lock::Queue { folder: folder.clone(), data },
+            lock: Lock::Queue { folder, data },
         };
 
         let server = |address| Server { address, error: None, is_unreachable: false };
         let mut session = Session {
-            driver: Driver::start(&config, NodeId(u16::MAX), &(), &mut Vec::new()),
-            lease: LockLease::default(),
-            folder,
+            core: LockSession::open(&config, NodeId(u16::MAX), now_ms()),
             servers: arguments.servers.iter().cloned().map(server).collect(),
             tls: arguments.tls_config()?.map(Arc::new),
             login: arguments.login()?,
             denial: None,
             link: None,
             password: config.password.to_vec(),
-            timers: BTreeMap::new(),
-            started_ms: now_ms(),
-            has_connected: false,
-            ending: None,
-            has_created_folder: false,
-            refusal: None,
         };
 
-        session.request(UNANSWERED, Request::Acquire);
+        session.flush();
         Ok(session)
     }
 
     pub(super) fn token(&self) -> Option<Zxid> {
-        self.client().token()
+        self.core.client().token()
     }
 
     pub(super) fn lease(&self) -> LeaseState {
-        self.lease.state(self.client(), now_ms())
+        self.core.lease(now_ms())
     }
 
     pub(super) fn is_queued(&self) -> bool {
-        self.client().waits()
+        self.core.client().waits()
     }
 
     pub(super) fn elapsed_ms(&self) -> u64 {
-        now_ms() - self.started_ms
+        self.core.elapsed_ms(now_ms())
     }
 
     /// Why the client does not have the lock yet.
@@ -136,7 +107,7 @@ impl Session {
 
     /// Handles the next message or timer. Returns within a fortieth of the session timeout, and may be cancelled.
     pub(super) async fn step(&mut self) {
-        let pause = Duration::from_millis((self.timeout_ms() / 40).clamp(1, RETRY_MS));
+        let pause = Duration::from_millis(self.core.poll_ms());
         self.step_within(pause).await;
     }
 
@@ -152,13 +123,8 @@ impl Session {
             self.receive(server, incoming);
         }
 
-        if let Some((&timer, _)) = self.timers.iter().find(|(_, due_ms)| **due_ms <= now_ms()) {
-            self.timers.remove(&timer);
-            self.drive(|driver, outputs| driver.timer(timer, outputs));
-        }
-        if let Some(request) = self.lease.next_request(self.driver.machine().client(), now_ms()) {
-            self.request(RENEWAL, request);
-        }
+        self.core.poll(now_ms());
+        self.flush();
     }
 
     /// Makes a client that has stopped trying queue again. Fails if that cannot help.
@@ -168,25 +134,18 @@ impl Session {
         }
 
         let is_hopeless =
-            self.servers.iter().all(|server| server.is_unreachable) || self.elapsed_ms() >= self.timeout_ms();
-        if !self.has_connected && is_hopeless {
-            bail!("no server opens a session: {}", self.delay());
-        }
+            !self.core.has_connected() && self.servers.iter().all(|server| server.is_unreachable);
+        let outcome = if is_hopeless { Err(LockFailure::NoSession) } else { self.core.keep_trying(now_ms()) };
+        self.flush();
 
-        let Some(ending) = self.ending.take() else { return Ok(()) };
-        if ending == Notice::Failed {
-            if let Some(error @ lock::Error::QuotaExceeded) = self.refusal {
-                bail!("{error}; `quorated status` shows whether the cluster has reached its quota");
+        match outcome {
+            Ok(()) => Ok(()),
+            Err(LockFailure::Refused(error @ lock::Error::QuotaExceeded)) => {
+                bail!("{error}; `quorated status` shows whether the cluster has reached its quota")
             }
-            if self.has_created_folder || self.refusal.is_some() {
-                bail!(self.refusal.unwrap_or(lock::Error::NoNode));
-            }
-            self.create_folder();
+            Err(LockFailure::Refused(error)) => bail!(error),
+            Err(_) => bail!("no server opens a session: {}", self.delay()),
         }
-
-        self.lease = LockLease::default();
-        self.request(UNANSWERED, Request::Acquire);
-        Ok(())
     }
 
     /// Releases the lock, and ends the session. If that takes too long, the session's expiry does both.
@@ -195,11 +154,11 @@ impl Session {
             return;
         }
 
-        let limit = Duration::from_millis(self.timeout_ms() / 3);
+        let limit = Duration::from_millis(self.core.release(now_ms()));
+        self.flush();
+
         let _ = timeout(limit, async {
-            self.ending = None;
-            self.request(UNANSWERED, Request::Release);
-            while self.ending.is_none() {
+            while !self.core.has_ended() {
                 self.step().await;
             }
 
@@ -213,38 +172,8 @@ impl Session {
         .await;
     }
 
-    fn client(&self) -> &Client<()> {
-        self.driver.machine().client()
-    }
-
     pub(super) fn is_connected(&self) -> bool {
-        self.client().standing() == SessionState::Connected
-    }
-
-    fn timeout_ms(&self) -> u64 {
-        self.client().timeout_ms().into()
-    }
-
-    /// Asks for the folder and each of its ancestors. These writes take effect before any later one.
-    fn create_folder(&mut self) {
-        self.has_created_folder = self.is_connected();
-
-        let mut path = String::new();
-        for name in self.folder.clone().split('/').skip(1) {
-            path = format!("{path}/{name}");
-            let create = Create {
-                path: path.clone(),
-                data: Vec::new().into(),
-                acl: Grant::open(),
-                lifetime: Lifetime::Persistent,
-                sequential: false,
-            };
-            self.request(UNANSWERED, Request::Write(Operations::One(Operation::Create(create))));
-        }
-    }
-
-    fn request(&mut self, id: RequestId, request: Request) {
-        self.drive(|driver, outputs| driver.request(id, request, outputs));
+        self.core.is_connected()
     }
 
     fn receive(&mut self, from: NodeId, incoming: Incoming) {
@@ -265,42 +194,12 @@ impl Session {
             }
         };
 
-        if let Message::Reply { body: Body::Refused(Error::Tree(error)), .. } = message
-            && !matches!(error, lock::Error::NoNode | lock::Error::NodeExists)
-        {
-            self.refusal = Some(error);
-        }
-        self.drive(|driver, outputs| driver.message(from, message, outputs));
+        self.core.receive(from, message, now_ms());
     }
 
-    fn drive(&mut self, input: impl FnOnce(&mut Driver<LockClient>, &mut Vec<Output<LockClient>>)) {
-        let mut outputs = Vec::new();
-        input(&mut self.driver, &mut outputs);
-
-        for output in outputs {
-            match output {
-                Output::Send { to, message } => self.send(to, message),
-                Output::SetTimer(timer) => _ = self.timers.insert(timer, now_ms() + self.duration_ms(timer)),
-                Output::CancelTimer(timer) => _ = self.timers.remove(&timer),
-                Output::Reply { id: RENEWAL, response } => self.lease.on_response(&response),
-                Output::Publish(Notice::Connected) => {
-                    self.has_connected = true;
-                    self.has_created_folder = false;
-                }
-                Output::Publish(notice @ (Notice::Free | Notice::Lost | Notice::Failed)) => {
-                    self.ending = Some(notice)
-                }
-                Output::Publish(_) | Output::Reply { .. } | Output::Write(()) => {}
-            }
-        }
-    }
-
-    /// A silent server is left within a fifth of the session timeout, so that another can renew the lease in time.
-    fn duration_ms(&self, timer: Timer) -> u64 {
-        match timer {
-            Timer::Connect => RETRY_MS,
-            Timer::Welcome => self.timeout_ms() / 5,
-            Timer::Ping => self.timeout_ms() / 10,
+    fn flush(&mut self) {
+        for (server, message) in self.core.take_messages() {
+            self.send(server, message);
         }
     }
 

@@ -8,6 +8,8 @@ use axum::body::Body;
 use axum::http::{Method, Request, header, request::Parts};
 use axum::response::Response;
 use bytes::Bytes;
+use quorate_core::node::Consistency;
+use quorate_core::node::timed::RequestKind;
 use serde_json::Value;
 use std::time::Duration;
 
@@ -47,8 +49,15 @@ pub(super) async fn forward(uplink: &Uplink, head: &Parts, call: &Call) -> Resul
     };
 
     let wait = if blocks { call.blocking()?.wait } else { Duration::ZERO };
-    let is_repeatable = is_read || call.path.starts_with("/v1/session/renew/");
-    match uplink.forward(Forward { request: &request, wait, is_repeatable }).await {
+    let kind = if is_read && !matches!(call.consistency(), Ok(Consistency::Stale)) {
+        RequestKind::Read
+    } else if is_read || call.path.starts_with("/v1/session/renew/") {
+        RequestKind::Repeatable
+    } else {
+        RequestKind::Write
+    };
+
+    match uplink.forward(Forward { request: &request, wait, kind }).await {
         Ok(response) => Ok(response.map(Body::from)),
         Err(error) => Err(Reply::text(500, format!("No server answers: {error:#}"))),
     }

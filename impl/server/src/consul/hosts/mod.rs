@@ -33,6 +33,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get};
 use quorate_core::catalog::{Member, Operation, Refusal};
 use quorate_core::node::SyncStatus;
+use quorate_core::node::timed::RequestKind;
 use scopes::Scopes;
 use serde_json::json;
 use std::path::PathBuf;
@@ -246,7 +247,7 @@ impl HostApi {
         let token = self.uplink.token().unwrap_or_default();
         let request =
             |_| Ok(Request::get("/v1/status/leader").header(TOKEN, token).body(bytes::Bytes::new())?);
-        let forward = Forward { request: &request, wait: Duration::ZERO, is_repeatable: true };
+        let forward = Forward { request: &request, wait: Duration::ZERO, kind: RequestKind::Repeatable };
         let response =
             tokio::time::timeout(Duration::from_secs(1), self.uplink.forward(forward)).await.ok()?.ok()?;
         serde_json::from_slice(response.body()).ok()

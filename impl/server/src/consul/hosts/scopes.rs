@@ -4,6 +4,7 @@ use crate::access::{Denial, Scope};
 use crate::consul::uplink::{Forward, SCOPE_PATH, TOKEN, Uplink};
 use axum::http::{Request, StatusCode};
 use bytes::Bytes;
+use quorate_core::node::timed::RequestKind;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -79,7 +80,7 @@ async fn ask(uplink: &Uplink, token: Option<&str>) -> Option<Verdict> {
         return Some(Verdict::Refused);
     }
 
-    let forward = Forward { request: &request, wait: Duration::ZERO, is_repeatable: true };
+    let forward = Forward { request: &request, wait: Duration::ZERO, kind: RequestKind::Repeatable };
     let response = uplink.forward(forward).await.ok()?;
     match response.status() {
         StatusCode::OK => serde_json::from_slice(response.body()).ok().map(Verdict::Granted),

@@ -1,16 +1,19 @@
 //! How a host's agent reaches the servers' HTTP ports. The core's `HostAgent` says which server is healthy.
 
+mod flight;
 mod pool;
 
 use crate::http::Remote;
 use anyhow::{Context, Result, anyhow, bail};
 use axum::http::{HeaderName, HeaderValue, Request, Response, StatusCode, header};
 use bytes::Bytes;
+use flight::Flight;
 use pool::Pool;
+use quorate_core::node::timed::{Next, RequestKind, Route};
 use quorate_core::node::{CatalogReply, CatalogRequest};
+use std::ops::ControlFlow::{Break, Continue};
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::Instant;
 
 /// Where a server takes an agent's own requests, in postcard's encoding.
 pub(crate) const PATH: &str = "/agents/v1/call";
@@ -22,16 +25,11 @@ pub(crate) const TOKEN: HeaderName = HeaderName::from_static("x-consul-token");
 pub(crate) const SCOPE_DIGEST: HeaderName = HeaderName::from_static("x-quorate-scope");
 pub(crate) const BLOCKED: HeaderName = HeaderName::from_static("x-quorate-blocked");
 
-/// A server answers within 7 s even without a quorum. One that takes this long is taken for dead.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
-/// After this long, a server's error goes to the client instead of another server being tried.
-const RETRY_PERIOD: Duration = Duration::from_secs(5);
-
 pub(crate) struct Uplink {
     servers: Vec<Pool>,
     token: Option<HeaderValue>,
     datacenter: String,
-    preferred: watch::Sender<usize>,
+    route: watch::Sender<Route>,
 }
 
 /// A server's answer to a request of the agent itself.
@@ -54,16 +52,16 @@ pub(crate) struct Forward<'f> {
     pub(crate) request: &'f (dyn Fn(Duration) -> Result<Request<Bytes>> + Sync),
     /// The time for which it may block.
     pub(crate) wait: Duration,
-    /// Whether it may take effect twice.
-    pub(crate) is_repeatable: bool,
+    pub(crate) kind: RequestKind,
 }
 
 impl Uplink {
     /// The servers get a random order, so that agents spread over them, also after a failure.
     pub(crate) fn new(mut servers: Vec<Remote>, token: Option<HeaderValue>, datacenter: String) -> Uplink {
         fastrand::shuffle(&mut servers);
+        let route = watch::Sender::new(Route::new(servers.len()));
         let servers = servers.into_iter().map(Pool::new).collect();
-        Uplink { servers, token, datacenter, preferred: watch::Sender::new(0) }
+        Uplink { servers, token, datacenter, route }
     }
 
     /// The agent's own token.
@@ -77,12 +75,17 @@ impl Uplink {
 
     /// The address of the server that gets the clients' requests.
     pub(crate) fn preferred_address(&self) -> String {
-        self.servers[*self.preferred.borrow()].remote.address().to_string()
+        self.servers[self.route.borrow().preferred].remote.address().to_string()
     }
 
-    /// Sends the clients' requests to this server, including the repeatable ones that are in flight.
-    pub(crate) fn prefer(&self, server: usize) {
-        if self.preferred.send_if_modified(|preferred| std::mem::replace(preferred, server) != server) {
+    /// Applies the route to the clients' requests, including those in flight.
+    pub(crate) fn follow(&self, route: Route) {
+        if *self.route.borrow() == route {
+            return;
+        }
+
+        let preferred = route.preferred;
+        if self.route.send_replace(route).preferred != preferred {
             tracing::info!(server = %self.preferred_address(), "moved to another server");
         }
     }
@@ -101,61 +104,35 @@ impl Uplink {
 
     /// Sends a read of the catalog to any server.
     pub(crate) async fn read(&self, request: &CatalogRequest) -> Result<CatalogReply> {
-        let forward =
-            Forward { request: &|_| self.encode(request), wait: Duration::ZERO, is_repeatable: true };
+        let forward = Forward {
+            request: &|_| self.encode(request),
+            wait: Duration::ZERO,
+            kind: RequestKind::Repeatable,
+        };
         decode(&self.forward(forward).await?)
     }
 
-    /// Tries the servers in turn, from the preferred one on. A request that is not repeatable is sent at most once.
+    /// Makes the attempts that the core's `Forwarding` asks for.
     pub(crate) async fn forward(&self, forward: Forward<'_>) -> Result<Response<Bytes>> {
-        let start = Instant::now();
-        let mut preferred = self.preferred.subscribe();
-        let mut server = *preferred.borrow_and_update();
-        let mut failures = 0;
+        let mut flight = Flight::begin(forward.kind, forward.wait, self.route.subscribe());
 
         loop {
-            let mut is_sent = false;
-            let wait = forward.wait.saturating_sub(start.elapsed());
-            let may_move = forward.is_repeatable && start.elapsed() < forward.wait + RESPONSE_TIMEOUT;
-            let result = tokio::select! {
-                result = self.attempt(server, (forward.request)(wait)?, wait, &mut is_sent) => result,
-                _ = preferred.changed(), if may_move => {
-                    server = *preferred.borrow_and_update();
-                    failures = 0;
-                    continue;
-                }
+            let pool = &self.servers[flight.plan.server()];
+            let request = (forward.request)(Duration::from_millis(flight.plan.wait_ms()))?;
+
+            let (next, result) = match flight.attempt(pool, with_host(request, pool)?).await {
+                Continue(Ok(response)) if !is_unavailable(&response) => return Ok(response),
+                Continue(result) => (flight.plan.failed(result.is_ok(), flight.now_ms()), result),
+                Break(next) => (next, Err(anyhow!("{}: no answer in time", pool.remote.address()))),
             };
 
-            if is_sent && !forward.is_repeatable {
+            if flight.plan.may_take_effect() {
                 return result.map_err(|error| anyhow!("{error:#}. A write may still take effect"));
             }
-
-            failures += 1;
-            let is_late = start.elapsed() > forward.wait + RETRY_PERIOD;
-            let is_answer = result.as_ref().is_ok_and(|response| is_late || !is_unavailable(response));
-            if is_answer || failures == self.servers() {
+            if next == Next::Fail {
                 return result;
             }
-            server = (server + 1) % self.servers();
         }
-    }
-
-    async fn attempt(
-        &self,
-        server: usize,
-        request: Request<Bytes>,
-        wait: Duration,
-        is_sent: &mut bool,
-    ) -> Result<Response<Bytes>> {
-        let pool = &self.servers[server];
-        let request = with_host(request, pool)?;
-        let connection = pool.take().await?;
-
-        *is_sent = true;
-        // A server adds up to a sixteenth to a wait.
-        let limit = wait + wait / 16 + RESPONSE_TIMEOUT;
-        let response = tokio::time::timeout(limit, pool.send(connection, request)).await;
-        response.map_err(|_| anyhow!("{}: no answer within {limit:.0?}", pool.remote.address()))?
     }
 
     fn encode(&self, request: &CatalogRequest) -> Result<Request<Bytes>> {

@@ -4,6 +4,8 @@
 mod local;
 mod uplink;
 
+pub use uplink::Route;
+
 use super::Agent;
 use crate::catalog::{
     Check, HostStatus, Inventory, Name, Node, Operation, Query, Record, Refusal, Status, Target,
@@ -272,7 +274,13 @@ impl HostAgent {
 
     /// The index of the server to which the requests of clients should go.
     pub fn server(&self) -> usize {
-        self.uplink.preferred
+        self.uplink.route.preferred
+    }
+
+    /// What the forwarding of those requests depends on.
+    #[doc(hidden)]
+    pub fn route(&self) -> Route {
+        self.uplink.route.clone()
     }
 
     /// Whether the cluster has the present registrations.

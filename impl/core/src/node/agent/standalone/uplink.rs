@@ -1,14 +1,28 @@
 //! Which server a host's agent calls, and when. One call is in flight at a time.
 
+/// What an agent's own calls have shown about the servers.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[non_exhaustive]
+pub struct Route {
+    pub(in crate::node) servers: usize,
+    /// The server for the requests of clients: the last that was ready, or while that is silent, any that replies.
+    pub preferred: usize,
+}
+
+impl Route {
+    /// The route before the first call.
+    pub fn new(servers: usize) -> Route {
+        Route { servers: servers.max(1), preferred: 0 }
+    }
+}
+
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Uplink {
-    servers: usize,
+    pub(super) route: Route,
     /// The ticks between two heartbeats. A server has twice as long for its reply.
     period: u64,
     /// The server of the call in flight, or of the next one.
     pub(super) target: usize,
-    /// The server for the requests of clients: the last that was ready, or while that is silent, any that replies.
-    pub(super) preferred: usize,
     is_preferred_silent: bool,
     /// The calls that have failed in a row.
     failures: usize,
@@ -22,10 +36,9 @@ pub(super) struct Uplink {
 impl Uplink {
     pub(super) fn new(servers: usize, period: u64) -> Uplink {
         Uplink {
-            servers: servers.max(1),
+            route: Route::new(servers),
             period: period.max(1),
             target: 0,
-            preferred: 0,
             is_preferred_silent: false,
             failures: 0,
             number: 0,
@@ -36,7 +49,7 @@ impl Uplink {
 
     /// Whether every server has failed since the last success.
     pub(super) fn is_cut_off(&self) -> bool {
-        self.failures >= self.servers
+        self.failures >= self.route.servers
     }
 
     /// Returns the number of the call in flight, if its time is up.
@@ -65,20 +78,20 @@ impl Uplink {
         self.is_calling = false;
         self.ticks_left = self.period;
         self.failures = 0;
-        self.preferred = self.target;
+        self.route.preferred = self.target;
         self.is_preferred_silent = false;
     }
 
     /// Moves on to the next server: at once, or after a pause if all have had their turn.
     pub(super) fn fail(&mut self, has_replied: bool) {
-        if self.target == self.preferred || (self.is_preferred_silent && has_replied) {
-            self.preferred = self.target;
+        if self.target == self.route.preferred || (self.is_preferred_silent && has_replied) {
+            self.route.preferred = self.target;
             self.is_preferred_silent = !has_replied;
         }
 
         self.is_calling = false;
         self.failures += 1;
-        self.ticks_left = if self.failures.is_multiple_of(self.servers) { self.period } else { 0 };
-        self.target = (self.target + 1) % self.servers;
+        self.ticks_left = if self.failures.is_multiple_of(self.route.servers) { self.period } else { 0 };
+        self.target = (self.target + 1) % self.route.servers;
     }
 }

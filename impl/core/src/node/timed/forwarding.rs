@@ -1,0 +1,123 @@
+//! Where a host's agent sends a client's request, and how long it waits.
+
+use crate::node::agent::standalone::Route;
+
+/// A server answers within 7 s even without a quorum. One that takes this long is considered dead.
+const RESPONSE_TIMEOUT_MS: u64 = 10_000;
+/// After this long, a server's error goes to the client instead of another server being tried.
+const RETRY_PERIOD_MS: u64 = 5_000;
+
+/// What an agent must know about a request to forward it.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[non_exhaustive]
+pub enum RequestKind {
+    /// It must not take effect twice.
+    Write,
+    /// A read that needs a quorum.
+    Read,
+    /// Any other request that may be repeated, such as a stale read or the renewal of a session.
+    Repeatable,
+}
+
+/// What to do with a forwarded request.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[non_exhaustive]
+pub enum Next {
+    /// Keep waiting for the current attempt.
+    Wait,
+    /// Abandon the current attempt, and begin one at [`Forwarding::server`].
+    Attempt,
+    /// Give the client an error.
+    Fail,
+}
+
+/// One request, which tries the servers in turn from the preferred one on. A write is sent at most once.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Forwarding {
+    kind: RequestKind,
+    route: Route,
+    /// When the request stops blocking.
+    blocks_until: u64,
+    server: usize,
+    /// When the current attempt began, and when it had a connection.
+    attempted_at: u64,
+    sent_at: Option<u64>,
+    failures: usize,
+}
+
+impl Forwarding {
+    /// Begins the first attempt of a request that may block for `wait_ms`.
+    pub fn new(kind: RequestKind, wait_ms: u64, route: &Route, now: u64) -> Forwarding {
+        Forwarding {
+            kind,
+            route: route.clone(),
+            blocks_until: now + wait_ms,
+            server: route.preferred,
+            attempted_at: now,
+            sent_at: None,
+            failures: 0,
+        }
+    }
+
+    /// The index of the current attempt's server.
+    pub fn server(&self) -> usize {
+        self.server
+    }
+
+    /// The time for which the current attempt may block.
+    pub fn wait_ms(&self) -> u64 {
+        self.blocks_until.saturating_sub(self.attempted_at)
+    }
+
+    /// Records that the attempt has a connection, so the server may get the request.
+    pub fn sent(&mut self, now: u64) {
+        self.sent_at = Some(now);
+    }
+
+    /// Whether the request is a write that a server may have got.
+    pub fn may_take_effect(&self) -> bool {
+        self.kind == RequestKind::Write && self.sent_at.is_some()
+    }
+
+    /// When the current attempt ends, unless the route changes.
+    pub fn deadline(&self) -> u64 {
+        // A server adds up to 6 % of jitter to the wait time.
+        let wait_ms = self.wait_ms() + self.wait_ms() / 16;
+        self.sent_at.unwrap_or(self.attempted_at) + wait_ms + RESPONSE_TIMEOUT_MS
+    }
+
+    /// Must be called when the route changes, and at the deadline.
+    pub fn poll(&mut self, route: &Route, now: u64) -> Next {
+        let has_moved = route.preferred != self.route.preferred;
+        self.route.clone_from(route);
+
+        let may_move =
+            self.kind != RequestKind::Write && self.attempted_at < self.blocks_until + RESPONSE_TIMEOUT_MS;
+        if has_moved && may_move {
+            self.failures = 0;
+            self.attempt(route.preferred, now)
+        } else if now >= self.deadline() {
+            self.failed(false, now)
+        } else {
+            Next::Wait
+        }
+    }
+
+    /// Ends an attempt whose connection has failed, or whose server `has_replied` that it has no quorum.
+    pub fn failed(&mut self, has_replied: bool, now: u64) -> Next {
+        self.failures += 1;
+
+        let is_late = has_replied && now > self.blocks_until + RETRY_PERIOD_MS;
+        if self.may_take_effect() || is_late || self.failures >= self.route.servers {
+            return Next::Fail;
+        }
+        self.attempt((self.server + 1) % self.route.servers, now)
+    }
+
+    fn attempt(&mut self, server: usize, now: u64) -> Next {
+        self.server = server;
+        self.attempted_at = now;
+        self.sent_at = None;
+        Next::Attempt
+    }
+}

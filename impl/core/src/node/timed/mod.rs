@@ -1,0 +1,37 @@
+//! The decisions about time, which `quorated` shares with its simulation. This module is not a stable interface.
+//!
+//! Callers pass the time, in milliseconds on a monotonic clock of their own.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `timers.rs` | when a server's timers fire |
+//! | `forwarding.rs` | where a host's agent sends a client's request, and how long it waits |
+//! | `lock_session.rs` | the session of `quorated lock` |
+
+mod forwarding;
+mod lock_session;
+mod timers;
+
+pub use super::agent::standalone::Route;
+pub use forwarding::{Forwarding, Next, RequestKind};
+pub use lock_session::{LockFailure, LockSession};
+pub use timers::Timers;
+
+use super::Config;
+
+/// How long a request for the catalog waits for a quorum, as in Consul.
+pub const QUORUM_TIMEOUT_MS: u64 = 7_000;
+
+/// The default session timeout of `quorated lock`.
+pub const LOCK_SESSION_MS: u32 = 15_000;
+
+/// The default settings of a server in a cluster. Each start adds its own `audit_nonce`.
+pub fn server_config(voters: u16) -> Config {
+    Config {
+        lists_members: true,
+        packs_listings: true,
+        read_only: true,
+        event_zxids: true,
+        ..Config::new(voters)
+    }
+}
