@@ -47,6 +47,12 @@ pub(super) struct Heartbeats {
     /// Whether the node was ready at the last tick only because its timeout has adapted.
     #[serde(default)]
     is_overdue: bool,
+    /// The round trip of the newest confirmed heartbeat if it was slow, up to `ready_ticks`.
+    #[serde(default)]
+    lag: u64,
+    /// Whether the node was overdue at the last tick by more than `lag`. Its link has then stalled, and is not just slow.
+    #[serde(default)]
+    is_stalled: bool,
     /// The tick at which the node stops being ready; `None` while it is not.
     ready_until: Option<u64>,
     /// The connections that wait for a sync, each with the first heartbeat that was sent after its request.
@@ -97,6 +103,11 @@ impl Heartbeats {
 
     pub(super) fn is_overdue(&self) -> bool {
         self.is_overdue
+    }
+
+    /// Whether the node is ready, and its messages still reach the leader.
+    pub(super) fn reaches_leader(&self) -> bool {
+        self.is_ready() && !self.is_stalled
     }
 
     pub(super) fn send_soon(&mut self) {
@@ -158,6 +169,8 @@ impl Node {
 
         let silence = self.now - self.heartbeats.last_contact;
         self.heartbeats.is_overdue = self.is_ready() && silence >= self.config.ready_ticks.into();
+        self.heartbeats.is_stalled =
+            self.is_ready() && silence >= u64::from(self.config.ready_ticks) + self.heartbeats.lag;
 
         // This node answers pings, so its clients would not look for another one before their leases end.
         if !self.is_ready() && silence >= self.config.sync_limit_ticks() {
@@ -251,6 +264,10 @@ impl Node {
         for (session, remaining_ms) in remaining {
             self.extend_lease(session, sent, remaining_ms);
         }
+
+        let round_trip = self.now - sent;
+        self.heartbeats.lag =
+            if self.config.is_slow(round_trip) { round_trip.min(self.config.ready_ticks.into()) } else { 0 };
 
         self.heartbeats.last_contact = sent;
         self.answer_syncs(number, effects);

@@ -9,6 +9,8 @@ use crate::node::message::Peer;
 use smol_str::StrExt;
 
 /// Whether the request comes from a host's agent, and must go to another server or wait for an upgrade.
+///
+/// Readiness is not enough: its timeout adapts, and can grow as long as the host's.
 pub(super) fn must_turn_away(request: &CatalogRequest, host: &Host) -> bool {
     let is_from_host = match request {
         CatalogRequest::HostHeartbeat { .. } => true,
@@ -17,7 +19,7 @@ pub(super) fn must_turn_away(request: &CatalogRequest, host: &Host) -> bool {
         }
         _ => false,
     };
-    is_from_host && (host.state.format() == 0 || !host.heartbeats.is_ready())
+    is_from_host && (host.state.format() == 0 || !host.heartbeats.reaches_leader())
 }
 
 /// Passes a live host's heartbeat to the leader, and returns what this server knows of the host.

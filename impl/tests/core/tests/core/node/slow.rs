@@ -213,3 +213,20 @@ fn an_observer_or_a_follower_keeps_up_with_steady_writes_even_after_a_gap() {
         assert!(cluster.writes > writes + 100, "the writes have stopped");
     }
 }
+
+#[test]
+fn a_follower_serves_hosts_over_slow_links_but_not_over_stalled_ones() {
+    let mut cluster = Timed::new(Config::new(3), 2);
+    for latency_ms in [200, 400, 600] {
+        cluster.latency_ms = latency_ms;
+        cluster.run(5_000);
+    }
+
+    let [_, follower, _] = cluster.roles();
+    assert!(cluster.serves_hosts(follower));
+
+    cluster.host(follower).is_cut_off = true;
+    cluster.run(2_700);
+    assert!(cluster.node(follower).is_ready());
+    assert!(!cluster.serves_hosts(follower));
+}

@@ -1,7 +1,11 @@
 //! Three nodes with a server's settings, whose disks, links and timers run in virtual time. Times are in milliseconds.
 
 use crate::node::cluster::{Client, data, disk_of, set};
-use quorate_core::node::{Body, ClientRequest, Config, ConnectRequest, Message, Node, Request, Timer, Write};
+use quorate_core::catalog::{self, Member, Service};
+use quorate_core::node::{
+    Body, CatalogReply, CatalogRequest, ClientRequest, Config, ConnectRequest, Message, Node, Request, Timer,
+    Write,
+};
 use quorate_core::paxos::{self, ReplicaRole, TimerKind};
 use quorate_machine::{Connection, Driver, NodeId, Output, RequestId};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -150,6 +154,21 @@ impl Timed {
 
     pub(crate) fn send(&mut self, client: Client, request: ClientRequest) {
         self.deliver(CLIENTS, client.node, Message::Call { on: client.on, xid: 1, request });
+    }
+
+    /// Whether the node takes the heartbeat of a host's agent.
+    pub(crate) fn serves_hosts(&mut self, node: u16) -> bool {
+        let on = Connection { client: CLIENTS, number: 0 };
+        let member = Member::new(catalog::Node::new(&node.to_string(), ""), Service::default(), 0);
+        let heartbeat = CatalogRequest::HostHeartbeat { node: "host".into(), id: "id".into() };
+        for request in [CatalogRequest::Start(member.into()), heartbeat] {
+            self.deliver(CLIENTS, node, Message::CatalogCall(on, request.into()));
+        }
+
+        let mut outputs = self.host(node).outputs.iter();
+        outputs.any(|output| {
+            matches!(output, Output::Send { message: Message::CatalogReply(_, CatalogReply::Host(_)), .. })
+        })
     }
 
     pub(crate) fn keep_writing(&mut self, client: Client) {

@@ -1,5 +1,6 @@
 //! `quorated agent`.
 
+mod availability;
 mod cases;
 mod files;
 mod outages;
