@@ -97,6 +97,11 @@ impl LockLease {
         }
     }
 
+    /// When the unanswered sync of a renewal was sent.
+    pub(in crate::node) fn renewing_since(&self) -> Option<u64> {
+        self.renewal.filter(|(step, _)| *step == Renewal::Syncing).map(|(_, began_ms)| began_ms)
+    }
+
     fn age_percent<M>(&self, client: &Client<M>, now_ms: u64) -> u64 {
         let Some(renewed_ms) = self.renewed_ms else { return u64::MAX };
         now_ms.saturating_sub(renewed_ms).saturating_mul(100) / u64::from(client.timeout_ms().max(1))

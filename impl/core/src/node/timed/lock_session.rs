@@ -3,7 +3,7 @@
 use crate::lock::client::{Client, Config, Lock, Notice, Request, SessionState, Timer};
 use crate::lock::{self, Create, Grant, Lifetime, Operation, Operations};
 use crate::node::{Body, Error, LeaseState, LockClient, LockLease, Message};
-use quorate_machine::{Driver, NodeId, Output, RequestId};
+use quorate_machine::{Connection, Driver, NodeId, Output, RequestId};
 use std::collections::BTreeMap;
 
 /// The id of the lease's requests.
@@ -34,6 +34,8 @@ pub struct LockSession {
     /// When each armed timer fires.
     timers: BTreeMap<Timer, u64>,
     messages: Vec<(NodeId, Message)>,
+    /// The newest connection, with its server.
+    link: Option<(NodeId, Connection)>,
     started_at: u64,
     has_connected: bool,
     /// The notice with which the client has stopped trying.
@@ -53,6 +55,7 @@ impl LockSession {
             config: config.clone(),
             timers: BTreeMap::new(),
             messages: Vec::new(),
+            link: None,
             started_at: now,
             has_connected: false,
             ending: None,
@@ -120,6 +123,8 @@ impl LockSession {
             self.timers.remove(&timer);
             self.drive(now, |driver, outputs| driver.timer(timer, outputs));
         }
+
+        self.leave_stalled_server(now);
         if let Some(request) = self.lease.next_request(self.driver.machine().client(), now) {
             self.request(RENEWAL, request, now);
         }
@@ -152,6 +157,20 @@ impl LockSession {
         self.ending = None;
         self.request(UNANSWERED, Request::Release, now);
         self.timeout_ms() / 3
+    }
+
+    /// A server without a quorum still answers pings, but no renewal. The holder then tries another, if there is one.
+    fn leave_stalled_server(&mut self, now: u64) {
+        let limit_ms = self.duration_ms(Timer::Welcome);
+        let is_stalled = self.lease.renewing_since().is_some_and(|since| now - since >= limit_ms);
+
+        if is_stalled
+            && self.config.servers.len() > 1
+            && let Some((server, connection)) = self.link
+        {
+            self.messages.push((server, Message::Closed(connection)));
+            self.receive(server, Message::Closed(connection), now);
+        }
     }
 
     fn timeout_ms(&self) -> u64 {
@@ -187,7 +206,12 @@ impl LockSession {
 
         for output in outputs {
             match output {
-                Output::Send { to, message } => self.messages.push((to, message)),
+                Output::Send { to, message } => {
+                    if let Message::Connect(connection, _) = message {
+                        self.link = Some((to, connection));
+                    }
+                    self.messages.push((to, message));
+                }
                 Output::SetTimer(timer) => _ = self.timers.insert(timer, now + self.duration_ms(timer)),
                 Output::CancelTimer(timer) => _ = self.timers.remove(&timer),
                 Output::Reply { id: RENEWAL, response } => self.lease.on_response(&response),

@@ -3,7 +3,8 @@
 use super::cluster::{Client, Cluster, TIMEOUT_TICKS, create};
 use quorate_core::lock::client::{Body, Config, Lock, Notice, Request, Response};
 use quorate_core::lock::{self, Answer, Error, Lifetime, Operation, Operations, Query, ServiceOutput};
-use quorate_core::node::{LeaseState, LockClient, LockLease};
+use quorate_core::node::timed::LockSession;
+use quorate_core::node::{ClientRequest, LeaseState, LockClient, LockLease, Message};
 use quorate_machine::{Driver, NodeId, Output, RequestId};
 
 const TICK_MS: u32 = 100;
@@ -106,4 +107,43 @@ fn refused_reads_and_writes_keep_their_forms() {
 #[test]
 fn a_native_lock_fails_at_once() {
     assert_eq!(Holder::of(Lock::exclusive("printer")).notices, [Notice::Failed]);
+}
+
+#[test]
+fn a_holder_leaves_a_server_that_renews_nothing_unless_it_has_no_other() {
+    for servers in [vec![FOLLOWER], vec![FOLLOWER, NodeId(2)]] {
+        let mut cluster = Cluster::new();
+        let lock = Lock::Queue { folder: "/lock".to_owned(), data: Vec::new().into() };
+        let config = Config { servers, timeout_ms: 4_000, password: [1; 16], lock };
+        let mut session = LockSession::open(&config, CLIENT, 0);
+        let mut closed_at = Vec::new();
+        let mut stalled_at = None;
+
+        for now in (0..4_000).step_by(10) {
+            session.keep_trying(now).unwrap();
+            session.poll(now);
+
+            for (to, message) in session.take_messages() {
+                match message {
+                    Message::Call { request: ClientRequest::Sync, .. } if to == FOLLOWER && now > 1_000 => {
+                        stalled_at = Some(now);
+                        continue;
+                    }
+                    Message::Closed(_) => closed_at.push(now),
+                    _ => {}
+                }
+
+                let client = Client { node: to.0, on: message.connection().unwrap() };
+                cluster.transmit(client, message);
+                cluster.settle();
+                for reply in cluster.take(client) {
+                    session.receive(to, reply, now);
+                }
+            }
+        }
+
+        let has_another = config.servers.len() > 1;
+        assert_eq!(closed_at, Vec::from_iter(has_another.then_some(stalled_at.unwrap() + 800)));
+        assert_eq!(session.lease(4_000) == LeaseState::Valid, has_another);
+    }
 }

@@ -4,6 +4,8 @@ mod flock;
 
 use quorate_server_fixtures::client::{Client, children, delete};
 use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
+use quorate_server_fixtures::network::{Cut, Network};
+use quorate_server_fixtures::proxy::wait_past;
 
 fn lock(server: &Server, flags: &str, script: &str) -> Server {
     let mut process = Server::new(0);
@@ -84,4 +86,23 @@ fn quiet_does_not_hide_a_silent_server() {
     let mut waiter = lock(&cluster[0], "--wait-ms 100 --quiet --session-timeout-ms 3000", "true");
     assert_eq!(waiter.wait_for_exit().code(), Some(124));
     assert!(waiter.log().contains("no answer"));
+}
+
+#[test]
+fn a_job_runs_on_when_its_follower_is_cut_off() {
+    let mut cluster = Cluster::configure(3, 0, "cluster_id = 'cut'");
+    let network = Network::interpose(&cluster);
+    cluster.start_all();
+
+    let leader = cluster.leader();
+    let follower = (leader + 1) % 3;
+    let fallback = format!("--servers {}", cluster[leader].zk_addr());
+    let mut holder =
+        lock(&cluster[follower], &fallback, "echo held >&2; until [ -e stop ]; do sleep 0.05; done");
+    holder.wait_for_log("held");
+
+    network.cut(Cut::BlackHole, |from, to| from == follower || to == follower);
+    wait_past(10_000);
+    holder.write("stop", "");
+    assert!(holder.wait_for_exit().success());
 }
