@@ -9,6 +9,7 @@ use quorate_core::node::{
     CatalogRequest, Consistency, HostAgent, HostConfig, HostEffect, Message, Registrations,
 };
 use quorate_machine::{Connection, NodeId, Replicated};
+use std::collections::BTreeMap;
 use std::fmt;
 
 const HOST: &str = "Host";
@@ -62,7 +63,8 @@ pub(super) struct Site {
     server: Option<u16>,
     agent: Option<HostAgent>,
     disk: Registrations,
-    call: Option<(Connection, u64)>,
+    /// The numbers of the agent's unanswered calls.
+    calls: BTreeMap<Connection, u64>,
     last_passing: Option<CatalogRequest>,
     is_healthy: bool,
     first_index: u64,
@@ -93,7 +95,7 @@ impl Site {
             server,
             agent: None,
             disk: Registrations::default(),
-            call: None,
+            calls: BTreeMap::new(),
             last_passing: None,
             is_healthy: true,
             first_index: 0,
@@ -167,7 +169,7 @@ impl Site {
             Event::Die => self.is_healthy = false,
             Event::Kill => {
                 self.agent = None;
-                self.call = None;
+                self.calls.clear();
                 self.is_healthy = false;
             }
             Event::Restart => self.restart(),
@@ -239,7 +241,7 @@ impl Site {
             let replies = std::mem::take(&mut self.network.replies);
             let Some(agent) = &mut self.agent else { return };
             for (connection, reply) in replies {
-                if let Some((_, number)) = self.call.filter(|(awaited, _)| *awaited == connection) {
+                if let Some(number) = self.calls.remove(&connection) {
                     agent.receive(number, Some(reply));
                 }
             }
@@ -261,7 +263,7 @@ impl Site {
                 if self.is_healthy && matches!(request, CatalogRequest::Execute(..)) {
                     self.last_passing = Some(request.clone());
                 }
-                self.call = Some((self.network.call(server as u16, request), number));
+                self.calls.insert(self.network.call(server as u16, request), number);
             }
             _ => {}
         }

@@ -1,9 +1,7 @@
 //! Where a host's agent sends a client's request, and how long it waits.
 
-use crate::node::agent::standalone::Route;
+use crate::node::agent::standalone::{RESPONSE_TIMEOUT_MS, Route};
 
-/// A server answers within 7 s even without a quorum. One that takes this long is considered dead.
-const RESPONSE_TIMEOUT_MS: u64 = 10_000;
 /// After this long, a server's error goes to the client instead of another server being tried.
 const RETRY_PERIOD_MS: u64 = 5_000;
 

@@ -27,8 +27,9 @@ pub(super) struct Driver {
     declarations: mpsc::Receiver<Declaration>,
     standing: watch::Sender<Standing>,
     clients: BTreeMap<Connection, oneshot::Sender<Message>>,
-    /// The call in flight, which returns its number.
-    call: JoinSet<(u64, Result<Receipt>)>,
+    /// The calls in flight, each of which returns its number.
+    heartbeat: JoinSet<(u64, Result<Receipt>)>,
+    inventory: JoinSet<(u64, Result<Receipt>)>,
     failure: String,
     token: TokenStanding,
     /// The digest of the scope under which the servers took the last inventory.
@@ -61,7 +62,8 @@ impl Driver {
             declarations,
             standing,
             clients: BTreeMap::new(),
-            call: JoinSet::new(),
+            heartbeat: JoinSet::new(),
+            inventory: JoinSet::new(),
             failure: String::new(),
             token,
             synced_scope: None,
@@ -84,23 +86,20 @@ impl Driver {
 
         loop {
             tokio::select! {
-                            biased;
-                            _ = ticks.tick() => {
-                                self.agent.tick(last_tick.elapsed().unwrap_or(tick).as_millis() as u64);
-                                last_tick = SystemTime::now();
-                            }
-                            Some(ended) = self.call.join_next() => {
-                                let (number, reply) = ended?;
-                                self.receive(number, reply);
-            self.store_scoping().await?;
-                            }
-                            Some(declaration) = self.declarations.recv() => self.declare(declaration).await?,
-                            1.. = self.commands.recv_many(&mut batch, BATCH) => {
-                                for command in batch.drain(..) {
-                                    self.handle_command(command);
-                                }
-                            }
-                        }
+                biased;
+                _ = ticks.tick() => {
+                    self.agent.tick(last_tick.elapsed().unwrap_or(tick).as_millis() as u64);
+                    last_tick = SystemTime::now();
+                }
+                Some(ended) = self.inventory.join_next() => self.receive(ended?).await?,
+                Some(ended) = self.heartbeat.join_next() => self.receive(ended?).await?,
+                Some(declaration) = self.declarations.recv() => self.declare(declaration).await?,
+                1.. = self.commands.recv_many(&mut batch, BATCH) => {
+                    for command in batch.drain(..) {
+                        self.handle_command(command);
+                    }
+                }
+            }
             self.flush().await?;
         }
     }
@@ -170,7 +169,11 @@ impl Driver {
         Ok(reply)
     }
 
-    fn receive(&mut self, number: u64, receipt: Result<Receipt>) {
+    async fn receive(&mut self, (number, receipt): (u64, Result<Receipt>)) -> Result<()> {
+        if !self.agent.awaits(number) {
+            return Ok(());
+        }
+
         let reply = self.open_receipt(receipt);
         self.failure = match &reply {
             Ok(CatalogReply::Interrupted) => {
@@ -180,6 +183,7 @@ impl Driver {
             Err(error) => format!("{error:#}"),
         };
         self.agent.receive(number, reply.ok());
+        self.store_scoping().await
     }
 
     async fn flush(&mut self) -> Result<()> {
@@ -207,11 +211,13 @@ impl Driver {
         Ok(())
     }
 
-    /// Abandons the call in flight.
+    /// Abandons the earlier call of the same kind.
     fn begin_call(&mut self, number: u64, server: usize, request: CatalogRequest) {
         let uplink = Arc::clone(&self.uplink);
-        self.call = JoinSet::new();
-        self.call.spawn(async move { (number, uplink.call(server, &request).await) });
+        let is_heartbeat = matches!(request, CatalogRequest::HostHeartbeat { .. });
+        let call = if is_heartbeat { &mut self.heartbeat } else { &mut self.inventory };
+        *call = JoinSet::new();
+        call.spawn(async move { (number, uplink.call(server, &request).await) });
     }
 
     fn publish_standing(&self) {

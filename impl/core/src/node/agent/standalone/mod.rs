@@ -4,6 +4,7 @@
 mod local;
 mod uplink;
 
+pub(in crate::node) use uplink::RESPONSE_TIMEOUT_MS;
 pub use uplink::Route;
 
 use super::Agent;
@@ -19,9 +20,6 @@ use smol_str::StrExt;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use uplink::Uplink;
-
-/// An agent sends this many heartbeats within its timeout.
-const HEARTBEATS: u64 = 10;
 
 /// The settings of a [`HostAgent`].
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -65,7 +63,8 @@ pub enum HostEffect {
     Reply(Connection, CatalogReply),
     /// Carries out a probe.
     Probe(Probe),
-    /// Sends a request to a server, for [`HostAgent::receive`]. Any earlier call may be abandoned.
+    /// Sends a request to a server, for [`HostAgent::receive`]. Any earlier call may be abandoned. But a heartbeat
+    /// should leave an earlier transaction running, or a commit that takes longer than a heartbeat period is repeated.
     Call {
         /// The number of the call.
         number: u64,
@@ -136,10 +135,9 @@ impl HostAgent {
         let mut local = Local::new(&config.node, config.tick_ms, config.first_index);
         local.execute_without_limit(&operations.into()).map_err(first_refusal)?;
 
-        let period = config.timeout_ms / u64::from(config.tick_ms.max(1)) / HEARTBEATS;
         let mut agent = HostAgent {
             local,
-            uplink: Uplink::new(config.servers, period),
+            uplink: Uplink::new(config.servers, config.tick_ms, config.timeout_ms),
             timeout_ms: config.timeout_ms,
             declared: stored.declared,
             unconfirmed: BTreeSet::new(),
@@ -213,6 +211,12 @@ impl HostAgent {
         }
     }
 
+    /// Whether the reply to this call still counts.
+    #[doc(hidden)]
+    pub fn awaits(&self, number: u64) -> bool {
+        self.uplink.awaits(number)
+    }
+
     /// Takes the reply to a [`HostEffect::Call`]; `None` if the server could not be reached.
     pub fn receive(&mut self, number: u64, reply: Option<CatalogReply>) {
         if !self.uplink.awaits(number) {
@@ -220,6 +224,8 @@ impl HostAgent {
         }
 
         match reply {
+            // This status may be from before or after the inventory in flight.
+            Some(CatalogReply::Host(Ok(_))) if self.uplink.inventory().is_some() => {}
             Some(CatalogReply::Host(Ok(status))) => self.learn(status),
             Some(CatalogReply::Host(Err(refusal))) => {
                 self.stamp = None;
@@ -236,7 +242,7 @@ impl HostAgent {
                 return;
             }
         }
-        self.uplink.succeed();
+        self.uplink.succeed(number);
     }
 
     /// Takes what has become due.
@@ -260,13 +266,7 @@ impl HostAgent {
             }
         }
 
-        let outdated_stamp = self.stamp.filter(|_| !self.is_synced());
-        if let Some(number) = self.uplink.begin(outdated_stamp.is_some()) {
-            let node = self.local.node();
-            let request = match outdated_stamp {
-                Some(stamp) => self.sync_request(stamp),
-                None => CatalogRequest::HostHeartbeat { node: node.name.clone(), id: node.id.clone() },
-            };
+        if let Some((number, request)) = self.next_call() {
             effects.push(HostEffect::Call { number, server: self.uplink.target, request });
         }
         effects
@@ -291,6 +291,20 @@ impl HostAgent {
             None if self.is_synced() => SyncStatus::Current,
             None => SyncStatus::Pending,
         }
+    }
+
+    /// Begins the call that is due. A change does not wait for the next heartbeat.
+    fn next_call(&mut self) -> Option<(u64, CatalogRequest)> {
+        if let Some(stamp) = self.stamp
+            && !self.is_synced()
+            && let Some(number) = self.uplink.begin_inventory()
+        {
+            return Some((number, self.sync_request(stamp)));
+        }
+
+        let number = self.uplink.begin_heartbeat()?;
+        let node = self.local.node();
+        Some((number, CatalogRequest::HostHeartbeat { node: node.name.clone(), id: node.id.clone() }))
     }
 
     fn learn(&mut self, status: HostStatus) {

@@ -1,4 +1,12 @@
-//! Which server a host's agent calls, and when. One call is in flight at a time.
+//! Which server a host's agent calls, and when.
+//!
+//! A heartbeat waits for no disk, so it shows whether a server works. Any other request may take long, while its server answers heartbeats.
+
+/// An agent sends this many heartbeats within its timeout.
+const HEARTBEATS: u64 = 10;
+
+/// A server answers within 7 s even without a quorum. A request that takes this long is considered lost.
+pub(in crate::node) const RESPONSE_TIMEOUT_MS: u64 = 10_000;
 
 /// What an agent's own calls have shown about the servers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -19,31 +27,42 @@ impl Route {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Uplink {
     pub(super) route: Route,
+    tick_ms: u64,
     /// The ticks between two heartbeats. A server has twice as long for its reply.
     period: u64,
-    /// The server of the call in flight, or of the next one.
+    /// The server of the calls in flight, or of the next one.
     pub(super) target: usize,
     is_preferred_silent: bool,
     /// The calls that have failed in a row.
     failures: usize,
     /// The number of the last call.
     number: u64,
-    is_calling: bool,
-    /// The ticks until the call in flight fails, or until the next is due.
-    ticks_left: u64,
+    /// The number of the heartbeat in flight.
+    heartbeat: Option<u64>,
+    /// The number of the inventory in flight, and its age in milliseconds.
+    inventory: Option<(u64, u64)>,
+    /// The ticks until the next heartbeat is due.
+    pause: u64,
+    /// The ticks since the first call after the server's last reply.
+    silence: Option<u64>,
 }
 
 impl Uplink {
-    pub(super) fn new(servers: usize, period: u64) -> Uplink {
+    pub(super) fn new(servers: usize, tick_ms: u32, timeout_ms: u64) -> Uplink {
+        let tick_ms = u64::from(tick_ms.max(1));
+        let period = (timeout_ms / tick_ms / HEARTBEATS).max(1);
         Uplink {
             route: Route::new(servers),
-            period: period.max(1),
+            tick_ms,
+            period,
             target: 0,
             is_preferred_silent: false,
             failures: 0,
             number: 0,
-            is_calling: false,
-            ticks_left: 0,
+            heartbeat: None,
+            inventory: None,
+            pause: 0,
+            silence: None,
         }
     }
 
@@ -52,31 +71,61 @@ impl Uplink {
         self.failures >= self.route.servers
     }
 
-    /// Returns the number of the call in flight, if its time is up.
+    /// Returns the number of a call whose time is up.
     pub(super) fn tick(&mut self) -> Option<u64> {
-        self.ticks_left = self.ticks_left.saturating_sub(1);
-        (self.is_calling && self.ticks_left == 0).then_some(self.number)
+        self.pause = self.pause.saturating_sub(1);
+        self.silence = self.silence.map(|ticks| ticks + 1);
+        if self.silence >= Some(2 * self.period) {
+            return Some(self.number);
+        }
+
+        let (number, age_ms) = self.inventory.as_mut()?;
+        *age_ms += self.tick_ms;
+        (*age_ms >= RESPONSE_TIMEOUT_MS).then_some(*number)
     }
 
-    /// Begins a call if one is due, and returns its number. A change does not wait for the next heartbeat.
-    pub(super) fn begin(&mut self, has_change: bool) -> Option<u64> {
-        if self.is_calling || (self.ticks_left > 0 && !has_change) {
+    /// Begins a call with an inventory, unless any call is in flight. Returns its number.
+    pub(super) fn begin_inventory(&mut self) -> Option<u64> {
+        if self.heartbeat.is_some() || self.inventory.is_some() {
             return None;
         }
 
-        self.is_calling = true;
-        self.ticks_left = 2 * self.period;
-        self.number += 1;
+        self.inventory = Some((self.begin(), 0));
         Some(self.number)
     }
 
-    pub(super) fn awaits(&self, number: u64) -> bool {
-        self.is_calling && number == self.number
+    /// Begins a heartbeat if one is due, and returns its number.
+    pub(super) fn begin_heartbeat(&mut self) -> Option<u64> {
+        if self.heartbeat.is_some() || self.pause > 0 {
+            return None;
+        }
+
+        self.heartbeat = Some(self.begin());
+        self.heartbeat
     }
 
-    pub(super) fn succeed(&mut self) {
-        self.is_calling = false;
-        self.ticks_left = self.period;
+    fn begin(&mut self) -> u64 {
+        self.pause = self.period;
+        self.silence.get_or_insert(0);
+        self.number += 1;
+        self.number
+    }
+
+    pub(super) fn inventory(&self) -> Option<u64> {
+        self.inventory.map(|(number, _)| number)
+    }
+
+    pub(super) fn awaits(&self, number: u64) -> bool {
+        [self.heartbeat, self.inventory()].contains(&Some(number))
+    }
+
+    /// Ends a call. An inventory also ends the heartbeat beside it, whose reply could have the old stamp.
+    pub(super) fn succeed(&mut self, number: u64) {
+        self.inventory.take_if(|(awaited, _)| *awaited == number);
+        self.heartbeat = None;
+        self.silence = None;
+        self.pause = self.period;
+
         self.failures = 0;
         self.route.preferred = self.target;
         self.is_preferred_silent = false;
@@ -89,9 +138,12 @@ impl Uplink {
             self.is_preferred_silent = !has_replied;
         }
 
-        self.is_calling = false;
+        self.heartbeat = None;
+        self.inventory = None;
+        self.silence = None;
+
         self.failures += 1;
-        self.ticks_left = if self.failures.is_multiple_of(self.route.servers) { self.period } else { 0 };
+        self.pause = if self.failures.is_multiple_of(self.route.servers) { self.period } else { 0 };
         self.target = (self.target + 1) % self.route.servers;
     }
 }

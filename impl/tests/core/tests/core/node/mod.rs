@@ -8,6 +8,7 @@ mod compaction;
 mod disk;
 mod fleet;
 mod garbage;
+mod host_agent;
 mod leader;
 mod leases;
 mod lock_client;

@@ -1,11 +1,19 @@
 //! Stalled links, slow disks and a full cluster, with the default timeouts.
 
 use super::{REGISTER, current_server, holder, lock, passing, reporting, start_agent};
-use quorate_server_fixtures::cluster::{Cluster, wait_for};
+use quorate_server_fixtures::cluster::{Cluster, program, wait_for, wait_until};
 use quorate_server_fixtures::network::{Cut, Network};
 use quorate_server_fixtures::proxy::wait_past;
 use quorate_server_fixtures::rest::Rest;
+use quorate_server_fixtures::slow_disk::SlowDisk;
 use serde_json::json;
+use std::time::Duration;
+
+/// Writes one entry, and returns its index.
+fn log_length(client: &mut Rest) -> u64 {
+    client.put("kv/mark", fastrand::u64(..));
+    client.call("GET", "kv/mark", "").index()
+}
 
 #[test]
 fn a_host_loses_nothing_to_a_follower_whose_links_stall_ever_longer() {
@@ -33,4 +41,23 @@ fn a_host_loses_nothing_to_a_follower_whose_links_stall_ever_longer() {
     let mut sound = Rest::new(cluster[(used + 1) % 3].http_addr());
     assert_eq!(holder(&mut sound, "lock"), session);
     assert_eq!(passing(&mut sound, "web"), 1);
+}
+
+#[test]
+fn a_registration_on_slow_disks_is_written_once() {
+    let disk = SlowDisk::new();
+    let mut cluster = Cluster::configure(3, 0, "");
+    for server in &mut cluster.servers {
+        server.spawn_with(disk.command(program()));
+    }
+    let (agent, mut client) = start_agent(&cluster, 1, "");
+    wait_until("the servers to join the catalog", || passing(&mut client, "consul") == 3);
+    let before = log_length(&mut client);
+
+    disk.delay(Duration::from_millis(2_500));
+    client.put(REGISTER, reporting("web", "1h"));
+    agent.wait_until_ready();
+
+    disk.delay(Duration::ZERO);
+    assert_eq!(log_length(&mut client), before + 2);
 }

@@ -1,0 +1,130 @@
+//! A host's agent with its default settings, before a catalog that stands for the servers. Times are in milliseconds.
+
+use quorate_core::catalog::{Catalog, Check, Definition, Node, Operation, Service, Status};
+use quorate_core::node::{
+    CatalogReply, CatalogRequest, HostAgent, HostConfig, HostEffect, Registrations, SyncStatus,
+};
+use quorate_machine::{Connection, NodeId, Replicated};
+
+const TICK_MS: u64 = 100;
+
+#[derive(Clone, Copy, PartialEq)]
+enum Server {
+    Sound,
+    Hung,
+}
+
+struct Site {
+    agent: HostAgent,
+    disk: Registrations,
+    catalog: Catalog,
+    servers: [Server; 3],
+    commit_ms: u64,
+    /// The time at which each call is answered, its number, its server and its request.
+    calls: Vec<(u64, u64, usize, CatalogRequest)>,
+    inventories: u64,
+    now: u64,
+}
+
+/// An agent whose file declares the instance `web`, with a TTL of 25 s.
+fn start(disk: Registrations) -> HostAgent {
+    let mut node = Node::new("host", "");
+    node.id = "id".into();
+    let mut definition = Definition::default();
+    definition.ttl_ms = 25_000;
+    let mut check = Check::new("host", "TTL", "web", Status::Passing);
+    check.definition = definition.into();
+
+    let mut agent = HostAgent::new(&HostConfig::new(node, 3), disk).unwrap();
+    agent
+        .declare(vec![Operation::put(Service::new("host", "web", "web")), Operation::Define(check.into())])
+        .unwrap();
+    agent
+}
+
+impl Site {
+    /// The catalog has the first inventory.
+    fn new() -> Site {
+        let mut site = Site {
+            agent: start(Registrations::default()),
+            disk: Registrations::default(),
+            catalog: Catalog::default(),
+            servers: [Server::Sound; 3],
+            commit_ms: 0,
+            calls: Vec::new(),
+            inventories: 0,
+            now: 0,
+        };
+        site.run(TICK_MS);
+        site.inventories = 0;
+        site
+    }
+
+    fn report(&mut self, status: Status, output: &str) {
+        let report = CatalogRequest::Report { check: "ttl".into(), status, output: output.into() };
+        self.agent.call(Connection { client: NodeId(9), number: 0 }, report);
+    }
+
+    fn check(&self) -> &Check {
+        self.catalog.check("host", "ttl").unwrap()
+    }
+
+    fn run(&mut self, ms: u64) {
+        for _ in 0..ms / TICK_MS {
+            self.now += TICK_MS;
+            self.agent.tick(TICK_MS);
+            self.take_effects();
+
+            while let Some(due) = self.calls.iter().position(|(at, ..)| *at <= self.now) {
+                let (_, number, server, request) = self.calls.remove(due);
+                self.answer(number, self.servers[server], request);
+                self.take_effects();
+                assert!(self.inventories < 100, "the agent never rests");
+            }
+        }
+    }
+
+    fn take_effects(&mut self) {
+        for effect in self.agent.effects() {
+            match effect {
+                HostEffect::Store(registrations) => self.disk = registrations,
+                HostEffect::Call { number, server, request } => {
+                    let mut due = self.now;
+                    if let CatalogRequest::Execute(..) = request {
+                        self.inventories += 1;
+                        due += self.commit_ms;
+                    }
+                    self.calls.push((due, number, server, request));
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn answer(&mut self, number: u64, server: Server, request: CatalogRequest) {
+        let reply = match (server, request) {
+            (Server::Hung, _) => return,
+            (_, CatalogRequest::Execute(inventory, _)) => {
+                CatalogReply::Executed(self.catalog.apply(self.now + number, &inventory))
+            }
+            _ => CatalogReply::Host(self.catalog.host_status("host", "id")),
+        };
+        self.agent.receive(number, Some(reply));
+    }
+}
+
+#[test]
+fn an_inventory_waits_for_a_slow_commit_but_not_for_a_hung_server() {
+    let mut site = Site::new();
+    site.commit_ms = 6_000;
+    site.report(Status::Warning, "");
+    site.run(20_000);
+    assert_eq!((site.inventories, site.agent.server()), (1, 0));
+    assert_eq!(site.agent.sync_status(), SyncStatus::Current);
+
+    site.commit_ms = 0;
+    site.servers[0] = Server::Hung;
+    site.report(Status::Critical, "");
+    site.run(2_100);
+    assert_eq!(site.check().status, Status::Critical);
+}
