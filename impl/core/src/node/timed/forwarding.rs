@@ -79,6 +79,11 @@ impl Forwarding {
 
     /// When the current attempt ends, unless the route changes.
     pub fn deadline(&self) -> u64 {
+        // The server may just have returned, so it gets as long as for a heartbeat.
+        if self.route.silent.contains(&self.server) {
+            return self.attempted_at + RESPONSE_TIMEOUT_MS.min(2 * self.route.period_ms);
+        }
+
         // A server adds up to 6 % of jitter to the wait time.
         let wait_ms = self.wait_ms() + self.wait_ms() / 16;
         self.sent_at.unwrap_or(self.attempted_at) + wait_ms + RESPONSE_TIMEOUT_MS

@@ -2,7 +2,7 @@
 
 use super::store::Store;
 use crate::consul::hosts::{AgentChannels, Declaration, Standing, TokenStanding};
-use crate::consul::uplink::{Receipt, TokenRefused, Uplink};
+use crate::consul::uplink::{Answered, Receipt, TokenRefused, Uplink};
 use crate::engine::{Command, Handle};
 use anyhow::{Context, Result};
 use quorate_core::node::{CatalogReply, CatalogRequest, HostAgent, HostEffect, Message, Probe, SyncStatus};
@@ -182,7 +182,13 @@ impl Driver {
             Ok(_) => String::new(),
             Err(error) => format!("{error:#}"),
         };
-        self.agent.receive(number, reply.ok());
+
+        match reply.map_err(|error| error.downcast_ref().map(|answer: &Answered| answer.status)) {
+            Ok(reply) => self.agent.receive(number, Some(reply)),
+            Err(Some(status)) if status.is_client_error() => self.agent.receive_rejection(number),
+            Err(Some(_)) => self.agent.receive(number, Some(CatalogReply::Interrupted)),
+            Err(None) => self.agent.receive(number, None),
+        }
         self.store_scoping().await
     }
 

@@ -46,6 +46,14 @@ pub(crate) struct Receipt {
 #[error("{0:.300}")]
 pub(crate) struct TokenRefused(String);
 
+/// The context of an error that is a server's own answer.
+#[derive(Debug, thiserror::Error)]
+#[error("{address}")]
+pub(crate) struct Answered {
+    address: String,
+    pub(crate) status: StatusCode,
+}
+
 /// A request for any server. It carries its own token.
 pub(crate) struct Forward<'f> {
     /// Builds it from what is left of the wait.
@@ -95,7 +103,10 @@ impl Uplink {
         let pool = &self.servers[server];
         let request = with_host(self.encode(request)?, pool)?;
         let response = pool.send(pool.take().await?, request).await?;
-        let reply = decode(&response).with_context(|| pool.remote.address().to_string())?;
+        let reply = decode(&response).with_context(|| Answered {
+            address: pool.remote.address().to_string(),
+            status: response.status(),
+        })?;
 
         let text =
             |name| Some(String::from_utf8_lossy(response.headers().get(name)?.as_bytes()).into_owned());

@@ -245,6 +245,12 @@ impl HostAgent {
         self.uplink.succeed(number);
     }
 
+    /// Takes a server's refusal to serve a call at all, such as for the agent's token. That server may still serve the agent's clients.
+    #[doc(hidden)]
+    pub fn receive_rejection(&mut self, number: u64) {
+        self.receive(number, Some(CatalogReply::Interrupted));
+    }
+
     /// Takes what has become due.
     pub fn effects(&mut self) -> Vec<HostEffect> {
         let mut effects = Vec::new();

@@ -2,6 +2,8 @@
 //!
 //! A heartbeat waits for no disk, so it shows whether a server works. Any other request may take long, while its server answers heartbeats.
 
+use std::collections::BTreeSet;
+
 /// An agent sends this many heartbeats within its timeout.
 const HEARTBEATS: u64 = 10;
 
@@ -15,12 +17,16 @@ pub struct Route {
     pub(in crate::node) servers: usize,
     /// The server for the requests of clients: the last that was ready, or while that is silent, any that replies.
     pub preferred: usize,
+    /// The time between two heartbeats.
+    pub(in crate::node) period_ms: u64,
+    /// The servers that have not answered their last call.
+    pub(in crate::node) silent: BTreeSet<usize>,
 }
 
 impl Route {
     /// The route before the first call.
     pub fn new(servers: usize) -> Route {
-        Route { servers: servers.max(1), preferred: 0 }
+        Route { servers: servers.max(1), preferred: 0, period_ms: 0, silent: BTreeSet::new() }
     }
 }
 
@@ -32,7 +38,6 @@ pub(super) struct Uplink {
     period: u64,
     /// The server of the calls in flight, or of the next one.
     pub(super) target: usize,
-    is_preferred_silent: bool,
     /// The calls that have failed in a row.
     failures: usize,
     /// The number of the last call.
@@ -52,11 +57,10 @@ impl Uplink {
         let tick_ms = u64::from(tick_ms.max(1));
         let period = (timeout_ms / tick_ms / HEARTBEATS).max(1);
         Uplink {
-            route: Route::new(servers),
+            route: Route { period_ms: period * tick_ms, ..Route::new(servers) },
             tick_ms,
             period,
             target: 0,
-            is_preferred_silent: false,
             failures: 0,
             number: 0,
             heartbeat: None,
@@ -128,14 +132,19 @@ impl Uplink {
 
         self.failures = 0;
         self.route.preferred = self.target;
-        self.is_preferred_silent = false;
+        self.route.silent.remove(&self.target);
     }
 
     /// Moves on to the next server: at once, or after a pause if all have had their turn.
     pub(super) fn fail(&mut self, has_replied: bool) {
-        if self.target == self.route.preferred || (self.is_preferred_silent && has_replied) {
-            self.route.preferred = self.target;
-            self.is_preferred_silent = !has_replied;
+        let route = &mut self.route;
+        if has_replied {
+            route.silent.remove(&self.target);
+            if route.silent.contains(&route.preferred) {
+                route.preferred = self.target;
+            }
+        } else {
+            route.silent.insert(self.target);
         }
 
         self.heartbeat = None;

@@ -1,6 +1,7 @@
 //! A host's agent with its default settings, before a catalog that stands for the servers. Times are in milliseconds.
 
 use quorate_core::catalog::{Catalog, Check, Definition, Node, Operation, Service, Status};
+use quorate_core::node::timed::{Forwarding, Next, RequestKind};
 use quorate_core::node::{
     CatalogReply, CatalogRequest, HostAgent, HostConfig, HostEffect, Registrations, SyncStatus,
 };
@@ -12,6 +13,8 @@ const TICK_MS: u64 = 100;
 enum Server {
     Sound,
     Hung,
+    WithoutQuorum,
+    RefusesToken,
 }
 
 struct Site {
@@ -104,6 +107,8 @@ impl Site {
     fn answer(&mut self, number: u64, server: Server, request: CatalogRequest) {
         let reply = match (server, request) {
             (Server::Hung, _) => return,
+            (Server::WithoutQuorum, _) => CatalogReply::Interrupted,
+            (Server::RefusesToken, _) => return self.agent.receive_rejection(number),
             (_, CatalogRequest::Execute(inventory, _)) => {
                 CatalogReply::Executed(self.catalog.apply(self.now + number, &inventory))
             }
@@ -111,6 +116,21 @@ impl Site {
         };
         self.agent.receive(number, Some(reply));
     }
+}
+
+/// The time after which the agent gives up on a request that gets no answer.
+fn time_to_fail(servers: [Server; 3], kind: RequestKind, wait_ms: u64) -> u64 {
+    let mut site = Site::new();
+    site.servers = servers;
+    let mut request = Forwarding::new(kind, wait_ms, &site.agent.route(), 0);
+    request.sent(0);
+
+    let mut times = (TICK_MS..1_000_000).step_by(TICK_MS as usize);
+    let failed = times.find(|now| {
+        site.run(TICK_MS);
+        request.poll(&site.agent.route(), *now) == Next::Fail
+    });
+    failed.expect("the request ends")
 }
 
 #[test]
@@ -127,4 +147,11 @@ fn an_inventory_waits_for_a_slow_commit_but_not_for_a_hung_server() {
     site.report(Status::Critical, "");
     site.run(2_100);
     assert_eq!(site.check().status, Status::Critical);
+}
+
+#[test]
+fn a_write_fails_within_3_s_only_if_its_server_hangs() {
+    let at = |first| time_to_fail([first, Server::Sound, Server::Sound], RequestKind::Write, 0);
+    assert_eq!(at(Server::Hung), 3_000);
+    assert_eq!([Server::Sound, Server::WithoutQuorum, Server::RefusesToken].map(at), [10_000; 3]);
 }
