@@ -34,6 +34,7 @@ pub enum Next {
 pub struct Forwarding {
     kind: RequestKind,
     route: Route,
+    started_at: u64,
     /// When the request stops blocking.
     blocks_until: u64,
     server: usize,
@@ -49,6 +50,7 @@ impl Forwarding {
         Forwarding {
             kind,
             route: route.clone(),
+            started_at: now,
             blocks_until: now + wait_ms,
             server: route.preferred,
             attempted_at: now,
@@ -79,6 +81,20 @@ impl Forwarding {
 
     /// When the current attempt ends, unless the route changes.
     pub fn deadline(&self) -> u64 {
+        self.attempt_deadline().min(self.lapse_deadline())
+    }
+
+    /// A lock holder watches its key with a read, which must fail before the host loses its sessions. A new read waits for one more
+    /// heartbeat, since the servers may just have returned.
+    fn lapse_deadline(&self) -> u64 {
+        if self.kind == RequestKind::Read && self.route.has_lapsed {
+            self.started_at + self.route.period_ms
+        } else {
+            u64::MAX
+        }
+    }
+
+    fn attempt_deadline(&self) -> u64 {
         // The server may just have returned, so it gets as long as for a heartbeat.
         if self.route.silent.contains(&self.server) {
             return self.attempted_at + RESPONSE_TIMEOUT_MS.min(2 * self.route.period_ms);
@@ -96,10 +112,12 @@ impl Forwarding {
 
         let may_move =
             self.kind != RequestKind::Write && self.attempted_at < self.blocks_until + RESPONSE_TIMEOUT_MS;
-        if has_moved && may_move {
+        if now >= self.lapse_deadline() {
+            Next::Fail
+        } else if has_moved && may_move {
             self.failures = 0;
             self.attempt(route.preferred, now)
-        } else if now >= self.deadline() {
+        } else if now >= self.attempt_deadline() {
             self.failed(false, now)
         } else {
             Next::Wait

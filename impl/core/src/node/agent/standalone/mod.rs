@@ -248,6 +248,7 @@ impl HostAgent {
     /// Takes a server's refusal to serve a call at all, such as for the agent's token. That server may still serve the agent's clients.
     #[doc(hidden)]
     pub fn receive_rejection(&mut self, number: u64) {
+        self.uplink.note_contact();
         self.receive(number, Some(CatalogReply::Interrupted));
     }
 

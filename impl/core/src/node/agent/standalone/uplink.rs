@@ -7,6 +7,10 @@ use std::collections::BTreeSet;
 /// An agent sends this many heartbeats within its timeout.
 const HEARTBEATS: u64 = 10;
 
+/// After this many periods without a successful call, the host's sessions may be about to end. The rest of the timeout is a margin: a
+/// server acknowledges heartbeats for a short time after it is cut off.
+const LAPSE_PERIODS: u64 = 6;
+
 /// A server answers within 7 s even without a quorum. A request that takes this long is considered lost.
 pub(in crate::node) const RESPONSE_TIMEOUT_MS: u64 = 10_000;
 
@@ -21,12 +25,20 @@ pub struct Route {
     pub(in crate::node) period_ms: u64,
     /// The servers that have not answered their last call.
     pub(in crate::node) silent: BTreeSet<usize>,
+    /// Whether the cluster may be about to report the host as failed, with no server able to say so.
+    pub(in crate::node) has_lapsed: bool,
 }
 
 impl Route {
     /// The route before the first call.
     pub fn new(servers: usize) -> Route {
-        Route { servers: servers.max(1), preferred: 0, period_ms: 0, silent: BTreeSet::new() }
+        Route {
+            servers: servers.max(1),
+            preferred: 0,
+            period_ms: 0,
+            silent: BTreeSet::new(),
+            has_lapsed: false,
+        }
     }
 }
 
@@ -50,6 +62,8 @@ pub(super) struct Uplink {
     pause: u64,
     /// The ticks since the first call after the server's last reply.
     silence: Option<u64>,
+    /// The ticks until the route lapses; `None` before the first contact.
+    lease: Option<u64>,
 }
 
 impl Uplink {
@@ -67,6 +81,7 @@ impl Uplink {
             inventory: None,
             pause: 0,
             silence: None,
+            lease: None,
         }
     }
 
@@ -77,6 +92,9 @@ impl Uplink {
 
     /// Returns the number of a call whose time is up.
     pub(super) fn tick(&mut self) -> Option<u64> {
+        self.lease = self.lease.map(|ticks| ticks.saturating_sub(1));
+        self.route.has_lapsed = self.lease == Some(0);
+
         self.pause = self.pause.saturating_sub(1);
         self.silence = self.silence.map(|ticks| ticks + 1);
         if self.silence >= Some(2 * self.period) {
@@ -130,9 +148,16 @@ impl Uplink {
         self.silence = None;
         self.pause = self.period;
 
+        self.note_contact();
         self.failures = 0;
         self.route.preferred = self.target;
         self.route.silent.remove(&self.target);
+    }
+
+    /// Records that a server can tell the agent's clients what becomes of their sessions.
+    pub(super) fn note_contact(&mut self) {
+        self.lease = Some(LAPSE_PERIODS * self.period);
+        self.route.has_lapsed = false;
     }
 
     /// Moves on to the next server: at once, or after a pause if all have had their turn.

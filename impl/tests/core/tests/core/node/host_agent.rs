@@ -155,3 +155,14 @@ fn a_write_fails_within_3_s_only_if_its_server_hangs() {
     assert_eq!(at(Server::Hung), 3_000);
     assert_eq!([Server::Sound, Server::WithoutQuorum, Server::RefusesToken].map(at), [10_000; 3]);
 }
+
+#[test]
+fn a_blocking_query_fails_before_a_cut_off_host_loses_its_sessions() {
+    let of = |servers, kind| time_to_fail(servers, kind, 60_000);
+    assert_eq!(of([Server::Hung; 3], RequestKind::Read), 6_000);
+    assert_eq!(of([Server::WithoutQuorum; 3], RequestKind::Read), 6_000);
+
+    assert!(of([Server::WithoutQuorum; 3], RequestKind::Repeatable) > 60_000);
+    assert!(of([Server::RefusesToken; 3], RequestKind::Read) > 60_000);
+    assert!(of([Server::Hung, Server::Hung, Server::Sound], RequestKind::Read) > 60_000);
+}

@@ -1,6 +1,6 @@
 //! Stalled links, slow disks and a full cluster, with the default timeouts.
 
-use super::{REGISTER, current_server, holder, lock, passing, reporting, start_agent};
+use super::{REGISTER, agent_of, current_server, holder, lock, passing, reporting, start_agent};
 use quorate_server_fixtures::cluster::{Cluster, program, wait_for, wait_until};
 use quorate_server_fixtures::network::{Cut, Network};
 use quorate_server_fixtures::proxy::wait_past;
@@ -60,4 +60,21 @@ fn a_registration_on_slow_disks_is_written_once() {
 
     disk.delay(Duration::ZERO);
     assert_eq!(log_length(&mut client), before + 2);
+}
+
+#[test]
+fn the_query_of_a_cut_off_holder_fails_while_it_still_has_the_lock() {
+    let cluster = Cluster::start(3);
+    let leader = cluster.leader();
+    let only_server = &cluster[(leader + 1) % 3];
+    let mut agent = agent_of(&only_server.http_addr().to_string(), 1, "");
+    agent.start();
+
+    let mut client = Rest::new(agent.http_addr());
+    let session = lock(&mut client, json!({}));
+    let index = client.call("GET", "kv/lock", "").index();
+
+    only_server.signal("STOP");
+    assert_eq!(client.call("GET", &format!("kv/lock?consistent&index={index}"), "").status, 500);
+    assert_eq!(holder(&mut Rest::new(cluster[leader].http_addr()), "lock"), session);
 }
