@@ -85,7 +85,7 @@ pub enum SyncStatus {
     Pending,
     /// No server is ready.
     CutOff,
-    /// The cluster does not accept the host's name.
+    /// The cluster does not accept the host's name, or has no room for all of its registrations.
     Refused(Refusal),
 }
 
@@ -119,6 +119,8 @@ pub struct HostAgent {
     /// The version that the cluster has, with the stamp that it got.
     synced: Option<(u64, u64)>,
     refusal: Option<Refusal>,
+    /// The time until a refused inventory is offered again.
+    backoff_ms: u64,
 }
 
 impl HostAgent {
@@ -146,6 +148,7 @@ impl HostAgent {
             sent: 0,
             synced: None,
             refusal: None,
+            backoff_ms: 0,
         };
         agent.distrust_results();
         Ok(agent)
@@ -205,6 +208,7 @@ impl HostAgent {
             self.distrust_results();
         }
 
+        self.backoff_ms = self.backoff_ms.saturating_sub(elapsed_ms);
         self.local.run(Agent::tick);
         if let Some(overdue) = self.uplink.tick() {
             self.receive(overdue, None);
@@ -234,6 +238,16 @@ impl HostAgent {
             Some(CatalogReply::Executed(Ok(records))) => {
                 self.stamp = records.first().map(|(_, node)| node.indexes().modified);
                 self.synced = self.stamp.map(|stamp| (self.sent, stamp));
+                self.refusal = None;
+                self.backoff_ms = 0;
+            }
+            // Every server has the same quota.
+            Some(CatalogReply::Executed(Err(refusals)))
+                if matches!(refusals[..], [(_, Refusal::Quota(_))]) =>
+            {
+                self.stamp = None;
+                self.refusal = Some(first_refusal(refusals));
+                self.backoff_ms = self.timeout_ms / 2;
             }
             // The stamp may have changed, or this server lags.
             failure => {
@@ -248,6 +262,9 @@ impl HostAgent {
     /// Takes a server's refusal to serve a call at all, such as for the agent's token. That server may still serve the agent's clients.
     #[doc(hidden)]
     pub fn receive_rejection(&mut self, number: u64) {
+        if self.uplink.inventory() == Some(number) {
+            self.backoff_ms = self.uplink.route.period_ms;
+        }
         self.uplink.note_contact();
         self.receive(number, Some(CatalogReply::Interrupted));
     }
@@ -302,7 +319,9 @@ impl HostAgent {
 
     /// Begins the call that is due. A change does not wait for the next heartbeat.
     fn next_call(&mut self) -> Option<(u64, CatalogRequest)> {
+        let is_backing_off = self.backoff_ms > 0 && self.sent == self.version();
         if let Some(stamp) = self.stamp
+            && !is_backing_off
             && !self.is_synced()
             && let Some(number) = self.uplink.begin_inventory()
         {
@@ -315,7 +334,7 @@ impl HostAgent {
     }
 
     fn learn(&mut self, status: HostStatus) {
-        self.refusal = None;
+        self.refusal.take_if(|refusal| !matches!(refusal, Refusal::Quota(_)));
         self.stamp = Some(status.stamp);
         self.synced = self.synced.filter(|(_, stamp)| status.is_intact && *stamp == status.stamp);
 

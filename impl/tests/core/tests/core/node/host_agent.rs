@@ -1,6 +1,6 @@
 //! A host's agent with its default settings, before a catalog that stands for the servers. Times are in milliseconds.
 
-use quorate_core::catalog::{Catalog, Check, Definition, Node, Operation, Service, Status};
+use quorate_core::catalog::{Catalog, Check, Definition, Node, Operation, Refusal, Service, Status};
 use quorate_core::node::timed::{Forwarding, Next, RequestKind};
 use quorate_core::node::{
     CatalogReply, CatalogRequest, HostAgent, HostConfig, HostEffect, Registrations, SyncStatus,
@@ -15,6 +15,8 @@ enum Server {
     Hung,
     WithoutQuorum,
     RefusesToken,
+    RefusesInventories,
+    Full,
 }
 
 struct Site {
@@ -108,7 +110,12 @@ impl Site {
         let reply = match (server, request) {
             (Server::Hung, _) => return,
             (Server::WithoutQuorum, _) => CatalogReply::Interrupted,
-            (Server::RefusesToken, _) => return self.agent.receive_rejection(number),
+            (Server::Full, CatalogRequest::Execute(..)) => {
+                CatalogReply::Executed(Err(vec![(0, Refusal::Quota(1))]))
+            }
+            (Server::RefusesToken, _) | (Server::RefusesInventories, CatalogRequest::Execute(..)) => {
+                return self.agent.receive_rejection(number);
+            }
             (_, CatalogRequest::Execute(inventory, _)) => {
                 CatalogReply::Executed(self.catalog.apply(self.now + number, &inventory))
             }
@@ -165,4 +172,20 @@ fn a_blocking_query_fails_before_a_cut_off_host_loses_its_sessions() {
     assert!(of([Server::WithoutQuorum; 3], RequestKind::Repeatable) > 60_000);
     assert!(of([Server::RefusesToken; 3], RequestKind::Read) > 60_000);
     assert!(of([Server::Hung, Server::Hung, Server::Sound], RequestKind::Read) > 60_000);
+}
+
+#[test]
+fn a_refused_inventory_is_offered_again_after_a_pause_and_a_changed_one_sooner() {
+    for (server, offers) in [(Server::Full, 3), (Server::RefusesInventories, 11)] {
+        let mut site = Site::new();
+        site.servers = [server; 3];
+        site.report(Status::Warning, "");
+        site.run(11_000);
+        assert_eq!(site.inventories, offers);
+
+        site.servers = [Server::Sound; 3];
+        site.report(Status::Critical, "");
+        site.run(1_000);
+        assert_eq!(site.agent.sync_status(), SyncStatus::Current);
+    }
 }

@@ -1,6 +1,8 @@
 //! Stalled links, slow disks and a full cluster, with the default timeouts.
 
-use super::{REGISTER, agent_of, current_server, holder, lock, passing, reporting, start_agent};
+use super::{
+    REGISTER, SHORT_TIMEOUT, agent_of, current_server, holder, lock, passing, reporting, start_agent,
+};
 use quorate_server_fixtures::cluster::{Cluster, program, wait_for, wait_until};
 use quorate_server_fixtures::network::{Cut, Network};
 use quorate_server_fixtures::proxy::wait_past;
@@ -13,6 +15,16 @@ use std::time::Duration;
 fn log_length(client: &mut Rest) -> u64 {
     client.put("kv/mark", fastrand::u64(..));
     client.call("GET", "kv/mark", "").index()
+}
+
+/// Writes keys below `fill` until not even an empty one fits.
+fn fill(client: &mut Rest) {
+    for size in [10_000, 500, 0] {
+        let value = "x".repeat(size);
+        assert!(
+            (0..100).any(|key| client.call("PUT", &format!("kv/fill/{size}/{key}"), &value).status == 500)
+        );
+    }
 }
 
 #[test]
@@ -77,4 +89,22 @@ fn the_query_of_a_cut_off_holder_fails_while_it_still_has_the_lock() {
     only_server.signal("STOP");
     assert_eq!(client.call("GET", &format!("kv/lock?consistent&index={index}"), "").status, 500);
     assert_eq!(holder(&mut Rest::new(cluster[leader].http_addr()), "lock"), session);
+}
+
+#[test]
+fn a_new_agent_at_a_full_cluster_says_why_and_waits_for_room() {
+    let cluster = Cluster::start_with(1, "quota_bytes = 200000");
+    let mut server = Rest::new(cluster[0].http_addr());
+    fill(&mut server);
+    let before = cluster[0].metric("quorate_zxid").unwrap();
+
+    let mut agent = agent_of(&cluster[0].http_addr().to_string(), 1, SHORT_TIMEOUT);
+    agent.start();
+    agent.wait_until_unready_with("quota of 200000 bytes");
+    agent.wait_for_log("quota of 200000 bytes");
+    wait_past(1_000);
+    assert!(cluster[0].metric("quorate_zxid").unwrap() <= before + 5);
+
+    server.ok("DELETE", "kv/fill?recurse", "");
+    agent.wait_until_ready();
 }
