@@ -30,7 +30,7 @@
 //! | `config.rs`, `message.rs`, `client.rs`, `catalog_message.rs`, `operation.rs` | settings, and what the node exchanges with its program, peers and clients |
 //! | `entry.rs`, `durable.rs`, `snapshot.rs` | the stored formats: log entries, disk records, snapshot chunks |
 //! | `state.rs`, `read.rs`, `access.rs`, `identity.rs` | the replicated state: executing entries, answering reads, access control |
-//! | `policy.rs`, `settings.rs`, `quota.rs` | the settings that go through the log; the quota on stored bytes |
+//! | `policy.rs`, `settings.rs`, `quota.rs`, `fit.rs` | the settings that go through the log; the quota on stored bytes |
 //! | `seed.rs` | the first state of a restored or imported cluster |
 //! | `log.rs`, `compaction.rs` | drives the Paxos replica, executes what it chooses, and takes snapshots |
 //! | `proposer.rs` | gets this node's commands into the log in order |
@@ -59,6 +59,7 @@ mod deadlines;
 mod durable;
 mod entry;
 mod fault;
+mod fit;
 mod frontend;
 mod heartbeat;
 mod history;

@@ -11,7 +11,7 @@ use quorate_machine::Weigh;
 use std::sync::Arc;
 
 /// A check's output of up to this length can always be stored, so that health stays current.
-const FREE_OUTPUT_BYTES: usize = 8192;
+pub(super) const FREE_OUTPUT_BYTES: usize = 8192;
 
 /// A session, or the value that a lock is released with, can always be stored up to this weight.
 const FREE_RECORD_BYTES: u64 = 2048;
@@ -110,7 +110,7 @@ impl State {
 }
 
 /// The weight of a record without its lock holder and its check's output.
-fn counted_weight(record: &Record) -> u64 {
+pub(super) fn counted_weight(record: &Record) -> u64 {
     let free_bytes = match record {
         Record::Check(check) => check.output.len().min(FREE_OUTPUT_BYTES),
         Record::Entry(entry) => entry.session.len(),

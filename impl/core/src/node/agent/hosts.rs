@@ -5,7 +5,10 @@ use super::Agent;
 use super::host::Host;
 use crate::catalog::{Name, Operation, Timer};
 use crate::node::catalog_message::{CatalogReply, CatalogRequest};
+use crate::node::entry::Command;
 use crate::node::message::Peer;
+use crate::node::state::Applied;
+use quorate_machine::Connection;
 use smol_str::StrExt;
 
 /// Whether the request comes from a host's agent, and must go to another server or wait for an upgrade.
@@ -34,6 +37,31 @@ pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogR
 }
 
 impl Agent {
+    /// Refuses an inventory that exceeds the quota, and proposes the part of it that fits. Returns `false` for any other command.
+    pub(super) fn refuse_growth(
+        &mut self,
+        connection: Connection,
+        command: &Command,
+        host: &mut Host,
+    ) -> bool {
+        let Command::Catalog(transaction) = command else { return false };
+        let [Operation::SyncHost(inventory, stamp)] = &transaction.operations[..] else { return false };
+        let Some(Applied::Catalog(refused, _)) = host.state.quota_refusal(command) else { return false };
+
+        // Under another stamp, the records that this server has are not the ones to keep.
+        let status = host.catalog.host_status(&inventory.node.name, &inventory.node.id);
+        if !status.is_ok_and(|status| status.stamp == *stamp) {
+            host.reply(connection, CatalogReply::Interrupted);
+        } else if let Some(fitted) = host.state.fit_inventory(inventory) {
+            self.trimmed.insert(connection, refused);
+            let sync = vec![Operation::SyncHost(fitted.into(), *stamp)];
+            host.proposer.propose(connection, Command::Catalog(sync.into()));
+        } else {
+            host.reply(connection, CatalogReply::Executed(refused));
+        }
+        true
+    }
+
     /// Restarts the timer of a host whose heartbeat has arrived, unless it is already due.
     pub(in crate::node) fn note_host_heartbeat(&mut self, node: Name, host: &Host) {
         let timer = Timer::Host(node);

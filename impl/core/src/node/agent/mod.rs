@@ -61,6 +61,9 @@ pub(super) struct Agent {
     confirming: BTreeMap<Connection, CatalogRequest>,
     /// The transactions that wait for their entries.
     proposed: BTreeSet<Connection>,
+    /// The inventories of which only a part was proposed, each with the outcome that its host gets after that entry.
+    #[serde(default)]
+    trimmed: BTreeMap<Connection, Outcome>,
     /// From a restart until the node is ready: the catalog after the entries on its disk that are not known to be chosen. The node
     /// may have served them before.
     #[serde(default)]
@@ -161,6 +164,7 @@ impl Agent {
             held: BTreeMap::new(),
             confirming: BTreeMap::new(),
             proposed: BTreeSet::new(),
+            trimmed: BTreeMap::new(),
             unconfirmed,
             watches: Watches::default(),
             clock: 0,
@@ -210,6 +214,9 @@ impl Agent {
         host: &mut Host,
     ) {
         if self.proposed.remove(&connection) {
+            host.reply(connection, outcome.map_or(CatalogReply::Interrupted, CatalogReply::Executed));
+        } else if let Some(refused) = self.trimmed.remove(&connection) {
+            let outcome = outcome.map(|outcome| outcome.and(refused));
             host.reply(connection, outcome.map_or(CatalogReply::Interrupted, CatalogReply::Executed));
         } else if connection.client == host.proposer.id.node && connection.number == JOIN {
             self.is_joining = false;

@@ -106,8 +106,11 @@ impl Agent {
     pub(super) fn begin(&mut self, connection: Connection, request: CatalogRequest, host: &mut Host) {
         match request {
             CatalogRequest::Execute(transaction, _) if !transaction.is_read_only() => {
-                self.proposed.insert(connection);
-                host.proposer.propose(connection, Command::Catalog(transaction));
+                let command = Command::Catalog(transaction);
+                if !self.refuse_growth(connection, &command, host) {
+                    self.proposed.insert(connection);
+                    host.proposer.propose(connection, command);
+                }
             }
             _ => {
                 self.confirming.insert(connection, request);
@@ -128,6 +131,7 @@ impl Agent {
         self.held.remove(&connection);
         self.confirming.remove(&connection);
         self.proposed.remove(&connection);
+        self.trimmed.remove(&connection);
         self.watches.remove(connection);
     }
 }

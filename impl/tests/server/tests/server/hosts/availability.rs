@@ -108,3 +108,38 @@ fn a_new_agent_at_a_full_cluster_says_why_and_waits_for_room() {
     server.ok("DELETE", "kv/fill?recurse", "");
     agent.wait_until_ready();
 }
+
+#[test]
+fn results_and_removals_reach_a_cluster_that_refuses_their_hosts_growth() {
+    let cluster = Cluster::start_with(1, "quota_bytes = 200000");
+    let (agent, mut client) = start_agent(&cluster, 1, SHORT_TIMEOUT);
+    client.put(REGISTER, json!({"Name": "large", "Tags": ["x".repeat(70_000)]}));
+    for name in ["web", "tagged", "moved", "removed"] {
+        client.put(REGISTER, reporting(name, "1h"));
+    }
+    client.put(REGISTER, json!({"Name": "unchecked"}));
+    lock(&mut client, json!({"Checks": ["service:web"]}));
+    fill(&mut client);
+
+    client.put(REGISTER, json!({"Name": "new", "Tags": ["x".repeat(9_000)]}));
+    agent.wait_until_unready_with("quota");
+    client.put(REGISTER, json!({"Name": "tagged", "Tags": ["more"], "Check": {"TTL": "1h"}}));
+    client.put(REGISTER, json!({"Name": "moved", "Address": "127.0.0.9", "Check": {"TTL": "1h"}}));
+    client.put(REGISTER, json!({"Name": "unchecked", "Check": {"TTL": "1h"}}));
+    client.put("agent/service/deregister/removed", "");
+    client.put("agent/check/fail/service:web", "");
+
+    wait_until("the dead instance to lose its lock", || holder(&mut client, "lock").is_null());
+    let mut names = vec!["large", "web", "tagged", "moved", "removed", "unchecked", "new"];
+    names.retain(|name| passing(&mut client, name) == 1);
+    assert_eq!(names, ["large", "tagged"]);
+
+    let before = cluster[0].metric("quorate_zxid");
+    wait_past(2_000);
+    assert_eq!(cluster[0].metric("quorate_zxid"), before, "a repeated offer is written");
+
+    client.put("agent/check/fail/service:tagged", "");
+    wait_until("the result of a check that has grown", || passing(&mut client, "tagged") == 0);
+    client.ok("DELETE", "kv/fill?recurse", "");
+    wait_until("the refused instance", || passing(&mut client, "new") == 1);
+}
