@@ -1,5 +1,6 @@
 //! The task that feeds the core's [`HostAgent`], and carries out its effects.
 
+use super::expiries::ExpiryFile;
 use super::store::Store;
 use crate::consul::hosts::{AgentChannels, Declaration, Standing, TokenStanding};
 use crate::consul::uplink::{Answered, Receipt, TokenRefused, Uplink};
@@ -72,11 +73,12 @@ impl Driver {
     }
 
     /// Runs from the first declaration on, until the disk fails.
-    pub(super) async fn run(mut self, tick: Duration) -> Result<()> {
+    pub(super) async fn run(mut self, tick: Duration, mut expiries: ExpiryFile) -> Result<()> {
         // An instance whose file was deleted while the agent was down must not reach the catalog.
         if let Some(declaration) = self.declarations.recv().await {
             self.declare(declaration).await?;
         }
+        expiries.restore(&mut self.agent);
 
         let mut ticks = tokio::time::interval(tick);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
@@ -90,6 +92,7 @@ impl Driver {
                 _ = ticks.tick() => {
                     self.agent.tick(last_tick.elapsed().unwrap_or(tick).as_millis() as u64);
                     last_tick = SystemTime::now();
+                    expiries.update(&mut self.agent);
                 }
                 Some(ended) = self.inventory.join_next() => self.receive(ended?).await?,
                 Some(ended) = self.heartbeat.join_next() => self.receive(ended?).await?,

@@ -7,6 +7,7 @@
 //! ```
 
 mod driver;
+mod expiries;
 mod store;
 
 use crate::access::Access;
@@ -23,6 +24,7 @@ use crate::system::{paths, text, tls};
 use crate::{console, dns, http};
 use anyhow::{Context, Result, anyhow, bail};
 use driver::Driver;
+use expiries::ExpiryFile;
 use quorate_core::node::{HostAgent, HostConfig, Message};
 use std::io::{self, Write};
 use std::net::{IpAddr, ToSocketAddrs, UdpSocket};
@@ -70,7 +72,8 @@ pub(crate) async fn run(flags: HostFlags) -> Result<()> {
     let mut services = JoinSet::new();
     let (probe_sender, due_probes) = mpsc::unbounded_channel();
     let (driver, channels) = Driver::new(agent, store, Arc::clone(&uplink), probe_sender);
-    let mut driver = tokio::spawn(driver.run(Duration::from_millis(config.tick_ms.into())));
+    let mut driver =
+        tokio::spawn(driver.run(Duration::from_millis(config.tick_ms.into()), ExpiryFile::new(data_dir)));
     services.spawn(probes::run(due_probes, channels.requests.clone(), files.clone(), check_tls.clone()));
     if let Some(credentials) = check_tls {
         services.spawn(tls::reloader(vec![credentials])?);

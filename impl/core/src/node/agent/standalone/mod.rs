@@ -1,6 +1,7 @@
 //! The agent of an application host. It is the servers' agent on a catalog of its own (`local.rs`), and copies that catalog to the
 //! cluster through any server (`uplink.rs`). So its checks run, and its clients register, whichever servers are up.
 
+mod expiries;
 mod local;
 mod uplink;
 
@@ -121,6 +122,8 @@ pub struct HostAgent {
     refusal: Option<Refusal>,
     /// The time until a refused inventory is offered again.
     backoff_ms: u64,
+    /// Whether a TTL may have restarted since the program took the expiries.
+    has_new_expiries: bool,
 }
 
 impl HostAgent {
@@ -149,6 +152,7 @@ impl HostAgent {
             synced: None,
             refusal: None,
             backoff_ms: 0,
+            has_new_expiries: true,
         };
         agent.distrust_results();
         Ok(agent)
@@ -173,6 +177,8 @@ impl HostAgent {
             self.unconfirmed.remove(&check.to_ascii_lowercase_smolstr());
         }
 
+        self.has_new_expiries |=
+            matches!(request, CatalogRequest::Report { .. } | CatalogRequest::Execute(..));
         self.local.run(|agent, host| agent.call(connection, request, host));
     }
 
@@ -197,6 +203,7 @@ impl HostAgent {
         let operations: Vec<Operation> = removals.chain(registrations).collect();
         self.local.execute(&operations.into()).map_err(first_refusal)?;
 
+        self.has_new_expiries = true;
         self.declared = declared;
         self.stored = None;
         Ok(())

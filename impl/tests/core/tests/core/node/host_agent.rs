@@ -189,3 +189,24 @@ fn a_refused_inventory_is_offered_again_after_a_pause_and_a_changed_one_sooner()
         assert_eq!(site.agent.sync_status(), SyncStatus::Current);
     }
 }
+
+#[test]
+fn a_ttl_goes_on_while_the_agent_is_down() {
+    for (down_ms, is_damaged, left_ms) in [(2_000, false, 18_000), (30_000, false, 0), (2_000, true, 0)] {
+        let mut site = Site::new();
+        site.agent.take_expiries(site.now);
+        site.run(20_000);
+        site.report(Status::Passing, "");
+        let stored = site.agent.take_expiries(site.now).unwrap();
+        site.run(5_000);
+        assert_eq!(site.agent.take_expiries(site.now), None);
+
+        site.now += down_ms;
+        site.agent = start(site.disk.clone());
+        site.agent.restore_expiries((!is_damaged).then_some(&stored), site.now);
+        site.run(left_ms);
+        assert_eq!(site.check().status, Status::Passing);
+        site.run(TICK_MS);
+        assert_eq!(site.check().status, Status::Critical);
+    }
+}

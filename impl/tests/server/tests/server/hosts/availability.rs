@@ -143,3 +143,19 @@ fn results_and_removals_reach_a_cluster_that_refuses_their_hosts_growth() {
     client.ok("DELETE", "kv/fill?recurse", "");
     wait_until("the refused instance", || passing(&mut client, "new") == 1);
 }
+
+#[test]
+fn a_ttl_that_elapses_while_the_agent_is_down_is_critical_at_its_start() {
+    let cluster = Cluster::start(1);
+    let (mut agent, mut client) = start_agent(&cluster, 1, "--host-timeout-ms 60000");
+    client.put(REGISTER, reporting("long", "1h"));
+    client.put(REGISTER, reporting("short", "2s"));
+    let file = agent.dir().join("quorated-agent/expiries.json");
+    wait_until("the expiries", || std::fs::read_to_string(&file).is_ok_and(|text| text.contains("short")));
+
+    agent.kill();
+    wait_past(2_200);
+    agent.start();
+    agent.wait_until_ready();
+    assert_eq!(["long", "short"].map(|name| passing(&mut client, name)), [1, 0]);
+}
