@@ -20,7 +20,7 @@ use std::hash::BuildHasher;
 use std::sync::Arc;
 
 /// A new output with an unchanged status is stored at most this often, since many services put the time into it.
-const OUTPUT_INTERVAL_MS: u64 = 300_000;
+pub(super) const OUTPUT_INTERVAL_MS: u64 = 300_000;
 
 /// The running checks, by their ids in lower case.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]

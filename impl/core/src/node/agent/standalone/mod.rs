@@ -9,6 +9,7 @@ pub(in crate::node) use uplink::RESPONSE_TIMEOUT_MS;
 pub use uplink::Route;
 
 use super::Agent;
+use super::probes::OUTPUT_INTERVAL_MS;
 use crate::catalog::{
     Check, HostStatus, Inventory, Name, Node, Operation, Query, Record, Refusal, Status, Target,
 };
@@ -124,6 +125,15 @@ pub struct HostAgent {
     backoff_ms: u64,
     /// Whether a TTL may have restarted since the program took the expiries.
     has_new_expiries: bool,
+    deferred: Option<Deferred>,
+}
+
+/// A range of versions of the local catalog that differ only in the outputs of checks. The cluster gets them later.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+struct Deferred {
+    first: u64,
+    last: u64,
+    age_ms: u64,
 }
 
 impl HostAgent {
@@ -153,6 +163,7 @@ impl HostAgent {
             refusal: None,
             backoff_ms: 0,
             has_new_expiries: true,
+            deferred: None,
         };
         agent.distrust_results();
         Ok(agent)
@@ -179,7 +190,15 @@ impl HostAgent {
 
         self.has_new_expiries |=
             matches!(request, CatalogRequest::Report { .. } | CatalogRequest::Execute(..));
+
+        let keeps_status = self.keeps_status(&request);
+        let version = self.version();
+        let deferred = self.deferral().unwrap_or(Deferred { first: version, last: version, age_ms: 0 });
         self.local.run(|agent, host| agent.call(connection, request, host));
+
+        if keeps_status && self.version() != version {
+            self.deferred = Some(Deferred { last: self.version(), ..deferred });
+        }
     }
 
     /// Forgets a local client's request.
@@ -214,6 +233,11 @@ impl HostAgent {
         if elapsed_ms >= self.timeout_ms / 2 {
             self.distrust_results();
         }
+
+        if let Some(deferred) = &mut self.deferred {
+            deferred.age_ms = deferred.age_ms.saturating_add(elapsed_ms);
+        }
+        self.deferred.take_if(|deferred| deferred.age_ms >= OUTPUT_INTERVAL_MS);
 
         self.backoff_ms = self.backoff_ms.saturating_sub(elapsed_ms);
         self.local.run(Agent::tick);
@@ -326,7 +350,7 @@ impl HostAgent {
 
     /// Begins the call that is due. A change does not wait for the next heartbeat.
     fn next_call(&mut self) -> Option<(u64, CatalogRequest)> {
-        let is_backing_off = self.backoff_ms > 0 && self.sent == self.version();
+        let is_backing_off = self.backoff_ms > 0 && self.sent == self.due_version();
         if let Some(stamp) = self.stamp
             && !is_backing_off
             && !self.is_synced()
@@ -363,7 +387,7 @@ impl HostAgent {
     }
 
     fn sync_request(&mut self, stamp: u64) -> CatalogRequest {
-        self.sent = self.version();
+        self.sent = self.due_version();
 
         // Only this agent runs the checks, and their headers may hold secrets.
         let mut records = self.records();
@@ -381,7 +405,26 @@ impl HostAgent {
     }
 
     fn is_synced(&self) -> bool {
-        self.synced.is_some_and(|(version, _)| version == self.version())
+        self.synced.is_some_and(|(version, _)| version == self.due_version())
+    }
+
+    /// Whether the request reports the status that its check already has.
+    fn keeps_status(&self, request: &CatalogRequest) -> bool {
+        let CatalogRequest::Report { check, status, .. } = request else { return false };
+        self.local
+            .catalog()
+            .check(&self.local.node().name, check)
+            .is_some_and(|check| check.status == *status)
+    }
+
+    /// The deferred versions, unless another change has followed them.
+    fn deferral(&self) -> Option<Deferred> {
+        self.deferred.filter(|deferred| deferred.last == self.version())
+    }
+
+    /// The version that the cluster should have by now.
+    fn due_version(&self) -> u64 {
+        self.deferral().map_or_else(|| self.version(), |deferred| deferred.first)
     }
 
     /// The local index of the last change of an instance or a check.

@@ -210,3 +210,20 @@ fn a_ttl_goes_on_while_the_agent_is_down() {
         assert_eq!(site.check().status, Status::Critical);
     }
 }
+
+#[test]
+fn new_notes_share_one_inventory_in_five_minutes_but_a_new_status_does_not_wait() {
+    let mut site = Site::new();
+    for note in 0..20 {
+        assert_eq!((site.inventories, site.agent.sync_status()), (0, SyncStatus::Current));
+        site.report(Status::Passing, &note.to_string());
+        site.run(15_000);
+    }
+    assert_eq!((site.inventories, site.check().output.as_str()), (1, "19"));
+
+    site.report(Status::Passing, "deferred");
+    site.report(Status::Critical, "down");
+    site.report(Status::Critical, "still down");
+    site.run(TICK_MS);
+    assert_eq!((site.inventories, site.check().output.as_str()), (2, "still down"));
+}
