@@ -1,5 +1,6 @@
 //! The settings of a node.
 
+use super::disk_space::DiskSpace;
 use super::identity::Schemes;
 use crate::{lock, paxos};
 use serde::{Deserialize, Serialize};
@@ -18,7 +19,7 @@ pub struct Config {
     /// The [quota](super::State::quota) that this node puts in force when it leads; 0 for no limit. `None` leaves it as it is.
     #[serde(default)]
     pub quota_bytes: Option<u64>,
-    /// The quota of a new cluster, for as long as no leader has had `quota_bytes`.
+    /// The quota of a new cluster, for as long as no leader has had `quota_bytes`. A leader never lowers it.
     #[serde(default)]
     pub default_quota_bytes: Option<u64>,
     /// Whether the cluster is known to have been founded by a release with format 2. No other takes the default quota.
@@ -96,6 +97,10 @@ pub struct Config {
     /// With `audit_nonce`: whether a voter with a new disk is replaced without a request. Both that voter and the leader must allow it.
     #[serde(default)]
     pub auto_replace: bool,
+    /// With `audit_nonce`: the space on this node's disk at its start. Nodes then tell each other about their space, and refuse growth
+    /// before their disks fill.
+    #[serde(default)]
+    pub disk_space: Option<DiskSpace>,
 }
 
 /// The settings that affect how entries execute. Stored in the log: a new limit needs a new kind of entry.
@@ -207,6 +212,7 @@ impl Config {
             event_zxids: false,
             peer_wait_ticks: 20,
             auto_replace: true,
+            disk_space: None,
         }
     }
 

@@ -138,3 +138,9 @@ pub fn remaining<'n>(node: &'n Node, effects: &'n [Effect<Node>]) -> &'n [(Sessi
     }
     &[]
 }
+
+/// For a statement: the random number of the process that sent it.
+pub fn nonce_of(message: &Message) -> Option<u64> {
+    let Message::Peer(PeerMessage(Peer::Statement(statement))) = message else { return None };
+    Some(statement.synced.run.nonce)
+}

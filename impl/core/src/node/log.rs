@@ -203,6 +203,7 @@ impl Node {
         self.forget_hashes();
         self.unsnapshotted = 0;
         self.compacted_weight = 0;
+        self.room.peak = 0;
 
         match self.replica.durable().snapshot.as_ref().and_then(State::restore) {
             Some(state) => self.state = state,
@@ -226,9 +227,12 @@ impl Node {
     }
 
     /// Begins a snapshot once the log has grown in proportion to the state, so that the bytes written per entry do not grow with it.
-    fn capture_if_due(&mut self) {
+    pub(super) fn capture_if_due(&mut self) {
         let proportional = self.state.weight() / 100 * u64::from(self.config.snapshot_percent);
-        let threshold = proportional.max(self.config.snapshot_bytes).max(1);
+        let mut threshold = self.capture_threshold(proportional.max(self.config.snapshot_bytes).max(1));
+        if self.capture.is_none() && self.unsnapshotted >= threshold && !self.has_room_for_snapshot() {
+            threshold = u64::MAX;
+        }
 
         self.compact_if_due(threshold);
         if self.capture.is_none() && self.unsnapshotted >= threshold {
@@ -240,6 +244,7 @@ impl Node {
     pub(super) fn begin_capture(&mut self) {
         self.unsnapshotted = 0;
         self.compacted_weight = 0;
+        self.room.previous_peak = std::mem::take(&mut self.room.peak);
         self.state.tree.flatten();
         self.capture = Some(Capture { state: self.state.clone(), next: 0 });
         self.deferred.send(self.id(), Peer::Capture(self.state.applied()).into());

@@ -3,6 +3,7 @@
 use super::catalog_message::{CatalogReply, CatalogRequest, Probe};
 use super::change::{MembershipReply, MembershipRequest};
 use super::client::{Body, ClientRequest, ConnectRequest, ConnectResponse};
+use super::disk_space::{DiskSpace, SpaceReport};
 use super::entry::{Entry, Proposal};
 use super::fault::Fault;
 use super::membership::Membership;
@@ -96,6 +97,12 @@ impl Message {
         }
     }
 
+    /// Whether the message reports [disk space](super::Config::disk_space). No format promises that a peer can read it, so the program
+    /// must drop it unless it knows better.
+    pub fn is_space_report(&self) -> bool {
+        matches!(self, Message::Peer(PeerMessage(Peer::Space(_))))
+    }
+
     /// The sender's condition, if the message reports it.
     pub fn vitals(&self) -> Option<&Vitals> {
         if let Message::Peer(PeerMessage(Peer::Vitals(vitals))) = self { Some(vitals) } else { None }
@@ -151,6 +158,8 @@ pub(super) enum Peer {
     MarkerReply(Marker),
     /// To itself: the writes before a tick are durable.
     Synced,
+    /// To any peer: the space on the sender's disk.
+    Space(Box<SpaceReport>),
 }
 
 /// Sessions, each with the milliseconds for which the leader does not expire it.
@@ -200,6 +209,8 @@ pub enum Request {
     /// Says that a peer has connected, with the [`FORMAT`](super::FORMAT) of its release, or with `None` that it has disconnected. A peer
     /// without [`Config::audit_nonce`](super::Config::audit_nonce) counts as format 0.
     PeerFormat(NodeId, Option<u32>),
+    /// Replaces [`Config::disk_space`](super::Config::disk_space) by a new measurement.
+    DiskSpace(DiskSpace),
 }
 
 /// An announcement of a node to its program.

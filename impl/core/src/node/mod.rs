@@ -31,7 +31,9 @@
 //! | `entry.rs`, `durable.rs`, `snapshot.rs` | the stored formats: log entries, disk records, snapshot chunks |
 //! | `state.rs`, `read.rs`, `access.rs`, `identity.rs` | the replicated state: executing entries, answering reads, access control |
 //! | `policy.rs`, `settings.rs`, `quota.rs`, `fit.rs` | the settings that go through the log; the quota on stored bytes |
-//! | `seed.rs` | the first state of a restored or imported cluster |
+//! | `disk_space.rs`, `room.rs` | how much data the disks can hold, and what a node does before they fill |
+//! | `seed.rs`, `survivor.rs` | the first state of a restored, recovered or imported cluster |
+//! | `callers.rs` | tells a member from its clones |
 //! | `log.rs`, `compaction.rs` | drives the Paxos replica, executes what it chooses, and takes snapshots |
 //! | `proposer.rs` | gets this node's commands into the log in order |
 //! | `frontend.rs`, `serve.rs`, `watch.rs` | connections, their request queues, and their watches |
@@ -49,6 +51,7 @@
 mod access;
 mod agent;
 mod audit;
+mod callers;
 mod catalog_message;
 mod change;
 mod client;
@@ -56,6 +59,7 @@ mod cluster;
 mod compaction;
 mod config;
 mod deadlines;
+mod disk_space;
 mod durable;
 mod entry;
 mod fault;
@@ -81,12 +85,14 @@ mod quota;
 mod read;
 mod read_only;
 mod report;
+mod room;
 mod seed;
 mod serve;
 mod settings;
 mod snapshot;
 mod state;
 mod statement;
+mod survivor;
 #[doc(hidden)]
 pub mod timed;
 mod timing;
@@ -100,10 +106,12 @@ mod work_tests;
 pub use agent::blocking::BlockingRead;
 pub use agent::inspect::AgentStatus;
 pub use agent::standalone::{HostAgent, HostConfig, HostEffect, Registrations, SyncStatus};
+pub use callers::Callers;
 pub use catalog_message::{CatalogReply, CatalogRequest, Consistency, Probe};
 pub use change::{Edit, MembershipReply, MembershipRequest, Refusal};
 pub use client::{Body, ClientRequest, ConnectRequest, ConnectResponse, Error, Read, WatchKind};
 pub use config::{Config, ConfigError, Limits, Timing};
+pub use disk_space::DiskSpace;
 pub use durable::{Checkpoint, Durable, Write};
 pub use entry::Entry;
 pub use fault::Fault;
@@ -120,6 +128,7 @@ pub use seed::{Seed, SeedError};
 pub use snapshot::Chunk;
 pub use state::State;
 pub use statement::PeerHealth;
+pub use survivor::Survivor;
 
 use crate::lock::{SessionId, Zxid};
 use crate::paxos::{self, Replica};
@@ -134,6 +143,7 @@ use log::Capture;
 use message::Peer;
 use proposer::Proposer;
 use quorate_machine::{Connected, Connection, Effects, Input, Machine, NodeId};
+use room::Room;
 use serde::{Deserialize, Serialize};
 use timing::Latencies;
 use transit::Transit;
@@ -168,6 +178,8 @@ pub struct Node {
     cluster: Cluster,
     #[serde(default)]
     audit: Audit,
+    #[serde(default)]
+    room: Room,
     /// The reason why the node is quarantined.
     #[serde(default)]
     fault: Option<Fault>,
@@ -221,6 +233,7 @@ impl Machine for Node {
             heartbeats: Heartbeats::default(),
             latencies: Latencies::default(),
             transit: Transit::default(),
+            room: Room::default(),
             term: None,
             capture: None,
             agent: None,
@@ -353,6 +366,7 @@ impl Node {
 
     /// Starts the node. The start counter must be durable before a command or a heartbeat carries it, or a restart could reuse it.
     fn start(&mut self, effects: &mut Effects<Node>) {
+        self.note_peak();
         self.start_audit();
         effects.set_timer(Timer::Tick);
         self.replica.handle(Input::Start, &mut self.from_log);
@@ -385,6 +399,10 @@ impl Node {
                 self.note_format(peer, format);
                 self.transit.reset(peer, format);
             }
+            Request::DiskSpace(space) => {
+                self.config.disk_space = Some(space);
+                self.review_room();
+            }
             Request::Stop => {
                 // After a restart without a quorum, the node can serve only what its disk records as chosen.
                 self.replica.record_chosen(&mut self.from_log);
@@ -408,6 +426,7 @@ impl Node {
         self.propose_due();
         self.with_agent(effects, Agent::tick);
         self.tick_cluster(effects);
+        self.tick_room(effects);
 
         if self.is_audited() {
             self.tick_audit();
@@ -483,6 +502,7 @@ impl Node {
             Peer::QueryConfirmed { round, index, ended, remaining } => {
                 self.confirm(round, index, ended, remaining, effects);
             }
+            Peer::Space(report) => self.receive_space_report(from, *report),
             Peer::HostHeartbeat(node) => {
                 self.with_agent(effects, |agent, host| agent.note_host_heartbeat(node, host));
             }

@@ -18,7 +18,7 @@ pub(super) enum Setting {
 pub(super) struct Quota {
     /// 0 stands for no limit.
     pub(super) bytes: u64,
-    /// Whether no operator has chosen it. Each leader then replaces it with its own default.
+    /// Whether no operator has chosen it. Each leader then raises it to its own default.
     pub(super) is_default: bool,
 }
 

@@ -32,6 +32,12 @@ pub(super) struct Proposer {
     /// The ticks since the last progress or retry, and the retries since the last progress.
     stalled: u32,
     retries: u32,
+    /// The weight of the pending commands.
+    #[serde(default)]
+    pub(super) pending_bytes: u64,
+    /// See [`Node::disk_limit`].
+    #[serde(default)]
+    pub(super) disk_limit: Option<u64>,
 }
 
 impl Proposer {
@@ -44,6 +50,8 @@ impl Proposer {
             forwarded_bytes: 0,
             stalled: 0,
             retries: 0,
+            pending_bytes: 0,
+            disk_limit: None,
         }
     }
 
@@ -62,6 +70,7 @@ impl Proposer {
     /// Takes the oldest command of an agent that has no log, and proposes only transactions.
     pub(super) fn take_transaction(&mut self) -> Option<(Connection, Transaction)> {
         let (connection, command) = self.pending.pop_front()?;
+        self.pending_bytes -= command.weight();
         let Command::Catalog(transaction) = Arc::unwrap_or_clone(command) else { return None };
         Some((connection, transaction))
     }
@@ -72,6 +81,7 @@ impl Proposer {
     }
 
     pub(super) fn propose(&mut self, connection: Connection, command: Command) {
+        self.pending_bytes += command.weight();
         self.pending.push_back((connection, Arc::new(command)));
     }
 
@@ -128,6 +138,7 @@ impl Proposer {
 
         self.stalled = 0;
         self.retries = 0;
+        self.pending_bytes -= command.weight();
         Some(connection)
     }
 

@@ -35,7 +35,11 @@ impl State {
         if self.stored_bytes() + command.weight() <= quota {
             return None;
         }
+        self.refuse_growth(command, quota)
+    }
 
+    /// The reply to a command that does not fit into `quota`; `None` if it adds no data.
+    pub(super) fn refuse_growth(&self, command: &Command, quota: u64) -> Option<Applied> {
         let error = lock::Error::QuotaExceeded;
         match command {
             Command::Write { caller, operation } => {

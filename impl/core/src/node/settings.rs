@@ -53,7 +53,8 @@ impl Node {
             Some(quota) => quota.is_default,
             None => self.config.is_new_cluster,
         };
-        let bytes = self.config.default_quota_bytes?;
+        // An election must not refuse a write that the previous leader would have taken.
+        let bytes = self.config.default_quota_bytes?.max(self.state.quota().unwrap_or(0));
         takes_default.then_some(Quota { bytes, is_default: true })
     }
 

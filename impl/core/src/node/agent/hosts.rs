@@ -37,7 +37,8 @@ pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogR
 }
 
 impl Agent {
-    /// Refuses an inventory that exceeds the quota, and proposes the part of it that fits. Returns `false` for any other command.
+    /// Refuses an inventory that exceeds the quota, and proposes the part of it that fits. Also refuses any command for which the
+    /// disks have no room. Returns whether it has refused.
     pub(super) fn refuse_growth(
         &mut self,
         connection: Connection,
@@ -45,8 +46,14 @@ impl Agent {
         host: &mut Host,
     ) -> bool {
         let Command::Catalog(transaction) = command else { return false };
-        let [Operation::SyncHost(inventory, stamp)] = &transaction.operations[..] else { return false };
-        let Some(Applied::Catalog(refused, _)) = host.state.quota_refusal(command) else { return false };
+        let disk_refusal = host.proposer.disk_refusal(host.state, command);
+        let [Operation::SyncHost(inventory, stamp)] = &transaction.operations[..] else {
+            let Some(Applied::Catalog(refused, _)) = disk_refusal else { return false };
+            host.reply(connection, CatalogReply::Executed(refused));
+            return true;
+        };
+        let refusal = host.state.quota_refusal(command).or(disk_refusal);
+        let Some(Applied::Catalog(refused, _)) = refusal else { return false };
 
         // Under another stamp, the records that this server has are not the ones to keep.
         let status = host.catalog.host_status(&inventory.node.name, &inventory.node.id);

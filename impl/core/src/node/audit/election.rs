@@ -55,6 +55,7 @@ impl Node {
     /// Whether a message asks for a vote that this node does not give yet.
     pub(in crate::node) fn abstains_from(&self, sender: NodeId, message: &LogMessage) -> bool {
         match message {
+            _ if self.is_full() => true,
             paxos::Message::PreVote { .. } | paxos::Message::Prepare { .. } => !self.may_elect(sender),
             paxos::Message::TimeoutNow { .. } => !self.may_elect(self.id()),
             paxos::Message::Accept { .. } | paxos::Message::Probe { .. } => !self.may_follow(),
@@ -67,7 +68,7 @@ impl Node {
         let would_campaign =
             kind == TimerKind::Election && self.has_vote() && self.replica.standing() != ReplicaRole::Leader;
 
-        if would_campaign && !self.may_elect(self.id()) {
+        if would_campaign && (self.is_full() || !self.may_elect(self.id())) {
             self.replica.abstain(&mut self.from_log);
         } else {
             self.replica.handle(Input::Timer(kind), &mut self.from_log);

@@ -86,6 +86,15 @@ impl Node {
         Some(PeerHealth { votes: has_vote && fault.is_none(), differs: contact.differs, fault })
     }
 
+    pub(super) fn connected_peers(&self) -> Vec<NodeId> {
+        self.audit
+            .peers
+            .iter()
+            .filter(|(_, contact)| contact.format.is_some())
+            .map(|(peer, _)| *peer)
+            .collect()
+    }
+
     pub(super) fn is_audited(&self) -> bool {
         self.config.audit_nonce.is_some()
     }
@@ -181,7 +190,7 @@ impl Node {
     }
 
     /// The voters of this node's configuration.
-    fn voters(&self) -> impl Iterator<Item = NodeId> {
+    pub(super) fn voters(&self) -> impl Iterator<Item = NodeId> {
         self.replica.config().members().voters().map(|replica| self.cluster.node_of(replica))
     }
 }

@@ -13,7 +13,9 @@
 //! | `mod.rs` | entering a configuration, and the routing of Paxos messages |
 //! | `poll.rs` | nodes find each other's progress, and a node that has missed a stop entry catches up |
 //! | `plan.rs`, `requests.rs` | whether a change is safe now; carrying it out |
+//! | `listing.rs` | a node corrects its stored client address |
 
+mod listing;
 mod plan;
 mod poll;
 mod requests;
@@ -51,6 +53,9 @@ pub(super) struct Cluster {
     change: Option<Box<requests::Change>>,
     /// Whether this node was removed, and the cluster no longer needs it.
     is_released: bool,
+    /// Whether its stored client address has agreed with its settings since the start.
+    #[serde(default)]
+    is_listed: bool,
 }
 
 impl Cluster {

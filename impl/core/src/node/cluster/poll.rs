@@ -40,6 +40,7 @@ impl Node {
 
     /// Continues any catch-up, and polls the members while a request waits or a new configuration is not yet established.
     pub(in crate::node) fn tick_cluster(&mut self, effects: &mut Effects<Node>) {
+        self.update_client_address(effects);
         self.cluster.alerted.clear();
         self.expire_silent_source();
         self.continue_catch_up();

@@ -120,7 +120,12 @@ impl Node {
         self.cluster.change.as_ref().is_some_and(|change| change.connection.client != self.id())
     }
 
-    fn begin_change(&mut self, connection: Connection, edits: Vec<Edit>, effects: &mut Effects<Node>) {
+    pub(super) fn begin_change(
+        &mut self,
+        connection: Connection,
+        edits: Vec<Edit>,
+        effects: &mut Effects<Node>,
+    ) {
         let phase = Phase::Polling { since: self.now, goal: self.state.zxid() };
         self.cluster.change = Some(Box::new(Change { connection, edits, phase }));
         self.poll_members(effects);

@@ -56,13 +56,16 @@ fn an_upgraded_cluster_has_no_quota_until_one_is_set_and_then_keeps_it() {
 }
 
 #[test]
-fn the_default_quota_of_a_new_cluster_follows_its_leader() {
+fn the_default_quota_of_a_new_cluster_only_rises_with_its_leader() {
     let mut fleet = Fleet::with(3, |config| config.is_new_cluster = true);
     restart(&mut fleet, 2, |config| config.default_quota_bytes = Some(9000));
     assert_quota(&fleet, Some(9000));
 
     fleet.inner.config.is_new_cluster = false;
     restart(&mut fleet, 2, |config| config.default_quota_bytes = Some(20_000));
+    assert_quota(&fleet, Some(20_000));
+
+    restart(&mut fleet, 2, |config| config.default_quota_bytes = Some(9000));
     assert_quota(&fleet, Some(20_000));
 }
 

@@ -1,0 +1,42 @@
+//! The replacement of a disk stores the members' addresses. While they are still the first members, each keeps its client address as
+//! its own settings give it.
+
+use crate::node::Node;
+use crate::node::change::Edit;
+use crate::node::membership::Server;
+use quorate_machine::{Connection, Effects};
+
+/// Hosts by which a server may call itself, and which mean something else to a client.
+const LOCAL_HOSTS: [&str; 5] = ["0.0.0.0", "[::]", "127.0.0.1", "[::1]", "localhost"];
+
+impl Node {
+    /// Corrects this node's stored client address. That ends once the two have agreed, so an operator's later change stands.
+    pub(super) fn update_client_address(&mut self, effects: &mut Effects<Node>) {
+        let is_idle = self.is_ready() && self.cluster.change.is_none();
+        if !self.config.lists_members || self.cluster.is_listed || !is_idle {
+            return;
+        }
+
+        match self.address_correction() {
+            Some(edits) => self.begin_change(Connection { client: self.id(), number: 0 }, edits, effects),
+            None => self.cluster.is_listed = true,
+        }
+    }
+
+    fn address_correction(&self) -> Option<Vec<Edit>> {
+        let current = self.cluster.membership.as_ref()?;
+        let initial = self.cluster.initial.as_ref()?;
+        if current.next_node != initial.next_node || current.members.len() != initial.members.len() {
+            return None;
+        }
+
+        let stored = &current.by_node(self.id())?.server;
+        let (mut host, port) = initial.by_node(self.id())?.server.client_addr.as_ref()?.rsplit_once(':')?;
+        if LOCAL_HOSTS.contains(&host) {
+            (host, _) = stored.client_addr.as_ref()?.rsplit_once(':')?;
+        }
+
+        let wanted = Server { client_addr: Some(format!("{host}:{port}")), ..stored.clone() };
+        (wanted != *stored).then(|| vec![Edit::Expect(current.version), Edit::Put(wanted)])
+    }
+}
