@@ -141,6 +141,7 @@ async fn serve(proxy: &Arc<Proxy>, command_line: &CommandLine, mut watches: Join
         }
     };
     info!(proxy = %clients.local_addr()?, admin = %admin.local_addr()?, "listening");
+    quorate_net::systemd::notify_ready();
 
     let permits = Arc::new(Semaphore::new(max_connections as usize));
     let (stop_accepting, stopped) = oneshot::channel();

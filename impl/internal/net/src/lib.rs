@@ -13,5 +13,6 @@ pub mod log;
 pub mod metrics;
 #[cfg(feature = "probe")]
 pub mod probe;
+pub mod systemd;
 #[cfg(feature = "tls")]
 pub mod tls;

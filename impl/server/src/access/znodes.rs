@@ -2,7 +2,7 @@
 
 use super::Scope;
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct ZnodePolicy {
     pub(crate) has_opted_in: bool,
     /// Whether a ZooKeeper client needs neither credentials nor a certificate.

@@ -38,7 +38,8 @@ async fn stream_backup(State(engine): State<Handle>, uri: Uri) -> Reply {
     };
 
     let unix_time = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
-    let pieces = Backup { unix_time, server: engine.status().id, is_stale, state }.encode();
+    let generation = engine.links().generation();
+    let pieces = Backup { unix_time, server: engine.status().id, is_stale, generation, state }.encode();
     let body = axum::body::Body::new(Pieces { pieces, must_yield: false });
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], body).into_response())
 }
@@ -52,7 +53,7 @@ async fn confirm_up_to_date(engine: &Handle) -> Result<(), ApiError> {
 
     let reason = engine.not_ready_reason().unwrap_or_else(|| "the cluster did not answer".to_owned());
     Err(ApiError::unavailable(format!(
-        "no quorum confirms that this server is up to date: {reason}. If the quorum is lost for good, pass --stale"
+        "no quorum confirms that this server is up to date: {reason}. --stale takes this server's state as it is"
     )))
 }
 

@@ -2,6 +2,7 @@
 
 use super::import::Import;
 use super::lock;
+use super::recover::Recover;
 use super::seeding::{self, Target};
 use super::usage;
 use crate::admin;
@@ -51,6 +52,11 @@ pub(crate) enum Command {
     Snapshot(Box<Snapshot>),
     /// Write one server's data directory for a new cluster, from ZooKeeper's data
     Import(Box<Import>),
+    /// Resume a cluster that has lost its quorum for good, from the newest data of its servers
+    ///
+    /// Start every member first, even those that are quarantined or have lost their data. Then run this once, with the configuration
+    /// of any server. It shows what each server holds, and asks before it changes anything.
+    Recover(Box<Recover>),
     /// Run a command while holding a lock
     Lock(Box<lock::Arguments>),
     /// List or change the members of a running cluster
@@ -71,6 +77,7 @@ impl Command {
             Command::Agent(flags) => return super::agent::run(*flags).await,
             Command::Snapshot(command) => command.run().await?,
             Command::Import(import) => import.run()?,
+            Command::Recover(recover) => recover.run().await?,
             Command::Lock(arguments) => std::process::exit(lock::run(&arguments).await),
             Command::Member(arguments) => admin::members::run(arguments).await?,
             Command::Status(remote) => admin::status::run(&remote.for_probe()).await?,

@@ -4,6 +4,7 @@ mod agent;
 mod arguments;
 mod import;
 mod lock;
+mod recover;
 mod seeding;
 mod serve;
 mod usage;

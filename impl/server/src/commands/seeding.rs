@@ -10,10 +10,14 @@ use crate::storage::origin::{self, Generation, Origin};
 use crate::storage::{CONFIGURED_ID_BYTES, Identity, Storage};
 use anyhow::{Result, anyhow, bail};
 use quorate_core::node::{Seed, SeedError};
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
 use std::time::SystemTime;
 
 /// More entries than a cluster executes in a second.
 const JUMP_PER_SECOND: u64 = 1 << 20;
+
+pub(super) const DEFAULT_JUMP: u64 = 1 << 40;
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Flags {
@@ -21,14 +25,14 @@ pub(crate) struct Flags {
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     seed_id: Option<SeedId>,
     /// What is added to the last zxid, so that fencing tokens keep rising. A restore adds 2^20 more for each second of the backup's age
-    #[arg(long, value_name = "N", default_value_t = 1 << 40, value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_JUMP, value_parser = clap::value_parser!(u64).range(1..))]
     zxid_jump: u64,
     #[command(flatten)]
     server: CommandLine,
 }
 
-#[derive(Clone, Copy, Debug)]
-struct SeedId {
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct SeedId {
     unix_time: u64,
     nonce: u32,
     /// A part of the hash, so that a mismatch shows before anything is written.
@@ -43,14 +47,16 @@ fn parse_id(text: &str) -> Result<SeedId> {
 
 /// The server whose data directory is to be written.
 pub(crate) struct Target {
-    config: Config,
-    id: Option<SeedId>,
-    jump: u64,
+    pub(super) data_dir: PathBuf,
+    pub(super) identity: Identity,
+    pub(super) id: Option<SeedId>,
+    pub(super) jump: u64,
 }
 
 impl Target {
     pub(crate) fn new(flags: Flags) -> Result<Target> {
-        Ok(Target { config: Config::load(flags.server)?, id: flags.seed_id, jump: flags.zxid_jump })
+        let Config { data_dir, identity, .. } = Config::load(flags.server)?;
+        Ok(Target { data_dir, identity, id: flags.seed_id, jump: flags.zxid_jump })
     }
 
     /// Writes the data directory, and returns the command's output.
@@ -61,7 +67,24 @@ impl Target {
         backup: Option<&Backup>,
         build: impl FnOnce(u64) -> Result<Seed, SeedError>,
     ) -> Result<String> {
-        let Config { data_dir, mut identity, .. } = self.config;
+        let (SeedId { unix_time, nonce, check }, summary) = self.write(backup, build)?;
+
+        let mut report = format!("data directory: {}\n{summary}", self.data_dir.display());
+        if self.id.is_none() && self.identity.members.len() > 1 {
+            report += &format!(
+                "Repeat this for each other member, with --seed-id {unix_time:x}{nonce:08x}{check:08x}\n"
+            );
+        }
+        Ok(report)
+    }
+
+    /// Like [`Target::seed`]. Returns the id for the other servers, and a summary of the new cluster.
+    pub(super) fn write(
+        &self,
+        backup: Option<&Backup>,
+        build: impl FnOnce(u64) -> Result<Seed, SeedError>,
+    ) -> Result<(SeedId, String)> {
+        let mut identity = self.identity.clone();
         // The first server draws the time and the nonce. The others take them from its seed id, so
         // that all write the same state.
         let unix_time = match self.id {
@@ -91,26 +114,17 @@ impl Target {
             );
         }
 
-        // A backup does not tell the later generations apart, and a restore must not open what was closed.
-        let is_new_cluster = backup.is_none_or(|backup| backup.state.is_new_cluster());
-        let generation = if is_new_cluster { Generation::LATEST } else { Generation::First };
-        origin::record(&data_dir, &Origin { identity: identity.clone(), generation })?;
-        Storage::seed(&data_dir, &identity, &seed)?;
+        let generation = backup.map_or(Generation::LATEST, |backup| backup.generation);
+        origin::record(&self.data_dir, &Origin { identity: identity.clone(), generation })?;
+        Storage::seed(&self.data_dir, &identity, &seed)?;
 
-        let mut report = format!(
-            "data directory: {}\ncluster id: {:032x}\nnodes: {}\nnew zxid: {:#x}\n",
-            data_dir.display(),
+        let summary = format!(
+            "cluster id: {:032x}\nnodes: {}\nnew zxid: {:#x}\n",
             u128::from_be_bytes(identity.cluster),
             seed.state().tree().node_count(),
             seed.state().zxid().0
         );
-
-        if self.id.is_none() && identity.members.len() > 1 {
-            report += &format!(
-                "Repeat this for each other member, with --seed-id {unix_time:x}{nonce:08x}{check:08x}\n"
-            );
-        }
-        Ok(report)
+        Ok((SeedId { unix_time, nonce, check }, summary))
     }
 }
 

@@ -122,7 +122,7 @@ fn configure_port(settings: &mut peers::Settings, options: &Options, own_address
 
     settings.advertised = Address::new(host, own_address.port).context("advertise_addr")?;
     settings.listen = Some(listen.clone());
-    settings.secret = options.peer_secret_file.as_deref().map(read_secret).transpose()?;
+    settings.secrets = options.peer_secret_file.as_deref().map(read_secrets).transpose()?.unwrap_or_default();
     settings.is_insecure = options.insecure_peers;
 
     for member in &settings.members {
@@ -132,15 +132,25 @@ fn configure_port(settings: &mut peers::Settings, options: &Options, own_address
     Ok(())
 }
 
-/// Reads the secret that peers share, and refuses a short one.
-fn read_secret(path: &Path) -> Result<Secret> {
+/// Reads the one or two secrets that peers share, and refuses a short one.
+fn read_secrets(path: &Path) -> Result<Vec<Secret>> {
     let secret = &text::read_trimmed(path)?;
     if secret.len() < MIN_SECRET_BYTES {
         let path = path.display();
         let length = secret.len();
         bail!("{path}: expected a peer secret of at least {MIN_SECRET_BYTES} bytes, got {length}");
     }
-    Ok(Secret::new(secret))
+
+    // A line with spaces may be a comment, which anybody could guess.
+    let is_secret = |line: &&[u8]| line.len() >= MIN_SECRET_BYTES && line.iter().all(u8::is_ascii_graphic);
+    let mut secrets: Vec<&[u8]> = secret.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii).collect();
+    if secrets.len() != 2 || !secrets.iter().all(is_secret) {
+        secrets.clear();
+    }
+
+    // Earlier releases take the whole file for one secret.
+    secrets.push(secret);
+    Ok(secrets.into_iter().map(Secret::new).collect())
 }
 
 /// The cluster id for a new data directory. Hosts do not count, since each server may know them by other names, and itself as 0.0.0.0.

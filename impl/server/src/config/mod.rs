@@ -37,7 +37,7 @@ const MIN_TICK_MS: u32 = 10;
 const FRAME_BYTES: std::ops::RangeInclusive<u32> = 1024..=peers::MAX_FRAME_BYTES / 4;
 
 /// A valid configuration.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Config {
     pub(crate) data_dir: PathBuf,
     /// The identity of a new data directory.

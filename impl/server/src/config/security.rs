@@ -11,7 +11,7 @@ use quorate_net::address::Address;
 use rustls::pki_types::ServerName;
 use std::path::PathBuf;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Security {
     pub(crate) zk_tls_addr: Option<Address>,
     pub(crate) https_addr: Option<Address>,

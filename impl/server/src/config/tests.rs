@@ -90,7 +90,7 @@ fn a_peer_beyond_loopback_needs_a_secret_or_the_waiver() {
         let cfg = format!("dataDir=DIR\nserver.1=127.0.0.1:1:2\nserver.2={host}:1:2");
         let files = [("myid", "1"), ("zoo.cfg", cfg.as_str()), ("secret", "0123456789abcdef")];
         let with = |flags| {
-            load(&files, &format!("--zoo-cfg DIR/zoo.cfg {flags}")).map(|it| it.peers.secret.is_some())
+            load(&files, &format!("--zoo-cfg DIR/zoo.cfg {flags}")).map(|it| !it.peers.secrets.is_empty())
         };
         assert!(with("").unwrap_err().to_string().contains(&format!("{host}:1 is not on loopback")));
         assert_eq!(

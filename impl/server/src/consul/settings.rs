@@ -12,7 +12,7 @@ pub(super) const VERSION: &str = "1.7.3";
 /// The service that every server registers.
 pub(crate) const SERVER_SERVICE: &str = "consul";
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Settings {
     pub(crate) node: String,
     pub(crate) datacenter: String,

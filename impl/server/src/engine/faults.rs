@@ -3,12 +3,26 @@
 use crate::cluster::peers::PeerStatus;
 use quorate_core::node::Fault;
 
-/// The state of a quarantined server and its repair, in one line.
+/// The next step while no majority is known to serve.
+pub(crate) const WITHOUT_MAJORITY: &str = "Keep every data directory. Start each server that is down, even if it has lost its data. \
+     If no quorum returns, run `quorated recover` with the flags of any server";
+
+/// The next step for a quarantined server, once a majority is known to serve without it.
+pub(super) fn repair(has_diverged: bool) -> &'static str {
+    if has_diverged {
+        "A majority serves without it. `quorated recover` compares the histories; to keep the majority's, back this server up, \
+         move its data directory away, and start it with an empty one"
+    } else {
+        "A majority serves without it: stop it, move its data directory away, and start it with an empty one"
+    }
+}
+
+/// The state of a quarantined server, in one line.
 pub(crate) fn describe_fault(fault: Fault) -> &'static str {
     if fault == Fault::Diverged {
-        "quarantined: its history has diverged from the majority's; back it up before you empty its data directory"
+        "quarantined: its history has diverged from the majority's"
     } else {
-        "quarantined: its data directory has forgotten synced data; restart it with an empty one"
+        "quarantined: its data directory has forgotten synced data"
     }
 }
 
@@ -21,13 +35,13 @@ pub(crate) fn describe_peer(peer: &PeerStatus) -> Option<&'static str> {
     }
 }
 
-/// The reason why this server is quarantined, and what its operator should do.
+/// The reason why this server is quarantined.
 pub(super) fn explain_fault(fault: Fault, peers: &[PeerStatus]) -> String {
     let evidence = match fault {
         Fault::Diverged => {
             return "this server is quarantined, and neither votes nor serves: its history has diverged from that of a majority \
                     of the voters. It may hold the only copy of acknowledged writes, so back it up with `quorated snapshot save \
-                    --stale`. Then stop it, move its data directory away, and start it with an empty one"
+                    --stale`"
                 .to_owned();
         }
         Fault::Forgotten(witness) => match peers.iter().find(|peer| peer.node == witness) {
@@ -39,6 +53,6 @@ pub(super) fn explain_fault(fault: Fault, peers: &[PeerStatus]) -> String {
 
     format!(
         "this server is quarantined, and neither votes nor serves: its data directory has forgotten synced data ({evidence}). \
-         It may be an old copy, or truncated. Stop the server, move the directory away, and start it with an empty one"
+         It may be an old copy, or truncated"
     )
 }

@@ -22,6 +22,7 @@ mod status;
 mod vitals;
 mod work;
 
+pub(crate) use faults::WITHOUT_MAJORITY;
 pub(crate) use handle::{Command, Handle, keep_alive};
 pub(crate) use health::{Cause, Health, MemberHealth, PeerReport, Tolerance};
 pub(crate) use reads::Reads;
@@ -35,13 +36,14 @@ use periods::Period;
 use quorate_core::catalog::Member;
 use quorate_core::node::timed::Timers;
 use quorate_core::node::{
-    self, CatalogRequest, Durable, MembershipRequest, Message, Node, Probe, Request, Timer,
+    self, CatalogRequest, DiskSpace, Durable, MembershipRequest, Message, Node, Probe, Request, Timer,
 };
 use quorate_machine::{Driver, NodeId, RequestId};
 use recorder::Recorder;
 use report::Report;
 use std::time::{Duration, SystemTime};
 use tokio::sync::mpsc::{Receiver, UnboundedReceiver, UnboundedSender};
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 use tracing::{info, warn};
 use work::Work;
@@ -58,8 +60,6 @@ pub(crate) enum EngineError {
     Storage(#[from] StorageError),
     #[error("cannot start the storage thread")]
     Spawn(#[from] std::io::Error),
-    #[error("cannot draw a random number: {0}")]
-    Random(getrandom::Error),
     #[error("the storage thread has crashed, so the server stops")]
     StorageCrashed,
     #[error(
@@ -68,7 +68,7 @@ pub(crate) enum EngineError {
     UnreadableSnapshot,
     #[error(
         "the cluster knows this server by another data directory, so the server stops. If it was replaced, leave it \
-         stopped. Otherwise empty this directory, start with --join, and run `quorated member replace`"
+         stopped. Otherwise, if `quorated member list` shows a quorum, move this directory away, start with --join, and run `quorated member replace`"
     )]
     Superseded,
 }
@@ -107,6 +107,7 @@ pub(crate) struct Engine {
     election: Period,
     snapshot: Period,
     commits: Commits,
+    space: watch::Receiver<Option<DiskSpace>>,
     events: Receiver<Event>,
     report: Report,
     /// The time at which a server that is stopping gives up waiting.
@@ -120,8 +121,10 @@ pub(crate) struct Engine {
 impl Engine {
     /// Recovers the node, and replays its log.
     pub(crate) fn start(parts: Parts) -> Result<Engine, EngineError> {
-        let Parts { mut config, storage, durable, links, reads, events, member, probes, recorder } = parts;
-        config.audit_nonce = Some(getrandom::u64().map_err(EngineError::Random)?);
+        let Parts { mut config, mut storage, durable, links, reads, events, member, probes, recorder } =
+            parts;
+        let space = storage.watch_space();
+        config.disk_space = *space.borrow();
         let initial = MembershipRequest::Start(links.settings().initial(storage.identity()).into());
         let (disk, commits) = Disk::spawn(storage, recorder.as_ref().map(Recorder::file))?;
         let (handle, commands) = Handle::new(links.clone());
@@ -130,6 +133,7 @@ impl Engine {
         let mut status = Status { id: links.settings().own_id(), ..Status::default() };
         status.observe_members(&links);
         status.snapshot_slot = durable.log().snapshot_upto().0;
+        status.began_with_snapshot = status.snapshot_slot > 0;
 
         let mut outputs = Outputs {
             now,
@@ -159,6 +163,7 @@ impl Engine {
             election: Period::default(),
             snapshot: Period::default(),
             commits,
+            space,
             events,
             report: Report::default(),
             stop_by: None,
@@ -248,6 +253,11 @@ impl Engine {
         let clock = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
         self.request(Request::Clock(clock.as_millis() as u64));
         self.check_superseded()?;
+
+        let space = *self.space.borrow();
+        if let Some(space) = space.filter(|space| Some(*space) != self.outputs.status.disk.space) {
+            self.request(Request::DiskSpace(space));
+        }
 
         if let Some(input) = first {
             self.handle_input(input)?;

@@ -21,6 +21,7 @@ pub(super) struct Report {
     refusal: Condition,
     quota: Condition,
     faulty_peers: Condition,
+    has_notified: bool,
 }
 
 impl Report {
@@ -62,6 +63,11 @@ impl Report {
 
     /// Logs the conditions that last.
     pub(super) fn tick(&mut self, status: &Status, health: &Health, now: Instant) {
+        if !self.has_notified && health.not_ready_reason().is_none() {
+            self.has_notified = true;
+            quorate_net::systemd::notify_ready();
+        }
+
         if let Some(faults) = self.faulty_peers.update(list_faults(&health.peers), now) {
             warn!("{faults}");
         }
@@ -75,7 +81,10 @@ impl Report {
             warn!("{refusal}");
         }
 
-        let quota = health.problem.as_ref().filter(|problem| problem.cause == Cause::Quota);
+        let quota = health
+            .problem
+            .as_ref()
+            .filter(|problem| matches!(problem.cause, Cause::Quota | Cause::DiskSpace));
         if let Some(warning) = self.quota.update(quota.map(|problem| problem.text.clone()), now) {
             warn!("{warning}");
         }
@@ -86,7 +95,8 @@ impl Report {
 fn list_faults(peers: &[MemberHealth]) -> Option<String> {
     let describe = |peer: &MemberHealth| {
         let Problem { cause, text } = peer.problem.as_ref()?;
-        let is_fault = matches!(cause, Cause::Forgotten | Cause::Diverged | Cause::HungDisk);
+        let is_fault =
+            matches!(cause, Cause::Forgotten | Cause::Diverged | Cause::HungDisk | Cause::FullDisk);
         is_fault.then(|| format!("server {}: {text}", peer.id))
     };
     let faults: Vec<String> = peers.iter().filter_map(describe).collect();

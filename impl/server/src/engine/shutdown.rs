@@ -18,8 +18,9 @@ impl Engine {
 
         // These are the other voters. With this server, half of them make a quorum.
         let voters = self.outputs.links.status().into_iter().filter(|peer| peer.is_voter);
-        let (up, down): (Vec<_>, Vec<_>) =
-            voters.partition(|peer| peer.problem.is_none() && peer.health.is_none_or(|health| health.votes));
+        let (up, down): (Vec<_>, Vec<_>) = voters.partition(|peer| {
+            peer.problem.is_none() && !peer.disk.is_full && peer.health.is_none_or(|health| health.votes)
+        });
         if up.len() < down.len() {
             // Without a quorum nobody can take over.
             self.has_stopped = true;

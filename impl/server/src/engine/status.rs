@@ -1,8 +1,8 @@
 //! What the engine shows to the rest of the process.
 
-use crate::cluster::peers::Links;
+use crate::cluster::peers::{DiskStatus, Links};
 use crate::storage::DiskClock;
-use quorate_core::node::{Fault, Node, Vitals};
+use quorate_core::node::{DiskSpace, Fault, Node, Vitals};
 use quorate_core::paxos::ReplicaRole;
 use std::time::{Duration, Instant};
 
@@ -64,6 +64,10 @@ pub(crate) struct Status {
     pub(crate) data_bytes: u64,
     pub(crate) quota: Option<u64>,
     pub(crate) stored_bytes: u64,
+    pub(super) disk: DiskStatus,
+    /// The stored bytes for which a majority of the voters has room.
+    pub(super) disk_limit: Option<u64>,
+    pub(super) began_with_snapshot: bool,
     /// The sessions of the whole cluster.
     pub(crate) sessions: u64,
     /// The client connections of this server.
@@ -109,7 +113,7 @@ pub(crate) struct Status {
 impl Status {
     /// The metrics without labels: name, value and meaning. A name that ends in `_total` is a counter, and any other a gauge.
     #[rustfmt::skip]
-    pub(crate) fn scalars(&self) -> [(&'static str, u64, &'static str); 27] {
+    pub(crate) fn scalars(&self) -> [(&'static str, u64, &'static str); 30] {
         let has_diverged = self.fault == Some(Fault::Diverged);
         let has_forgotten = self.fault.is_some() && !has_diverged;
         [
@@ -132,6 +136,9 @@ impl Status {
             ("data_bytes", self.data_bytes, "The approximate size of the tree and the catalog."),
             ("quota_bytes", self.quota.unwrap_or(0), "The cluster's quota; 0 without one."),
             ("quota_used_bytes", self.stored_bytes, "The size that counts towards the quota."),
+            ("disk_quota_bytes", self.disk_limit.unwrap_or(0), "The size for which a majority of the disks has room; 0 if unknown."),
+            ("disk_room_bytes", self.disk.space.map_or(0, DiskSpace::limit), "The size for which this server's disk has room; 0 if unknown."),
+            ("disk_free_bytes", self.disk.space.map_or(0, |space| space.free), "The space beside the log and the snapshot; 0 if unknown."),
             ("sessions", self.sessions, "The sessions of the whole cluster."),
             ("expired_sessions_total", self.expired_sessions, "The sessions that this server expired as leader."),
             ("connections", self.connections, "The client connections of this server."),
@@ -141,6 +148,19 @@ impl Status {
             ("fsyncs_total", self.fsyncs, "The syncs of files and directories."),
             ("written_bytes_total", self.written_bytes, "The bytes written to the log and to snapshots."),
         ]
+    }
+
+    /// Whether this is a voter on which no quorum can count. It passes no probe, or a rolling restart would go on to the next server.
+    pub(crate) fn lacks_vote(&self) -> bool {
+        self.is_voter && (!self.is_admitted || self.disk.is_full)
+    }
+
+    /// Whether `ruok` succeeds. The servers of a restored cluster get their votes only together, and may be started one by one.
+    pub(crate) fn is_ok(&self) -> bool {
+        let is_refused = self.refused_by.is_some() || self.awaits_replacement || self.fault.is_some();
+        let is_first_start =
+            (self.began_with_snapshot || self.is_standalone) && !self.is_admitted && !is_refused;
+        !self.lacks_vote() || is_first_start
     }
 
     pub(super) fn observe_members(&mut self, links: &Links) {
@@ -192,6 +212,8 @@ impl Status {
         self.ephemerals = state.tree().ephemeral_count() as u64;
         self.data_bytes = state.weight();
         self.quota = state.quota();
+        self.disk = DiskStatus::of(node.id(), node);
+        self.disk_limit = node.disk_limit();
         self.stored_bytes = state.stored_bytes();
         self.sessions = state.tree().session_count() as u64;
         self.pending_syncs = node.pending_syncs() as u64;

@@ -2,8 +2,8 @@
 
 use super::clock::DiskClock;
 use super::directory::{Directory, File, Source, SystemDirectory};
-use super::error::{Problem, StorageError};
-use super::format::{self, BATCH_HEADER, BatchBuffer, CUT_PREFIX, Header, Name};
+use super::error::{Problem, StorageError, is_full};
+use super::format::{self, BATCH_HEADER, BatchBuffer, CUT_PREFIX, Header, Name, RESERVE};
 use super::reader::End;
 use std::fmt::Display;
 use std::io::{self, Read, SeekFrom};
@@ -99,6 +99,17 @@ impl Disk {
         result.map_err(|error| self.error(name, Problem::Io(action, error)))
     }
 
+    /// Repeats a call that finds the disk full, if there is a reserve to give up. A sync must never be repeated.
+    fn with_reserve<T>(&self, mut call: impl FnMut() -> io::Result<T>) -> io::Result<T> {
+        match call() {
+            Err(error) if is_full(&error) && self.directory.remove(RESERVE).is_ok() => {
+                tracing::warn!(dir = %self.path.display(), "the disk is full; using the reserve");
+                call()
+            }
+            result => result,
+        }
+    }
+
     pub(super) fn random(&self) -> Result<u64, StorageError> {
         self.with_context("", "draw a random number", self.directory.random())
     }
@@ -135,9 +146,14 @@ impl Disk {
         // A repeated recovery chooses the same name, and another torn batch with this number does not.
         let name =
             format!("{CUT_PREFIX}{:010}-{:.8}", end.next_batch, blake3::hash(&bytes).to_hex().as_str());
-        let mut copy = self.with_context(&name, "create the file", self.directory.create(&name))?;
+        let mut copy =
+            self.with_context(&name, "create the file", self.with_reserve(|| self.directory.create(&name)))?;
         self.stats.bytes_written += end.torn;
-        self.with_context(&name, "write", copy.write_at(0, &bytes))?;
+        let written = self.with_reserve(|| copy.write_at(0, &bytes));
+        if written.as_ref().is_err_and(is_full) {
+            let _ = self.directory.remove(&name);
+        }
+        self.with_context(&name, "write", written)?;
 
         self.stats.syncs += 1;
         self.with_context(&name, "sync", copy.sync())?;
@@ -149,7 +165,11 @@ impl Disk {
     pub(super) fn create(&mut self, header: Header) -> Result<Appender, StorageError> {
         let name = Name::Temporary(header.kind);
         let bytes = header.encode();
-        let file = self.with_context(name, "create the file", self.directory.create(&name.to_string()))?;
+        let file = self.with_context(
+            name,
+            "create the file",
+            self.with_reserve(|| self.directory.create(&name.to_string())),
+        )?;
 
         let next_batch = header.first_batch;
         let end = bytes.len() as u64;
@@ -190,7 +210,11 @@ impl Disk {
         bytes: &[u8],
     ) -> Result<(), StorageError> {
         self.stats.bytes_written += bytes.len() as u64;
-        self.with_context(file.name, "write", self.clock.time(|| file.file.write_at(offset, bytes)))
+        self.with_context(
+            file.name,
+            "write",
+            self.clock.time(|| self.with_reserve(|| file.file.write_at(offset, bytes))),
+        )
     }
 
     /// Writes the batch, and empties its buffer.

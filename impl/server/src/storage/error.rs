@@ -16,10 +16,18 @@ impl StorageError {
         StorageError { path: path.to_owned(), problem }
     }
 
+    pub(crate) fn is_full(&self) -> bool {
+        matches!(&self.problem, Problem::Io(_, error) if is_full(error))
+    }
+
     /// Whether the directory has lost some of its data.
     pub(crate) fn is_damage(&self) -> bool {
         matches!(self.problem, Problem::Damaged { .. } | Problem::Missing(_) | Problem::Foreign)
     }
+}
+
+pub(super) fn is_full(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
 
 #[derive(Debug, thiserror::Error)]

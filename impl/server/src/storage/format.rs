@@ -47,6 +47,10 @@ pub(crate) const CONFIGURED_ID_BYTES: usize = 8;
 
 /// Begins the name of a file with the bytes that recovery has cut from the log.
 pub(super) const CUT_PREFIX: &str = "cut-batch-";
+/// A file without contents, which is deleted when the disk is full.
+pub(super) const RESERVE: &str = ".reserve";
+/// Begins the name of a subdirectory with files that were replaced.
+pub(super) const ASIDE_PREFIX: &str = "aside-";
 
 /// The bytes of a file header that every version has.
 const PREAMBLE: usize = 16;

@@ -9,6 +9,8 @@
 //! | `snapshot-N` | the chunks of one snapshot |
 //! | `*.tmp` | one of those while it is written. Recovery deletes it |
 //! | `cut-batch-N-HASH` | the bytes that a recovery has cut. Nothing reads or deletes it |
+//! | `.reserve` | space that is given up when the disk is full |
+//! | `aside-TIME/` | the files that `replace.rs` has replaced. Nothing reads or deletes them |
 //!
 //! # Rules for writing
 //!
@@ -42,7 +44,9 @@ mod format;
 pub(crate) mod origin;
 mod reader;
 mod recover;
+pub(crate) mod replace;
 mod seed;
+mod space;
 #[cfg(test)]
 mod tests;
 mod upkeep;
@@ -60,6 +64,7 @@ use quorate_core::node::{Checkpoint, Durable, Node, Write};
 use quorate_core::paxos::{self, Slot};
 use quorate_machine::{Machine, NodeId};
 use recover::{Recovered, Tail};
+use space::Gauge;
 use std::path::Path;
 use std::time::Instant;
 
@@ -123,6 +128,7 @@ pub(crate) struct Storage {
     seal_at: Option<Instant>,
     /// When all files were last seen in the directory.
     inspected_at: Instant,
+    gauge: Option<Gauge>,
 }
 
 /// The lock on a new data directory, which is held until this is dropped.
@@ -184,8 +190,8 @@ impl Storage {
         Ok(stored.map(|stored| (stored, durable)))
     }
 
-    /// Reads the directory of any stopped server, and changes nothing. Returns that server's id, and what it would recover.
-    pub(crate) fn read(dir: &Path) -> Result<(u64, Durable), StorageError> {
+    /// Reads the directory of any stopped server, and changes nothing. Returns that server's identity, and what it would recover.
+    pub(crate) fn read(dir: &Path) -> Result<(Identity, Durable), StorageError> {
         let disk = Disk::lock_existing(dir)?;
         if !Storage::exists(dir) {
             return Err(disk.error("", Problem::NoLog));
@@ -198,7 +204,7 @@ impl Storage {
             let file = disk.path(header.name());
             tracing::warn!(file = %file.display(), offset = end.offset, "ignoring an incomplete last batch");
         }
-        Ok((identity.server_id(), recovered.durable))
+        Ok((identity, recovered.durable))
     }
 
     /// Locks the directory, creates it if it is new, and returns what it holds. All of that is durable.
@@ -252,6 +258,7 @@ impl Storage {
             has_failed: false,
             seal_at: None,
             inspected_at: Instant::now(),
+            gauge: None,
         };
         storage.seal()?;
         Ok((storage, durable))
@@ -284,7 +291,9 @@ impl Storage {
                 storage.add(write)?;
             }
             storage.sync_snapshot_if_due()?;
-            storage.commit()
+            storage.commit()?;
+            storage.measure_if_due();
+            Ok(())
         })
     }
 
@@ -406,7 +415,7 @@ impl Storage {
         let is_small = self.batch.len() < self.tuning.large_batch;
         self.disk.append(&mut self.segment, &mut self.batch)?;
         // Zeros ahead of the log speed up later syncs, which pays only for small batches.
-        if is_small {
+        if is_small && !self.gauge.as_ref().is_some_and(Gauge::is_nearly_full) {
             self.disk.preallocate(&mut self.segment, self.tuning.preallocate)?;
         }
 
@@ -488,12 +497,16 @@ fn create(
 fn resume(disk: &mut Disk, tail: Tail) -> Result<Appender, StorageError> {
     let Tail { header, end, unsealed } = tail;
     if end.torn > 0 {
-        let copy = disk.keep_aside(header.name(), end)?;
+        let copy = match disk.keep_aside(header.name(), end) {
+            // The torn batch may hold the only space that is left.
+            Err(error) if error.is_full() => "no file, because the disk is full".to_owned(),
+            copy => copy?.display().to_string(),
+        };
         tracing::warn!(
             file = %disk.path(header.name()).display(),
             offset = end.offset,
             bytes = end.torn,
-            kept_in = %copy.display(),
+            kept_in = %copy,
             "cutting the last batch of the log, which is incomplete; a crash during a write causes this"
         );
     }

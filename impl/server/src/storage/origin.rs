@@ -5,13 +5,14 @@
 
 use super::{Identity, Storage};
 use anyhow::{Context, Result};
+use serde::{Deserialize, Serialize};
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 /// Each generation has the defaults of the one before, and more.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Serialize, Deserialize)]
 pub(crate) enum Generation {
     /// Releases up to 0.1.2.
     #[default]
@@ -27,6 +28,10 @@ const MARKERS: [(Generation, &str, &str); 2] = [
     (Generation::Format2, "origin.toml", "first_format = 2"),
     (Generation::Strict, "strict.toml", "strict = true"),
 ];
+
+pub(super) fn is_marker(name: &str) -> bool {
+    MARKERS.iter().any(|(_, marker, _)| *marker == name)
+}
 
 impl Generation {
     pub(crate) const LATEST: Generation = Generation::Strict;

@@ -5,8 +5,8 @@ use super::directory::Source;
 use super::disk::Disk;
 use super::error::{Problem, StorageError};
 use super::format::{
-    BATCH_HEADER, CONFIGURED_ID_BYTES, CUT_PREFIX, FILE_HEADER, Header, Kind, Manifest, Name, Owner,
-    Supplement,
+    ASIDE_PREFIX, BATCH_HEADER, CONFIGURED_ID_BYTES, CUT_PREFIX, FILE_HEADER, Header, Kind, Manifest, Name,
+    Owner, Supplement,
 };
 use super::reader::{Batch, End, Reader, decode};
 use quorate_core::node::{Durable, Node, Write};
@@ -100,7 +100,7 @@ pub(super) fn identity(disk: &Disk) -> Result<Identity, StorageError> {
 }
 
 /// Whether a log that ends in the segment `newest` does not need this file.
-fn is_obsolete(name: Name, newest: &Header) -> bool {
+pub(super) fn is_obsolete(name: Name, newest: &Header) -> bool {
     match name {
         Name::Final(Kind::Manifest, _) => false,
         Name::Final(Kind::Segment, number) => number < newest.base,
@@ -131,6 +131,7 @@ fn is_tolerated(name: &str) -> bool {
     ["myid", "initialize", "lost+found", "conf"].contains(&name)
         || name.starts_with('.')
         || name.starts_with(CUT_PREFIX)
+        || name.starts_with(ASIDE_PREFIX)
         || [".cfg", ".toml", ".pid", ".log"].iter().any(|ending| name.ends_with(ending))
 }
 

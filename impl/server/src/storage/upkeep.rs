@@ -1,10 +1,12 @@
-//! The work between commits: sealing a log that has paused, and noticing deleted files.
+//! The work between commits: sealing a log that has paused, noticing deleted files, and measuring the space.
 
 use super::format::{Header, Kind, Name};
+use super::space::Gauge;
 use super::{Storage, StorageError};
-use quorate_core::node::Write;
+use quorate_core::node::{DiskSpace, Write};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
+use tokio::sync::watch;
 
 /// A log is sealed after this long without a batch. Under load, each sync makes the evidence for the previous one durable.
 const SEAL_AFTER: Duration = Duration::from_millis(750);
@@ -38,6 +40,27 @@ impl Storage {
         }
     }
 
+    /// Begins to measure the space, and to keep a reserve.
+    pub(crate) fn watch_space(&mut self) -> watch::Receiver<Option<DiskSpace>> {
+        let space = self.gauge.insert(Gauge::new(self.disk.path(""))).space.subscribe();
+        self.measure();
+        space
+    }
+
+    fn measure(&mut self) {
+        if let Some(gauge) = &mut self.gauge {
+            gauge.refill_reserve();
+            gauge.measure(self.segment.header(), self.disk.stats().bytes_written);
+        }
+    }
+
+    pub(super) fn measure_if_due(&mut self) {
+        let written = self.disk.stats().bytes_written;
+        if self.gauge.as_ref().is_some_and(|gauge| gauge.is_due(self.segment.header(), written)) {
+            self.measure();
+        }
+    }
+
     /// Does the work that is due.
     pub(super) fn maintain(&mut self, now: Instant) -> Result<(), StorageError> {
         let has_paused = self.seal_at.is_some_and(|seal_at| now >= seal_at);
@@ -49,6 +72,7 @@ impl Storage {
         self.unless_failed(|storage| {
             // The inspection comes first, because a seal would put a manifest into an emptied directory.
             storage.inspect()?;
+            storage.measure();
             if has_paused { storage.seal_marked() } else { Ok(()) }
         })
     }

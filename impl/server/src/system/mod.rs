@@ -2,5 +2,6 @@
 
 pub(crate) mod files;
 pub(crate) mod paths;
+pub(crate) mod process;
 pub(crate) mod text;
 pub(crate) mod tls;

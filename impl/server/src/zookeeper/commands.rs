@@ -136,7 +136,7 @@ async fn run(command: &str, port: &Port) -> Option<Value> {
         "environment" => ENVIRONMENT.into_iter().collect(),
         "zabstate" => protocol_state(port, &status),
         "is_read_only" if status.is_read_only => json!({"read_only": true}),
-        _ if !status.is_ready => return None,
+        _ if !status.is_ready || status.lacks_vote() => return None,
         "is_read_only" => json!({"read_only": false}),
         "configuration" => configuration(port, &status),
         "connections" => connections(port, true),

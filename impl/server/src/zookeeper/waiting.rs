@@ -1,4 +1,4 @@
-//! The ZooKeeper port of a server that has no cluster yet. It answers four-letter words, and closes other connections.
+//! The ZooKeeper port of a server that waits to start. It answers four-letter words, and closes other connections.
 
 use super::words;
 use crate::engine::Status;
@@ -12,12 +12,19 @@ use tokio::net::{TcpListener, TcpStream};
 /// The longest life of a connection.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-pub(crate) async fn serve(mut listener: TcpListener, acceptor: Acceptor, allowed: Vec<String>, files: Files) {
+/// `is_founding` says whether the server waits for a new cluster, and so is not missing from any quorum.
+pub(crate) async fn serve(
+    mut listener: TcpListener,
+    acceptor: Acceptor,
+    allowed: Vec<String>,
+    files: Files,
+    is_founding: impl Fn() -> bool,
+) {
     loop {
         let (stream, _) = axum::serve::Listener::accept(&mut listener).await;
         let Some(file) = files.take() else { continue };
 
-        let answer = answer(stream, acceptor.clone(), allowed.clone());
+        let answer = answer(stream, acceptor.clone(), allowed.clone(), is_founding());
         tokio::spawn(async move {
             let _ = tokio::time::timeout(TIMEOUT, answer).await;
             drop(file);
@@ -25,13 +32,20 @@ pub(crate) async fn serve(mut listener: TcpListener, acceptor: Acceptor, allowed
     }
 }
 
-async fn answer(stream: TcpStream, acceptor: Acceptor, allowed: Vec<String>) -> io::Result<()> {
+async fn answer(
+    stream: TcpStream,
+    acceptor: Acceptor,
+    allowed: Vec<String>,
+    is_founding: bool,
+) -> io::Result<()> {
     let mut stream = acceptor.accept(stream).await?;
     let mut prefix = [0; 4];
     stream.read_exact(&mut prefix).await?;
 
+    let mut status = Status::default();
+    status.is_voter = !is_founding;
     if let Some(word) = words::known(prefix)
-        && let Some(answer) = words::basic_answer(word, &allowed, &Status::default())
+        && let Some(answer) = words::basic_answer(word, &allowed, &status)
     {
         stream.write_all(answer.as_bytes()).await?;
     }

@@ -39,12 +39,13 @@ pub(super) fn basic_answer(word: &str, allowed: &[String], status: &Status) -> O
         _ if UNSUPPORTED.contains(&word) => {
             format!("{word} is not executed because quorated does not support it.\n")
         }
+        "ruok" if !status.is_ok() => format!("{NOT_SERVING}\n"),
         "ruok" => "imok".to_owned(),
         "isro" if status.is_read_only => "ro".to_owned(),
-        "isro" if status.is_ready => "rw".to_owned(),
+        "isro" if status.is_ready && !status.lacks_vote() => "rw".to_owned(),
         "isro" => "null".to_owned(),
         "envi" => environment(),
-        _ if !status.is_ready => format!("{NOT_SERVING}\n"),
+        _ if !status.is_ready || status.lacks_vote() => format!("{NOT_SERVING}\n"),
         _ => return None,
     })
 }

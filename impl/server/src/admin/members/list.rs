@@ -2,7 +2,7 @@
 
 use super::{DEADLINE, PATH};
 use crate::admin::reply::{ApiError, Reply, json};
-use crate::engine::{Handle, MemberHealth, Tolerance};
+use crate::engine::{Handle, MemberHealth, Tolerance, WITHOUT_MAJORITY};
 use crate::http::Remote;
 use axum::extract::State;
 use axum::http::Method;
@@ -102,7 +102,13 @@ pub(super) async fn run(remote: &Remote) -> anyhow::Result<String> {
     let mut output = format_table(&table);
     output += &format!("configuration {configuration}: {}\n", describe_fault_tolerance(&members));
     if let Some(problem) = problem {
+        let problem = problem.trim_end_matches(WITHOUT_MAJORITY).trim_end();
         output += &format!("this list may be outdated: {problem}\n");
+    }
+
+    let voters = members.iter().filter(|member| member.voter);
+    if voters.clone().filter(|voter| voter.votes == Some(false)).count() * 2 >= voters.count() {
+        output += &format!("next step: {WITHOUT_MAJORITY}\n");
     }
     Ok(output)
 }

@@ -89,6 +89,13 @@ impl Founder {
         self.answers.insert(member, answer);
     }
 
+    /// Whether a member is known to have data.
+    pub(crate) fn has_found_data(&self) -> bool {
+        self.answers
+            .values()
+            .any(|answer| matches!(answer, Answer::Founded { is_blank: false, .. } | Answer::Changed { .. }))
+    }
+
     /// From here on, a quorum may found a cluster without the unreachable members.
     pub(crate) fn stop_waiting_for_all(&mut self) {
         self.has_waited = true;
@@ -201,7 +208,7 @@ impl Founder {
         }
         Decision::Wait(format!(
             "founding no cluster, because servers {holders:?} have one. This empty server enters it once {needed} of its voters \
-             answer with their data; if that data is lost, restore a backup"
+             answer with their data; if that data is lost, run `quorated recover` with the flags of any server"
         ))
     }
 

@@ -3,8 +3,9 @@
 use super::connection::{Inbox, LinkError, Silence};
 use super::frame::KEEPALIVE;
 use super::handshake;
-use super::hello::Lane;
-use super::links::{Event, Links};
+use super::hello::{Flag, Hello, Lane};
+use super::links::{Event, Link, Links};
+use super::operator::Operators;
 use super::throttle::Throttle;
 use crate::system::files::peer_handshakes;
 use crate::system::tls::Stream;
@@ -13,20 +14,24 @@ use std::collections::{BTreeMap, VecDeque};
 use std::convert::Infallible;
 use std::io::ErrorKind;
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::Sender;
 use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::{Instant, timeout_at};
 use tracing::{debug, warn};
 
 /// The pause after a failure to accept, such as a lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+/// An address that is silent for this long does not answer. The caller gets no keepalives meanwhile.
+const CALL_BACK_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A connection after its handshake.
 struct Inbound {
-    from: NodeId,
-    id: u64,
+    link: Arc<Link>,
+    process: Option<u64>,
     lane: Lane,
     stream: Stream,
     inbox: Inbox,
@@ -44,13 +49,13 @@ struct Connections {
 
 /// Accepts connections forever. Each makes its handshake in a task of its own, and then gets a
 /// reader.
-pub(super) async fn run(listener: TcpListener, links: Links, events: Sender<Event>) {
+pub(super) async fn run(listener: TcpListener, links: Links, events: Sender<Event>, operators: Operators) {
     let mut connections = Connections::default();
     loop {
         tokio::select! {
             accepted = listener.accept() => match accepted {
                 Ok((stream, address)) => {
-                    connections.start_handshake(stream, address.ip(), links.clone());
+                    connections.start_handshake(stream, address.ip(), links.clone(), operators.clone());
                     // An aborted handshake closes its socket when it next runs.
                     tokio::task::yield_now().await;
                 }
@@ -71,8 +76,8 @@ pub(super) async fn run(listener: TcpListener, links: Links, events: Sender<Even
 impl Connections {
     /// Spawns a handshake. Beyond [`peer_handshakes`] it aborts the oldest, so that idle connections
     /// cannot lock a peer out.
-    fn start_handshake(&mut self, stream: TcpStream, ip: IpAddr, links: Links) {
-        let handshake = self.handshakes.spawn(async move { (ip, admit(stream, links).await) });
+    fn start_handshake(&mut self, stream: TcpStream, ip: IpAddr, links: Links, operators: Operators) {
+        let handshake = self.handshakes.spawn(async move { (ip, admit(stream, links, operators).await) });
         self.unfinished.retain(|earlier| !earlier.is_finished());
         self.unfinished.push_back(handshake);
 
@@ -85,7 +90,7 @@ impl Connections {
 
     /// Spawns the reader of a connection, in place of that for the same peer and lane.
     fn start_reader(&mut self, inbound: Inbound, events: Sender<Event>) {
-        let key = (inbound.from, inbound.lane);
+        let key = (inbound.link.node, inbound.lane);
         let reader = tokio::spawn(inbound.read(events)).abort_handle();
 
         // A peer dials again only after it has given its last connection up.
@@ -111,21 +116,56 @@ impl Connections {
 }
 
 /// Makes the handshake, and identifies the peer.
-async fn admit(stream: TcpStream, links: Links) -> Result<Inbound, LinkError> {
+async fn admit(stream: TcpStream, links: Links, operators: Operators) -> Result<Inbound, LinkError> {
     let settings = links.settings();
     let mut stream = settings.tls.accept(stream).await?;
-    // The hello's addressee and lane are placeholders, which the handshake takes from the dialer.
-    let (hello, inbox) =
-        handshake::accept(&mut stream, settings.secret.as_ref(), links.hello(0, Lane::Control)).await?;
+    let answer = |theirs: &Hello| {
+        let is_clone = links.claimed_by(theirs).is_some_and(|link| !link.admits(theirs.terms.process()));
+        let ours = links.hello(theirs.from, theirs.lane);
+        Some(Hello { terms: ours.terms.with_flag(Flag::RefusesClone, is_clone), ..ours })
+    };
+    let (hello, inbox) = handshake::accept(&mut stream, &settings.secrets, answer).await?;
     if hello.is_joining() {
         // A joining server only wanted this server's hello.
+        operators.offer(&hello, stream);
         return Err(LinkError::Closed);
+    }
+
+    // Nothing is learned from a clone, not even its membership.
+    let process = hello.terms.process();
+    if let Some(link) = links.claimed_by(&hello) {
+        call_back(&link).await;
+        require_member(&link, process)?;
     }
 
     let link = links.register_peer(&hello)?;
     // The peer is evidently up, so this server's own dialer can skip its backoff.
     link.outbox(hello.lane).redial.notify_one();
-    Ok(Inbound { from: link.node, id: link.id, lane: hello.lane, stream, inbox })
+    Ok(Inbound { link, process, lane: hello.lane, stream, inbox })
+}
+
+/// Waits for an attempt to reach the peer at its address, unless it answers there already.
+async fn call_back(link: &Link) {
+    let mut callers = link.callers.subscribe();
+    let deadline = Instant::now() + CALL_BACK_TIMEOUT;
+
+    // The first attempt that ends may have begun before the call.
+    for _ in 0..2 {
+        if !callers.borrow().is_reached() {
+            link.outbox(Lane::Control).redial.notify_one();
+            let _ = timeout_at(deadline, callers.changed()).await;
+        }
+    }
+}
+
+fn require_member(link: &Link, process: Option<u64>) -> Result<(), LinkError> {
+    if link.admits(process) {
+        return Ok(());
+    }
+    Err(LinkError::refused(format!(
+        "it claims to be server {}, but another process has answered at that server's address",
+        link.id
+    )))
 }
 
 impl Inbound {
@@ -134,13 +174,13 @@ impl Inbound {
     async fn read(mut self, events: Sender<Event>) {
         match self.pump(&events).await {
             Err(error @ LinkError::Frame(_)) => {
-                warn!(peer = self.id, "dropped the connection of a peer: {error}")
+                warn!(peer = self.link.id, "dropped the connection of a peer: {error}")
             }
-            Err(error) => debug!(peer = self.id, "the connection of a peer has ended: {error}"),
+            Err(error) => debug!(peer = self.link.id, "the connection of a peer has ended: {error}"),
         }
 
         if self.lane == Lane::Control {
-            let _ = events.send(Event::Lost(self.from)).await;
+            let _ = events.send(Event::Lost(self.link.node)).await;
         }
     }
 
@@ -151,7 +191,11 @@ impl Inbound {
         let read = async {
             loop {
                 let messages = self.inbox.messages(&mut reader, &silence).await?;
-                events.send(Event::Messages(self.from, messages)).await.map_err(|_| LinkError::Closed)?;
+                require_member(&self.link, self.process)?;
+                events
+                    .send(Event::Messages(self.link.node, messages))
+                    .await
+                    .map_err(|_| LinkError::Closed)?;
             }
         };
 

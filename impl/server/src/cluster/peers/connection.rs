@@ -33,6 +33,8 @@ pub(super) enum LinkError {
     SlowHandshake,
     #[error("the other side does not speak quorated's peer protocol")]
     Foreign,
+    #[error("handshake refused: the peer secrets differ")]
+    WrongSecret,
     #[error("handshake refused: {0}")]
     Refused(Refusal),
 }

@@ -3,16 +3,18 @@
 use super::connection::{Inbox, LinkError, Silence};
 use super::frame::FrameError;
 use super::handshake;
-use super::hello::{Hello, Lane};
+use super::hello::{Flag, Hello, Lane};
 use super::links::{Event, Link, Links};
 use super::outbox::Outbox;
-use super::settings::Settings;
+use super::settings::{Secret, Settings};
 use super::throttle::Throttle;
 use crate::system::tls::Stream;
+use quorate_core::node::Callers;
 use quorate_net::address::Address;
 use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
@@ -54,7 +56,7 @@ struct Dialer {
 
 /// A connection after its handshake.
 pub(super) struct Outbound {
-    stream: Stream,
+    pub(super) stream: Stream,
     inbox: Inbox,
     pub(super) theirs: Hello,
 }
@@ -131,6 +133,7 @@ impl Dialer {
 
         self.link.outbox(self.lane).close(reasons.join("; "));
         if self.is_reported() {
+            self.link.callers.send_modify(Callers::lost);
             let _ = self.events.send(Event::Lost(self.link.node)).await;
         }
     }
@@ -158,25 +161,53 @@ impl Dialer {
                           with an empty directory and --join";
             return Err(LinkError::refused(reason));
         }
+
+        let terms = &outbound.theirs.terms;
+        if self.is_reported() {
+            self.link.callers.send_modify(|callers| callers.reached(terms.process()));
+            self.link.reads_space.store(terms.process().is_some(), Ordering::Relaxed);
+        }
+        if terms.has_flag(Flag::RefusesClone) {
+            return Err(LinkError::refused(format!(
+                "another process has answered at the address of server {}, so this one is taken for a clone. To test a copy, \
+                 use `quorated snapshot save --data-dir` and `quorated snapshot restore`",
+                ours.from
+            )));
+        }
         Ok(outbound)
     }
 }
 
-/// Connects, and makes the handshake.
+/// Connects, and makes the handshake with the first secret that the other side knows.
 pub(super) async fn open(
     address: &Address,
     settings: &Settings,
     ours: &Hello,
 ) -> Result<Outbound, LinkError> {
-    let mut stream = settings.tls.dial(connect_to(address).await?, &address.host).await?;
-    let (theirs, inbox) = handshake::dial(&mut stream, settings.secret.as_ref(), ours).await?;
+    let mut secrets = settings.secrets.iter();
+    loop {
+        match open_with(secrets.next(), address, settings, ours).await {
+            Err(LinkError::WrongSecret) if !secrets.as_slice().is_empty() => {}
+            result => return result,
+        }
+    }
+}
+
+async fn open_with(
+    secret: Option<&Secret>,
+    address: &Address,
+    settings: &Settings,
+    ours: &Hello,
+) -> Result<Outbound, LinkError> {
+    let mut stream = settings.tls.dial(connect_to(address, settings).await?, &address.host).await?;
+    let (theirs, inbox) = handshake::dial(&mut stream, secret, ours).await?;
     Ok(Outbound { stream, inbox, theirs })
 }
 
 /// Resolves the host anew, and tries its addresses in turn. Fails with the error of the first.
-pub(super) async fn connect_to(address: &Address) -> io::Result<TcpStream> {
+pub(super) async fn connect_to(address: &Address, settings: &Settings) -> io::Result<TcpStream> {
     let mut first_error = None;
-    for address in address.resolve().await? {
+    for address in settings.resolver.resolve(address).await? {
         match timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await {
             Ok(Ok(stream)) => return Ok(stream),
             Ok(Err(error)) => first_error.get_or_insert(error),

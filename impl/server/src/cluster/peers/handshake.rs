@@ -23,7 +23,6 @@ const MAGIC: [u8; 8] = *b"quorated";
 /// Version 2 adds membership changes.
 const VERSIONS: (u16, u16) = (1, 2);
 const DEADLINE: Duration = Duration::from_secs(5);
-const WRONG_SECRET: &str = "the peer secrets differ";
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Greeting {
@@ -67,17 +66,26 @@ where
 }
 
 /// Answers on a connection that somebody else has opened. Returns that side's hello.
+///
+/// `answer` gives this side's hello, or `None` to close the connection. Its addressee and its lane are taken from the dialer.
 pub(super) async fn accept<S>(
     stream: &mut S,
-    secret: Option<&Secret>,
-    ours: Hello,
+    secrets: &[Secret],
+    answer: impl FnOnce(&Hello) -> Option<Hello>,
 ) -> Result<(Hello, Inbox), LinkError>
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
     within_deadline(async {
-        let mut session = Session::greet(stream, secret, Side::Acceptor).await?;
-        let proof = parse(&session.inbox.handshake_frame(stream).await?)?;
+        let mut session = Session::greet(stream, secrets.first(), Side::Acceptor).await?;
+        let proof: Option<Proof> = parse(&session.inbox.handshake_frame(stream).await?)?;
+        for secret in secrets {
+            session.key = secret.0;
+            if proof.as_ref().is_some_and(|proof| session.tag(Side::Dialer, &proof.hello) == proof.tag) {
+                break;
+            }
+        }
+
         let theirs = match session.verify(Side::Dialer, proof) {
             Ok(hello) => hello,
             Err(error) => {
@@ -87,6 +95,7 @@ where
         };
 
         // The hello is sent even if the two disagree, so that the dialer can name the mismatch too.
+        let ours = answer(&theirs).ok_or(LinkError::Closed)?;
         let ours = Hello { to: theirs.from, lane: theirs.lane, ..ours };
         send(stream, &Some(session.prove(Side::Acceptor, &ours))).await?;
         ours.agree(&theirs)
@@ -115,12 +124,14 @@ fn parse<T: DeserializeOwned>(payload: &[u8]) -> Result<T, LinkError> {
 struct Session {
     inbox: Inbox,
     version: u16,
-    /// The keyed hash of both greetings. Without a secret the key is public.
-    transcript: blake3::Hasher,
+    /// Without a secret the key is public.
+    key: [u8; 32],
+    /// Both greetings, which both proofs cover.
+    transcript: Vec<u8>,
 }
 
 impl Session {
-    /// Exchanges greetings, agrees on a version, and starts the keyed hash that both proofs extend.
+    /// Exchanges greetings, and agrees on a version.
     async fn greet<S>(stream: &mut S, secret: Option<&Secret>, side: Side) -> Result<Session, LinkError>
     where
         S: AsyncRead + AsyncWrite + Unpin,
@@ -137,20 +148,25 @@ impl Session {
         // Both sides hash the dialer's greeting first.
         let mut sent = Vec::new();
         quorate_wire::encode(&ours, &mut sent);
-        let mut transcript = blake3::Hasher::new_keyed(secret.map_or(&[0; 32], |secret| &secret.0));
+        let mut transcript = Vec::new();
         let greetings = match side {
             Side::Dialer => [sent, received],
             Side::Acceptor => [received, sent],
         };
         for greeting in greetings {
-            transcript.update(&(greeting.len() as u64).to_le_bytes()).update(&greeting);
+            transcript.extend((greeting.len() as u64).to_le_bytes());
+            transcript.extend(greeting);
         }
-        Ok(Session { inbox, version, transcript })
+        Ok(Session { inbox, version, key: secret.map_or([0; 32], |secret| secret.0), transcript })
     }
 
     /// The keyed hash that authenticates one side's encoded hello.
     fn tag(&self, side: Side, hello: &[u8]) -> blake3::Hash {
-        self.transcript.clone().update(&[side as u8]).update(hello).finalize()
+        blake3::Hasher::new_keyed(&self.key)
+            .update(&self.transcript)
+            .update(&[side as u8])
+            .update(hello)
+            .finalize()
     }
 
     /// Encodes and authenticates this side's hello. Version 1 of the protocol has no `place`.
@@ -169,7 +185,7 @@ impl Session {
     fn verify(&self, side: Side, proof: Option<Proof>) -> Result<Hello, LinkError> {
         let proof = match proof {
             Some(proof) if self.tag(side, &proof.hello) == proof.tag => proof,
-            _ => return Err(LinkError::refused(WRONG_SECRET)),
+            _ => return Err(LinkError::WrongSecret),
         };
 
         let (hello, rest) = postcard::take_from_bytes(&proof.hello).map_err(|_| LinkError::Foreign)?;

@@ -20,13 +20,35 @@ const FORMAT_2: &str = "format.2";
 const BLANK: &str = "own.blank";
 const ROUND: &str = "own.round";
 const DRAW: &str = "own.draw";
+/// Likewise: the random number of its process, and the [`Flag`]s.
+const PROCESS: &str = "own.process";
+
+/// A fact about one side of a connection.
+#[derive(Clone, Copy)]
+pub(super) enum Flag {
+    /// It votes, and is in contact with a quorum.
+    Serves,
+    /// It takes the dialer for a clone.
+    RefusesClone,
+    /// It is `quorated recover`, whose requests follow the handshake.
+    Recovers,
+}
+
+impl Flag {
+    fn name(self) -> &'static str {
+        match self {
+            Flag::Serves => "own.serves",
+            Flag::RefusesClone => "own.refuses_clone",
+            Flag::Recovers => "own.recovers",
+        }
+    }
+}
 
 /// Each is present only if the server takes its cluster to have at least that [`Generation`].
 const NEW_CLUSTER: &str = "new_cluster";
 const STRICT: &str = "strict";
 
-const OTHER_CLUSTER: &str =
-    "the data directories belong to different clusters. A new server must begin with an empty one and --join";
+const OTHER_CLUSTER: &str = "the data directories belong to different clusters. A server that is new to this cluster needs a new one and --join";
 
 /// Each server opens two connections to each peer, so that snapshots do not delay heartbeats.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -80,6 +102,7 @@ impl Terms {
         }
 
         let settings = settings.into_iter().map(|(name, value)| (name.to_owned(), value.into()));
+        let settings = settings.chain(config.audit_nonce.map(|nonce| (PROCESS.to_owned(), nonce)));
         Terms { cluster: identity.cluster, configuration: 0, voters, observers, settings: settings.collect() }
     }
 
@@ -92,6 +115,22 @@ impl Terms {
             self.settings.push((BLANK.to_owned(), 1));
         }
         self
+    }
+
+    pub(super) fn with_flag(mut self, flag: Flag, is_set: bool) -> Terms {
+        if is_set {
+            self.settings.push((flag.name().to_owned(), 1));
+        }
+        self
+    }
+
+    pub(super) fn has_flag(&self, flag: Flag) -> bool {
+        self.value_of(flag.name()).is_some()
+    }
+
+    /// `None` for a release that neither names its process nor reads reports of disk space.
+    pub(super) fn process(&self) -> Option<u64> {
+        self.value_of(PROCESS)
     }
 
     pub(super) fn has_blank_log(&self) -> bool {
@@ -171,7 +210,7 @@ impl Terms {
         compare("the cluster id", cluster(self), cluster(theirs));
         compare("the membership", members(self), members(theirs));
         for (name, here) in &self.settings {
-            if [BLANK, ROUND, DRAW].contains(&name.as_str()) {
+            if name.starts_with("own.") {
                 continue;
             }
             if let Some((_, there)) = theirs.settings.iter().find(|(other, _)| other == name) {
@@ -183,6 +222,11 @@ impl Terms {
 }
 
 impl Hello {
+    /// The hello of a process that is no member, and has no terms.
+    pub(super) fn outsider(from: u64, to: u64) -> Hello {
+        Hello { from, to, lane: Lane::Control, terms: Terms::default(), place: Some(Place::Joining) }
+    }
+
     /// The version of the protocol in which this hello was received.
     pub(super) fn version(&self) -> u16 {
         if self.place.is_some() { 2 } else { 1 }

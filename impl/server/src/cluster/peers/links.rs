@@ -4,16 +4,17 @@
 //! the newest membership of any handshake. That only decides whom it dials.
 
 use super::connection::LinkError;
-use super::hello::{Hello, Lane, Place, Terms};
+use super::hello::{Flag, Hello, Lane, Place, Terms};
 use super::outbox::Outbox;
 use super::settings::Settings;
-use quorate_core::node::{Membership, Message, Node, PeerHealth};
+use crate::storage::origin::Generation;
+use quorate_core::node::{Callers, DiskSpace, Membership, Message, Node, PeerHealth};
 use quorate_machine::NodeId;
 use quorate_net::address::Address;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, watch};
 
 /// What the transport tells the engine.
 #[derive(Debug)]
@@ -47,6 +48,20 @@ pub(crate) struct PeerStatus {
     pub(crate) dropped: u64,
     /// What the node knows about the peer's disk and history, as of the last tick.
     pub(crate) health: Option<PeerHealth>,
+    pub(crate) disk: DiskStatus,
+}
+
+/// The space of one member, as far as it is known.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct DiskStatus {
+    pub(crate) space: Option<DiskSpace>,
+    pub(crate) is_full: bool,
+}
+
+impl DiskStatus {
+    pub(crate) fn of(member: NodeId, node: &Node) -> DiskStatus {
+        DiskStatus { space: node.disk_space(member), is_full: node.is_disk_full(member) }
+    }
 }
 
 /// One peer. It is kept after its removal, in case it connects again and must be told.
@@ -54,9 +69,22 @@ pub(super) struct Link {
     pub(super) node: NodeId,
     pub(super) id: u64,
     outboxes: [Outbox; 2],
+    /// Announces a change after each attempt to connect.
+    pub(super) callers: watch::Sender<Callers>,
+    pub(super) reads_space: AtomicBool,
 }
 
 impl Link {
+    /// Whether a process may speak for this peer.
+    pub(super) fn admits(&self, process: Option<u64>) -> bool {
+        let mut is_admitted = false;
+        self.callers.send_if_modified(|callers| {
+            is_admitted = callers.admits(process);
+            false
+        });
+        is_admitted
+    }
+
     pub(super) fn outbox(&self, lane: Lane) -> &Outbox {
         &self.outboxes[lane as usize]
     }
@@ -88,6 +116,9 @@ struct Table {
     /// The format that the cluster uses, and the health of the peers, as the node knows them.
     format: u32,
     health: BTreeMap<NodeId, PeerHealth>,
+    disks: BTreeMap<NodeId, DiskStatus>,
+    /// See [`Flag::Serves`].
+    serves: bool,
 }
 
 struct Peer {
@@ -106,6 +137,8 @@ impl Links {
             fresh: Vec::new(),
             format: 0,
             health: BTreeMap::new(),
+            disks: BTreeMap::new(),
+            serves: false,
         };
         let shared = Shared {
             settings,
@@ -127,6 +160,14 @@ impl Links {
 
     pub(crate) fn settings(&self) -> &Settings {
         &self.shared.settings
+    }
+
+    pub(crate) fn cluster(&self) -> [u8; 16] {
+        self.shared.terms.cluster()
+    }
+
+    pub(crate) fn generation(&self) -> Generation {
+        self.shared.terms.generation()
     }
 
     /// The id of this server's node.
@@ -163,6 +204,8 @@ impl Links {
     pub(crate) fn observe(&self, node: &Node) {
         let mut table = self.table();
         table.format = node.state().format();
+        table.serves = node.is_ready() && node.progress().votes;
+        table.disks = table.peers.keys().map(|peer| (*peer, DiskStatus::of(*peer, node))).collect();
         table.health =
             table.peers.keys().filter_map(|peer| Some((*peer, node.peer_health(*peer)?))).collect();
     }
@@ -202,7 +245,13 @@ impl Links {
             return Arc::clone(&peer.link);
         }
 
-        let link = Arc::new(Link { node, id, outboxes: Default::default() });
+        let link = Arc::new(Link {
+            node,
+            id,
+            outboxes: Default::default(),
+            callers: Default::default(),
+            reads_space: false.into(),
+        });
         table.peers.insert(node, Peer { link: Arc::clone(&link), address: address.to_owned() });
         table.fresh.push(Arc::clone(&link));
         self.shared.link_added.notify_one();
@@ -221,9 +270,21 @@ impl Links {
         let membership = self.membership();
         let terms = self.shared.terms.in_configuration(membership.number());
         let terms = terms.with_blank_log(self.shared.is_blank.load(Ordering::Relaxed));
+        let terms = terms.with_flag(Flag::Serves, self.table().serves);
         let place =
             Place::Member { node: self.shared.node, address: settings.advertised.to_string(), membership };
         Hello { from: settings.own_id(), to, lane, terms, place: Some(place) }
+    }
+
+    /// The link to the known peer that the sender of a hello claims to be.
+    pub(super) fn claimed_by(&self, theirs: &Hello) -> Option<Arc<Link>> {
+        let node = match &theirs.place {
+            Some(Place::Member { node, .. }) => *node,
+            Some(Place::Joining) => return None,
+            None => self.membership().by_id(theirs.from)?.node,
+        };
+        let link = Arc::clone(&self.table().peers.get(&node)?.link);
+        (link.id == theirs.from && theirs.terms.cluster() == self.cluster()).then_some(link)
     }
 
     /// Learns from the hello of a finished handshake, and returns the link to its sender.
@@ -281,7 +342,9 @@ impl Links {
 
     /// Queues a message, or drops it.
     pub(crate) fn send(&self, to: NodeId, message: Message) {
-        if let Some(peer) = self.table().peers.get(&to) {
+        if let Some(peer) = self.table().peers.get(&to)
+            && (!message.is_space_report() || peer.link.reads_space.load(Ordering::Relaxed))
+        {
             let lane = if message.is_bulk() { Lane::Bulk } else { Lane::Control };
             peer.link.outbox(lane).push(message);
         }
@@ -304,6 +367,7 @@ impl Links {
                 queued_bytes: control.queued_bytes + bulk.queued_bytes,
                 dropped: control.dropped + bulk.dropped,
                 health: table.health.get(&member.node).copied(),
+                disk: table.disks.get(&member.node).copied().unwrap_or_default(),
             })
         });
         statuses.collect()

@@ -10,6 +10,8 @@
 //! | `hello.rs`, `handshake.rs` | what two servers must agree on, and how they prove the shared secret |
 //! | `connection.rs` | reading frames, and detecting silence |
 //! | `dial.rs`, `accept.rs` | the sending and the receiving side |
+//! | `resolver.rs` | the last known addresses of names |
+//! | `operator.rs` | the connections of `quorated recover` |
 //! | `join.rs` | a new server asks the members for its place |
 //! | `survey.rs` | an empty server asks the members whether they have a cluster |
 
@@ -21,15 +23,18 @@ mod handshake;
 mod hello;
 mod join;
 mod links;
+mod operator;
 mod outbox;
+mod resolver;
 mod settings;
 mod survey;
 mod throttle;
 
 pub(crate) use frame::MAX_FRAME_BYTES;
 pub(crate) use hello::Terms;
-pub(crate) use join::{join, require_others};
-pub(crate) use links::{Event, Links, PeerStatus};
+pub(crate) use join::{is_served_by_others, join, require_others};
+pub(crate) use links::{DiskStatus, Event, Links, PeerStatus};
+pub(crate) use operator::{Operators, connect_as_operator};
 pub(crate) use settings::{Member, Secret, Settings};
 pub(crate) use survey::Survey;
 
@@ -39,9 +44,15 @@ use tokio::sync::mpsc::Sender;
 use tokio::task::JoinSet;
 
 /// Starts the tasks of the transport. None of them ends by itself.
-pub(crate) fn spawn(tasks: &mut JoinSet<()>, listener: TcpListener, links: &Links, events: &Sender<Event>) {
+pub(crate) fn spawn(
+    tasks: &mut JoinSet<()>,
+    listener: TcpListener,
+    links: &Links,
+    events: &Sender<Event>,
+    operators: &Operators,
+) {
     tasks.spawn(dial::run(links.clone(), events.clone()));
-    tasks.spawn(accept::run(listener, links.clone(), events.clone()));
+    tasks.spawn(accept::run(listener, links.clone(), events.clone(), operators.clone()));
 }
 
 /// Decodes the complete frames at the start of any bytes; `None` if one is invalid. For fuzzers.

@@ -1,5 +1,6 @@
 //! The settings of the peer transport.
 
+use super::resolver::Resolver;
 use crate::storage::Identity;
 use crate::system::tls;
 use quorate_core::node::{Membership, Server};
@@ -20,7 +21,9 @@ pub(crate) struct Settings {
     pub(crate) advertised: Address,
     /// The setting `insecure_peers`.
     pub(crate) is_insecure: bool,
-    pub(crate) secret: Option<Secret>,
+    /// A peer may prove any of them. This server tries them in order.
+    pub(crate) secrets: Vec<Secret>,
+    pub(crate) resolver: Resolver,
     pub(crate) tls: tls::Peers,
 }
 
@@ -59,7 +62,8 @@ impl Settings {
             listen: None,
             advertised: Address::loopback(0),
             is_insecure: false,
-            secret: None,
+            secrets: Vec::new(),
+            resolver: Resolver::default(),
             tls: tls::Peers::default(),
         }
     }
@@ -106,7 +110,7 @@ impl Settings {
 
     /// Fails if anybody on the network could pose as a server at this address.
     pub(crate) fn check_protected(&self, address: &Address) -> Result<(), PeerAddressError> {
-        if address.is_loopback() || self.secret.is_some() || self.tls.is_required() || self.is_insecure {
+        if address.is_loopback() || !self.secrets.is_empty() || self.tls.is_required() || self.is_insecure {
             return Ok(());
         }
         Err(PeerAddressError::Unprotected(address.clone()))

@@ -2,6 +2,7 @@
 
 use super::connection::LinkError;
 use super::hello::{Hello, Lane, Place, Terms};
+use super::operator::Operators;
 use super::settings::{Member, Settings};
 use super::throttle::Throttle;
 use super::{dial, handshake, join};
@@ -37,6 +38,7 @@ pub(crate) struct Survey {
 
 struct Shared {
     settings: Settings,
+    operators: Operators,
     /// The terms of the configuration, whose cluster id has no random part.
     terms: Terms,
     is_named: bool,
@@ -56,12 +58,14 @@ impl Survey {
         is_named: bool,
         listener: Option<TcpListener>,
         vote: Vote,
+        operators: Operators,
     ) -> Survey {
         let others = settings.members.iter().filter(|member| member.id != settings.own_id());
         let (sender, answers) = mpsc::channel(settings.members.len());
         let shared = Arc::new(Shared {
             settings: settings.clone(),
             terms,
+            operators,
             is_named,
             vote: watch::Sender::new(vote),
             answers: sender,
@@ -172,7 +176,9 @@ async fn keep_asking(member: Member, shared: Arc<Shared>) {
 
                 if !is_absence(&error) {
                     Answer::Closed(reason)
-                } else if let Ok(Ok(true)) = timeout(SRVR_TIMEOUT, is_standalone(&member)).await {
+                } else if let Ok(Ok(true)) =
+                    timeout(SRVR_TIMEOUT, is_standalone(&member, &shared.settings)).await
+                {
                     Answer::Closed(
                         "it runs alone; restart it with --peer-addr, and run `quorated member add`"
                             .to_owned(),
@@ -199,10 +205,10 @@ fn is_absence(error: &LinkError) -> bool {
 }
 
 /// Whether a single server, which has no port for peers, answers at the member's listed address for ZooKeeper clients.
-async fn is_standalone(member: &Member) -> io::Result<bool> {
+async fn is_standalone(member: &Member, settings: &Settings) -> io::Result<bool> {
     let Some(listed) = &member.client_address else { return Ok(false) };
     let host = if listed.is_wildcard() || listed.is_loopback() { &member.address.host } else { &listed.host };
-    let mut stream = dial::connect_to(&Address { host: host.clone(), port: listed.port }).await?;
+    let mut stream = dial::connect_to(&Address { host: host.clone(), port: listed.port }, settings).await?;
     stream.write_all(b"srvr").await?;
 
     let mut report = String::new();
@@ -248,8 +254,9 @@ async fn keep_answering(mut listener: TcpListener, shared: Arc<Shared>) {
 
 async fn answer(stream: TcpStream, shared: &Shared) -> Result<Hello, LinkError> {
     let mut stream = shared.settings.tls.accept(stream).await?;
-    // The handshake takes the addressee from the dialer.
     let (theirs, _) =
-        handshake::accept(&mut stream, shared.settings.secret.as_ref(), shared.hello(0)).await?;
+        handshake::accept(&mut stream, &shared.settings.secrets, |theirs| Some(shared.hello(theirs.from)))
+            .await?;
+    shared.operators.offer(&theirs, stream);
     Ok(theirs)
 }

@@ -92,6 +92,7 @@ pub(crate) async fn run(flags: HostFlags) -> Result<()> {
     services.spawn(reload_on(signal(SignalKind::hangup())?, Arc::clone(&api)));
     info!(version = %env!("CARGO_PKG_VERSION"), node = %config.node.name, address = %config.node.address, "started");
     let _ = writeln!(io::stdout(), "listening http={} dns={}", listener.local_addr()?, sockets.local_addr()?);
+    quorate_net::systemd::notify_ready();
 
     let (catalog, reads) = Handle::without_cluster();
     services.spawn(relay_reads(reads, uplink));

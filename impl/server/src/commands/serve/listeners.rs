@@ -17,6 +17,7 @@ const NAME_TIMEOUT: Duration = Duration::from_secs(60);
 const NAME_RETRY: Duration = Duration::from_millis(500);
 
 /// The listening sockets; `None` for a port that is not configured.
+#[derive(Default)]
 pub(crate) struct Listeners {
     pub(crate) zookeeper: Option<TcpListener>,
     pub(crate) zookeeper_tls: Option<TcpListener>,
@@ -72,7 +73,6 @@ impl Listeners {
         let dns = match &config.dns_addr {
             Some(address) => {
                 let context = || format!("cannot listen on {address} for DNS (--dns-addr)");
-                wait_for_name(address).await;
                 Some(dns::Sockets::open(address).await.with_context(context)?)
             }
             None => None,
@@ -93,6 +93,13 @@ impl Listeners {
             is_announced: false,
             deferred_error,
         })
+    }
+
+    /// Those ports for HTTP that can be bound now.
+    pub(super) async fn only_http(config: &Config) -> Listeners {
+        let http = listen(config.http_addr.as_ref(), "HTTP").await.unwrap_or_default();
+        let https = listen(config.security.https_addr.as_ref(), "HTTPS").await.unwrap_or_default();
+        Listeners { http, https, ..Listeners::default() }
     }
 
     /// Fails if a port is missing. It is called once the cluster is known to need all configured ports.
@@ -138,20 +145,33 @@ impl Listeners {
 
 async fn listen(address: Option<&Address>, purpose: &str) -> Result<Option<TcpListener>> {
     let Some(address) = address else { return Ok(None) };
-    wait_for_name(address).await;
-
     let listener =
         address.listen().await.with_context(|| format!("cannot listen on {address} for {purpose}"))?;
     Ok(Some(listener))
 }
 
-/// Waits until a host name has an address of this machine, or until [`NAME_TIMEOUT`].
-async fn wait_for_name(address: &Address) {
-    let host = &address.host;
-    if host.parse::<IpAddr>().is_ok() {
-        return;
-    }
+/// The addresses of the ports that have a name for their host.
+pub(super) fn host_names(config: &Config) -> Vec<&Address> {
+    let Config { zk_addr, zk_admin_addr, http_addr, dns_addr, peers, security, .. } = config;
+    let all = [
+        zk_addr,
+        &peers.listen,
+        &security.zk_tls_addr,
+        &security.https_addr,
+        http_addr,
+        dns_addr,
+        zk_admin_addr,
+    ];
 
+    let mut names: Vec<&Address> =
+        all.into_iter().flatten().filter(|address| address.host.parse::<IpAddr>().is_err()).collect();
+    names.dedup_by(|one, other| one.host == other.host);
+    names
+}
+
+/// Waits until a host name has an address of this machine, or until [`NAME_TIMEOUT`].
+pub(super) async fn wait_for_name(address: &Address) {
+    let host = &address.host;
     let any_port = Address { host: host.clone(), port: 0 };
     let Err(error) = any_port.listen().await else { return };
     warn!("{host} does not resolve to this machine ({error}); retrying for {NAME_TIMEOUT:?}");

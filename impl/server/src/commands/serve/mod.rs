@@ -4,28 +4,35 @@ mod check;
 mod founding;
 mod listeners;
 mod monitoring;
+mod rejoin;
+mod signals;
 mod startup;
+mod waiting;
 
 pub(super) use check::check;
 
+use super::recover::Responder;
 use crate::access::Access;
 use crate::cluster::peers;
 use crate::config::Config;
 use crate::engine::recorder::Recorder;
 use crate::engine::replies::Budget;
-use crate::engine::{self, Engine, Handle, probes};
-use crate::system::{files::Files, tls};
+use crate::engine::{self, Engine, EngineError, Handle, probes};
+use crate::storage::replace;
+use crate::system::{files::Files, process, tls};
 use crate::{admin, console, consul, dns, http, zookeeper};
 use anyhow::{Result, bail};
 use listeners::Listeners;
 use quorate_core::catalog::Member;
+use signals::Signals;
 use startup::Opened;
 use std::io;
 use std::sync::Arc;
-use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tracing::{info, warn};
+use waiting::Waiting;
 
 /// The most batches of peer messages that wait for the engine. While the queue is full, the peers' sockets are not read.
 const PEER_EVENTS: usize = 32;
@@ -40,8 +47,16 @@ pub(super) async fn run(mut config: Config) -> Result<()> {
         warn!("{error:#}");
     }
 
-    let mut origin = startup::identify(&config).await?;
-    let mut listeners = Listeners::open(&config).await?;
+    // The configuration depends on the files.
+    if replace::finish(&config.data_dir)? {
+        return Err(process::restart());
+    }
+
+    let waiting = Waiting::start("starting")?;
+    let signals = Signals::register()?;
+    let mut listeners = startup::listen(&config).await?;
+    waiting.serve(&config, &listeners)?;
+
     let mut services = JoinSet::new();
     if !config.security.credentials.is_empty() {
         services.spawn(tls::reloader(config.security.credentials.clone())?);
@@ -50,19 +65,16 @@ pub(super) async fn run(mut config: Config) -> Result<()> {
         services.spawn(file.reloader()?);
     }
 
-    let mut early_signals = None;
-    if founding::is_needed(&config) {
-        let signals = early_signals.insert(Signals::register()?);
-        origin = tokio::select! {
-            origin = founding::run(&config, &mut listeners) => origin?,
-            () = signals.next() => {
-                info!("stopped");
-                return Ok(());
-            }
-        };
-    }
+    let responder = Responder::start(&config);
+    let operators = &responder.operators;
+    let origin = if founding::is_needed(&config) {
+        founding::run(&config, &mut listeners, &waiting, operators).await?
+    } else {
+        startup::identify(&config, &listeners, &waiting, operators).await?
+    };
 
-    let Opened { storage, durable, node, links } = startup::open(&config, &origin)?;
+    let Opened { storage, durable, node, links } =
+        startup::open_when_room(&config, &origin, &waiting).await?;
     listeners.require_deferred_ports()?;
     config.consul.znodes.is_new_cluster = origin.generation.is_new_cluster();
 
@@ -86,7 +98,8 @@ pub(super) async fn run(mut config: Config) -> Result<()> {
         recorder,
     })?;
     let handle = engine.new_handle();
-    let signals = early_signals.map_or_else(Signals::register, Ok)?;
+    responder.set_engine(Some(handle.clone()));
+    drop(waiting);
 
     let status = handle.status();
     let data_dir = config.data_dir.display();
@@ -94,7 +107,7 @@ pub(super) async fn run(mut config: Config) -> Result<()> {
     listeners.announce()?;
 
     if let Some(listener) = listeners.peers.take() {
-        peers::spawn(&mut services, listener, &links, &event_sender);
+        peers::spawn(&mut services, listener, &links, &event_sender, operators);
     }
     let files = Files::new();
     services.spawn(probes::run(
@@ -103,12 +116,19 @@ pub(super) async fn run(mut config: Config) -> Result<()> {
         files.clone(),
         config.security.checks.clone(),
     ));
-    spawn_front_ends(&mut services, listeners, config, member, &handle, &files, replies)?;
+    spawn_front_ends(&mut services, listeners, config.clone(), member, &handle, &files, replies)?;
 
     // As a task, the engine queues up behind the tasks that have input for it, and waking it takes no system call.
     let engine = tokio::spawn(engine.run());
     tokio::select! {
-        result = engine => result??,
+        result = engine => match result? {
+            Err(EngineError::Superseded) if rejoin::is_allowed(&config, &links) => {
+                responder.set_engine(None);
+                services.shutdown().await;
+                return rejoin::run(&config, links.cluster(), operators).await;
+            }
+            result => result?,
+        },
         Some(result) = services.join_next() => {
             result?;
             bail!("a listener has failed");
@@ -168,33 +188,4 @@ fn spawn_front_ends(
         serve_http(listener, acceptor, routes);
     }
     Ok(())
-}
-
-struct Signals {
-    terminate: Signal,
-    interrupt: Signal,
-}
-
-impl Signals {
-    fn register() -> io::Result<Signals> {
-        Ok(Signals {
-            terminate: signal(SignalKind::terminate())?,
-            interrupt: signal(SignalKind::interrupt())?,
-        })
-    }
-
-    /// Stops the engine at the first signal, and returns at the second.
-    async fn stop(mut self, engine: &Handle) {
-        self.next().await;
-        info!("stopping; a second signal ends the process at once");
-        engine.stop();
-        self.next().await;
-    }
-
-    async fn next(&mut self) {
-        tokio::select! {
-            _ = self.terminate.recv() => {}
-            _ = self.interrupt.recv() => {}
-        }
-    }
 }

@@ -1,24 +1,61 @@
 //! Finds a server's place in its cluster: in its data directory, in its configuration, or by asking the members.
 
-use crate::cluster::peers::{self, Links, Terms};
+use super::listeners::{self, Listeners};
+use super::waiting::{Waiting, duplicate};
+use crate::cluster::peers::{self, Links, Operators, Terms};
 use crate::config::Config;
 use crate::storage::origin::{self, Origin};
 use crate::storage::{CONFIGURED_ID_BYTES, Identity, Storage, StorageError};
+use crate::system::process;
 use anyhow::{Result, anyhow, bail};
 use quorate_core::node::{self, Durable, Membership};
 use quorate_core::paxos::{self, quorum::Quorums};
 use quorate_machine::NodeId;
-use std::os::unix::process::CommandExt;
-use std::process::Command;
+use std::time::Duration;
 use tracing::info;
 
+const FULL_DISK_RETRY: Duration = Duration::from_secs(2);
+
+/// Opens the ports. While a name does not lead to this machine yet, those for HTTP answer if they can.
+pub(super) async fn listen(config: &Config) -> Result<Listeners> {
+    let names = listeners::host_names(config);
+    if !names.is_empty() {
+        let waiting = Waiting::start("waiting for the names of its ports to resolve to this machine")?;
+        waiting.serve(config, &Listeners::only_http(config).await)?;
+        for address in names {
+            listeners::wait_for_name(address).await;
+        }
+    }
+    Listeners::open(config).await
+}
+
+/// Awaits `task`. Meanwhile the peer port answers only `quorated recover`.
+pub(super) async fn while_absent<T>(
+    config: &Config,
+    listeners: &Listeners,
+    operators: &Operators,
+    task: impl Future<Output = Result<T>>,
+) -> Result<T> {
+    let Some(listener) = &listeners.peers else { return task.await };
+    tokio::select! {
+        result = task => result,
+        never = operators.accept_only(duplicate(listener)?, &config.peers) => match never {},
+    }
+}
+
 /// The identity with which the data directory is opened. With `--join`, a new directory waits until the cluster lists this server.
-pub(crate) async fn identify(config: &Config) -> Result<Origin> {
+pub(super) async fn identify(
+    config: &Config,
+    listeners: &Listeners,
+    waiting: &Waiting,
+    operators: &Operators,
+) -> Result<Origin> {
     if !config.joins || Storage::exists(&config.data_dir) {
         return Ok(Origin { identity: configured_identity(config), generation: config.generation });
     }
 
-    let origin = peers::join(&config.peers).await?;
+    let join = peers::join(&config.peers, |reason| waiting.explain(reason));
+    let origin = while_absent(config, listeners, operators, join).await?;
     let is_configured_cluster =
         origin.identity.cluster.starts_with(&config.identity.cluster[..CONFIGURED_ID_BYTES]);
     if let Some(name) = &config.cluster_name
@@ -39,8 +76,9 @@ pub(crate) fn advise(error: StorageError) -> anyhow::Error {
         return error.into();
     }
     anyhow!(
-        "{error}. The directory is unchanged. If a majority of the voters is intact, move it away and start this server \
-         again; otherwise restore a backup"
+        "{error}. The directory is unchanged; keep it. If `quorated member list` on another server shows a quorum, move it away \
+         and start this server again. Without a quorum, do that only if another server has intact data, and then run \
+         `quorated recover`. If none has, restore a backup"
     )
 }
 
@@ -52,8 +90,22 @@ pub(crate) struct Opened {
     pub(crate) links: Links,
 }
 
+/// Like [`open`], but waits while the disk is full.
+pub(super) async fn open_when_room(config: &Config, origin: &Origin, waiting: &Waiting) -> Result<Opened> {
+    waiting.explain("reading the data directory".to_owned());
+    loop {
+        match open(config, origin) {
+            Err(error) if error.downcast_ref().is_some_and(StorageError::is_full) => {
+                waiting.explain(format!("{error}. The server starts once there is space: enlarge the disk, or delete other files on it"));
+            }
+            result => return result,
+        }
+        tokio::time::sleep(FULL_DISK_RETRY).await;
+    }
+}
+
 /// Opens the data directory. Its members take precedence over those of the configuration.
-pub(crate) fn open(config: &Config, origin: &Origin) -> Result<Opened> {
+fn open(config: &Config, origin: &Origin) -> Result<Opened> {
     origin::record(&config.data_dir, origin).map_err(|error| match error.downcast() {
         Ok(known) => advise(known),
         Err(other) => other,
@@ -67,10 +119,7 @@ pub(crate) fn open(config: &Config, origin: &Origin) -> Result<Opened> {
         info!(
             "an earlier release has founded this cluster; starting again without the settings that need --opt-in"
         );
-        quorate_net::log::flush();
-
-        let error = Command::new(std::env::current_exe()?).args(std::env::args_os().skip(1)).exec();
-        bail!("cannot restart: {error}. Start this server again");
+        return Err(process::restart());
     }
 
     let identity = storage.identity();
@@ -79,6 +128,8 @@ pub(crate) fn open(config: &Config, origin: &Origin) -> Result<Opened> {
     let observers = identity.members.len() as u16 - identity.voters;
     node.log = paxos::Config { replicas, observers, quorums: Quorums::majority(replicas), ..node.log };
     node.is_new_cluster = origin.generation.is_new_cluster();
+    node.audit_nonce =
+        Some(getrandom::u64().map_err(|error| anyhow!("cannot draw a random number: {error}"))?);
     node.has_joined = identity.joined.is_some();
 
     let membership = durable.membership().cloned().unwrap_or_else(|| config.peers.initial(identity).into());

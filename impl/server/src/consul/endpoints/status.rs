@@ -15,9 +15,10 @@ use serde_json::{Value, json};
 const ALIVE: u8 = 1;
 const FAILED: u8 = 4;
 
-/// The leader's address; empty if no leader is known.
+/// The leader's address; empty if no leader is known. Charts take it as a sign that this server votes.
 fn leader_addr(api: &Api) -> String {
-    let id = api.engine.status().leader;
+    let status = api.engine.status();
+    let id = status.leader.filter(|_| !status.lacks_vote());
     let leader = api.servers().into_iter().find(|server| Some(server.id) == id);
     leader.map(|server| server.peer_addr).unwrap_or_default()
 }

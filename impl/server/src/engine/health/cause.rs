@@ -9,29 +9,33 @@ pub(crate) enum Cause {
     Diverged,
     Removed,
     HungDisk,
+    FullDisk,
     CatchingUp,
     NoQuorum,
     NoLeader,
     NoVote,
     SlowDisk,
     Quota,
+    DiskSpace,
     OlderRelease,
 }
 
 impl Cause {
     /// The causes that a server can find in itself.
-    pub(crate) const OWN: [Cause; 11] = [
+    pub(crate) const OWN: [Cause; 13] = [
         Cause::Stopping,
         Cause::Forgotten,
         Cause::Diverged,
         Cause::Removed,
         Cause::HungDisk,
+        Cause::FullDisk,
         Cause::CatchingUp,
         Cause::NoQuorum,
         Cause::NoLeader,
         Cause::NoVote,
         Cause::SlowDisk,
         Cause::Quota,
+        Cause::DiskSpace,
     ];
 
     /// The stable name in metrics and JSON.
@@ -48,6 +52,8 @@ impl Cause {
             Cause::NoLeader => "no_leader",
             Cause::NoVote => "no_vote",
             Cause::SlowDisk => "slow_disk",
+            Cause::FullDisk => "full_disk",
+            Cause::DiskSpace => "disk_space",
             Cause::Quota => "quota",
             Cause::OlderRelease => "older_release",
         }
@@ -55,14 +61,19 @@ impl Cause {
 
     /// Whether a member stays ready despite it.
     pub(crate) fn is_warning(self) -> bool {
-        matches!(self, Cause::SlowDisk | Cause::Quota | Cause::OlderRelease)
+        matches!(self, Cause::SlowDisk | Cause::Quota | Cause::DiskSpace | Cause::OlderRelease)
     }
 
     /// Whether no quorum can count on such a member, even if it has a vote.
     pub(super) fn is_outage(self) -> bool {
         matches!(
             self,
-            Cause::Unreachable | Cause::Stopping | Cause::Forgotten | Cause::Diverged | Cause::HungDisk
+            Cause::Unreachable
+                | Cause::Stopping
+                | Cause::Forgotten
+                | Cause::Diverged
+                | Cause::HungDisk
+                | Cause::FullDisk
         )
     }
 }

@@ -1,7 +1,7 @@
 //! The health of one member. The same rules apply to this server's vitals and to those of a peer.
 
 use super::cause::{Cause, Problem};
-use crate::cluster::peers::PeerStatus;
+use crate::cluster::peers::{DiskStatus, PeerStatus};
 use crate::engine::faults::{describe_fault, describe_peer};
 use quorate_core::node::{Fault, Progress, Vitals};
 
@@ -117,6 +117,22 @@ impl MemberHealth {
             _ if is_voter && !has_vote => failed(no_vote(id)),
             _ => without_vitals(Some(is_voter), None),
         }
+    }
+
+    /// Adds what its disk means for this much data.
+    pub(super) fn with_disk(mut self, disk: DiskStatus, stored_bytes: u64) -> MemberHealth {
+        if disk.is_full && !self.cause().is_some_and(Cause::is_outage) {
+            let text = "full disk: it takes no writes until the data fits; enlarge the disk, free space on it, or delete data";
+            self.problem = Some(Problem::new(Cause::FullDisk, text));
+            self.votes = Some(false);
+        } else if self.problem.is_none()
+            && disk.space.is_some_and(|space| stored_bytes >= space.limit() / 4 * 3)
+        {
+            let text = "low disk space: the data takes 75 % or more of what the disk can hold, and growth is refused once most disks \
+                        are full; enlarge the disk, free space on it, or delete data";
+            self.problem = Some(Problem::new(Cause::DiskSpace, text));
+        }
+        self
     }
 
     pub(crate) fn cause(&self) -> Option<Cause> {

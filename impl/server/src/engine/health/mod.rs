@@ -11,9 +11,10 @@ mod tests;
 pub(crate) use cause::{Cause, Problem};
 pub(crate) use member::{MemberHealth, PeerReport};
 
-use super::faults::explain_fault;
+use super::faults::{WITHOUT_MAJORITY, explain_fault, repair};
 use super::status::Status;
 use crate::cluster::peers::PeerStatus;
+use quorate_core::node::Vitals;
 
 /// The health of the cluster, as one server sees it.
 #[derive(Clone, Debug)]
@@ -32,8 +33,12 @@ impl Health {
         report_of: impl Fn(&PeerStatus) -> PeerReport,
     ) -> Health {
         let configuration = status.configuration;
-        let own = MemberHealth::from_vitals(status.id, status.is_voter, &status.vitals(), configuration);
-        let peers = links.iter().map(|peer| MemberHealth::of_peer(peer, report_of(peer), configuration));
+        let own = MemberHealth::from_vitals(status.id, status.is_voter, &status.vitals(), configuration)
+            .with_disk(status.disk, status.stored_bytes);
+        let peers = links.iter().map(|peer| {
+            MemberHealth::of_peer(peer, report_of(peer), configuration)
+                .with_disk(peer.disk, status.stored_bytes)
+        });
 
         let mut health = Health { own, problem: None, peers: peers.collect() };
         // Every member stores the same data.
@@ -44,7 +49,40 @@ impl Health {
         }
 
         health.problem = health.explain_own(status, links);
+
+        // A server with another history does not count its peers' votes, so their own word decides.
+        let serves = |vitals: Vitals| vitals.votes && vitals.is_ready;
+        let serving_peers = links.iter().filter(|peer| {
+            peer.is_voter
+                && peer.problem.is_none()
+                && matches!(report_of(peer), PeerReport::Vitals(vitals) if serves(vitals))
+        });
+        let serving = serving_peers.count() + usize::from(serves(status.vitals()));
+        health.add_next_steps(status, links, serving >= health.tolerance().quorum());
         health
+    }
+
+    /// Only a serving majority makes it safe to empty a directory.
+    fn add_next_steps(&mut self, status: &Status, links: &[PeerStatus], has_majority: bool) {
+        if !has_majority {
+            if let Some(problem) = &mut self.problem
+                && (status.fault.is_some() || problem.cause == Cause::NoQuorum)
+            {
+                problem.text += &format!(". {WITHOUT_MAJORITY}");
+            }
+            return;
+        }
+
+        let own = [&mut self.problem, &mut self.own.problem].map(|problem| (problem, status.fault));
+        let faults = links.iter().map(|link| link.health.and_then(|health| health.fault));
+        for (problem, fault) in self.peers.iter_mut().map(|peer| &mut peer.problem).zip(faults).chain(own) {
+            if let Some(problem) = problem
+                && fault.is_some()
+                && matches!(problem.cause, Cause::Forgotten | Cause::Diverged)
+            {
+                problem.text += &format!(". {}", repair(problem.cause == Cause::Diverged));
+            }
+        }
     }
 
     /// The reason why clients should not use this server; `None` if it is ready.

@@ -28,6 +28,7 @@ fn judge(own: Status, reports: [PeerReport; 2]) -> Health {
         queued_bytes: 0,
         dropped: 0,
         health: None,
+        disk: Default::default(),
     });
     Health::judge(&own, &links, |peer| reports[peer.id as usize - 2])
 }
@@ -82,7 +83,7 @@ fn a_lost_quorum_names_each_missing_voter() {
 
     let expected = "no quorum: 1 of 3 voters are available, and 2 are needed; unreachable: server 2 (no answer), \
                     server 3 (hung disk: a sync has not finished within 4 s)";
-    assert_eq!(health.not_ready_reason(), Some(expected));
+    assert_eq!(health.not_ready_reason(), Some(&*format!("{expected}. {WITHOUT_MAJORITY}")));
 }
 
 #[test]
@@ -99,4 +100,18 @@ fn a_peer_without_vitals_counts_unless_it_asks_for_a_vote() {
 
     assert_eq!(health.voting_peers(), 1);
     assert_eq!(health.peers[1].cause(), Some(Cause::NoVote));
+}
+
+#[test]
+fn only_a_serving_majority_is_a_reason_to_empty_a_directory() {
+    for fault in [Fault::Diverged, Fault::RepeatedStart] {
+        let quarantined = Status { fault: Some(fault), is_admitted: false, is_ready: false, ..healthy() };
+        let advice = |third| judge(quarantined, [report(healthy()), third]).problem.unwrap().text;
+        assert!(advice(report(healthy())).contains("with an empty one"));
+
+        let emptied = Status { is_admitted: false, ..healthy() };
+        for third in [report(quarantined), report(emptied), PeerReport::Silent, PeerReport::Unknown] {
+            assert!(advice(third).ends_with(WITHOUT_MAJORITY) && !advice(third).contains("empty"));
+        }
+    }
 }

@@ -6,7 +6,7 @@
 //! | 8 | 8 | the format version |
 //! | 16 | 8 | the Unix time of the backup, in seconds |
 //! | 24 | 8 | the id of the server that took it |
-//! | 32 | 8 | 1 if it was taken without a quorum's confirmation, else 0 |
+//! | 32 | 8 | flags: 1 if it was taken without a quorum's confirmation, 2 if its cluster has the strict defaults |
 //! | 40 | 8 | the number of executed slots |
 //! | 48 | 8 | the number of chunks |
 //! | 56 | | each chunk: a length of 8 bytes, and a `node::Chunk` in postcard's encoding |
@@ -19,6 +19,7 @@ mod tests;
 
 pub(crate) use output::Output;
 
+use super::origin::Generation;
 use anyhow::{Context, Result};
 use quorate_core::catalog::Query;
 use quorate_core::node::{Chunk, State};
@@ -30,12 +31,15 @@ use std::{fmt, fs::File};
 
 const MAGIC: u64 = u64::from_le_bytes(*b"qrbackup");
 const VERSION: u64 = 1;
+const STALE: u64 = 1;
+const STRICT: u64 = 2;
 
 #[derive(PartialEq, Debug)]
 pub(crate) struct Backup {
     pub(crate) unix_time: u64,
     pub(crate) server: u64,
     pub(crate) is_stale: bool,
+    pub(crate) generation: Generation,
     pub(crate) state: State,
 }
 
@@ -59,8 +63,10 @@ impl Backup {
     /// The bytes of the file, in pieces that are encoded on demand.
     pub(crate) fn encode(&self) -> impl Iterator<Item = Vec<u8>> + use<> {
         let Snapshot { upto, chunks } = self.state.to_snapshot();
+        let stale = if self.is_stale { STALE } else { 0 };
+        let strict = if self.generation >= Generation::Strict { STRICT } else { 0 };
         let header =
-            [MAGIC, VERSION, self.unix_time, self.server, self.is_stale.into(), upto.0, chunks.len() as u64];
+            [MAGIC, VERSION, self.unix_time, self.server, stale | strict, upto.0, chunks.len() as u64];
         let header_bytes = header.map(u64::to_le_bytes).concat();
         let mut pieces = std::iter::once(header_bytes).chain(chunks.into_iter().map(encode_chunk));
 
@@ -82,6 +88,18 @@ impl Backup {
         Backup::decode(BufReader::new(file)).with_context(context)
     }
 
+    pub(crate) fn to_bytes(&self) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        for piece in self.encode() {
+            bytes.extend(piece);
+        }
+        bytes
+    }
+
+    pub(crate) fn from_bytes(bytes: &[u8]) -> Result<Backup> {
+        Ok(Backup::decode(bytes)?)
+    }
+
     /// Parses the layout above. The chunks are decoded only after the hash has been verified.
     fn decode(source: impl Read) -> Result<Backup, Problem> {
         let mut input = Input { source, hasher: blake3::Hasher::new() };
@@ -93,7 +111,7 @@ impl Backup {
 
         let unix_time = input.number()?;
         let server = input.number()?;
-        let is_stale = input.number()? != 0;
+        let flags = input.number()?;
         let upto = Slot(input.number()?);
         let chunk_count = input.number()?;
 
@@ -112,7 +130,16 @@ impl Backup {
         let chunks: Option<Vec<Chunk>> =
             encoded.into_iter().map(|bytes| quorate_wire::decode(&bytes)).collect();
         let state = chunks.and_then(|chunks| State::from_snapshot(&Snapshot { upto, chunks }));
-        Ok(Backup { unix_time, server, is_stale, state: state.ok_or(Problem::Unknown)? })
+        let state = state.ok_or(Problem::Unknown)?;
+
+        let generation = if flags & STRICT != 0 {
+            Generation::Strict
+        } else if state.is_new_cluster() {
+            Generation::Format2
+        } else {
+            Generation::First
+        };
+        Ok(Backup { unix_time, server, is_stale: flags & STALE != 0, generation, state })
     }
 }
 

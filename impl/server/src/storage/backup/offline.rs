@@ -2,16 +2,16 @@
 
 use super::{Backup, Output};
 use crate::storage::Storage;
+use crate::storage::origin::Generation;
 use anyhow::{Context, Result, bail};
-use quorate_core::node::{Durable, State};
-use quorate_core::paxos::Slot;
+use quorate_core::node::{Durable, State, Survivor};
 use std::path::Path;
 use std::time::SystemTime;
 
 /// Writes the backup, and returns its summary. The data directory is not changed.
 pub(crate) fn save(data_dir: &Path, path: &Path) -> Result<String> {
     let mut output = Output::create(path)?;
-    let (server, durable) = Storage::read(data_dir)?;
+    let (identity, durable) = Storage::read(data_dir)?;
     let Replayed { state, unconfirmed, left_out } = replay(&durable)?;
     let fault = durable.fault();
     drop(durable);
@@ -20,7 +20,9 @@ pub(crate) fn save(data_dir: &Path, path: &Path) -> Result<String> {
     }
 
     let unix_time = SystemTime::UNIX_EPOCH.elapsed()?.as_secs();
-    let pieces = Backup { unix_time, server, is_stale: true, state }.encode();
+    let generation = Generation::of(data_dir);
+    let pieces =
+        Backup { unix_time, server: identity.server_id(), generation, is_stale: true, state }.encode();
     for piece in pieces {
         output.write(&piece)?;
     }
@@ -46,24 +48,28 @@ pub(super) struct Replayed {
 
 /// Executes the log up to its end or its first gap.
 pub(super) fn replay(durable: &Durable) -> Result<Replayed> {
+    let (mut state, survivor) = execute_chosen(durable)?;
+    let left_out = survivor.complete(&mut state);
+    let unconfirmed = state.zxid().0 - survivor.zxid().0;
+    Ok(Replayed { state, unconfirmed, left_out })
+}
+
+/// The state after the entries that are known to be chosen, and the rest of the log.
+pub(crate) fn execute_chosen(durable: &Durable) -> Result<(State, Survivor)> {
     let log = durable.log();
     let mut state = match &log.snapshot {
         Some(snapshot) => State::from_snapshot(snapshot).context("the snapshot holds no valid state")?,
         None => State::default(),
     };
-    let chosen = log.chosen.max(state.applied());
     let configuration = durable.membership().map_or(0, |membership| membership.number());
 
-    let mut left_out = 0;
-    // A stop entry ends its configuration, whose later entries never execute.
-    while state.configuration() <= configuration {
-        let Some(entry) = log.entry(state.applied()) else {
-            left_out = (state.applied().0..log.end().0).filter_map(|slot| log.vote(Slot(slot))).count();
-            break;
-        };
+    while state.applied() < log.chosen
+        && state.configuration() <= configuration
+        && let Some(entry) = log.entry(state.applied())
+    {
         state.apply(&entry.value);
     }
 
-    let unconfirmed = state.applied().0.saturating_sub(chosen.0);
-    Ok(Replayed { state, unconfirmed, left_out })
+    let survivor = Survivor::new(&state, log, configuration);
+    Ok((state, survivor))
 }

@@ -7,7 +7,7 @@ use anyhow::Result;
 use quorate_net::tls::{self, Pem, PemError};
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::{NoServerSessionStorage, danger::ClientCertVerifier};
-use rustls::{ClientConfig, ServerConfig};
+use rustls::{CertificateError, ClientConfig, Error, ServerConfig};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -76,7 +76,7 @@ struct Loaded {
 
 impl Loaded {
     /// Validates the files, and builds the port's configurations from them.
-    fn new(purpose: Purpose, files: Files, options: &PortOptions) -> Result<Loaded> {
+    fn new(purpose: Purpose, files: Files, options: &PortOptions, is_first: bool) -> Result<Loaded> {
         let cert = &files.cert.identity()?;
         let key = &files.key.key()?;
         let ca = &files.ca.as_ref().map(Source::authorities).transpose()?;
@@ -105,7 +105,7 @@ impl Loaded {
         let mut client = None;
         if purpose == Purpose::Peers {
             let ca = ca.as_ref().expect("the configuration requires peer_ca_file");
-            check_peers_accept(cert, &*verifier)?;
+            check_peers_accept(cert, &*verifier, is_first)?;
             client = Some(tls::client_config(ca.authorities()?, Some(Arc::clone(&identity))).into());
         } else if purpose == Purpose::Checks {
             let authorities = match ca {
@@ -130,9 +130,28 @@ impl Loaded {
 }
 
 /// Verifies this server's own certificate as its peers will when it dials them.
-fn check_peers_accept(cert: &Pem, verifier: &dyn ClientCertVerifier) -> Result<(), PemError> {
+fn check_peers_accept(cert: &Pem, verifier: &dyn ClientCertVerifier, is_first: bool) -> Result<(), PemError> {
     let chain = cert.certificates()?;
-    match verifier.verify_client_cert(&chain[0], &chain[1..], UnixTime::now()) {
+    let verify = |time| verifier.verify_client_cert(&chain[0], &chain[1..], time);
+
+    // The clock may not be set yet. A running server keeps its previous certificate instead.
+    let mut verdict = verify(UnixTime::now());
+    for _ in chain.iter().filter(|_| is_first) {
+        if let Err(Error::InvalidCertificate(CertificateError::NotValidYetContext { not_before, .. })) =
+            verdict
+        {
+            let time = not_before.as_secs();
+            warn!(
+                "{}",
+                cert.error(format_args!(
+                    "not valid yet: peers connect from Unix time {time} on; check this host's clock"
+                ))
+            );
+            verdict = verify(not_before);
+        }
+    }
+
+    match verdict {
         Ok(_) => Ok(()),
         Err(error) => Err(cert.error(format_args!(
             "expected a certificate of an authority in peer_ca_file, for serverAuth and clientAuth: {}",
@@ -156,7 +175,7 @@ impl Credentials {
     }
 
     pub(crate) fn load_with(purpose: Purpose, paths: Paths, options: PortOptions) -> Result<Credentials> {
-        let loaded = Loaded::new(purpose, paths.read(&options)?, &options)?;
+        let loaded = Loaded::new(purpose, paths.read(&options)?, &options, true)?;
         Ok(Credentials {
             purpose,
             paths: Arc::new(paths),
@@ -223,7 +242,7 @@ impl Credentials {
         if files == self.loaded().files {
             return Ok(None);
         }
-        Ok(Some(Loaded::new(self.purpose, files, &self.options)?))
+        Ok(Some(Loaded::new(self.purpose, files, &self.options, false)?))
     }
 }
 

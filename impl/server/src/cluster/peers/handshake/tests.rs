@@ -36,7 +36,7 @@ fn verdict<T>(result: Result<T, LinkError>) -> String {
 }
 
 async fn accept_on(mut stream: DuplexStream, terms: &Terms) -> String {
-    verdict(accept(&mut stream, Some(&secret()), Hello { from: 2, ..hello(terms.clone()) }).await)
+    verdict(accept(&mut stream, &[secret()], |_| Some(Hello { from: 2, ..hello(terms.clone()) })).await)
 }
 
 /// The verdicts of the dialer and of the acceptor.
@@ -143,7 +143,7 @@ async fn a_long_frame_is_refused_by_its_header() {
 
 #[test]
 fn version_1_is_accepted_until_the_membership_changes() {
-    let session = Session { inbox: Inbox::default(), version: 1, transcript: blake3::Hasher::new() };
+    let session = Session { inbox: Inbox::default(), version: 1, key: [0; 32], transcript: Vec::new() };
     let proof = session.prove(Side::Acceptor, &Hello { from: 2, to: 1, ..hello(terms()) });
     assert!(proof.hello.starts_with(&[2, 1, 1, 7]) && proof.hello.ends_with(b"catalog\x01"));
     let theirs = session.verify(Side::Acceptor, Some(proof)).unwrap();

@@ -1,0 +1,92 @@
+//! Measures the space for the log and the snapshots, and keeps a little in reserve.
+
+use super::format::{Header, Name, RESERVE};
+use super::recover::is_obsolete;
+use nix::sys::statvfs::statvfs;
+use quorate_core::node::DiskSpace;
+use rustix::fs::{FallocateFlags, fallocate};
+use rustix::process::{Resource, getrlimit};
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::PathBuf;
+use tokio::sync::watch;
+
+const RESERVE_BYTES: u64 = 4 << 20;
+/// The space is measured again once the free bytes divided by this are written.
+const MEASURE_DIVISOR: u64 = 32;
+
+pub(super) struct Gauge {
+    dir: PathBuf,
+    /// `None` on a file system that does not report its size.
+    pub(super) space: watch::Sender<Option<DiskSpace>>,
+    /// The sum of the used and the free bytes, at the last measurement.
+    total: u64,
+    /// The snapshot at that time, and the count of written bytes at which the next one is due.
+    snapshot: u64,
+    due_at: u64,
+}
+
+impl Gauge {
+    pub(super) fn new(dir: PathBuf) -> Gauge {
+        Gauge { dir, space: watch::Sender::new(None), total: 0, snapshot: 0, due_at: 0 }
+    }
+
+    pub(super) fn is_due(&self, newest: &Header, written: u64) -> bool {
+        written >= self.due_at || newest.snapshot != self.snapshot
+    }
+
+    pub(super) fn is_nearly_full(&self) -> bool {
+        self.space.borrow().is_some_and(|space| space.free < 2 * RESERVE_BYTES)
+    }
+
+    /// Publishes the space of a log that ends in the segment `newest`. After a failure, the last measurement stands.
+    pub(super) fn measure(&mut self, newest: &Header, written: u64) {
+        self.snapshot = newest.snapshot;
+        self.due_at = u64::MAX;
+        let Ok(DiskSpace { used, free, .. }) = self.read(newest) else { return };
+
+        // A deleted file loses its name before its blocks are free, so a loss of space counts only when it is seen twice.
+        let earlier_total = std::mem::replace(&mut self.total, used.saturating_add(free));
+        let free = self.total.max(earlier_total) - used;
+
+        self.due_at = written + free / MEASURE_DIVISOR;
+        self.space.send_replace(Some(DiskSpace::new(used, free)));
+    }
+
+    fn read(&self, newest: &Header) -> io::Result<DiskSpace> {
+        let mut space = DiskSpace::new(0, self.available()?);
+        for entry in fs::read_dir(&self.dir)? {
+            let entry = entry?;
+            let bytes = entry.metadata().map_or(0, |file| file.len());
+            match Name::parse(&entry.file_name().to_string_lossy()) {
+                Some(name) if !is_obsolete(name, newest) => space.used += bytes,
+                None if entry.file_name() != RESERVE => {}
+                _ => space.free = space.free.saturating_add(bytes),
+            }
+        }
+        Ok(space)
+    }
+
+    #[allow(clippy::useless_conversion, reason = "the types differ between systems")]
+    fn available(&self) -> io::Result<u64> {
+        let volume = statvfs(&self.dir)?;
+        if volume.blocks() == 0 {
+            return Err(io::ErrorKind::Unsupported.into());
+        }
+        Ok(u64::from(volume.blocks_available()).saturating_mul(volume.fragment_size().into()))
+    }
+
+    /// Creates the reserve if it is missing and there is room. The server also works without one.
+    pub(super) fn refill_reserve(&self) {
+        let path = self.dir.join(RESERVE);
+        // Exceeding a limit on the size of files would end the process.
+        if !path.exists()
+            && getrlimit(Resource::Fsize).current.is_none_or(|limit| limit >= RESERVE_BYTES)
+            && self.available().is_ok_and(|bytes| bytes >= 2 * RESERVE_BYTES)
+            && let Ok(file) = File::options().write(true).create_new(true).mode(0o600).open(path)
+        {
+            let _ = fallocate(&file, FallocateFlags::empty(), 0, RESERVE_BYTES);
+        }
+    }
+}
