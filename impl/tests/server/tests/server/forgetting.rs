@@ -11,7 +11,7 @@ use std::fs;
 use std::path::PathBuf;
 
 /// Three servers that compare their histories, with the indexes of the leader and the two followers.
-fn start(settings: &str) -> (Cluster, [usize; 3]) {
+pub(crate) fn start(settings: &str) -> (Cluster, [usize; 3]) {
     let cluster = Cluster::start_with(3, settings);
     for server in &cluster.servers {
         wait_for_metric(server, "quorate_format", 2);
@@ -22,19 +22,19 @@ fn start(settings: &str) -> (Cluster, [usize; 3]) {
     (cluster, [leader, (leader + 1) % 3, (leader + 2) % 3])
 }
 
-fn rest(server: &Server) -> Rest {
+pub(crate) fn rest(server: &Server) -> Rest {
     Rest::new(server.http_addr())
 }
 
 #[track_caller]
-fn wait_for_metric(server: &Server, sample: &str, value: u64) {
+pub(crate) fn wait_for_metric(server: &Server, sample: &str, value: u64) {
     wait_until(&format!("{sample} to be {value} on server {}", server.id), || {
         server.metric(sample) == Some(value)
     });
 }
 
 /// Stops a server, copies its directory, and starts it again.
-fn copy(server: &mut Server) -> BTreeMap<PathBuf, Vec<u8>> {
+pub(crate) fn copy(server: &mut Server) -> BTreeMap<PathBuf, Vec<u8>> {
     server.stop();
     let copy = files(&server.data_dir());
     server.start();
@@ -43,7 +43,7 @@ fn copy(server: &mut Server) -> BTreeMap<PathBuf, Vec<u8>> {
 }
 
 /// Kills a server, and puts a copy of its directory back.
-fn revert(server: &mut Server, copy: &BTreeMap<PathBuf, Vec<u8>>) {
+pub(crate) fn revert(server: &mut Server, copy: &BTreeMap<PathBuf, Vec<u8>>) {
     server.wipe();
     fs::create_dir(server.data_dir()).unwrap();
     for (path, bytes) in copy {
@@ -63,7 +63,7 @@ fn assert_serves_nothing(server: &Server, cause: &str) {
 }
 
 /// Only `a` keeps an acknowledged write: `c` was down, and `b` is reverted. All three end up stopped.
-fn leave_one_copy_of_a_write(cluster: &mut Cluster, [a, b, c]: [usize; 3]) {
+pub(crate) fn leave_one_copy_of_a_write(cluster: &mut Cluster, [a, b, c]: [usize; 3]) {
     cluster[c].kill();
     let old = copy(&mut cluster[b]);
     rest(&cluster[a]).put("kv/write", "acknowledged");

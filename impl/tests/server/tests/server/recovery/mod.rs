@@ -1,0 +1,7 @@
+//! Ordinary events that must not stop a sound cluster, and the way back when no majority is sound.
+
+mod clones;
+mod command;
+mod full_disks;
+mod replacement;
+mod surroundings;
