@@ -1,5 +1,8 @@
 //! The random number generator.
 
+use std::ops::Range;
+use std::time::Duration;
+
 /// SplitMix64 (Steele, Lea and Flood, *Fast Splittable Pseudorandom Number Generators*, OOPSLA 2014): small, the same
 /// on every platform, and good enough to pick actions.
 #[derive(Clone, Debug)]
@@ -10,6 +13,7 @@ pub struct Random {
 
 impl Random {
     /// A generator that starts from `seed`.
+    #[inline]
     pub fn new(seed: u64) -> Self {
         Random { seed, state: seed }
     }
@@ -21,6 +25,7 @@ impl Random {
     }
 
     /// The next 64 bits.
+    #[inline]
     pub fn bits(&mut self) -> u64 {
         self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.state;
@@ -29,10 +34,18 @@ impl Random {
         z ^ (z >> 31)
     }
 
+    /// A duration within `range`, in whole microseconds from its start. An empty range gives its start.
+    #[inline]
+    pub fn duration(&mut self, range: Range<Duration>) -> Duration {
+        let micros = range.end.saturating_sub(range.start).as_micros() as u64;
+        range.start + Duration::from_micros(self.bits() % micros.max(1))
+    }
+
     /// A number below `bound`.
     ///
     /// # Panics
     /// If `bound` is 0.
+    #[inline]
     pub fn below(&mut self, bound: usize) -> usize {
         // Multiply-shift: the bias is negligible for any bound that a list of actions can have.
         ((u128::from(self.bits()) * bound as u128) >> 64) as usize

@@ -11,8 +11,10 @@
 //! ```
 
 mod regression;
+mod timed;
 
 pub use regression::{replay, replay_by_place, replay_by_text};
+pub use timed::timed_runs;
 
 use crate::caveats;
 use crate::engine::{Ended, Limits, Options, Report, Stop, search_with};

@@ -36,6 +36,7 @@ mod mapping;
 mod mismatch;
 mod model;
 mod on_extended;
+mod on_timed;
 mod on_world;
 mod spec;
 mod walk;

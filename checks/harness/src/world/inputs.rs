@@ -6,6 +6,7 @@ mod disk_faults;
 pub use clock::Clock;
 pub use disk_faults::DiskFaults;
 
+use crate::random::Random;
 use quorate_machine::environment::{self, Entered, Environment};
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -28,10 +29,26 @@ pub(crate) struct Inputs {
     pub(super) refuses_choices: bool,
     /// The disk faults that may still happen.
     pub(super) disk_faults: DiskFaults,
+    pub(super) timed: TimedInputs,
+}
+
+/// In a timed run: the node's clock, and the seed of its next choice. It adds nothing to the hash of any other node.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(super) struct TimedInputs(pub(super) Option<(Duration, u64)>);
+
+impl Hash for TimedInputs {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        if let Some(inputs) = &self.0 {
+            inputs.hash(state);
+        }
+    }
 }
 
 impl Inputs {
     pub(super) fn now(&self) -> Option<Duration> {
+        if let Some((now, _)) = self.timed.0 {
+            return Some(now);
+        }
         Some(self.clock?.tick * u32::from(self.ticks - self.origin))
     }
 
@@ -60,6 +77,11 @@ impl NodeInputs {
         self.0.is_some()
     }
 
+    #[inline]
+    pub(super) fn is_timed(&self) -> bool {
+        self.0.as_ref().is_some_and(|inputs| inputs.timed.0.is_some())
+    }
+
     pub(super) fn now(&self) -> Option<Duration> {
         self.0.as_ref()?.now()
     }
@@ -81,11 +103,13 @@ impl NodeInputs {
         self.0.as_ref().map(|inputs| inputs.disk_faults).unwrap_or_default()
     }
 
+    #[inline]
     pub(super) fn edit(&mut self) -> &mut Inputs {
         self.0.get_or_insert_default()
     }
 
     /// Answers the machines on this thread from these inputs, until the result is dropped.
+    #[inline]
     pub(super) fn supply(&self) -> Supply {
         Supply(self.0.as_deref().map(|inputs| {
             let script = Arc::new(Script(Mutex::new(Progress { inputs: inputs.clone(), asked: Vec::new() })));
@@ -127,20 +151,29 @@ struct Progress {
 }
 
 impl Script {
+    #[inline]
     fn progress(&self) -> MutexGuard<'_, Progress> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Environment for Script {
+    #[inline]
     fn now(&self) -> Duration {
         let now = self.progress().inputs.now();
         now.expect("the machine reads the clock, but the scope has none: replace `.choices()` by `.clock(…)`")
     }
 
     /// A missing or impossible answer counts as 0. The caller learns of it from [`Supply::asked`].
+    #[inline]
     fn choose(&self, options: usize) -> usize {
         let mut progress = self.progress();
+        if let Some((_, seed)) = &mut progress.inputs.timed.0 {
+            let mut random = Random::new(*seed);
+            *seed = random.bits();
+            return random.below(options);
+        }
+
         assert!(
             !progress.inputs.refuses_choices,
             "the machine asks for a choice, but the scope has none: add `.choices()`"

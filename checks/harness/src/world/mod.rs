@@ -13,6 +13,7 @@
 //! can be cut ([`Streams`]); all other messages are datagrams ([`NetworkKind`]), or travel on FIFO links
 //! ([`Scope::fifo`]). The nodes of a role may be interchangeable
 //! ([`Symmetric`]). Machines that ask for choices or read a clock, and disks that forget, need an [`extended`] world.
+//! [`timed`] runs a world with latencies, durations and deadlines.
 //!
 //! ```
 //! use quorate::prelude::*;
@@ -81,6 +82,7 @@ mod state;
 mod step;
 mod step_cache;
 mod symmetry;
+pub mod timed;
 mod timers;
 mod variants;
 mod wall_clock;

@@ -169,6 +169,20 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self
     }
 
+    /// This world for timed runs, whose scheduler decides when messages arrive, disks sync and nodes restart.
+    pub(super) fn for_timed_runs(mut self) -> Self {
+        self.scope.network = NetworkKind::Lossy { drops: 0, duplicates: 0 };
+        self.scope.foretold = false;
+        self.scope.outlasts.clear();
+        if let Some(streams) = &mut self.scope.streams {
+            streams.is_fifo = false;
+        }
+
+        self.scope = self.scope.slow_disk().restarts_later();
+        self.first_inputs.edit().timed.0 = Some(Default::default());
+        self.for_extension().forgetting()
+    }
+
     /// The bounds of the world.
     #[inline]
     pub fn scope(&self) -> &Scope<M, G> {

@@ -275,6 +275,13 @@ impl<M: Machine> Network<M> {
         }
     }
 
+    /// Removes one copy of a message, if it is in flight.
+    pub(super) fn remove(&mut self, envelope: &Shared<Envelope<M::Message>>) {
+        if let Ok(index) = self.position(envelope) {
+            self.messages.remove(index);
+        }
+    }
+
     /// The network without one copy of a message; `None` if the message is not in flight.
     pub(crate) fn without(&self, envelope: &Shared<Envelope<M::Message>>) -> Option<Network<M>> {
         let index = self.position(envelope).ok()?;

@@ -65,6 +65,7 @@ pub(super) enum Remainder {
 }
 
 /// A number that is unique in this process.
+#[inline]
 pub(super) fn next_serial() -> u64 {
     /// Threads reserve this many numbers at a time, to avoid contention.
     const BLOCK: u64 = 1 << 16;
@@ -89,6 +90,7 @@ pub(super) fn next_serial() -> u64 {
 pub struct Shared<T>(Arc<Inner<T>>);
 
 /// The fields keep their order, so that the digest lies next to the reference count.
+#[derive(Clone)]
 #[repr(C)]
 struct Inner<T> {
     /// 0 if the digest is computed on demand.
@@ -122,6 +124,20 @@ impl<T: Hash> Shared<T> {
     #[inline(never)]
     fn digest_now(&self) -> u128 {
         recent_digest(self.0.serial, &|| digest(&self.0.value))
+    }
+}
+
+impl<T: Clone + Hash> Shared<T> {
+    /// The value, for a change in place. It is copied only if it is shared.
+    pub(super) fn make_mut(&mut self) -> &mut T {
+        let inner = Arc::make_mut(&mut self.0);
+        inner.digest = 0;
+        inner.serial = next_serial();
+        &mut inner.value
+    }
+
+    pub(super) fn into_value(self) -> T {
+        Arc::unwrap_or_clone(self.0).value
     }
 }
 

@@ -84,16 +84,16 @@ pub(crate) struct Stage<'s, M: Machine, G> {
     id: NodeId,
     pub(crate) node: Node<M>,
     writes: Writes,
-    seen: Vec<Observation<M>>,
+    pub(super) seen: Vec<Observation<M>>,
     unsynced_at: Vec<usize>,
     /// The number of outputs left before a crash interrupts the step; `None` if no crash does.
     outputs_left: Option<usize>,
     /// Whether an output is out of scope, such as a message to a node that does not exist.
     out_of_scope: bool,
     is_early: bool,
-    set: Vec<M::TimerKind>,
+    pub(super) set: Vec<M::TimerKind>,
     supply: Supply,
-    rollback: Option<[SharedDisk<M>; 2]>,
+    pub(super) rollback: Option<[SharedDisk<M>; 2]>,
 }
 
 impl<'s, M: Checkable, G> Stage<'s, M, G> {
@@ -165,15 +165,25 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
     /// driver is not told.
     fn make_durable(&mut self, writes: usize) {
         self.extend_tail(writes);
-        let mut durable = M::Durable::clone(&self.node.durable);
+
+        // A timed run changes its disks in place.
+        let mut copy = None;
+        let durable = if self.node.inputs.is_timed() {
+            self.node.durable.make_mut()
+        } else {
+            copy.insert(M::Durable::clone(&self.node.durable))
+        };
+
         for write in self.node.unsynced.drain(..writes) {
-            (self.scope.persist)(&mut durable, &write);
+            (self.scope.persist)(durable, &write);
             if let Some(codec) = &self.scope.codec {
                 codec.append(&mut self.node.log, &write);
             }
             self.seen.push(Observation::Durable(write));
         }
-        self.node.durable = self.interner.share(Part::Disk, durable);
+        if let Some(durable) = copy {
+            self.node.durable = self.interner.share(Part::Disk, durable);
+        }
     }
 
     /// Remembers the oldest `writes` unsynced writes, if a truncation may lose them after their sync.

@@ -22,6 +22,7 @@ mod sequencer;
 mod step_cache;
 mod streams;
 mod symmetry;
+mod timed;
 mod unsent_requests;
 mod variants;
 

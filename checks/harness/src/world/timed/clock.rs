@@ -1,0 +1,31 @@
+//! A node's clock, whose rate may change.
+
+use std::time::Duration;
+
+#[derive(Clone, Copy)]
+pub(super) struct Clock {
+    /// The true time and the reading at the last change of the rate.
+    since: Duration,
+    reading: Duration,
+    percent: u32,
+}
+
+impl Clock {
+    pub(super) const TRUE: Clock = Clock { since: Duration::ZERO, reading: Duration::ZERO, percent: 100 };
+
+    #[inline]
+    pub(super) fn read(&self, now: Duration) -> Duration {
+        self.reading + (now - self.since) * self.percent / 100
+    }
+
+    /// The first true time at which it shows this reading, at the present rate.
+    #[inline]
+    pub(super) fn when(&self, reading: Duration) -> Duration {
+        let nanos = (reading.saturating_sub(self.reading).as_nanos() * 100).div_ceil(self.percent.into());
+        self.since + Duration::from_nanos(nanos.try_into().unwrap_or(u64::MAX))
+    }
+
+    pub(super) fn set_rate(&mut self, now: Duration, percent: u32) {
+        *self = Clock { since: now, reading: self.read(now), percent: percent.max(1) };
+    }
+}

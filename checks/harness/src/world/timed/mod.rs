@@ -1,0 +1,355 @@
+//! Timed runs: links have latencies, syncs take time, timers have durations, and faults come and go by a [`Plan`].
+//!
+//! Time only decides which event of the world comes next, so the world's claims and mappings apply as they are. A
+//! [`Deadline`] adds a claim about time. The plan takes the place of the scope's requests, budgets and bound.
+//!
+//! ```
+//! use quorate::prelude::*;
+//! use quorate::world::timed::{Deadline, Incident, Plan, Timed};
+//! use std::time::Duration;
+//!
+#![doc = include_str!("../../../snippets/tickets.rs")]
+//!
+//! let second = Duration::from_secs(1);
+//! let prompt = Deadline::<Tickets, Issued>::new("prompt", "a ticket is issued within 1 s", second, |at| {
+//!     if at.world.ghost().0.is_empty() { Err("there is no ticket".to_owned()) } else { Ok(()) }
+//! });
+//! let timed = Timed::new(World::of::<Tickets>(1).ghost::<Issued>().world()).deadline(prompt);
+//!
+//! let mut plan = Plan::new(0, 5 * second);
+//! plan.request(second / 2, NodeId(0), Take);
+//! assert!(timed.run(&plan).is_green());
+//!
+//! plan.add(Duration::ZERO, 3 * second, Incident::SlowDisks(vec![NodeId(0)], 2 * second));
+//! assert_eq!(timed.run(&plan).failures[0].at, second);
+//! ```
+
+mod clock;
+mod deadline;
+mod in_place;
+mod judge;
+mod plan;
+mod recording;
+mod report;
+mod scheduler;
+
+pub use deadline::{Deadline, Moment};
+pub use plan::{Incident, Plan, Route};
+pub use report::{Failure, Report, Tally};
+
+use super::{Checkable, Event, Ghost, World, WorldModel};
+use crate::guard::{hush, quietly};
+use crate::random::Random;
+use crate::trace::{CheckInfo, Trace, from_debug, without_name};
+use judge::{Judge, Violated};
+use quorate_spec::{Diagram, Kind, Spec};
+use recording::{Frame, NO_PANIC, Recording};
+use scheduler::{Durations, Happening, Scheduler};
+use serde_json::Value;
+use std::fmt::Debug;
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A trace has at most this many steps of the world: the last ones.
+const MAX_TRACED_STEPS: u64 = 10_000;
+
+/// The caches of a refinement are cleared once in this many steps.
+const FORGET_INTERVAL: u64 = 4_096;
+
+/// By default, deadlines are evaluated after each step, and this often in between.
+const POLL_PERIOD: Duration = Duration::from_millis(10);
+
+type View<M, G> = Box<dyn Fn(&World<M, G>) -> Value + Send + Sync>;
+
+/// A world with durations and deadlines. `S` has the claims: the world itself, or its [refinement](Timed::refining).
+#[must_use]
+pub struct Timed<M: Checkable, G: Ghost<M> = (), S = WorldModel<M, G>> {
+    pub(crate) model: S,
+    world: fn(&S) -> &WorldModel<M, G>,
+    /// What the runs so far have failed to cover, apart from claims.
+    pub(crate) gaps: fn(&S) -> Vec<String>,
+    durations: Durations<M>,
+    deadlines: Vec<Deadline<M, G>>,
+    polling: Option<Duration>,
+    view: View<M, G>,
+}
+
+impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
+    /// Messages take 0.1 to 1 ms, and syncs 1 to 5 ms. Machines may read their clocks, and ask for choices.
+    pub fn new(world: WorldModel<M, G>) -> Self {
+        let durations = Durations {
+            latency: Duration::from_micros(100)..Duration::from_millis(1),
+            sync: Duration::from_millis(1)..Duration::from_millis(5),
+            timer: |_, kind, _| panic!("the timer {kind:?} has no duration: add `.timers(…)`"),
+            is_fifo: world.scope().is_fifo(),
+        };
+        Timed {
+            model: world.for_timed_runs(),
+            world: |world| world,
+            gaps: |_| Vec::new(),
+            durations,
+            deadlines: Vec::new(),
+            polling: None,
+            view: Box::new(|world| without_name(from_debug(world))),
+        }
+    }
+
+    /// Takes the claims from a model around the world.
+    pub(crate) fn wrapped<S>(
+        self,
+        wrap: impl FnOnce(WorldModel<M, G>) -> S,
+        world: fn(&S) -> &WorldModel<M, G>,
+        gaps: fn(&S) -> Vec<String>,
+    ) -> Timed<M, G, S> {
+        let Timed { model, durations, deadlines, polling, view, .. } = self;
+        Timed { model: wrap(model), world, gaps, durations, deadlines, polling, view }
+    }
+}
+
+impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>> Timed<M, G, S> {
+    /// Sets the time that a message takes. Messages overtake each other, except on connections and FIFO links.
+    pub fn latency(mut self, range: Range<Duration>) -> Self {
+        self.durations.latency = range;
+        self
+    }
+
+    /// Sets the time that a sync takes.
+    pub fn syncs(mut self, range: Range<Duration>) -> Self {
+        self.durations.sync = range;
+        self
+    }
+
+    /// Sets the duration of a timer on its node's clock. The function gets the machine after the step that has set the timer.
+    pub fn timers(mut self, duration: fn(&M, M::TimerKind, &mut Random) -> Duration) -> Self {
+        self.durations.timer = duration;
+        self
+    }
+
+    /// Adds a claim about time.
+    pub fn deadline(mut self, deadline: Deadline<M, G>) -> Self {
+        self.deadlines.push(deadline);
+        self
+    }
+
+    /// Evaluates deadlines only once in each period. That is faster, but misses what comes and goes in between.
+    ///
+    /// # Panics
+    /// If the period is zero.
+    pub fn polling(self, period: Duration) -> Self {
+        assert!(!period.is_zero(), "the polling period must be above zero");
+        Timed { polling: Some(period), ..self }
+    }
+
+    /// Makes traces show this summary instead of the whole world.
+    pub fn showing<V: Debug + 'static>(self, view: fn(&World<M, G>) -> V) -> Self {
+        Timed { view: Box::new(move |world| without_name(from_debug(&view(world)))), ..self }
+    }
+
+    /// Runs a plan to its end, or to the first violation or panic.
+    ///
+    /// # Panics
+    /// If the plan names a node that the world does not have, or two claims have the same id.
+    pub fn run(&self, plan: &Plan<M>) -> Report {
+        self.run_recording(plan, u64::MAX, &mut Vec::new())
+    }
+
+    /// A plan that violates the same claim, and no longer does if any one incident is removed. A plan that passes stays as it is.
+    pub fn shorten(&self, plan: &Plan<M>) -> Plan<M> {
+        let mut plan = plan.clone();
+        let Some(mut failure) = self.run(&plan).failures.pop() else { return plan };
+
+        // Large groups go first. Single incidents are tried until none can go.
+        let mut group = plan.incidents.len();
+        loop {
+            plan.incidents.retain(|(span, _)| span.start <= failure.at);
+            let count = plan.incidents.len();
+            group = (group / 2).max(1);
+
+            for start in (0..count).step_by(group).rev() {
+                let mut shorter = plan.clone();
+                shorter.incidents.drain(start..plan.incidents.len().min(start + group));
+                if let Some(again) = self.run(&shorter).failures.pop_if(|again| again.claim == failure.claim)
+                {
+                    plan = shorter;
+                    failure = again;
+                }
+            }
+            if group == 1 && plan.incidents.len() == count {
+                return plan;
+            }
+        }
+    }
+
+    /// The incidents of a plan in words, one on each line.
+    ///
+    /// # Panics
+    /// If the plan names a node that the world does not have.
+    pub fn describe(&self, plan: &Plan<M>) -> Vec<String> {
+        let scope = (self.world)(&self.model).scope();
+        plan.lines(&|node| {
+            assert!(
+                node.0 < scope.replicas,
+                "the plan names node {node}, but ids are below {}",
+                scope.replicas
+            );
+            scope.name_of(node)
+        })
+    }
+
+    /// The last 10,000 steps of a plan's run, for the explorer.
+    ///
+    /// # Panics
+    /// If two runs of the plan differ.
+    pub fn trace(&self, plan: &Plan<M>) -> Trace {
+        let first = self.run(plan);
+        let skipped = first.steps.saturating_sub(MAX_TRACED_STEPS);
+        let mut frames = Vec::new();
+        let mut report = self.run_recording(plan, skipped, &mut frames);
+        assert!(report == first, "the machine is not deterministic: two runs of seed {} differ", plan.seed);
+
+        let world = (self.world)(&self.model);
+        let mut lines = self.describe(plan);
+        if skipped > 0 {
+            lines.push(format!("the trace omits the first {skipped} steps"));
+        }
+        let about = CheckInfo {
+            kind: "timed".to_owned(),
+            model: world.scope().name.to_owned(),
+            says: lines.join("; "),
+            engine: "quorate timed run".to_owned(),
+            expect: "holds".to_owned(),
+            seed: Some(plan.seed.to_string()),
+            ..CheckInfo::default()
+        };
+
+        let actors = super::diagram::actors(world);
+        Recording { frames, actors, claims: report.claims, failure: report.failures.pop() }.trace(about)
+    }
+
+    /// Runs a plan, and records what follows the first `skipped` steps.
+    fn run_recording(&self, plan: &Plan<M>, skipped: u64, frames: &mut Vec<Frame>) -> Report {
+        hush();
+        // This rejects unknown nodes.
+        self.describe(plan);
+
+        let mut run = Run {
+            timed: self,
+            scheduler: Scheduler::new((self.world)(&self.model), &self.durations, plan),
+            judge: Judge::new(&self.model, &self.deadlines),
+            steps: 0,
+            skipped,
+            frames,
+        };
+        let outcome = quietly(|| run.finish()).unwrap_or_else(|message| Err((NO_PANIC, message)));
+
+        let at = run.scheduler.now;
+        let failure = outcome.err().map(|(claim, reason)| Failure { seed: plan.seed, claim, at, reason });
+        Report {
+            runs: 1,
+            steps: run.steps,
+            simulated: at,
+            claims: run.judge.tallies,
+            unevaluated: run.judge.unevaluated,
+            failures: failure.into_iter().collect(),
+        }
+    }
+}
+
+/// One run in progress.
+struct Run<'r, M: Checkable, G: Ghost<M>, S: Spec> {
+    timed: &'r Timed<M, G, S>,
+    scheduler: Scheduler<'r, M, G>,
+    judge: Judge<'r, M, G, S>,
+    steps: u64,
+    /// The steps before the recording begins.
+    skipped: u64,
+    frames: &'r mut Vec<Frame>,
+}
+
+impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>> Run<'_, M, G, S> {
+    fn finish(&mut self) -> Result<(), Violated> {
+        let length = self.scheduler.plan.length;
+        let mut poll = Duration::ZERO;
+        self.record(Kind("init"), Diagram::default(), false);
+
+        loop {
+            while let Some(happening) = self.scheduler.advance(poll) {
+                match happening {
+                    Happening::Event(event) => self.step(&event)?,
+                    Happening::Begins(index) => self.record_incident(index, "fault", "from now on"),
+                    Happening::Ends(index) => self.record_incident(index, "heal", "no longer"),
+                }
+                if self.timed.polling.is_none() && !self.scheduler.world.is_starting() {
+                    self.judge_deadlines()?;
+                }
+            }
+
+            self.judge_deadlines()?;
+            if poll == length {
+                return Ok(());
+            }
+            poll = length.min(poll.saturating_add(self.timed.polling.unwrap_or(POLL_PERIOD)));
+        }
+    }
+
+    fn step(&mut self, event: &Event<M>) -> Result<(), Violated> {
+        let model = &self.timed.model;
+        if self.judge.has_claims() {
+            self.scheduler.show_clocks();
+        }
+
+        let is_recorded = self.steps + 1 >= self.skipped;
+        let before = (is_recorded || self.judge.has_step_claims()).then(|| self.scheduler.world.clone());
+
+        let is_idle = self.scheduler.apply(event);
+        self.steps += 1;
+        if self.steps.is_multiple_of(FORGET_INTERVAL) {
+            model.forget();
+        }
+
+        let after = &self.scheduler.world;
+        let verdict = self.judge.step(before.as_ref(), event, after);
+        if is_recorded && let Some(before) = &before {
+            let mut diagram = model.picture(before, event, after);
+            if is_idle {
+                // The incident is marked, and not each message that it loses.
+                diagram.fault = None;
+            }
+            self.record(model.kind(event), diagram, is_idle && verdict.is_ok());
+        }
+        verdict
+    }
+
+    fn judge_deadlines(&mut self) -> Result<(), Violated> {
+        self.scheduler.show_clocks();
+        let verdict = self.judge.deadlines(&self.scheduler);
+        if verdict.is_err() {
+            let diagram = Diagram { label: "the time is up".to_owned(), ..Diagram::default() };
+            self.record(Kind("deadline"), diagram, false);
+        }
+        verdict
+    }
+
+    fn record_incident(&mut self, index: usize, kind: &'static str, prefix: &str) {
+        let scope = (self.timed.world)(&self.timed.model).scope();
+        let (_, incident) = &self.scheduler.plan.incidents[index];
+        let label = format!("{prefix}: {}", incident.describe(&|node| scope.name_of(node)));
+        self.record(Kind(kind), Diagram { label, fault: Some(kind.to_owned()), ..Diagram::default() }, false);
+    }
+
+    fn record(&mut self, kind: Kind, diagram: Diagram, is_idle: bool) {
+        if self.steps < self.skipped {
+            return;
+        }
+
+        let state = (self.timed.view)(&self.scheduler.world);
+        let state = match self.frames.last() {
+            Some(last) if *last.state == state => Arc::clone(&last.state),
+            _ => Arc::new(state),
+        };
+        let diagram = Diagram { kind: kind.to_string(), ..diagram };
+        let values = self.judge.values.clone();
+        self.frames.push(Frame { time: self.scheduler.now, kind, diagram, is_idle, state, values });
+    }
+}

@@ -1,0 +1,114 @@
+//! The trace of a timed run. The recorded frames are a model with one run, so the usual recorder writes it.
+
+use super::report::{Failure, Tally};
+use crate::trace::{CheckInfo, Form, Recorder, Trace};
+use quorate_spec::{Actor, Claims, Diagram, Kind, OfState, Reason, Shape, Spec, Trigger};
+use serde_json::Value;
+use stateright::Model;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub(super) const NO_PANIC: &str = "no-panic";
+
+/// A step, an incident's beginning or end, or a missed deadline; with the state after it.
+pub(super) struct Frame {
+    pub(super) time: Duration,
+    pub(super) kind: Kind,
+    pub(super) diagram: Diagram,
+    pub(super) is_idle: bool,
+    pub(super) state: Arc<Value>,
+    pub(super) values: Vec<char>,
+}
+
+/// Its states and its actions are indexes of frames.
+pub(super) struct Recording {
+    pub(super) frames: Vec<Frame>,
+    pub(super) actors: Vec<Actor>,
+    pub(super) claims: Vec<Tally>,
+    pub(super) failure: Option<Failure>,
+}
+
+impl Recording {
+    pub(super) fn trace(&self, mut about: CheckInfo) -> Trace {
+        if let Some(Failure { claim, reason, .. }) = &self.failure {
+            about.property = (*claim).to_owned();
+            about.panic = (*claim == NO_PANIC).then(|| reason.clone());
+        }
+
+        let state = |recording: &Recording, index: &usize| Value::clone(&recording.frames[*index].state);
+        let form = Form { state, named_state: state, ..Form::debug() };
+        let steps: Vec<_> = (1..self.frames.len()).map(|index| (index, index)).collect();
+        let mut trace = Recorder::new(self, form).trace(&0, &steps, about);
+
+        if let Some(harness) = &mut trace.harness {
+            trace.source.clone_from(&harness.check.model);
+            harness.alternatives.clear();
+            for (step, frame) in harness.steps.iter_mut().zip(&self.frames) {
+                step.necessary = None;
+                step.extra.insert("time".to_owned(), (frame.time.as_nanos() as u64).into());
+                if frame.is_idle {
+                    step.extra.insert("idle".to_owned(), true.into());
+                }
+            }
+        }
+        trace
+    }
+
+    fn holds(&self, frame: &usize, claim: usize) -> Result<(), Option<Reason>> {
+        match self.frames[*frame].values[claim] {
+            'F' => Err(self.failure.as_ref().map(|failure| failure.reason.clone().into())),
+            _ => Ok(()),
+        }
+    }
+
+    fn applies(&self, frame: &usize, claim: usize) -> Result<(), Option<Reason>> {
+        if self.frames[*frame].values[claim] == '.' { Err(None) } else { Ok(()) }
+    }
+}
+
+impl Model for Recording {
+    type State = usize;
+    type Action = usize;
+
+    fn init_states(&self) -> Vec<usize> {
+        vec![0]
+    }
+
+    fn actions(&self, frame: &usize, actions: &mut Vec<usize>) {
+        actions.extend((frame + 1..self.frames.len()).next());
+    }
+
+    fn next_state(&self, frame: &usize, next: usize) -> Option<usize> {
+        (next == frame + 1).then_some(next)
+    }
+
+    fn format_action(&self, frame: &usize) -> String {
+        self.frames[*frame].diagram.label.clone()
+    }
+}
+
+impl Spec for Recording {
+    fn kinds(&self) -> Vec<Kind> {
+        Vec::new()
+    }
+
+    fn kind(&self, frame: &usize) -> Kind {
+        self.frames[*frame].kind
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        for (index, Tally { id, text, .. }) in self.claims.iter().enumerate() {
+            claims
+                .add(id, text, Shape::Always(OfState::at(index, Recording::holds)))
+                .triggered(Trigger::State(OfState::at(index, Recording::applies)));
+        }
+    }
+
+    fn actors(&self, _: &usize) -> Vec<Actor> {
+        self.actors.clone()
+    }
+
+    fn picture(&self, _: &usize, frame: &usize, _: &usize) -> Diagram {
+        self.frames[*frame].diagram.clone()
+    }
+}
