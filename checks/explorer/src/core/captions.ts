@@ -3,7 +3,7 @@
 import type { Message, Trace } from "./itf.ts";
 import { isLiveness, postponed } from "./lasso.ts";
 import { changeLines } from "./variables.ts";
-import { actorName, message, stepWords, verdictStep } from "./words.ts";
+import { actorName, clockTime, message, stepWords, verdictStep } from "./words.ts";
 
 /** A part of a caption in one style. */
 export interface Phrase {
@@ -21,7 +21,8 @@ export function caption(trace: Trace, i: number, vars: readonly string[]): Phras
   const words = stepWords(trace, i).replace(` (from ${actorName(trace, message(trace, step?.recv)?.src)})`, "");
   const name = step?.actor === undefined ? 0 : actorName(trace, step.actor).length;
   const notes = trace.foreign ? phrases("note", few(i === 0 ? [] : changeLines(trace, i, vars))) : [...sends(trace, i, words), ...bars(trace, i, words), ...verdicts(trace, i)];
-  return [{ text: words.slice(0, name), style: "actor" }, { text: words.slice(name), style: "plain" }, ...[...notes, ...looping(trace, i)].flatMap((note): Phrase[] => [{ text: " · ", style: "note" }, note])];
+  const time = clockTime(trace, i);
+  return [...phrases("note", time === undefined ? [] : [`${time} · `]), { text: words.slice(0, name), style: "actor" }, { text: words.slice(name), style: "plain" }, ...[...notes, ...looping(trace, i)].flatMap((note): Phrase[] => [{ text: " · ", style: "note" }, note])];
 }
 
 const phrases = (style: Phrase["style"], texts: string[]): Phrase[] => texts.map((text) => ({ text, style }));

@@ -214,6 +214,7 @@ function readSteps(trace: Trace, steps: unknown[]): Step[] {
       sends: arr(s["sends"]).map((x) => str(x)),
       causes: arr(s["causes"]).map((c) => num(c) ?? -1).filter((c) => c >= 0),
       ...opt("time", num(s["time"])),
+      ...opt("idle", s["idle"] === true ? true : undefined),
       ...optStr("src", s["src"] ?? obj(trace.states.get(i)["#meta"])["source"]),
       ...optStr("fault", s["fault"]),
       ...opt("necessary", typeof s["necessary"] === "boolean" ? s["necessary"] : undefined),

@@ -36,7 +36,10 @@ export interface Step {
   recv?: string;
   sends: string[];
   causes: number[];
+  /** Nanoseconds since the start. */
   time?: number;
+  /** In a timed run: the step has only sent messages, as for a heartbeat. */
+  idle?: boolean;
   src?: string;
   fault?: string;
   necessary?: boolean;

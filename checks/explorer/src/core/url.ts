@@ -17,7 +17,7 @@ export interface View {
   path?: string[];
   step?: number;
   pins: string[];
-  filter?: "cone" | "necessary" | "fold";
+  filter?: "cone" | "necessary" | "fold" | "all";
   actors?: string[];
   base?: number;
   /** What the first panel shows: the step's changes, the changes since the baseline, or the whole state. */
@@ -141,7 +141,7 @@ export function parseView(hash: string, embedded = false): View {
     ...view,
     ...(step === undefined ? {} : { step }),
     pins: readList(q.get("pin") ?? ""),
-    ...(f === "cone" || f === "necessary" || f === "fold" ? { filter: f } : {}),
+    ...(f === "cone" || f === "necessary" || f === "fold" || f === "all" ? { filter: f } : {}),
     ...(actors.length > 0 ? { actors } : {}),
     ...(made.length > 0 ? { made } : {}),
     ...(base === undefined ? {} : { base }),

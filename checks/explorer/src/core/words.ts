@@ -203,6 +203,12 @@ export const count = (n: number, one: string, many = `${one}s`): string => `${n.
 /** A command line as it can be pasted into a shell. */
 export const shell = (words: readonly string[]): string => words.map((w) => (/^[\w@%+=:,./-]+$/.test(w) ? w : `'${w.replace(/'/g, "'\\''")}'`)).join(" ");
 
+/** The time of a step of a timed run, to the millisecond. */
+export function clockTime(trace: Trace, i: number): string | undefined {
+  const ns = trace.check.kind === "timed" ? trace.steps[i]?.time : undefined;
+  return ns === undefined ? undefined : `${(ns / 1e9).toFixed(3)}\u00a0s`;
+}
+
 /** Formats nanoseconds with a suitable unit. */
 export function duration(ns: number): string {
   if (ns < 1_000) return `${ns} ns`;

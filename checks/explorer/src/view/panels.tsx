@@ -267,15 +267,16 @@ export async function necessary(t: Trace): Promise<void> {
 
 function Filters({ t, known, needed }: { t: Trace; known: boolean; needed: number }) {
   const f = view.value.filter;
-  const toggle = (to: "cone" | "necessary" | "fold", text: string, title: string) => (
+  const toggle = (to: "cone" | "necessary" | "fold" | "all", text: string, title: string) => (
     <button class="tab" aria-pressed={f === to} title={title} onClick={() => (f === to ? clear("filter") : go({ filter: to }, "scrub"))}>
       {text}
     </button>
   );
   if (t.length < 2) return null;
   const inCone = verdictCone.value.size;
+  const hasModel = api.served && t.id !== "" && view.value.page === "trace" && t.check.kind !== "timed";
   // These analyses are about the one step that fails, and a lasso has none.
-  const analysed = api.served && t.id !== "" && view.value.page === "trace" && t.loop === undefined;
+  const analysed = hasModel && t.loop === undefined;
   return (
     <div class="tabs" role="group" aria-label="show only">
       {(f === "cone" || (inCone < t.length - 1 && !t.foreign && t.loop === undefined)) && toggle("cone", `only what led to step ${verdictStep(t)} (${inCone} of ${t.length - 1})`, "the causal past of that step, and all necessary steps (c)")}
@@ -285,7 +286,7 @@ function Filters({ t, known, needed }: { t: Trace; known: boolean; needed: numbe
           find necessary steps
         </button>
       )}
-      {api.served && t.id !== "" && view.value.page === "trace" && t.check.exhaustive !== true && t.check.minimised === undefined && !(known && needed === t.length - 1) && (
+      {hasModel && t.check.exhaustive !== true && t.check.minimised === undefined && !(known && needed === t.length - 1) && (
         <button class="tab" title="drop the steps that the result does not need" onClick={() => void remade(t, "minimise")}>
           shorten
         </button>
@@ -300,6 +301,7 @@ function Filters({ t, known, needed }: { t: Trace; known: boolean; needed: numbe
           estimate risk per state
         </button>
       )}
+      {t.steps.some((s) => s.idle) && toggle("all", "show idle steps", "heartbeats, and other steps that only send messages")}
       {toggle("fold", "fold uneventful steps", "steps that change neither a property nor a pinned value (f)")}
     </div>
   );

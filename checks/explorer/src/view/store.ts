@@ -89,13 +89,14 @@ export const flipSteps = computed(() => (trace.value === null ? [] : flips(trace
 export const loop = computed(() => (trace.value === null ? null : lasso(trace.value)));
 export const hits = computed(() => (trace.value === null ? [] : search(trace.value, parse(query.value))));
 /**
- * The steps that the current filter keeps, or `null` without a filter. The causal filter uses the step that
+ * The steps that the current filter keeps, or `null` for all. Without a filter, only idle steps are folded. The causal filter uses the step that
  * decides the verdict, so it does not change with the selection.
  */
 export const kept = computed<Set<number> | null>(() => {
   const t = trace.value;
   const f = filter.value;
-  if (t === null || f === undefined) return null;
+  if (t === null || f === "all") return null;
+  if (f === undefined) return t.steps.some((s) => s.idle) ? new Set(t.steps.flatMap((s, i) => (s.idle ? [] : [i]))) : null;
   if (f === "cone") return verdictCone.value;
   if (f === "necessary") return new Set(t.steps.flatMap((s, i) => (s.necessary === true ? [i] : [])));
   return new Set(Array.from({ length: t.length }, (_, i) => i).filter((i) => eventful(t, i)));
@@ -114,7 +115,7 @@ export const columns = computed(() => {
 /** Time runs downwards, with a sentence beside each step, unless the run is long or its lanes leave no room for that. */
 export const vertical = computed(() => {
   const t = trace.value;
-  const fits = t === null || ((t.length <= MEASURED || room.value.narrow) && t.actors.length <= Math.max(8, room.value.width / 80));
+  const fits = t === null || ((t.length <= MEASURED || t.check.kind === "timed" || room.value.narrow) && t.actors.length <= Math.max(8, room.value.width / 80));
   return (orientation.value ?? (fits ? "v" : "h")) === "v";
 });
 /**
