@@ -64,6 +64,7 @@ pub(super) fn body(body: Body, is_write: bool) -> Option<protocol::Body> {
         Body::Stat(stat) => answer(Answer::Exists(stat)),
         Body::Data(data, stat) => answer(Answer::Data(data.unwrap_or_else(|| Vec::new().into()), stat)),
         Body::Children(names, stat) => answer(Answer::Children(names, stat)),
+        Body::Listing(names, stat) => answer(Answer::Children(names.into(), stat)),
         Body::Acl(entries, stat) => answer(Answer::Acl(stored_acl(&entries), stat)),
         Body::Paths(paths) => answer(Answer::Paths(paths)),
         _ => return None,
