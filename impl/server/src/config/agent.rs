@@ -7,6 +7,7 @@ use crate::cluster::peers;
 use crate::consul::Settings;
 use crate::system::text;
 use anyhow::{Context, Result, ensure};
+use quorate_core::node::timed::SERVER_TIMEOUT_MS;
 use quorate_net::address::Address;
 use std::time::Duration;
 
@@ -32,7 +33,7 @@ pub(super) fn settings(
 
     let access = access(options, http)?;
     let max_connections = options.max_http_connections.unwrap_or(32_768);
-    let server_timeout_ms = options.server_timeout_ms.unwrap_or(10_000);
+    let server_timeout_ms = options.server_timeout_ms.unwrap_or(SERVER_TIMEOUT_MS);
     check_at_least("max_http_connections", max_connections, 1)?;
     check_at_least("server_timeout_ms", server_timeout_ms, MIN_SERVER_TIMEOUT_MS)?;
 

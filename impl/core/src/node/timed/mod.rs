@@ -5,11 +5,13 @@
 //! | file | what it holds |
 //! |---|---|
 //! | `timers.rs` | when a server's timers fire |
+//! | `peers.rs` | when a connection between servers is given up, and dialed again |
 //! | `forwarding.rs` | where a host's agent sends a client's request, and how long it waits |
 //! | `lock_session.rs` | the session of `quorated lock` |
 
 mod forwarding;
 mod lock_session;
+pub mod peers;
 mod timers;
 
 pub use super::agent::standalone::Route;
@@ -21,6 +23,9 @@ use super::Config;
 
 /// How long a request for the catalog waits for a quorum, as in Consul.
 pub const QUORUM_TIMEOUT_MS: u64 = 7_000;
+
+/// The default silence after which the catalog reports a server as failed.
+pub const SERVER_TIMEOUT_MS: u32 = 10_000;
 
 /// The default session timeout of `quorated lock`.
 pub const LOCK_SESSION_MS: u32 = 15_000;

@@ -3,15 +3,14 @@
 use super::frame::{self, FrameError};
 use super::outbox::KEPT_BYTES;
 use quorate_core::node::Message;
+use quorate_core::node::timed::peers::{BEAT_MS, SILENT_BEATS};
 use std::io;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 /// The period of keepalives.
-const BEAT: Duration = Duration::from_secs(1);
-/// A connection is dead after this many periods without a byte.
-const SILENT_BEATS: u32 = 5;
+const BEAT: Duration = Duration::from_millis(BEAT_MS);
 
 /// The longest frame of the handshake. It has room for the largest membership.
 const HANDSHAKE_FRAME_BYTES: u32 = 256 << 10;

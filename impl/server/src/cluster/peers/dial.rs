@@ -10,6 +10,7 @@ use super::settings::{Secret, Settings};
 use super::throttle::Throttle;
 use crate::system::tls::Stream;
 use quorate_core::node::Callers;
+use quorate_core::node::timed::peers::{CONNECT_TIMEOUT_MS, FIRST_BACKOFF_MS, MAX_BACKOFF_MS};
 use quorate_net::address::Address;
 use std::convert::Infallible;
 use std::io;
@@ -23,10 +24,10 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 use tracing::{info, warn};
 
-const FIRST_BACKOFF: Duration = Duration::from_millis(20);
-const MAX_BACKOFF: Duration = Duration::from_secs(1);
+const FIRST_BACKOFF: Duration = Duration::from_millis(FIRST_BACKOFF_MS);
+const MAX_BACKOFF: Duration = Duration::from_millis(MAX_BACKOFF_MS);
 /// The time allowed for connecting to each address of a host.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(CONNECT_TIMEOUT_MS);
 
 /// Starts the dialers of each peer, as it becomes known. Returns if one of them fails.
 pub(super) async fn run(links: Links, events: Sender<Event>) {
