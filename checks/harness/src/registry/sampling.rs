@@ -22,7 +22,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 /// The kinds of world events that count as faults.
-const FAULTS: [&str; 11] = [
+const FAULTS: [&str; 12] = [
     "crash",
     "crash-during",
     "wipe",
@@ -34,6 +34,7 @@ const FAULTS: [&str; 11] = [
     "truncate",
     "copy-disk",
     "revert",
+    "clone",
 ];
 
 /// Random runs of a model.

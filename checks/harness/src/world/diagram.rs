@@ -53,7 +53,7 @@ fn message_phrase<M: Checkable, G: Ghost<M>>(
 }
 
 /// The arrow for a message. Its key lets the explorer match the send with a later delivery or loss.
-fn diagram_message<M: Checkable, G: Ghost<M>>(
+pub(super) fn diagram_message<M: Checkable, G: Ghost<M>>(
     model: &WorldModel<M, G>,
     envelope: &Envelope<M::Message>,
 ) -> DiagramMessage {

@@ -32,6 +32,7 @@ pub(super) struct Past<M: Machine> {
     /// The number of each fault that the node has had.
     pub(super) truncations: u8,
     pub(super) reverts: u8,
+    pub(super) clones: u8,
     /// With a codec: the disk that the last rollback left. The bytes of the log begin there.
     pub(super) log_base: Option<SharedDisk<M>>,
     /// The disk and the past after the rollback that is being computed. `None` in every state of a run.
@@ -40,7 +41,15 @@ pub(super) struct Past<M: Machine> {
 
 impl<M: Machine> Default for Past<M> {
     fn default() -> Self {
-        Past { tail: None, copies: Vec::new(), truncations: 0, reverts: 0, log_base: None, pending: None }
+        Past {
+            tail: None,
+            copies: Vec::new(),
+            truncations: 0,
+            reverts: 0,
+            clones: 0,
+            log_base: None,
+            pending: None,
+        }
     }
 }
 

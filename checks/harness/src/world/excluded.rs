@@ -4,7 +4,7 @@ use quorate_spec::Kind;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
 /// Every kind of event in a world.
-const KINDS: [&str; 17] = [
+const KINDS: [&str; 18] = [
     "deliver",
     "timer",
     "request",
@@ -22,6 +22,7 @@ const KINDS: [&str; 17] = [
     "close",
     "tick",
     "copy-disk",
+    "clone",
 ];
 
 /// The kinds of steps that the custom bound has excluded so far, as a bit set over [`KINDS`].

@@ -73,9 +73,19 @@ impl<M: Machine> Node<M> {
         self.lost
     }
 
-    /// How many [disk faults](super::DiskFaults) the replica has had.
+    /// How many [truncations and reverts](super::DiskFaults) the replica has had.
     pub fn rollbacks(&self) -> u8 {
         self.past.get().map_or(0, |past| past.truncations.saturating_add(past.reverts))
+    }
+
+    /// How many [clones](super::DiskFaults::clones) of the replica have started.
+    pub fn clones(&self) -> u8 {
+        self.past.get().map_or(0, |past| past.clones)
+    }
+
+    /// The number that marks the disk of the next rollback or clone.
+    pub(super) fn next_mark(&self) -> u8 {
+        self.rollbacks().saturating_add(self.clones()).saturating_add(1)
     }
 
     /// The unsynced writes, oldest first.

@@ -186,7 +186,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     /// Adds the messages of `step` that travel on no connection to the network. Returns whether the network was used.
-    fn send_on_network(
+    pub(super) fn send_on_network(
         &self,
         next: &mut World<M, G>,
         step: &Transition<M>,

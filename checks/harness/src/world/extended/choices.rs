@@ -18,7 +18,7 @@ const MAX_OUTCOMES: usize = 1_024;
 
 /// Lists every sequence of answers of one step. `asked` runs the step with some answers, followed by zeros, and
 /// returns the number of options of each of its choices.
-fn enumerate(asked: &dyn Fn(&[usize]) -> Vec<usize>) -> Vec<Vec<usize>> {
+pub(super) fn enumerate(asked: &dyn Fn(&[usize]) -> Vec<usize>) -> Vec<Vec<usize>> {
     let mut outcomes = Vec::new();
     let mut choices = Vec::new();
     let mut options = Vec::new();

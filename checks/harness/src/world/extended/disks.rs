@@ -3,7 +3,7 @@
 //! A *rollback* is a crash after which the node has an earlier disk. The extended world computes that disk, and leaves
 //! it *pending* in the node. The *plain* world, which it wraps, then takes a crash that installs the disk.
 
-use super::{DiskFaults, ExtendedEvent, ExtendedWorld};
+use super::{DiskFaults, ExtendedEvent, ExtendedWorld, clones::CLONE};
 use crate::world::disk_past::{DiskCopy, Past};
 use crate::world::{Checkable, Event, Ghost, Node, Shared, World, interner::Part};
 use quorate_machine::NodeId;
@@ -21,6 +21,9 @@ impl DiskFaults {
         }
         if self.reverts > 0 {
             kinds.extend([COPY_DISK, REVERT]);
+        }
+        if self.clones > 0 {
+            kinds.push(CLONE);
         }
     }
 }
@@ -150,7 +153,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         };
         if let Some(mark) = self.mark {
             let mut marked = M::Durable::clone(&disk);
-            mark(&mut marked, node.rollbacks().saturating_add(1));
+            mark(&mut marked, node.next_mark());
             disk = interner.share(Part::Disk, marked);
         }
 
@@ -197,7 +200,12 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         Some(next)
     }
 
-    fn with_past(&self, world: &World<M, G>, id: NodeId, edit: &dyn Fn(&mut Past<M>)) -> World<M, G> {
+    pub(super) fn with_past(
+        &self,
+        world: &World<M, G>,
+        id: NodeId,
+        edit: &dyn Fn(&mut Past<M>),
+    ) -> World<M, G> {
         let mut node = Node::clone(world.node(id));
         node.past.edit(&self.plain.interner, edit);
 

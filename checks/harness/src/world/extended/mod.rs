@@ -16,7 +16,7 @@
 //! | an extension's | goes into | for a clock | for disk faults |
 //! |---|---|---|---|
 //! | bounds | a builder method | [`Scope::clock`] | [`Scope::disk_faults`] |
-//! | steps | [`ExtendedEvent`], which is not exhaustive | `Tick` | `CopyDisk`, `Rollback` |
+//! | steps | [`ExtendedEvent`], which is not exhaustive | `Tick` | `CopyDisk`, `Rollback`, `StartClone` |
 //! | state | a private part of the node, absent in a plain world | the ticks so far | the earlier disks |
 //! | observations | provided methods of `Ghost` and `Refines` | [`Ghost::observe_tick`] | [`Ghost::observe_rollback`] |
 //!
@@ -31,6 +31,7 @@
 mod choices;
 mod clock;
 mod clock_effect;
+mod clones;
 mod disks;
 mod inherited;
 mod spec;
@@ -98,6 +99,13 @@ pub enum ExtendedEvent<M: Machine> {
         /// The answer to each choice that the machine asks for, if it restarts at once.
         choices: Vec<usize>,
     },
+    /// A second process starts from a copy of a node's disk, and sends under its id.
+    StartClone {
+        /// The node that is cloned.
+        node: NodeId,
+        /// The answer to each choice that the clone asks for.
+        choices: Vec<usize>,
+    },
 }
 
 impl<M: Machine> From<Event<M>> for ExtendedEvent<M> {
@@ -159,7 +167,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         ExtendedWorld { disk_faults: faults, ..self }
     }
 
-    /// Calls `mark` on the disk that each rollback leaves, with the node's number of [rollbacks](Node::rollbacks),
+    /// Calls `mark` on the disk that each rollback leaves or clone gets, with the node's number of [rollbacks](Node::rollbacks) and clones,
     /// including this one. A mark stands for what a real start gets from outside its log, such as a random number.
     pub fn marking(self, mark: fn(&mut M::Durable, u8)) -> Self {
         ExtendedWorld { mark: Some(mark), ..self }
@@ -210,7 +218,9 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
                 let before = self.with_pending(world, *node, *to)?;
                 Some((Cow::Owned(self.answering(&before, &crash, choices).into_owned()), crash))
             }
-            ExtendedEvent::Tick { .. } | ExtendedEvent::CopyDisk { .. } => None,
+            ExtendedEvent::Tick { .. }
+            | ExtendedEvent::CopyDisk { .. }
+            | ExtendedEvent::StartClone { .. } => None,
         }
     }
 
@@ -248,6 +258,7 @@ impl<M: Checkable, G: Ghost<M>> Model for ExtendedWorld<M, G> {
     fn actions(&self, world: &Self::State, events: &mut Vec<Self::Action>) {
         self.push_outcomes(world, events);
         self.push_disk_faults(world, events);
+        self.push_clones(world, events);
         for node in self.tick_targets() {
             if self.may_tick(world, node) {
                 events.push(ExtendedEvent::Tick { node });
@@ -259,6 +270,7 @@ impl<M: Checkable, G: Ghost<M>> Model for ExtendedWorld<M, G> {
         match event {
             ExtendedEvent::Plain { event, choices } => self.after_event(world, event, &choices),
             ExtendedEvent::Tick { node } => self.after_tick(world, node),
+            ExtendedEvent::StartClone { node, choices } => self.after_clone(world, node, &choices),
             ExtendedEvent::CopyDisk { node } => self.after_copy(world, node),
             ExtendedEvent::Rollback { node, to, choices } => self.after_rollback(world, node, to, &choices),
         }

@@ -3,9 +3,10 @@
 //! The *plain* world is the wrapped model. A *tick* advances one node's clock, or all clocks. An event's `choices` are
 //! the answers to what the machine asks in it; `answering` puts them into the node, where the plain world reads them.
 
-use super::{ExtendedEvent, ExtendedWorld, Rollback, clock::TICK, disks::COPY_DISK};
+use super::{ExtendedEvent, ExtendedWorld, Rollback, clock::TICK, clones::CLONE, disks::COPY_DISK};
 use crate::plural::plural;
-use crate::world::{Checkable, Ghost, Observation, World, diagram::actor_id};
+use crate::world::diagram::{actor_id, diagram_message};
+use crate::world::{Checkable, Ghost, Observation, World};
 use quorate_machine::NodeId;
 use quorate_spec::{
     Actor, Claims, Counterpart, Diagram, DiagramMessage, Fairness, Kind, Observable, Remarks, Spec,
@@ -30,6 +31,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for ExtendedWorld<M, G> {
             ExtendedEvent::Plain { event, .. } => self.plain.kind(event),
             ExtendedEvent::Tick { .. } => TICK,
             ExtendedEvent::CopyDisk { .. } => COPY_DISK,
+            ExtendedEvent::StartClone { .. } => CLONE,
             ExtendedEvent::Rollback { to, .. } => to.kind(),
         }
     }
@@ -112,7 +114,9 @@ impl<M: Checkable, G: Ghost<M>> Spec for ExtendedWorld<M, G> {
         match event {
             ExtendedEvent::Plain { event, .. } => self.plain.is_fault(event),
             ExtendedEvent::Tick { .. } => false,
-            ExtendedEvent::CopyDisk { .. } | ExtendedEvent::Rollback { .. } => true,
+            ExtendedEvent::CopyDisk { .. }
+            | ExtendedEvent::Rollback { .. }
+            | ExtendedEvent::StartClone { .. } => true,
         }
     }
 
@@ -133,7 +137,9 @@ impl<M: Checkable, G: Ghost<M>> Spec for ExtendedWorld<M, G> {
         match event {
             ExtendedEvent::Plain { event, .. } => self.plain.owner(event),
             ExtendedEvent::Tick { node } => Some(node.unwrap_or_default().0.into()),
-            ExtendedEvent::CopyDisk { node } | ExtendedEvent::Rollback { node, .. } => Some(node.0.into()),
+            ExtendedEvent::CopyDisk { node }
+            | ExtendedEvent::Rollback { node, .. }
+            | ExtendedEvent::StartClone { node, .. } => Some(node.0.into()),
         }
     }
 
@@ -204,6 +210,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for ExtendedWorld<M, G> {
                 diagram
             }
             ExtendedEvent::Tick { node } => self.tick_diagram(*node, after),
+            ExtendedEvent::StartClone { node, choices } => self.clone_diagram(before, *node, choices),
             ExtendedEvent::CopyDisk { node } => {
                 let copy = before.node(*node).past.copies().len();
                 let label = format!("{}: the disk is saved as copy {copy}", self.scope().name_of(*node));
@@ -225,6 +232,19 @@ impl<M: Checkable, G: Ghost<M>> Spec for ExtendedWorld<M, G> {
 }
 
 impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
+    fn clone_diagram(&self, before: &World<M, G>, id: NodeId, choices: &[usize]) -> Diagram {
+        let start = self.start_clone(before, id, choices);
+        let name = self.scope().name_of(id);
+        Diagram {
+            kind: CLONE.to_string(),
+            label: format!("a clone of {name} starts{}", choice_label(choices, &start.asked)),
+            actor: Some(actor_id(&self.plain, id)),
+            fault: Some("cloned".to_owned()),
+            sends: start.sends.iter().map(|sent| diagram_message(&self.plain, sent)).collect(),
+            ..Diagram::default()
+        }
+    }
+
     fn tick_diagram(&self, node: Option<NodeId>, after: &World<M, G>) -> Diagram {
         let label = match node {
             Some(id) => format!("{}: the clock advances to {:?}", self.scope().name_of(id), after.now(id)),

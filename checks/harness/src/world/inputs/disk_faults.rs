@@ -13,13 +13,14 @@ use std::fmt;
 /// ```
 ///
 /// Each budget is summed over all nodes, and is separate from that of crashes. A fault hits a running node whose role
-/// may crash. The node also loses its memory and its unsynced writes, and restarts as it does after any crash.
+/// may crash. Except for a clone, the node also loses its memory and its unsynced writes, and restarts as it does after any crash.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 #[must_use]
 pub struct DiskFaults {
     pub(crate) truncations: u8,
     pub(crate) max_writes: u8,
     pub(crate) reverts: u8,
+    pub(crate) clones: u8,
 }
 
 impl DiskFaults {
@@ -44,8 +45,14 @@ impl DiskFaults {
         DiskFaults { reverts: times, ..self }
     }
 
+    /// Up to `times` second processes start, each from a copy of a running node's disk. The messages of that start are sent under the
+    /// node's id. The clone receives nothing and takes no further step, and the node itself goes on undisturbed.
+    pub fn clones(self, times: u8) -> Self {
+        DiskFaults { clones: times, ..self }
+    }
+
     pub(in crate::world) fn is_none(self) -> bool {
-        self.truncations == 0 && self.reverts == 0
+        self.truncations == 0 && self.reverts == 0 && self.clones == 0
     }
 
     /// The number of writes that all truncations together can lose.
@@ -59,11 +66,11 @@ impl fmt::Display for DiskFaults {
         let writes = plural(self.max_writes, "synced write");
         let truncations = format!("{} with the loss of up to {writes}", plural(self.truncations, "crash"));
         let reverts = format!("{} from an earlier disk", plural(self.reverts, "restart"));
-        match (self.truncations, self.reverts) {
-            (0, 0) => write!(f, "no disk faults"),
-            (_, 0) => write!(f, "{truncations}"),
-            (0, _) => write!(f, "{reverts}"),
-            _ => write!(f, "{truncations}, {reverts}"),
-        }
+        let clones = format!("{} of a running node", plural(self.clones, "clone"));
+
+        let all = [(self.truncations, truncations), (self.reverts, reverts), (self.clones, clones)];
+        let parts: Vec<String> =
+            all.into_iter().filter(|(times, _)| *times > 0).map(|(_, text)| text).collect();
+        if parts.is_empty() { write!(f, "no disk faults") } else { write!(f, "{}", parts.join(", ")) }
     }
 }

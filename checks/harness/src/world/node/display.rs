@@ -9,7 +9,14 @@ impl<M: Machine + Serialize> Serialize for Node<M> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let clock = self.inputs.clock_text();
         let copies = self.past.copies().len();
-        let optional = [self.lost > 0, copies > 0, self.rollbacks() > 0, self.is_unstarted, clock.is_some()];
+        let optional = [
+            self.lost > 0,
+            copies > 0,
+            self.rollbacks() > 0,
+            self.clones() > 0,
+            self.is_unstarted,
+            clock.is_some(),
+        ];
         let fields = 4 + optional.into_iter().filter(|is_shown| *is_shown).count();
         let mut node = serializer.serialize_struct("Node", fields)?;
         node.serialize_field("memory", &self.driver.as_ref().map(Driver::machine))?;
@@ -24,6 +31,9 @@ impl<M: Machine + Serialize> Serialize for Node<M> {
         }
         if self.rollbacks() > 0 {
             node.serialize_field("rollbacks", &self.rollbacks())?;
+        }
+        if self.clones() > 0 {
+            node.serialize_field("clones", &self.clones())?;
         }
         if self.is_unstarted {
             node.serialize_field("started", &false)?;
@@ -58,6 +68,9 @@ impl<M: Machine + Debug> Debug for Node<M> {
         }
         if self.rollbacks() > 0 {
             node.field("rollbacks", &self.rollbacks());
+        }
+        if self.clones() > 0 {
+            node.field("clones", &self.clones());
         }
         if !self.log.is_empty() {
             node.field("log", &self.log);

@@ -51,6 +51,31 @@ fn a_mark_tells_the_starts_from_one_disk_apart() {
 }
 
 #[test]
+fn a_clone_speaks_under_its_nodes_id_and_changes_nothing_else() {
+    let greet: HandlerFn = |probe, input, effects| match input {
+        // Only a clone has a mark on its disk.
+        Input::Start if probe.value > 0 && effects.choose(2) == 1 => {
+            effects.persist(99);
+            effects.barrier();
+            effects.publish(99);
+            effects.send(NodeId(1 - probe.id.0), ());
+        }
+        Input::Message { from, .. } => effects.publish(from.0.into()),
+        _ => {}
+    };
+    let cloned = |times| {
+        let model = scope(2, greet).fifo(0).disk_faults(DiskFaults::new().clones(times));
+        model.choices().marking(|disk, mark| *disk = mark.into())
+    };
+
+    assert_eq!(histories(&cloned(1)), "0 | 1");
+    assert_eq!(histories(&cloned(2)), "0 | 0 0 | 0 1 | 1 | 1 0 | 1 1");
+    for world in super::states(&cloned(1)) {
+        assert!(world.nodes().iter().all(|node| **node.durable() == 0));
+    }
+}
+
+#[test]
 fn a_choice_needs_a_scope_with_choices() {
     let draw: HandlerFn = |_, _, effects| {
         let number = effects.choose(2) as u64;

@@ -1,0 +1,73 @@
+//! A *clone* is a second process that starts from a copy of a running node's disk, at another address.
+//!
+//! It sends under the node's id, and receives nothing. Only the messages of its start enter the world, and no ghost observes them.
+
+use super::{ExtendedEvent, ExtendedWorld, choices::enumerate};
+use crate::world::node::{Step, Transition, Writes};
+use crate::world::{Checkable, Ghost, Node, World, interner::Part, stage};
+use quorate_machine::NodeId;
+use quorate_spec::Kind;
+
+pub(super) const CLONE: Kind = Kind("clone");
+
+impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
+    fn may_clone(&self, world: &World<M, G>, id: NodeId) -> bool {
+        let started = || world.nodes.iter().map(|node| node.clones()).sum::<u8>();
+        self.disk_faults.clones > 0
+            && started() < self.disk_faults.clones
+            && !world.is_starting()
+            && world.is_up(id)
+            && self.scope().may_crash(id)
+    }
+
+    pub(super) fn push_clones(&self, world: &World<M, G>, events: &mut Vec<ExtendedEvent<M>>) {
+        for node in self.plain.ids().filter(|id| self.may_clone(world, *id)) {
+            for choices in enumerate(&|choices| self.start_clone(world, node, choices).asked.clone()) {
+                events.push(ExtendedEvent::StartClone { node, choices });
+            }
+        }
+    }
+
+    pub(super) fn start_clone(&self, world: &World<M, G>, id: NodeId, choices: &[usize]) -> Transition<M> {
+        let interner = &self.plain.interner;
+        let original = world.node(id);
+
+        let mut disk = M::Durable::clone(original.durable());
+        if let Some(mark) = self.mark {
+            mark(&mut disk, original.next_mark());
+        }
+
+        let mut clone = Node::clone(original);
+        clone.durable = interner.share(Part::Disk, disk);
+        clone.unsynced.clear();
+        clone.inputs.edit().choices = choices.to_vec();
+        stage::perform(self.scope(), interner, id, clone, &Step::Restart, Writes::ATOMIC, None)
+            .finish(original)
+    }
+
+    pub(super) fn after_clone(
+        &self,
+        world: &World<M, G>,
+        id: NodeId,
+        choices: &[usize],
+    ) -> Option<World<M, G>> {
+        if !self.may_clone(world, id) {
+            return None;
+        }
+
+        let start = self.start_clone(world, id, choices);
+        if start.asked.len() != choices.len()
+            || choices.iter().zip(&start.asked).any(|(choice, options)| choice >= options)
+        {
+            return None;
+        }
+        assert!(
+            !start.uses_connections,
+            "a clone of node {id} sends on a connection, which `.clones` does not support"
+        );
+
+        let mut next = self.with_past(world, id, &|past| past.clones += 1);
+        self.plain.send_on_network(&mut next, &start, None, &mut Vec::new());
+        self.within_bound(next, CLONE)
+    }
+}
