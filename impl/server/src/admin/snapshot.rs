@@ -53,7 +53,7 @@ async fn confirm_up_to_date(engine: &Handle) -> Result<(), ApiError> {
 
     let reason = engine.not_ready_reason().unwrap_or_else(|| "the cluster did not answer".to_owned());
     Err(ApiError::unavailable(format!(
-        "no quorum confirms that this server is up to date: {reason}. --stale takes this server's state as it is"
+        "no quorum confirms that this server is up to date: {reason}. To take its state as it is, pass --stale"
     )))
 }
 

@@ -19,9 +19,11 @@ fn shorten_help(command: Command) -> Command {
         return command;
     }
 
+    // It accepts every setting only so that a server's flags can be repeated.
+    let is_recover = command.get_name() == "recover";
     command.mut_args(|flag: Arg| {
         let is_rare = flag.get_help_heading().is_some() && !COMMON_SETTINGS.contains(&flag.get_id().as_str());
-        flag.hide_short_help(is_rare)
+        flag.hide_short_help(is_rare).hide_long_help(is_rare && is_recover)
     })
 }
 

@@ -499,7 +499,11 @@ fn resume(disk: &mut Disk, tail: Tail) -> Result<Appender, StorageError> {
     if end.torn > 0 {
         let copy = match disk.keep_aside(header.name(), end) {
             // The torn batch may hold the only space that is left.
-            Err(error) if error.is_full() => "no file, because the disk is full".to_owned(),
+            Err(error)
+                if error.is_full() && space::available(&disk.path("")).is_ok_and(|free| free < end.torn) =>
+            {
+                "no file, because the disk is full".to_owned()
+            }
             copy => copy?.display().to_string(),
         };
         tracing::warn!(

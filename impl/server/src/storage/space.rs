@@ -9,7 +9,7 @@ use rustix::process::{Resource, getrlimit};
 use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use tokio::sync::watch;
 
 const RESERVE_BYTES: u64 = 4 << 20;
@@ -55,7 +55,7 @@ impl Gauge {
     }
 
     fn read(&self, newest: &Header) -> io::Result<DiskSpace> {
-        let mut space = DiskSpace::new(0, self.available()?);
+        let mut space = DiskSpace::new(0, available(&self.dir)?);
         for entry in fs::read_dir(&self.dir)? {
             let entry = entry?;
             let bytes = entry.metadata().map_or(0, |file| file.len());
@@ -68,25 +68,26 @@ impl Gauge {
         Ok(space)
     }
 
-    #[allow(clippy::useless_conversion, reason = "the types differ between systems")]
-    fn available(&self) -> io::Result<u64> {
-        let volume = statvfs(&self.dir)?;
-        if volume.blocks() == 0 {
-            return Err(io::ErrorKind::Unsupported.into());
-        }
-        Ok(u64::from(volume.blocks_available()).saturating_mul(volume.fragment_size().into()))
-    }
-
     /// Creates the reserve if it is missing and there is room. The server also works without one.
     pub(super) fn refill_reserve(&self) {
         let path = self.dir.join(RESERVE);
         // Exceeding a limit on the size of files would end the process.
         if !path.exists()
             && getrlimit(Resource::Fsize).current.is_none_or(|limit| limit >= RESERVE_BYTES)
-            && self.available().is_ok_and(|bytes| bytes >= 2 * RESERVE_BYTES)
+            && available(&self.dir).is_ok_and(|bytes| bytes >= 2 * RESERVE_BYTES)
             && let Ok(file) = File::options().write(true).create_new(true).mode(0o600).open(path)
         {
             let _ = fallocate(&file, FallocateFlags::empty(), 0, RESERVE_BYTES);
         }
     }
+}
+
+/// The bytes that this process may still write to the file system of `dir`.
+#[allow(clippy::useless_conversion, reason = "the types differ between systems")]
+pub(super) fn available(dir: &Path) -> io::Result<u64> {
+    let volume = statvfs(dir)?;
+    if volume.blocks() == 0 {
+        return Err(io::ErrorKind::Unsupported.into());
+    }
+    Ok(u64::from(volume.blocks_available()).saturating_mul(volume.fragment_size().into()))
 }

@@ -10,7 +10,9 @@ fn every_command_has_help_and_the_short_form_fits_on_a_screen() {
     assert!(overview.lines().count() <= 35, "{overview}");
     assert!(quorated(server.dir(), "--help").unwrap().contains("--max-watches"));
 
-    for command in ["agent", "completions", "import", "lock", "member", "proxy", "snapshot", "status"] {
+    for command in
+        ["agent", "completions", "import", "lock", "member", "proxy", "recover", "snapshot", "status"]
+    {
         assert!(overview.contains(&format!("\n  {command} ")), "{command}: {overview}");
         let long = quorated(server.dir(), &format!("help {command}")).unwrap();
         assert!(long.contains(&format!("Usage: quorated {command}")), "{long}");

@@ -23,12 +23,14 @@ use plan::Plan;
 use serde::de::DeserializeOwned;
 use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
-use wire::{Request, Summary};
+use wire::{Request, Standing, Summary};
 
 /// The age of the disks is unknown, so their backup is dated 2026-01-01. A later recovery from the same copies then jumps further.
 const BACKUP_TIME: u64 = 1_767_225_600;
 /// The longest wait for one reply, which may follow the transfer and the writing of all data.
 const TIMEOUT: Duration = Duration::from_secs(600);
+const READY_TIMEOUT: Duration = Duration::from_secs(120);
+const READY_POLL: Duration = Duration::from_millis(250);
 
 const UNCHANGED: &str = "nothing was changed";
 
@@ -61,7 +63,7 @@ impl Recover {
             servers.iter_mut().find(|server| server.id == plan.source).context("the source is no member")?;
         let mut backup = Backup { unix_time: BACKUP_TIME, ..source.fetch().await.context(UNCHANGED)? };
         let left_out = plan.merged.complete(&mut backup.state);
-        print(&plan.describe(backup.state.zxid().0, left_out))?;
+        print(&plan.describe(&backup.state, left_out))?;
         if !self.yes {
             confirm()?;
         }
@@ -78,9 +80,26 @@ impl Recover {
         commit(&mut servers)
             .await
             .context("the recovery is incomplete; start every server, and run the command again")?;
-        Ok(format!(
-            "\n{summary}The servers are restarting as a new cluster; `quorated member list` shows when they are ready.\n"
-        ))
+        print(&format!("\n{summary}"))?;
+
+        tokio::time::timeout(READY_TIMEOUT, wait_until_serving(&settings)).await.map_err(|_| {
+            anyhow!("the servers have the new cluster's files, but not all are ready yet; their logs say why")
+        })?;
+        Ok("Every server has restarted, and the new cluster serves.\n".to_owned())
+    }
+}
+
+async fn wait_until_serving(settings: &Settings) {
+    let serves =
+        |summary: &Summary| summary.data.as_ref().is_some_and(|data| data.standing == Standing::Serving);
+    loop {
+        tokio::time::sleep(READY_POLL).await;
+        if let Ok(mut servers) = connect(settings).await
+            && let Ok(summaries) = inspect(&mut servers).await
+            && summaries.iter().take(settings.voters.into()).all(serves)
+        {
+            return;
+        }
     }
 }
 

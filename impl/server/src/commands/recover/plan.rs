@@ -2,7 +2,7 @@
 
 use super::wire::{Data, Standing, Summary};
 use anyhow::{Context, Result, bail};
-use quorate_core::node::Survivor;
+use quorate_core::node::{State, Survivor};
 
 /// The history from which the cluster resumes.
 pub(super) struct Plan<'s> {
@@ -83,7 +83,7 @@ impl<'s> Plan<'s> {
                 ""
             };
             bail!(
-                "servers {serving:?} have a quorum, so nothing was changed; `quorated member list` says how to repair the others{hint}"
+                "servers {serving:?} have a quorum, so nothing was changed; `quorated member list` shows any server that needs repair{hint}"
             );
         }
 
@@ -108,12 +108,15 @@ impl<'s> Plan<'s> {
         newest.unwrap_or(0).saturating_sub(self.data.survivor.zxid().0)
     }
 
-    /// What the operator confirms, if the state reaches `zxid` and so many entries lie behind a gap.
-    pub(super) fn describe(&self, zxid: u64, left_out: usize) -> String {
+    /// What the operator confirms, if this is the state and so many entries lie behind a gap.
+    pub(super) fn describe(&self, state: &State, left_out: usize) -> String {
+        let zxid = state.zxid().0;
+        let znodes = state.tree().node_count();
+        let keys = state.catalog().entries("").count();
         let unconfirmed = zxid - self.data.survivor.zxid().0;
         let mut text = format!(
-            "\nThe cluster resumes from the history of server {}, at zxid {zxid:#x}.\n\
-             Included: {unconfirmed} entries that were not known to be chosen, since they may have been acknowledged.\n\
+            "\nThe cluster resumes from the history of server {}, at zxid {zxid:#x}, with {znodes} znodes and {keys} Consul keys.\n\
+             Included: every earlier entry of that history. The last {unconfirmed} entries were not known to be chosen.\n\
              May be lost: later writes that are on none of these disks.\n",
             self.source
         );

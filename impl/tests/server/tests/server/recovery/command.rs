@@ -16,7 +16,7 @@ pub(super) fn recover(at: &Server, flags: &str) -> Result<String, String> {
 pub(super) fn recover_all(cluster: &mut Cluster, flags: &str) -> String {
     let output = recover(&cluster[0], &format!("--yes {flags}")).unwrap();
     for server in &cluster.servers {
-        wait_until("the new cluster", || server.metric("quorate_zxid") > Some(1 << 40));
+        assert!(server.metric("quorate_zxid") > Some(1 << 40) && server.metric("quorate_voting") == Some(1));
     }
     cluster.start_all();
     output

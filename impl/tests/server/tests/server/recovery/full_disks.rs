@@ -6,6 +6,7 @@ use quorate_server_fixtures::client::{Client, PERSISTENT, create, delete, exists
 use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
 use quorate_server_fixtures::host::Host;
 use std::fs;
+use std::io::Write;
 
 const MIB: u64 = 1 << 20;
 const QUOTA_EXCEEDED: i32 = -125;
@@ -131,7 +132,7 @@ fn a_server_whose_disk_others_have_filled_starts_and_shrinks() {
 }
 
 #[test]
-fn a_server_without_any_space_waits_for_some() {
+fn a_server_without_any_space_waits_for_some_or_takes_that_of_a_torn_write() {
     let host = Host::new();
     let server = &mut Cluster::start(1)[0];
     server.stop();
@@ -142,5 +143,14 @@ fn a_server_without_any_space_waits_for_some() {
     server.wait_until_unready_with("starts once there is space");
     assert_eq!(server.get("/healthz").unwrap().0, 200);
     host.set_volume(MIB);
+    server.wait_until_ready();
+
+    // The write that fills a disk is torn, and there is no room for its copy.
+    server.stop();
+    let mut log =
+        fs::File::options().append(true).open(server.data_dir().join("segment-0000000001")).unwrap();
+    log.write_all(&VALUE).unwrap();
+    host.set_volume(used_bytes(server));
+    host.spawn(server);
     server.wait_until_ready();
 }
