@@ -87,6 +87,14 @@ pub fn register_searches(registry: &mut Registry) {
     }
 }
 
+/// Adds the quick searches of hosts' agents and of disks that forget, for a program that calls only [`register_searches`].
+#[doc(hidden)]
+#[inline]
+pub fn register_quick_faults(registry: &mut Registry) {
+    hosts::register_quick(registry);
+    forgetting::register_quick(registry);
+}
+
 #[inline]
 fn search(checked: Checked) -> Search<Model> {
     let (name, bounds) = (checked.model.scope().name, checked.bounds());

@@ -21,5 +21,6 @@ pub fn registry() -> Registry {
     quorate_checks_balance::register_shipped(&mut registry);
 
     quorate_checks_node::register_searches(&mut registry);
+    quorate_checks_node::register_quick_faults(&mut registry);
     registry
 }

@@ -47,7 +47,7 @@ pub(crate) const TIERED: &[Tiered] = &[
     (Quick, upgrade),
     (Quick, refinements::one_way),
     (Deep, refinements::one_way_voters),
-    (Full, refinements::outage),
+    (Quick, refinements::outage),
     (Full, refinements::isolated),
 ];
 

@@ -117,7 +117,17 @@ pub(super) fn sessions_last(model: &Model, world: &State) -> Result<(), String> 
             }
         }
     }
-    Ok(())
+
+    if !sessions.is_empty() || !outlook.has_majority() {
+        return Ok(());
+    }
+    for _ in 0..PATIENCE {
+        outlook.tick();
+        if outlook.cluster.nodes().any(|server| outlook.open_session(server).is_some()) {
+            return Ok(());
+        }
+    }
+    Err("a connected majority opens no session".to_owned())
 }
 
 fn is_alive(catalog: &Catalog, node: &str) -> bool {
@@ -127,6 +137,8 @@ fn is_alive(catalog: &Catalog, node: &str) -> bool {
 struct Outlook {
     cluster: Cluster<Resumed>,
     cut: BTreeSet<(u16, u16)>,
+    /// The servers that are up, and have never lost a disk.
+    sound: BTreeSet<u16>,
     /// The result of every probe.
     result: Status,
     /// The world's reads and writes that still wait, each with its server.
@@ -158,10 +170,12 @@ impl Outlook {
             }
         }
 
+        let is_sound = |id| world.machine(id).is_some() && world.node(id).disks_lost() == 0;
         let ready_ticks = config.server.nodes[0].ready_ticks;
         Outlook {
             cluster: Cluster::new(servers, config.servers),
             cut,
+            sound: (0..config.servers).filter(|id| is_sound(NodeId(*id))).collect(),
             result,
             unanswered,
             ready_ticks,
@@ -184,7 +198,25 @@ impl Outlook {
         self.node(server).is_some_and(|node| node.replica().standing() == ReplicaRole::Leader)
     }
 
-    /// Runs until the goal holds for the catalog of a ready leader. Without a stable leader, nothing is required.
+    /// Whether each configuration that a server is in has a majority of voters that are up, connected, and on their first disks.
+    fn has_majority(&self) -> bool {
+        let mut nodes = self.cluster.nodes().filter_map(|server| self.node(server)).peekable();
+        nodes.peek().is_some()
+            && nodes.all(|node| {
+                let voters: Vec<u16> = match node.state().membership() {
+                    Some(membership) => membership.voters().map(|member| member.node.0).collect(),
+                    None => (0..node.replica().config().replicas).collect(),
+                };
+
+                (0..1_u32 << self.cluster.nodes().end).any(|subset| {
+                    let has = |server: &u16| subset & (1 << server) != 0 && self.sound.contains(server);
+                    let is_connected = !self.cut.iter().any(|(from, to)| has(from) && has(to));
+                    is_connected && voters.iter().filter(|voter| has(voter)).count() * 2 > voters.len()
+                })
+            })
+    }
+
+    /// Runs until the goal holds for the catalog of a ready leader. Only a cluster without a majority may have none that is stable.
     fn reach(&mut self, goal: fn(&Outlook, &Catalog) -> Result<(), String>) -> Result<(), String> {
         for _ in 0..2 * PATIENCE {
             self.tick();
@@ -192,12 +224,16 @@ impl Outlook {
             let leader = self.cluster.nodes().find(|server| self.leads(*server) && self.is_ready(*server));
             let Some(leader) = leader.and_then(|leader| self.node(leader)) else { continue };
             match goal(self, leader.state().catalog()) {
-                Ok(()) if self.stable_ticks > self.ready_ticks => break,
+                Ok(()) if self.stable_ticks > self.ready_ticks => return Ok(()),
                 Err(why) if self.stable_ticks >= PATIENCE => {
                     return Err(format!("{} ticks later, {why}", self.now));
                 }
                 _ => {}
             }
+        }
+
+        if self.has_majority() {
+            return Err(format!("{} ticks later, a connected majority has no stable leader", self.now));
         }
         Ok(())
     }

@@ -123,7 +123,7 @@ pub(super) fn awaited(claims: &mut Claims<Model>) {
 }
 
 pub(super) fn sessions_last(claims: &mut Claims<Model>) {
-    let text = "a session of the catalog that is in use at a server with a quorum is never ended";
+    let text = "on one continuation: a session of the catalog that is in use at a server with a quorum is never ended";
     claims
         .always_step("ND-S57", text, |model, before, event, after| {
             if is_fault(model, before, event, after) { outlook::sessions_last(model, after) } else { Ok(()) }
@@ -132,7 +132,7 @@ pub(super) fn sessions_last(claims: &mut Claims<Model>) {
 }
 
 pub(super) fn deaths_show(claims: &mut Claims<Model>) {
-    let text = "under a stable leader, whatever links stay cut, a dead instance ends up not passing, and every timer elapses";
+    let text = "on one continuation: with a connected majority, whatever other links stay cut, a dead instance ends up not passing, and every timer elapses";
     claims
         .always_step("ND-L10", text, |model, before, event, after| {
             if is_fault(model, before, event, after) { outlook::deaths_show(model, after) } else { Ok(()) }
@@ -141,7 +141,7 @@ pub(super) fn deaths_show(claims: &mut Claims<Model>) {
 }
 
 pub(super) fn recovery(claims: &mut Claims<Model>) {
-    let text = "once links heal, every server with a quorum is alive in the catalog, answers its requests, and lets live instances pass";
+    let text = "on one continuation: once links heal, every server with a quorum is alive in the catalog, answers its requests, and lets live instances pass";
     claims
         .always_step("ND-L11", text, |model, before, event, after| {
             if is_fault(model, before, event, after) { outlook::agents_recover(model, after) } else { Ok(()) }

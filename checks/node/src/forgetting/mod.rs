@@ -26,6 +26,7 @@ type Forgetful = ExtendedWorld<Party, History>;
 /// Adds the checks with disks that forget. Their world is a type of its own, which a program compiles only if it calls this.
 #[inline]
 pub fn register_disk_faults(registry: &mut Registry) {
+    register_quick(registry);
     for scope in [
         scopes::repeated_start,
         scopes::forgotten_vote,
@@ -43,6 +44,11 @@ pub fn register_disk_faults(registry: &mut Registry) {
         registry
             .add(sampling.seeds(seeds).steps(runs::STEPS).pick(runs::pick).tally(runs::tally).in_tier(tier));
     }
+}
+
+#[inline]
+pub(crate) fn register_quick(registry: &mut Registry) {
+    registry.add(search(scopes::quarantine()).in_tier(Tier::Quick));
 }
 
 #[inline]

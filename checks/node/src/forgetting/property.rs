@@ -1,12 +1,12 @@
 //! The properties of servers whose disks may forget. Unlike the others, they keep their meaning after the log has forked.
 
 use crate::history::{Party, Rule};
-use crate::members::recovery::{self, ELECTION_TICKS, TICKS, keeps_majority, newest_known};
+use crate::members::recovery::{self, ELECTION_TICKS, TICKS, has_lost_majority};
 use crate::start::{Model, State};
 use quorate::world::{Event, Member};
 use quorate_core::node::{Fault, Node};
 use quorate_core::paxos::Slot;
-use quorate_machine::NodeId;
+use quorate_machine::{Machine, NodeId};
 use quorate_spec::Claims;
 
 pub(super) fn no_write_is_lost(claims: &mut Claims<Model>) {
@@ -17,8 +17,7 @@ pub(super) fn no_write_is_lost(claims: &mut Claims<Model>) {
 }
 
 pub(crate) fn no_false_accusation(claims: &mut Claims<Model>) {
-    let text =
-        "a server is said to have forgotten only if its disk has, and histories to differ only if they do";
+    let text = "a server is said to have forgotten only if its disk has, and to have diverged only if it differs from a majority";
     claims.always("ND-S71", text, |_, world| nodes(world).try_for_each(|node| judges_fairly(world, node)));
 }
 
@@ -32,11 +31,11 @@ pub(super) fn no_false_reply(claims: &mut Claims<Model>) {
 }
 
 pub(super) fn one_history_is_served(claims: &mut Claims<Model>) {
-    let text = "once the servers have met, the ready ones have one history, and one that differs from a majority is quarantined";
+    let text = "on one continuation: once the servers have met, the ready ones have one history, and one that differs from a majority is quarantined";
     claims
         .always_step("ND-L20", text, |model, before, event, after| {
             if forks(model, before, event, after) {
-                once_calm(model, after, serve_one_history)
+                once_calm(model, after, |nodes| serve_one_history(after, nodes))
             } else {
                 Ok(())
             }
@@ -45,8 +44,7 @@ pub(super) fn one_history_is_served(claims: &mut Claims<Model>) {
 }
 
 pub(super) fn emptied_voter_returns(claims: &mut Claims<Model>) {
-    let text =
-        "if faults stop after a minority has lost its disks, every voter votes again without a command";
+    let text = "on one continuation: if faults stop after a minority has lost its disks, every voter votes again without a command";
     claims
         .always_step("ND-L21", text, |model, _, event, after| {
             if matches!(event, Event::Wipe { .. }) {
@@ -56,6 +54,27 @@ pub(super) fn emptied_voter_returns(claims: &mut Claims<Model>) {
             }
         })
         .when_step(|_, _, event, _| matches!(event, Event::Wipe { .. }));
+}
+
+pub(super) fn quarantine_lasts(claims: &mut Claims<Model>) {
+    let text = "once its disk has synced, a quarantined server would restart quarantined";
+    claims
+        .always("ND-S73", text, |model, world| {
+            for id in quarantined(world) {
+                let config = &model.scope().config.server.nodes[usize::from(id.0)];
+                if Node::recover(config, id, &world.node(id).durable().0.kept).fault().is_none() {
+                    return Err(format!("a restart would end the quarantine of server {id}"));
+                }
+            }
+            Ok(())
+        })
+        .when(|_, world| quarantined(world).next().is_some());
+}
+
+/// The quarantined servers without unsynced writes. Format 0 has no record for a quarantine.
+fn quarantined(world: &State) -> impl Iterator<Item = NodeId> {
+    let ids = nodes(world).filter(|node| node.fault().is_some() && node.state().format() > 0).map(Node::id);
+    ids.filter(|id| world.node(*id).driver().is_some_and(|driver| driver.unsynced() == 0))
 }
 
 pub(super) fn reaches_quarantine(claims: &mut Claims<Model>) {
@@ -109,11 +128,34 @@ fn judges_fairly(world: &State, node: &Node) -> Result<(), String> {
 
     if (sees_difference || has_diverged) && !has_forked(world) {
         Err(format!("server {id} reports two histories, but all servers have executed the same entries"))
+    } else if has_diverged && has_allies(world, node) {
+        Err(format!(
+            "server {id} is quarantined as diverged, but at least half of the voters have its history"
+        ))
     } else if node.fault().is_some() && !has_diverged && world.node(id).rollbacks() == 0 {
         Err(format!("server {id} is quarantined, but its disk has kept all that it synced"))
     } else {
         Ok(())
     }
+}
+
+/// Whether half of the voters have always had the node's history. A server that has restarted may have had another.
+fn has_allies(world: &State, node: &Node) -> bool {
+    let has_restarted = |id| world.node(id).rollbacks() > 0 || world.node(id).durable().0.kept.starts() > 1;
+    let allies = nodes(world)
+        .filter(|peer| peer.id() == node.id() || (!has_restarted(peer.id()) && share_history(node, peer)));
+    allies.count() * 2 >= usize::from(node.replica().config().replicas)
+}
+
+/// Whether two nodes have equal states, or whole logs of which one continues the other.
+fn share_history(one: &Node, other: &Node) -> bool {
+    let common = one.state().applied().min(other.state().applied());
+    let is_same = |slot| {
+        let [ours, theirs] =
+            [one, other].map(|node| node.replica().durable().log.get(slot).map(|(_, value)| value));
+        ours.is_some() && ours == theirs
+    };
+    one.state() == other.state() || (common.0 > 0 && (0..common.0).all(is_same))
 }
 
 /// Judges a copy of the servers after it has run without faults.
@@ -132,11 +174,17 @@ fn once_calm(
 }
 
 /// In a quiet cluster, servers with one history have equal states, unless they are quarantined.
-fn serve_one_history(nodes: &[&Node]) -> Result<(), String> {
+fn serve_one_history(world: &State, nodes: &[&Node]) -> Result<(), String> {
     let Some(ready) = nodes.iter().find(|node| node.is_ready()) else {
-        let sound = nodes.iter().filter(|node| node.fault().is_none());
+        // A server that is called diverged only in the continuation counts, or quarantining all would satisfy the property.
+        let was_in_service = |id| self::nodes(world).any(|node| node.id() == id && node.fault().is_none());
+        let sound = nodes.iter().filter(|node| {
+            node.fault().is_none_or(|fault| fault == Fault::Diverged && was_in_service(node.id()))
+        });
         let is_majority = |node: &&Node| {
-            sound.clone().filter(|other| other.state() == node.state()).count() * 2 > nodes.len()
+            sound.clone().filter(|other| other.zxid() <= node.zxid() && share_history(other, node)).count()
+                * 2
+                > nodes.len()
         };
         return if nodes.iter().any(is_majority) {
             Err("a majority agrees, but does not serve".to_owned())
@@ -159,9 +207,7 @@ fn serve_one_history(nodes: &[&Node]) -> Result<(), String> {
 }
 
 fn all_vote(world: &State, nodes: &[&Node]) -> Result<(), String> {
-    // A scope that does not follow the membership loses only one disk.
-    let follows_membership = world.ghost().changes.is_some();
-    if follows_membership && !keeps_majority(world, newest_known(world, nodes.iter().copied())) {
+    if has_lost_majority(world, nodes.iter().copied()) {
         return Ok(());
     }
 

@@ -3,7 +3,7 @@
 use super::audited;
 use super::property::{
     emptied_voter_returns, no_false_accusation, no_false_reply, no_write_is_lost, one_history_is_served,
-    reaches_quarantine,
+    quarantine_lasts, reaches_quarantine,
 };
 use crate::client::Action::{self, Connect, Write};
 use crate::history::History;
@@ -57,6 +57,18 @@ pub(super) fn repeated_start() -> (Checked, DiskFaults) {
         "an observer forgets its last start, and its client writes while another does so at the leader";
     let checked = checked(with_commits(1, scope), says, &[no_false_reply, reaches_quarantine]);
     (checked, DiskFaults::new().truncations(1, 3))
+}
+
+/// The follower's tick puts the cluster's format on its disk.
+pub(super) fn quarantine() -> (Checked, DiskFaults) {
+    let prelude = Prelude::new(audited(settings(3, 0), 1), None)
+        .client(&[Connect(LEADER)], &[Write])
+        .ticking(FOLLOWER, 1);
+
+    let says = "a client writes, and one of three voters restarts from an earlier disk";
+    let checked =
+        checked(scope("quarantine", prelude, FOLLOWER), says, &[quarantine_lasts, reaches_quarantine]);
+    (checked, DiskFaults::new().reverts(1))
 }
 
 /// The leader and the candidate reach only the follower.

@@ -7,19 +7,26 @@
 //! |---|---|
 //! | `network.rs` | the servers |
 //! | `site.rs` | the agent, its application, and the events |
+//! | `shadow.rs`, `refine.rs` | the mapping to the model |
 
 mod network;
+mod refine;
+mod shadow;
 mod site;
 
 use crate::PROTOCOL;
+use quorate::refine::Refinement;
 use quorate::registry::{Registry, Search};
 use quorate::stateright::Model;
 use quorate::trace::Form;
 use quorate_model::balance::hosts::scopes;
 use quorate_model::{Expectation, Scope};
 use quorate_spec::{Claims, Kind, Spec, Tier};
-use site::Event::{self, Die, Heal, Isolate, Kill, Pause, Remove, Replay, Report, Restart, Wait};
-use site::{Site, WAIT};
+use refine::ToHosts;
+use site::Event::{
+    self, Die, File, Grow, Heal, Isolate, Kill, Pause, Remove, Replay, Report, Restart, Tamper, Wait,
+};
+use site::{DECLARED, LARGE, Site, WAIT};
 
 #[derive(Clone, Copy)]
 struct Sequences {
@@ -69,6 +76,33 @@ const SCOPES: [Sequences; 3] = [
     },
 ];
 
+const QUICK: [Sequences; 2] = [
+    Sequences {
+        name: "hosts-files",
+        says: "a host dies and restarts, its definition file is deleted, and its instance is removed from the catalog",
+        server: None,
+        events: &[Wait(WAIT), Report(true), Kill, Restart, File(false), Tamper],
+        length: 4,
+        claims: &[stays_dead, catalog_follows],
+    },
+    Sequences {
+        name: "hosts-quota",
+        says: "a host outgrows the quota, its instance fails, and the leader hangs; the next leader has a higher quota",
+        server: None,
+        events: &[Wait(WAIT), Grow, Report(false), Report(true), Pause(0)],
+        length: 4,
+        claims: &[catalog_follows],
+    },
+];
+
+const REFINED: Sequences = Sequences {
+    name: "hosts-refined",
+    says: "as hosts-host-loss, with the agent's disk and the catalog compared with the model after each event",
+    length: 4,
+    claims: &[],
+    ..SCOPES[1]
+};
+
 /// Adds the searches of the model and of the production code.
 #[inline]
 pub(crate) fn register(registry: &mut Registry) {
@@ -90,10 +124,29 @@ pub(crate) fn register(registry: &mut Registry) {
         }
     }
 
+    register_quick(registry);
     for scope in SCOPES {
-        let search = Search::new(PROTOCOL, "host-agent", scope, Form::debug()).scope(scope.name, scope.says);
-        registry.add(search.bound("scope", format!("{} events", scope.length)).in_tier(Tier::Full));
+        registry.add(search(scope).in_tier(Tier::Full));
     }
+
+    let refinement = Refinement::new(REFINED, ToHosts::default());
+    let search = Search::new(PROTOCOL, "host-agent", refinement, Form::debug()).kind("refinement");
+    let search =
+        search.scope(REFINED.name, REFINED.says).bound("scope", format!("{} events", REFINED.length));
+    registry.add(search.only(&["refines"]).in_tier(Tier::Full));
+}
+
+#[inline]
+pub(crate) fn register_quick(registry: &mut Registry) {
+    for scope in QUICK {
+        registry.add(search(scope).in_tier(Tier::Quick));
+    }
+}
+
+#[inline]
+fn search(scope: Sequences) -> Search<Sequences> {
+    let search = Search::new(PROTOCOL, "host-agent", scope, Form::debug()).scope(scope.name, scope.says);
+    search.bound("scope", format!("{} events", scope.length))
 }
 
 fn require(holds: bool, otherwise: &str) -> Result<(), String> {
@@ -126,6 +179,27 @@ fn idle_is_silent(claims: &mut Claims<Sequences>) {
             require(site.ghost.entries == 0, "the log has grown")
         })
         .when(|_, site| site.events.iter().all(|event| matches!(event, Wait(_))));
+}
+
+fn catalog_follows(claims: &mut Claims<Sequences>) {
+    let text = "the catalog soon has the results and the files of a running agent, and its registrations as far as the quota allows";
+    claims
+        .always("ND-L31", text, |_, site| {
+            let has_room = site.events.contains(&Pause(0));
+            require(
+                site.ghost.is_visible == site.is_healthy,
+                "the catalog does not show the instance's health",
+            )?;
+            require(
+                site.lists(DECLARED) == site.has_file,
+                "the catalog does not follow the definition file",
+            )?;
+            require(
+                site.lists(LARGE) == (site.events.contains(&Grow) && has_room),
+                "the leader's quota is not in force",
+            )
+        })
+        .when(|_, site| site.is_running() && matches!(site.events.last(), Some(Wait(_))));
 }
 
 fn death_shows(claims: &mut Claims<Sequences>) {
@@ -184,6 +258,9 @@ impl Spec for Sequences {
             Kill => "Kill",
             Restart => "Restart",
             Replay => "Replay",
+            File(_) => "File",
+            Tamper => "Tamper",
+            Grow => "Grow",
         })
     }
 

@@ -14,6 +14,8 @@ use std::collections::VecDeque;
 pub(super) const SERVERS: u16 = 3;
 /// The ticks after which a silent server or host has failed. A tick is a millisecond.
 pub(super) const TIMEOUT: u64 = 10;
+/// The quota of server 0. Any other leader raises it.
+pub(super) const FIRST_QUOTA: u64 = 70_000;
 const CLIENT: NodeId = NodeId(100);
 
 /// Messages in flight, each with its sender and its receiver.
@@ -33,7 +35,11 @@ pub(super) struct Network {
 /// Ready nodes, led by node 0.
 fn elected(config: Config) -> Cluster<Node> {
     let disks = (0..SERVERS).map(|server| Disk::blank(NodeId(server)).kept).collect();
-    let mut cluster = Cluster::on(config, disks);
+    let mut cluster: Cluster<Node> = Cluster::on(config, disks);
+    cluster.config.quota_bytes = Some(FIRST_QUOTA);
+    cluster.crash(0, 0);
+    cluster.restart(0);
+
     for server in 0..SERVERS {
         let connection = Connection { client: CLIENT, number: 0 };
         cluster.deliver((
@@ -70,6 +76,7 @@ impl Network {
         config.tick_ms = 1;
         config.ready_ticks = 2;
         config.retry_ticks = 3;
+        config.quota_bytes = Some(10 * FIRST_QUOTA);
 
         let mut cluster = elected(forgetting::audited(vec![config], 1)[0]);
         for peer in 0..SERVERS {

@@ -1,18 +1,24 @@
 //! The servers, a host's agent, and an application that has an instance with a TTL check, and a session.
 
-use super::network::{Network, SERVERS, TIMEOUT};
+use super::network::{FIRST_QUOTA, Network, SERVERS, TIMEOUT};
+use super::shadow::{Shadow, Shown};
 use crate::operator::Change;
 use quorate_core::catalog::{
-    Check, Definition, Node, Operation, Query, SERVER_CHECK, Service, Session, Status,
+    Check, Definition, Node, Operation, Query, SERVER_CHECK, Service, Session, Status, Target,
 };
 use quorate_core::node::{
-    CatalogRequest, Consistency, HostAgent, HostConfig, HostEffect, Message, Registrations,
+    CatalogReply, CatalogRequest, Consistency, HostAgent, HostConfig, HostEffect, Message, Registrations,
 };
 use quorate_machine::{Connection, NodeId, Replicated};
+use quorate_model::balance::hosts::Action;
 use std::collections::BTreeMap;
 use std::fmt;
 
 const HOST: &str = "Host";
+/// The instance of the host's definition file, and one that exceeds the first quota.
+pub(super) const DECLARED: &str = "declared";
+pub(super) const LARGE: &str = "large";
+const APPLICATION: Connection = Connection { client: NodeId(200), number: 0 };
 const TTL: u64 = 6;
 /// Long enough for an election, and then for every timer.
 pub(super) const WAIT: u64 = TIMEOUT + 6;
@@ -38,6 +44,12 @@ pub(super) enum Event {
     Restart,
     /// A copy of the last inventory in which the instance passed arrives, under the stamp of that time.
     Replay,
+    /// The definition file is written or deleted. A running agent reloads it.
+    File(bool),
+    /// A client of a server removes the healthy instance from the catalog.
+    Tamper,
+    /// The application registers the large instance.
+    Grow,
 }
 
 /// What the properties need to know of the past.
@@ -66,7 +78,11 @@ pub(super) struct Site {
     /// The numbers of the agent's unanswered calls.
     calls: BTreeMap<Connection, u64>,
     last_passing: Option<CatalogRequest>,
-    is_healthy: bool,
+    pub(super) is_healthy: bool,
+    pub(super) has_file: bool,
+    /// The ticks of the agent since its start, or the last report.
+    unreported_ticks: u64,
+    pub(super) shadow: Shadow,
     first_index: u64,
     pub(super) events: Vec<Event>,
     pub(super) ghost: Ghost,
@@ -87,6 +103,30 @@ fn execute(operations: Vec<Operation>) -> CatalogRequest {
     CatalogRequest::Execute(operations.into(), Consistency::Default)
 }
 
+fn recover(disk: &Registrations) -> HostAgent {
+    let mut node = Node::new(HOST, "");
+    node.id = "id".into();
+    let mut config = HostConfig::new(node, SERVERS.into());
+    config.tick_ms = 1;
+    config.timeout_ms = TIMEOUT;
+
+    HostAgent::new(&config, disk.clone()).expect("the disk is its own")
+}
+
+/// Whether the disk has a passing result for the check.
+fn passes_on(disk: &Registrations) -> bool {
+    let mut agent = recover(disk);
+    agent.call(
+        APPLICATION,
+        CatalogRequest::Read { query: Query::Checks, consistency: Consistency::Stale, seen: 0, cached: 0 },
+    );
+
+    agent.effects().iter().any(|effect| {
+        let HostEffect::Reply(_, CatalogReply::Found(_, found)) = effect else { return false };
+        found.checks.iter().any(|(_, check)| check.id == "ttl" && check.status == Status::Passing)
+    })
+}
+
 impl Site {
     /// The instance passes, and the session is open. The agent uses the leader, or with `has_moved` a follower.
     pub(super) fn new(server: Option<u16>, has_moved: bool) -> Site {
@@ -98,6 +138,9 @@ impl Site {
             calls: BTreeMap::new(),
             last_passing: None,
             is_healthy: true,
+            has_file: true,
+            unreported_ticks: 0,
+            shadow: Shadow::new(),
             first_index: 0,
             events: Vec::new(),
             ghost: Ghost::default(),
@@ -126,6 +169,7 @@ impl Site {
         assert!(site.ghost.is_visible && site.ghost.has_session, "the scope cannot begin: {site:?}");
         site.ghost = Ghost { is_visible: true, has_session: true, ..Ghost::default() };
         site.first_index = site.network.state().zxid().0;
+        site.shadow = Shadow::new();
         site.events.clear();
         site
     }
@@ -143,19 +187,26 @@ impl Site {
             Event::Die => self.is_healthy,
             Event::Kill => self.agent.is_some(),
             Event::Restart => self.agent.is_none(),
-            Event::Replay => !self.events.contains(&event),
+            Event::Replay | Event::Grow => !self.events.contains(&event),
+            Event::Tamper => self.is_healthy && !self.events.contains(&event),
+            Event::File(exists) => exists != self.has_file,
         }
     }
 
     pub(super) fn take(&mut self, event: Event) {
         self.events.push(event);
+        self.shadow.actions.clear();
+
         match event {
             Event::Wait(ticks) => {
                 for _ in 0..ticks {
                     self.tick();
                 }
             }
-            Event::Pause(server) => self.network.paused = Some(server),
+            Event::Pause(server) => {
+                self.network.paused = Some(server);
+                self.shadow.take(Action::Fail(server as u8, server == 0));
+            }
             Event::Isolate(server) => self.network.isolated = Some(server),
             Event::Remove(server) => {
                 let request = Change::Remove(NodeId(server)).request();
@@ -168,11 +219,25 @@ impl Site {
             Event::Report(passes) => self.report(passes),
             Event::Die => self.is_healthy = false,
             Event::Kill => {
+                self.shadow.take(Action::Stop);
                 self.agent = None;
                 self.calls.clear();
                 self.is_healthy = false;
             }
             Event::Restart => self.restart(),
+            Event::File(exists) => {
+                self.has_file = exists;
+                self.read_files();
+            }
+            Event::Tamper => {
+                let removal = Operation::Delete(Target::Service(HOST.into(), "web".into()), None);
+                self.network.call(SERVERS - 1, execute(vec![removal]));
+            }
+            Event::Grow => {
+                let mut large = Service::new(HOST, LARGE, LARGE);
+                large.tags.push("x".repeat(FIRST_QUOTA as usize).into());
+                self.request(execute(vec![Operation::put(large)]));
+            }
             Event::Replay => {
                 let inventory = self.last_passing.clone().expect("the instance has passed");
                 self.network.call(SERVERS - 1, inventory);
@@ -182,14 +247,25 @@ impl Site {
     }
 
     fn restart(&mut self) {
-        let mut node = Node::new(HOST, "");
-        node.id = "id".into();
-        let mut config = HostConfig::new(node, SERVERS.into());
-        config.tick_ms = 1;
-        config.timeout_ms = TIMEOUT;
-
-        self.agent = Some(HostAgent::new(&config, self.disk.clone()).expect("the disk is its own"));
+        self.agent = Some(recover(&self.disk));
         self.ghost.dead_ticks = 0;
+        self.unreported_ticks = 0;
+        self.shadow.take(Action::Start);
+        self.read_files();
+    }
+
+    fn read_files(&mut self) {
+        let Some(agent) = &mut self.agent else { return };
+        let declared = self.has_file.then(|| Operation::put(Service::new(HOST, DECLARED, DECLARED)));
+        agent.declare(declared.into_iter().collect()).expect("the file is valid");
+    }
+
+    pub(super) fn is_running(&self) -> bool {
+        self.agent.is_some()
+    }
+
+    pub(super) fn lists(&self, instance: &str) -> bool {
+        !self.network.state().catalog().query(&Query::Health(instance.into())).instances.is_empty()
     }
 
     fn lose_next_call(&mut self) {
@@ -203,11 +279,20 @@ impl Site {
     fn tick(&mut self) {
         self.network.tick();
         match &mut self.agent {
-            Some(agent) => agent.tick(1),
+            Some(agent) => {
+                agent.tick(1);
+                self.unreported_ticks += 1;
+                if self.unreported_ticks > TTL {
+                    self.shadow.take(Action::Report(false));
+                }
+            }
             None => self.ghost.dead_ticks += 1,
         }
         self.settle();
 
+        if self.ghost.dead_ticks >= WAIT {
+            self.shadow.pass_time();
+        }
         if self.is_healthy {
             self.report(true);
         }
@@ -220,6 +305,8 @@ impl Site {
             return;
         }
 
+        self.unreported_ticks = 0;
+        self.shadow.take(Action::Report(passes));
         self.ghost.has_new_result |= passes;
         let status = if passes { Status::Passing } else { Status::Critical };
         self.request(CatalogRequest::Report { check: "ttl".into(), status, output: "".into() });
@@ -229,7 +316,7 @@ impl Site {
         if let Some(server) = self.server {
             self.network.call(server, request);
         } else if let Some(agent) = &mut self.agent {
-            agent.call(Connection { client: NodeId(200), number: 0 }, request);
+            agent.call(APPLICATION, request);
         }
         self.settle();
     }
@@ -242,6 +329,9 @@ impl Site {
             let Some(agent) = &mut self.agent else { return };
             for (connection, reply) in replies {
                 if let Some(number) = self.calls.remove(&connection) {
+                    if matches!(reply, CatalogReply::Host(Ok(_))) {
+                        self.shadow.pass_time();
+                    }
                     agent.receive(number, Some(reply));
                 }
             }
@@ -258,10 +348,16 @@ impl Site {
 
     fn carry_out(&mut self, effect: HostEffect) {
         match effect {
-            HostEffect::Store(registrations) => self.disk = registrations,
+            HostEffect::Store(registrations) => {
+                self.shadow.disk_passes = passes_on(&registrations);
+                self.disk = registrations;
+            }
             HostEffect::Call { number, server, request } => {
-                if self.is_healthy && matches!(request, CatalogRequest::Execute(..)) {
-                    self.last_passing = Some(request.clone());
+                if let CatalogRequest::Execute(..) = request {
+                    self.shadow.pass_time();
+                    if self.is_healthy {
+                        self.last_passing = Some(request.clone());
+                    }
                 }
                 self.calls.insert(self.network.call(server as u16, request), number);
             }
@@ -284,5 +380,13 @@ impl Site {
         ghost.has_session = !state.catalog().query(&Query::Sessions).sessions.is_empty();
         ghost.entries = state.zxid().0 - self.first_index;
         ghost.is_reconfigured = state.configuration() > 0;
+
+        let passes =
+            |id| state.catalog().check(HOST, id).is_some_and(|check| check.status == Status::Passing);
+        self.shadow.observe(Shown {
+            is_alive: passes(SERVER_CHECK),
+            passes: passes("ttl"),
+            has_session: ghost.has_session,
+        });
     }
 }

@@ -73,7 +73,8 @@ fn never_early(claims: &mut Claims<Model>) {
 }
 
 fn on_time(claims: &mut Claims<Model>) {
-    let text = "an emptied container, and a childless TTL node, is removed when it is due";
+    let text =
+        "on one continuation: an emptied container, and a childless TTL node, is removed when it is due";
     claims.at_end("ND-L7", text, let_time_pass);
 }
 

@@ -29,6 +29,7 @@ pub(super) const TIERED: &[Tiered] = &[
     (Quick, one_time),
     (Quick, persistent),
     (Quick, expiry),
+    (Quick, closed),
     (Full, moved),
     (Full, own_writes),
     (Full, install),
@@ -115,6 +116,16 @@ fn expiry() -> Checked {
         "a session with two watched nodes in a container expires, while its client reads and writes",
         &[ephemerals, ended_session, swept],
     )
+}
+
+fn closed() -> Checked {
+    let prelude = Prelude::new(settings(1, 1)).client(&at(LEADER, &FAMILY), &[Close]);
+    let script = at(FOLLOWER, &[Rearm(Parent, prelude.zxid())]);
+
+    Checked {
+        says: "a client restores its watches on a parent, while the session of the children ends",
+        model: prelude.client(&[], &script).scope("watch-closed").world().claim(watches),
+    }
 }
 
 /// The client has seen the creation of the parent, or that of the child.

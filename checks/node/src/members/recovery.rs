@@ -16,7 +16,7 @@ pub(crate) const TICKS: u16 = 60;
 pub(crate) const ELECTION_TICKS: u16 = 3;
 
 pub(super) fn recovers(claims: &mut Claims<Model>) {
-    let text = "if faults stop after a crash, a partition or a stop entry, every member takes writes again, unless half of the voters' disks are lost";
+    let text = "on one continuation: if faults stop after a crash, a partition or a stop entry, every member takes writes again, unless half of the voters' disks are lost";
     claims
         .always_step("ND-L2", text, |model, before, event, after| {
             if is_critical(model, before, event, after) { recover(model, after) } else { Ok(()) }
@@ -50,13 +50,18 @@ fn recover(model: &Model, world: &State) -> Result<(), String> {
 }
 
 /// The newest configuration that one of the nodes knows. A later one may have been lost with the disk of the only server that knew it.
-pub(crate) fn newest_known<'a>(world: &'a State, nodes: impl Iterator<Item = &'a Node>) -> &'a Membership {
+fn newest_known<'a>(world: &'a State, nodes: impl Iterator<Item = &'a Node>) -> &'a Membership {
     let known = nodes.filter_map(|node| node.state().membership());
     known.max_by_key(|membership| membership.number()).unwrap_or(&world.ghost().changes().memberships[0])
 }
 
+/// Whether half of the voters have lost their disks. A scope that does not follow the membership loses only one disk.
+pub(crate) fn has_lost_majority<'a>(world: &'a State, nodes: impl Iterator<Item = &'a Node>) -> bool {
+    world.ghost().changes.is_some() && !keeps_majority(world, newest_known(world, nodes))
+}
+
 /// Whether most voters still have the disks with which they may vote.
-pub(crate) fn keeps_majority(world: &State, membership: &Membership) -> bool {
+fn keeps_majority(world: &State, membership: &Membership) -> bool {
     let lost = voters(membership).filter(|(server, disk)| world.node(*server).disks_lost() != *disk);
     lost.count() * 2 < voters(membership).count()
 }

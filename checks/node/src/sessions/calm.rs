@@ -4,7 +4,7 @@
 //! every session can reach a quorum.
 
 use crate::client::{PING, REGISTER};
-use crate::members::recovery::{ELECTION_TICKS, TICKS, copy, tick};
+use crate::members::recovery::{ELECTION_TICKS, TICKS, copy, has_lost_majority, tick};
 use crate::scopes::FOLLOWER;
 use crate::server::{Notice, Server};
 use crate::start::{Model, State};
@@ -88,8 +88,7 @@ fn once_settled(
         }
     }
 
-    // ND-L2 says which losses of disks a cluster survives.
-    if world.nodes().iter().any(|node| node.disks_lost() > 0) {
+    if has_lost_majority(world, calm.nodes()) {
         return Ok(());
     }
     Err(format!("after {} ticks without faults, a member is not ready, or waits for a command", calm.now))

@@ -7,9 +7,8 @@ use crate::start::{Model, State};
 use quorate::world::Event;
 use quorate_spec::Claims;
 
-const LIVES: &str = "a session that is in use and can reach a quorum is never ended, and is served on its connection unless its server installs a snapshot";
-const ENDS: &str =
-    "a silent session ends soon after its timeout, with its ephemeral nodes and its connection";
+const LIVES: &str = "on one continuation: a session that is in use and can reach a quorum is never ended, and is served on its connection unless its server installs a snapshot";
+const ENDS: &str = "on one continuation: a silent session ends soon after its timeout, with its ephemeral nodes and its connection";
 
 /// Together with LK-S10, a session in use ends only if no heartbeat of its server reaches the leader for a whole timeout.
 pub(super) fn reported(claims: &mut Claims<Model>) {
@@ -49,13 +48,13 @@ pub(super) fn ends(claims: &mut Claims<Model>) {
 
 /// Continues each run of a search from its end.
 pub(super) fn keeps_silent_clients(claims: &mut Claims<Model>) {
-    let text = "a server with a quorum keeps a silent client until two ticks before its timeout";
+    let text = "on one continuation: a server with a quorum keeps a silent client until two ticks before its timeout";
     claims.at_end("ND-L8", text, silent_clients_stay);
 }
 
 /// Continues each run of a search from its end.
 pub(super) fn releases(claims: &mut Claims<Model>) {
-    let text = "a server that is cut off releases its clients within the sync limit, whatever their timeouts";
+    let text = "on one continuation: a server that is cut off releases its clients within the sync limit, whatever their timeouts";
     claims.at_end("ND-L9", text, isolated_servers_release);
 }
 

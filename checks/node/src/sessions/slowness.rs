@@ -9,9 +9,9 @@ use crate::start::Bounds;
 use quorate::world::Member;
 use quorate_core::node::{Config, Timer};
 use quorate_core::paxos::TimerKind;
-use quorate_spec::Tier::Full;
+use quorate_spec::Tier::{Full, Quick};
 
-pub(crate) const TIERED: &[Tiered] = &[(Full, slow_commit), (Full, entries), (Full, chunks)];
+pub(crate) const TIERED: &[Tiered] = &[(Full, slow_commit), (Full, entries), (Quick, chunks)];
 
 /// A commit that spans three ticks is slow.
 fn slow_commit() -> Checked {

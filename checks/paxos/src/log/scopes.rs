@@ -245,7 +245,7 @@ pub fn tiered() -> Vec<(Tier, Named)> {
             named(crash(), "two campaigns for one slot, and a crash that loses unsynced writes", &WITH_CRASH),
         ),
         (
-            Full,
+            Quick,
             named(
                 late_vote(),
                 "a value is learned while an older proposal for its slot is still in flight",

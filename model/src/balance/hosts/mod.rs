@@ -89,6 +89,20 @@ pub enum Action {
 }
 
 impl State {
+    /// This state with the result that an implementation has on its agent's disk, and with what its catalog shows.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn observed(&self, passes: bool, is_alive: bool, stored_passes: bool, has_session: bool) -> State {
+        State { passes, is_alive, stored_passes, has_session, ..self.clone() }
+    }
+
+    /// The step in which an inventory with this result takes effect. It is enabled only if one is in flight under the current stamp.
+    #[doc(hidden)]
+    pub fn ordering(&self, passes: bool) -> Action {
+        let old = Inventory { passes, is_current: true, is_new: false };
+        Action::Order(Inventory { is_new: !self.in_flight.contains(&old), ..old })
+    }
+
     fn is_visible(&self) -> bool {
         self.is_alive && self.stored_passes
     }
