@@ -37,7 +37,11 @@ fn a_refused_client_exits_with_the_cause_after_one_attempt() {
         assert_eq!(process.wait_for_exit().code(), Some(125));
         assert!(process.log().contains(cause), "{flags}");
     }
-    assert!(cluster[0].log().matches("has not authenticated").count() <= 2);
+
+    // Three clients have connected. The log has at most one such line in a second, with the count so far.
+    for line in cluster[0].log().lines().filter(|line| line.contains("has not authenticated")) {
+        assert!(["count=1", "count=2", "count=3"].iter().any(|count| line.ends_with(count)), "{line}");
+    }
 }
 
 #[test]
