@@ -110,6 +110,17 @@ pub(crate) fn settings(voters: u16, observers: u16) -> Vec<Config> {
     vec![config; usize::from(voters + observers)]
 }
 
+/// Like [`settings`], with the audit on as in a server, so that the cluster reaches the newest format. Ticks and restarts then send
+/// statements, which multiply the states of a scope.
+pub(crate) fn shipped(voters: u16, observers: u16) -> Vec<Config> {
+    let mut nodes = settings(voters, observers);
+    for config in &mut nodes {
+        config.audit_nonce = Some(0);
+        config.peer_wait_ticks = 0;
+    }
+    nodes
+}
+
 /// Makes a server take a snapshot after every entry.
 pub(crate) fn snapshotting(mut nodes: Vec<Config>, server: NodeId) -> Vec<Config> {
     let config = &mut nodes[usize::from(server.0)];
@@ -214,7 +225,7 @@ pub fn moved() -> Checked {
 fn moved_multi() -> Checked {
     let scripts = [at(FOLLOWER, &[Create, Write]), resuming(&[Connect(LEADER), Create])];
     checked(
-        scope("moved-multi", settings(1, 1), &scripts),
+        scope("moved-multi", shipped(1, 1), &scripts),
         "a client sends a multi and a write to an observer, and resumes its session at the leader for another multi",
         &[write_order, replies, reaches_resume],
     )
@@ -224,7 +235,7 @@ fn moved_multi() -> Checked {
 pub fn reread() -> Checked {
     let scripts = [at(LEADER, &[Write]), at(LEADER, &[Read]), resuming(&[Connect(FOLLOWER), Read])];
     checked(
-        scope("reread", settings(1, 1), &scripts),
+        scope("reread", shipped(1, 1), &scripts),
         "a client reads another's write at the leader, and resumes its session at an observer to read again",
         &[write_order, replies, monotonic, durability, reaches_resume],
     )
@@ -254,7 +265,7 @@ pub fn deposed() -> Checked {
 /// Every message arrives once, in any order.
 pub fn answers() -> Checked {
     checked(
-        chain(scope("answers", settings(3, 0), &[at(FOLLOWER, &[Write, Sync, Read, Sync, Close])]))
+        chain(scope("answers", shipped(3, 0), &[at(FOLLOWER, &[Write, Sync, Read, Sync, Close])]))
             .lossy(0, 0),
         "a client of a follower writes, syncs, reads and closes, and no message is lost",
         &[write_order, replies, own_writes, monotonic, close, answered],
@@ -266,7 +277,7 @@ pub fn answers() -> Checked {
 fn neighbours() -> Checked {
     let scripts = [at(FOLLOWER, &[Ping, Close]), at(FOLLOWER, &[Sync, Write, Sync, Read])];
     checked(
-        scope("neighbours", settings(1, 1), &scripts).fifo(0),
+        scope("neighbours", shipped(1, 1), &scripts).fifo(0),
         "one client of an observer pings and closes, while another pipelines a write between two syncs",
         &[replies, answered],
     )

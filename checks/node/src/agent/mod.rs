@@ -18,7 +18,7 @@ use crate::client::Client;
 use crate::history::History;
 use crate::property::reaches_install;
 use crate::scopes::{
-    CANDIDATE, Checked, FOLLOWER, LEADER, Tiered, chain, checked, role, settings, snapshotting,
+    CANDIDATE, Checked, FOLLOWER, LEADER, Tiered, chain, checked, role, settings, shipped, snapshotting,
     with_election, with_ticks, without_confirmations,
 };
 use crate::server::{Notice, Server};
@@ -144,7 +144,7 @@ fn reads() -> Checked {
         (FOLLOWER, execute(Operation::GetTree(KEY.into()))),
     ];
     checked(
-        chain(Prelude::joined(settings(3, 0)).scope("agent-reads", calls)),
+        chain(Prelude::joined(shipped(3, 0)).scope("agent-reads", calls)),
         "a key is written at the leader, and read at a follower by a query and by a transaction",
         &[fresh, unlogged],
     )
@@ -180,7 +180,7 @@ fn blocking() -> Checked {
 }
 
 fn moved() -> Checked {
-    let prelude = Prelude::joined(settings(2, 0));
+    let prelude = Prelude::joined(shipped(2, 0));
     let second = prelude.0.machine(LEADER.0).node().zxid().0 + 2;
     let calls = vec![(LEADER, put(0)), (LEADER, put(1)), (FOLLOWER, read(Consistency::Stale, second))];
     checked(
