@@ -67,6 +67,10 @@ struct ThirdParty;
 struct TimeAndChance;
 
 #[cfg(doctest)]
+#[doc = include_str!("timed-runs.md")]
+struct TimedRuns;
+
+#[cfg(doctest)]
 #[doc = include_str!("tutorial.md")]
 struct Tutorial;
 

@@ -75,6 +75,8 @@ const DEEP: Plan = &[&[&[
     Step::in_parts("test", tiers::test_parts, tiers::test).needs("build"),
     Step::shell("first-release", "cargo test --workspace --locked --test first_release"),
     Step::shell("shell-defects", "impl/tests/server/defects/run"),
+    Step::shell("deployment", "cargo run --release --locked --bin quorate-deployment -- --hours 50"),
+    Step::in_parts("deployment-mutants", server::deployment_mutants, server::deployment_mutant),
     Step::shell("async-crates", "cd checks/tokio/crates && cargo test --locked --no-fail-fast"),
     Step::new("patroni", server::patroni),
     Step::new("prometheus", server::prometheus),

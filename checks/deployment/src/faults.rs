@@ -1,0 +1,303 @@
+//! Draws the plan of a run. A plan has only a few kinds of fault, since faults mask each other.
+//!
+//! To add a kind, write a function that draws it, list that in [`KINDS`], and say in `premise.rs` whom it impairs.
+
+use crate::computer::Computer;
+use crate::io::{HostFiles, Order};
+use crate::premise::{SOUND_RATES, bit, impaired, members};
+use crate::setup::{Disks, INSTANCES, Setup};
+use quorate::simulate::Random;
+use quorate::world::timed::{Incident, Plan, Route};
+use quorate_machine::NodeId;
+use std::time::Duration;
+
+type Fault = Incident<Computer>;
+
+/// Each draws a fault of one victim; `None` if it cannot have such a fault.
+const KINDS: &[fn(&mut Draw, NodeId) -> Option<Fault>] = &[
+    |draw, victim| Some(Incident::Stall(Route::between([victim], draw.far_ends(victim)))),
+    |draw, victim| Some(Incident::Stall(draw.route(victim))),
+    |draw, victim| Some(Incident::SlowLinks(draw.route(victim), draw.around(&[100, 300, 700, 1_500]))),
+    Draw::slow_disks,
+    |_, victim| Some(Incident::Pause(victim)),
+    |draw, victim| {
+        Some(Incident::Drift(victim, draw.pick(&[50, *SOUND_RATES.start(), *SOUND_RATES.end(), 200])))
+    },
+    |_, victim| Some(Incident::Crash(victim)),
+    |_, victim| Some(Incident::Toggle(victim, Order::Kill, Order::Start)),
+];
+
+/// The system's own timeouts in milliseconds, around which the durations of faults are drawn.
+const TIMEOUTS: &[u64] = &[300, 1_000, 2_000, 2_000, 3_000, 5_000, 10_000, 15_000, 40_000];
+
+/// The time in which the cluster is founded.
+const FOUNDING: Duration = Duration::from_secs(5);
+
+struct Draw {
+    random: Random,
+    setup: Setup,
+    plan: Plan<Computer>,
+    /// From this time on, the servers of `core` and the links between them are sound, and the other faults stay.
+    ending: Duration,
+    core: Vec<NodeId>,
+    others: Vec<NodeId>,
+}
+
+pub(crate) fn plan(setup: Setup, mut random: Random, length: Duration) -> Plan<Computer> {
+    let mut core = setup.shuffled_servers(&mut random);
+    let others = core.split_off(core.len() / 2 + 1);
+    let ending = length.saturating_sub(Duration::from_secs(45));
+    let mut draw = Draw { plan: Plan::new(random.seed(), length), random, setup, ending, core, others };
+
+    draw.faults();
+    draw.hosts();
+    draw.operations();
+    match setup.disks {
+        Disks::Ordinary if draw.one_in(4) => draw.forgetful_disk(),
+        Disks::Ordinary => {}
+        Disks::Cloned | Disks::CopiedInTurn => draw.clones(),
+        Disks::AllSmall | Disks::OneSmall(_) => {
+            draw.sometime(Incident::Toggle(setup.client(), Order::Fill, Order::DeleteFill))
+        }
+    }
+    draw.plan
+}
+
+impl Draw {
+    fn faults(&mut self) {
+        let mut kinds: Vec<_> = (0..=self.random.below(2)).map(|_| self.pick(KINDS)).collect();
+        // Stalls are the most common fault.
+        kinds.extend(self.one_in(2).then_some(KINDS[0]));
+
+        let clients = [self.setup.hosts(), self.setup.lockers()].concat();
+        let outsiders = self.others.clone();
+        let servers = if self.one_in(2) { outsiders.clone() } else { self.setup.servers().collect() };
+
+        for _ in 0..self.count(8) {
+            let victims = if self.one_in(3) { &clients } else { &servers };
+            let victim = self.pick(victims);
+            let Some(fault) = self.pick(&kinds)(self, victim) else { continue };
+            self.flap(&fault);
+        }
+
+        // Some clusters have slow hardware throughout.
+        if self.one_in(8) {
+            let slow = Incident::SlowDisks(self.setup.servers().collect(), self.around(&[2_000]));
+            self.plan.add(FOUNDING, self.ending.saturating_sub(FOUNDING), slow);
+        }
+
+        // Faults that always heal would hide a livelock.
+        let client = self.pick(&clients);
+        for victim in outsiders.into_iter().chain([client]) {
+            if let Some(fault) = self.pick(&kinds)(self, victim)
+                && self.core.iter().all(|server| impaired(&fault) & bit(*server) == 0)
+                && !self.one_in(4)
+            {
+                self.plan.add(self.ending, self.plan.length, fault);
+            }
+        }
+    }
+
+    /// A fault often returns after a short while, and often gets worse.
+    fn flap(&mut self, fault: &Fault) {
+        let mut durations: Vec<Duration> =
+            (0..self.pick(&[1, 3, 5])).map(|_| self.around(TIMEOUTS)).collect();
+        if durations.len() > 1 && self.one_in(2) {
+            // Adaptive timeouts follow a fault that grows by up to their margin.
+            let percent = self.pick(&[200, 250, 280]);
+            let mut next = self.around(&[1_200]);
+            for lasting in &mut durations {
+                *lasting = next;
+                next = next * percent / 100;
+            }
+        }
+
+        // Slowness takes a while to have an effect.
+        let factor = if matches!(fault, Incident::SlowDisks(..) | Incident::Drift(..)) { 4 } else { 1 };
+        let mut at = self.time();
+        for lasting in durations {
+            if at < self.ending {
+                self.plan.add(at, (factor * lasting).min(self.ending - at), fault.clone());
+            }
+            at += factor * lasting + self.around(&[300, 1_000, 3_000]);
+        }
+    }
+
+    fn slow_disks(&mut self, victim: NodeId) -> Option<Fault> {
+        let servers = if self.one_in(2) { vec![victim] } else { self.setup.servers().collect() };
+        let delay = self.around(&[500, 2_000, 2_000, 60_000]);
+        (victim.0 < self.setup.server_count()).then_some(Incident::SlowDisks(servers, delay))
+    }
+
+    /// One other server, all servers, or also their clients.
+    fn far_ends(&mut self, victim: NodeId) -> Vec<NodeId> {
+        let servers: Vec<NodeId> = self.setup.servers().filter(|server| *server != victim).collect();
+        match self.random.below(4) {
+            0 => vec![self.pick(&servers)],
+            1 => (0..self.setup.client().0).map(NodeId).filter(|node| *node != victim).collect(),
+            _ => servers,
+        }
+    }
+
+    fn route(&mut self, victim: NodeId) -> Route {
+        let far_ends = self.far_ends(victim);
+        match self.random.below(3) {
+            0 => Route::one_way([victim], far_ends),
+            1 => Route::one_way(far_ends, [victim]),
+            _ => Route::between([victim], far_ends),
+        }
+    }
+
+    /// Hosts are installed late, instances die, and definition files come and go.
+    fn hosts(&mut self) {
+        for host in self.setup.hosts() {
+            if self.one_in(6) {
+                let installed = self.time();
+                self.plan.add(Duration::ZERO, installed, Incident::Crash(host));
+            }
+
+            for instance in 0..INSTANCES {
+                if self.one_in(2) {
+                    self.sometime(Incident::Toggle(
+                        host,
+                        Order::KillInstance(instance),
+                        Order::StartInstance(instance),
+                    ));
+                }
+
+                // More services are added than removed.
+                if self.one_in(4) == HostFiles::default().defines(instance) {
+                    let at = self.time();
+                    self.plan.request(at, host, Order::ToggleFile(instance));
+                }
+            }
+        }
+    }
+
+    fn operations(&mut self) {
+        let client = self.setup.client();
+        if let Some(raised_ms) = self.setup.quota_until_ms {
+            let filled = self.time() / 3;
+            let lasting = self.around(&[120_000]);
+            self.plan.add(filled, lasting, Incident::Toggle(client, Order::Fill, Order::DeleteFill));
+
+            // A rolling restart puts the new setting in force.
+            let mut at = Duration::from_millis(raised_ms);
+            for server in self.setup.servers() {
+                at += self.around(&[5_000]);
+                if at < self.ending {
+                    self.plan.add(
+                        at,
+                        Duration::from_secs(1),
+                        Incident::Toggle(server, Order::Kill, Order::Start),
+                    );
+                }
+            }
+        } else if self.one_in(8) && !self.setup.has_small_volume() {
+            self.sometime(Incident::Toggle(client, Order::LargeWrites(true), Order::LargeWrites(false)));
+        }
+
+        if self.setup.has_spare {
+            let added = self.time();
+            let removed = added + self.around(TIMEOUTS);
+            let leaver = NodeId(self.random.below(self.setup.founders.into()) as u16);
+            self.plan.request(added, client, Order::AddServer(NodeId(self.setup.founders)));
+            self.plan.request(removed, client, Order::RemoveServer(leaver));
+        }
+    }
+
+    /// One server outside the core loses its disk, or goes back to a copy.
+    fn forgetful_disk(&mut self) {
+        let node = self.others[0];
+        let at = self.time();
+        let down = self.around(&[300, 3_000]);
+        if self.one_in(2) {
+            self.plan.add(at, down, Incident::Wipe(node));
+            return;
+        }
+
+        // Without a witness, an old copy may lose a write: see `docs/operations-disks.md`.
+        let witnessed = at.saturating_sub(2 * FOUNDING)..at + down + FOUNDING;
+        let servers = self.setup.server_count();
+        self.plan.incidents.retain(|(span, incident)| {
+            let hinders = matches!(incident, Incident::Stall(_) | Incident::SlowLinks(..))
+                || members(impaired(incident)).any(|node| node.0 < servers);
+            !hinders || span.end < witnessed.start || span.start > witnessed.end
+        });
+
+        let age = self.around(TIMEOUTS);
+        self.plan.add(at, down, Incident::Restore { node, from: node, age });
+
+        // The operator first tries a restart, and then empties the directory.
+        let restarted = witnessed.end + self.around(TIMEOUTS);
+        let emptied = restarted + self.around(&[40_000]);
+        self.plan.add(restarted, down, Incident::Crash(node)).add(emptied, down, Incident::Wipe(node));
+    }
+
+    /// Copies of one or all data directories run beside their originals.
+    fn clones(&mut self) {
+        let is_in_turn = self.setup.disks == Disks::CopiedInTurn;
+        let mut cloned = self.setup.shuffled_servers(&mut self.random);
+        if !is_in_turn && self.one_in(2) {
+            cloned.truncate(1);
+        }
+
+        let mut at = FOUNDING + self.time() / 3;
+        for server in cloned.iter().filter(|_| is_in_turn) {
+            let down = self.around(&[300, 3_000]);
+            self.plan.add(at, down, Incident::Toggle(*server, Order::Kill, Order::Start));
+            self.plan.request(at + down / 2, *server, Order::CopyFiles);
+            at += down + self.around(&[3_000]);
+        }
+
+        // Each peer must meet a clone while its original answers, and must remember that: see `docs/operations-disks.md`.
+        let started = at + 2 * FOUNDING;
+        let lasting = self.around(&[10_000, 60_000]);
+        let servers = self.setup.server_count();
+        self.plan.incidents.retain(|(span, incident)| {
+            let calm_until = match incident {
+                Incident::Crash(node) | Incident::Toggle(node, Order::Kill, _)
+                    if node.0 < servers && cloned != [*node] =>
+                {
+                    Duration::MAX
+                }
+                Incident::Stall(_) | Incident::SlowLinks(..) => started + FOUNDING,
+                _ if members(impaired(incident)).any(|node| node.0 < servers) => started + FOUNDING,
+                _ => return true,
+            };
+            span.end < at || span.start > calm_until
+        });
+
+        for server in cloned {
+            self.plan.add(started, lasting, Incident::Toggle(server, Order::StartClone, Order::KillClone));
+        }
+    }
+
+    fn sometime(&mut self, incident: Fault) {
+        let at = self.time();
+        let lasting = self.around(&[10_000, 60_000, 100_000]);
+        self.plan.add(at, lasting, incident);
+    }
+
+    /// At least one, and at most this many for each two minutes.
+    fn count(&mut self, most: usize) -> usize {
+        1 + self.random.below(most * self.ending.as_secs().div_ceil(120).max(1) as usize)
+    }
+
+    fn time(&mut self) -> Duration {
+        self.random.duration(FOUNDING..self.ending)
+    }
+
+    fn around(&mut self, milliseconds: &[u64]) -> Duration {
+        let middle = Duration::from_millis(self.pick(milliseconds));
+        self.random.duration(middle / 2..middle * 3 / 2)
+    }
+
+    fn pick<T: Copy>(&mut self, options: &[T]) -> T {
+        options[self.random.below(options.len())]
+    }
+
+    fn one_in(&mut self, count: usize) -> bool {
+        self.random.below(count) == 0
+    }
+}

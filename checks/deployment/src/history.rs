@@ -1,0 +1,68 @@
+//! What the properties need to know of the past. Its size does not grow with the length of a run.
+
+use crate::computer::{Computer, Disk};
+use crate::io::{Lock, Note};
+use quorate::world::{Ghost, Observation};
+use quorate_machine::NodeId;
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+/// The number of seconds over which the log's growth is measured.
+pub(crate) const GROWTH_SECONDS: usize = 10;
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
+pub(crate) struct History {
+    pub(crate) jobs: BTreeMap<NodeId, Lock>,
+    pub(crate) quarantined: BTreeSet<NodeId>,
+    /// The mishaps of jobs in this second, and in the last. They stay so long that no poll misses one.
+    mishaps: [Vec<(NodeId, Note)>; 2],
+    executed: u64,
+    /// At each of the last seconds, newest first: the entries of the log, less the client's writes.
+    surplus: VecDeque<i64>,
+}
+
+impl History {
+    pub(crate) fn has_just_seen(&self, node: NodeId, note: Note) -> bool {
+        self.mishaps.iter().any(|mishaps| mishaps.contains(&(node, note)))
+    }
+
+    /// The recent entries that the client has not asked for.
+    pub(crate) fn growth(&self) -> i64 {
+        self.surplus.front().zip(self.surplus.back()).map_or(0, |(newest, oldest)| newest - oldest)
+    }
+
+    fn note(&mut self, at: NodeId, note: Note) {
+        match note {
+            Note::Second { writes } => {
+                self.mishaps = [Vec::new(), std::mem::take(&mut self.mishaps[0])];
+                self.surplus.truncate(GROWTH_SECONDS);
+                self.surplus.push_front(self.executed as i64 - writes as i64);
+            }
+            Note::Executed(entries) => self.executed = self.executed.max(entries),
+            Note::Quarantined => _ = self.quarantined.insert(at),
+            Note::JobStarted(lock) => {
+                for (holder, _) in self.jobs.iter().filter(|(_, held)| **held == lock) {
+                    self.mishaps[0].push((*holder, Note::JobOverlapped));
+                }
+                self.jobs.insert(at, lock);
+            }
+            Note::JobEnded => _ = self.jobs.remove(&at),
+            Note::JobInterrupted | Note::JobOverlapped => self.mishaps[0].push((at, note)),
+        }
+    }
+}
+
+impl Ghost<Computer> for History {
+    fn observe(&mut self, at: NodeId, seen: &Observation<Computer>) {
+        match seen {
+            Observation::Published(note) => self.note(at, *note),
+            Observation::Crashed => self.note(at, Note::JobEnded),
+            Observation::DiskLost(_) => _ = self.quarantined.remove(&at),
+            _ => {}
+        }
+    }
+
+    fn observe_rollback(&mut self, at: NodeId, _: &Disk, _: &Disk) {
+        self.quarantined.remove(&at);
+    }
+}

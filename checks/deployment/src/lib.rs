@@ -1,0 +1,76 @@
+//! Timed runs of `quorated` as it is deployed: three or five servers, two hosts with agents, two lock clients, and clients of
+//! both protocols, all with the default settings. `docs/availability.md` describes the properties.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `setup.rs`, `faults.rs` | what a seed draws |
+//! | `computer.rs`, `io.rs` | a computer as a node of the world |
+//! | `server/`, `host/`, `locker.rs` | the production cores, each in a model of its shell |
+//! | `client/` | the writers, and the operator |
+//! | `property.rs`, `premise.rs` | what must hold, and when |
+//! | `history.rs`, `view.rs` | what the properties read |
+
+mod client;
+mod computer;
+mod faults;
+mod history;
+mod host;
+mod io;
+mod locker;
+mod premise;
+mod property;
+mod server;
+mod setup;
+mod view;
+
+use computer::Computer;
+use history::History;
+use quorate::simulate::Random;
+use quorate::world::Scope;
+use quorate::world::timed::{Plan, Report, Timed};
+use setup::Setup;
+use std::time::Duration;
+
+/// The usual length of a run.
+pub const LENGTH: Duration = Duration::from_secs(150);
+
+const POLL_PERIOD: Duration = Duration::from_millis(250);
+
+/// A deployment, and what happens to it.
+pub struct Deployment {
+    setup: Setup,
+    timed: Timed<Computer, History>,
+    plan: Plan<Computer>,
+}
+
+impl Deployment {
+    /// Draws the deployment and its faults.
+    pub fn draw(seed: u64, length: Duration) -> Deployment {
+        let mut random = Random::new(seed);
+        let setup = Setup::draw(&mut random, length.as_millis() as u64);
+
+        let scope = Scope::<Computer, History>::new("deployment", setup.client().0 + 1, setup);
+        let timed = Timed::new(scope.roles(Computer::role).fifo(0).world())
+            .timers(|computer, (), _| computer.timer())
+            .polling(POLL_PERIOD)
+            .showing(view::summary);
+
+        let timed = property::all(setup).into_iter().fold(timed, Timed::deadline);
+        Deployment { setup, timed, plan: faults::plan(setup, random, length) }
+    }
+
+    /// The number of servers, including one that is added later.
+    pub fn servers(&self) -> u16 {
+        self.setup.server_count()
+    }
+
+    /// Runs to the end, or to the first violation.
+    pub fn run(&self) -> Report {
+        self.timed.run(&self.plan)
+    }
+
+    /// Shortens the plan, saves its trace, and describes both.
+    pub fn explain(&self) -> String {
+        format!("{:?}\n{}", self.setup, self.timed.explain(&self.plan))
+    }
+}

@@ -1,0 +1,163 @@
+//! Who is sound, and who can reach whom. This comes from the plan, never from the opinion of the code.
+
+use crate::computer::Computer;
+use crate::history::History;
+use crate::io::Order;
+use crate::setup::{Disks, RAISED_QUOTA_BYTES};
+use crate::view;
+use quorate::world::timed::{Incident, Moment};
+use quorate_machine::NodeId;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+pub(crate) type At<'r> = Moment<'r, Computer, History>;
+
+/// The rates of sound clocks, in percent. The fastest is less than a third faster than the slowest.
+pub(crate) const SOUND_RATES: RangeInclusive<u32> = 87..=115;
+
+/// A set of nodes, with one bit for each.
+pub(crate) type Nodes = u16;
+
+pub(crate) fn bit(node: NodeId) -> Nodes {
+    1 << node.0
+}
+
+pub(crate) fn members(mut nodes: Nodes) -> impl Iterator<Item = NodeId> {
+    std::iter::from_fn(move || {
+        let first = (nodes != 0).then(|| NodeId(nodes.trailing_zeros() as u16))?;
+        nodes &= nodes - 1;
+        Some(first)
+    })
+}
+
+/// What the faults of a recent period have spared.
+pub(crate) struct Health {
+    faulty: Nodes,
+    /// The servers whose disks have ever forgotten.
+    forgetful: Nodes,
+    /// By node: those to which it had a faulty link, in either direction.
+    cut: [Nodes; Nodes::BITS as usize],
+    /// The servers that vote both before and after a change that may be in progress, and a quorum of the larger membership.
+    voters: Nodes,
+    quorum: u32,
+}
+
+impl Health {
+    pub(crate) fn over(at: &At, period: Duration) -> Health {
+        Health::allowing_syncs(at, period, Duration::ZERO)
+    }
+
+    /// Counts a disk as sound if its syncs are at most this much slower.
+    pub(crate) fn allowing_syncs(at: &At, period: Duration, slowest: Duration) -> Health {
+        let operator = &view::client(at.world).operator;
+        let voters: Nodes = operator.voters.iter().copied().map(bit).sum();
+        let changing = operator.changes.front().copied().map_or(0, bit);
+        let mut health = Health {
+            faulty: if at.now < period { Nodes::MAX } else { 0 },
+            forgetful: forgetful(at),
+            cut: Default::default(),
+            voters: voters & !changing,
+            quorum: (voters | changing).count_ones() / 2 + 1,
+        };
+
+        // The period may have begun with one more voter.
+        if operator.changed_at.is_some_and(|ms| Duration::from_millis(ms) + period > at.now) {
+            health.quorum = health.quorum.max(voters.count_ones().div_ceil(2) + 1);
+        }
+
+        let client = view::client(at.world);
+        if let Disks::OneSmall(server) = client.setup.disks
+            && (client.is_filling_or_deleting()
+                || at
+                    .incidents(period)
+                    .any(|incident| matches!(incident, Incident::Toggle(_, Order::Fill, _))))
+        {
+            health.faulty |= bit(server);
+        }
+
+        for incident in at.incidents(period) {
+            match incident {
+                Incident::Stall(route) | Incident::Loss(route) | Incident::SlowLinks(route, _) => {
+                    for (from, to) in route.links() {
+                        health.cut[usize::from(from.0)] |= bit(to);
+                        health.cut[usize::from(to.0)] |= bit(from);
+                    }
+                }
+                Incident::SlowDisks(_, delay) if *delay <= slowest => {}
+                other => health.faulty |= impaired(other),
+            }
+        }
+        health
+    }
+
+    /// The smallest majorities whose servers are sound, and connected to each other.
+    pub(crate) fn majorities(&self) -> impl Iterator<Item = Nodes> {
+        let sound = self.voters & !self.faulty & !self.forgetful;
+        (0..=sound)
+            .filter(move |set| set & !sound == 0 && set.count_ones() == self.quorum && self.connects(*set))
+    }
+
+    pub(crate) fn has_majority(&self) -> bool {
+        self.majorities().next().is_some()
+    }
+
+    /// Whether a node is sound, and can reach every server of such a majority.
+    pub(crate) fn serves(&self, node: NodeId) -> bool {
+        self.majorities().any(|majority| self.connects(majority | bit(node)))
+    }
+
+    /// Whether all servers run, and are connected to each other and to this node.
+    pub(crate) fn is_calm_for(&self, at: &At, node: NodeId) -> bool {
+        let servers: Nodes = view::client(at.world).setup.servers().map(bit).sum();
+        self.connects(servers | bit(node)) && self.has_majority()
+    }
+
+    fn connects(&self, nodes: Nodes) -> bool {
+        nodes & self.faulty == 0 && members(nodes).all(|node| self.cut[usize::from(node.0)] & nodes == 0)
+    }
+}
+
+/// The nodes that are not sound while an incident lasts. A new kind of fault needs a line here.
+pub(crate) fn impaired(incident: &Incident<Computer>) -> Nodes {
+    match incident {
+        Incident::SlowDisks(nodes, _) => nodes.iter().copied().map(bit).sum(),
+        Incident::Drift(_, percent) if SOUND_RATES.contains(percent) => 0,
+        Incident::Drift(node, _)
+        | Incident::Pause(node)
+        | Incident::Crash(node)
+        | Incident::Wipe(node)
+        | Incident::Restore { node, .. }
+        | Incident::Toggle(node, Order::Kill, _) => bit(*node),
+        _ => 0,
+    }
+}
+
+pub(crate) fn forgetful(at: &At) -> Nodes {
+    let forgets =
+        |incident: &&Incident<Computer>| matches!(incident, Incident::Wipe(_) | Incident::Restore { .. });
+    at.incidents(Duration::MAX).filter(forgets).fold(0, |nodes, incident| nodes | impaired(incident))
+}
+
+/// Whether a server runs on an old copy of a disk.
+pub(crate) fn is_restored(at: &At, server: NodeId) -> bool {
+    let begun = at.plan.incidents.iter().filter(|(span, _)| span.start <= at.now);
+    let of_disk = begun.filter(|(_, incident)| {
+        matches!(incident, Incident::Wipe(node) | Incident::Restore { node, .. } if *node == server)
+    });
+    matches!(of_disk.max_by_key(|(span, _)| span.start), Some((_, Incident::Restore { .. })))
+}
+
+/// Whether every voter was started with the raised quota.
+pub(crate) fn is_quota_raised(at: &At) -> bool {
+    let has_raised =
+        |id| view::server(at.world, id).is_some_and(|server| server.quota_bytes == Some(RAISED_QUOTA_BYTES));
+    let operator = &view::client(at.world).operator;
+    operator.voters.iter().chain(&operator.changes).copied().all(has_raised)
+}
+
+/// Whether no quota stands in the way.
+pub(crate) fn has_room(at: &At) -> bool {
+    let is_filled =
+        at.incidents(Duration::ZERO).any(|incident| matches!(incident, Incident::Toggle(_, Order::Fill, _)));
+    !(is_filled || view::client(at.world).is_filling_or_deleting()) || is_quota_raised(at)
+}

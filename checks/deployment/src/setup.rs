@@ -1,0 +1,110 @@
+//! The computers of a deployment, and the few settings that a seed draws.
+
+use quorate::simulate::Random;
+use quorate_machine::NodeId;
+
+pub(crate) const QUOTA_BYTES: u64 = 256 << 10;
+pub(crate) const RAISED_QUOTA_BYTES: u64 = 64 << 20;
+
+/// The instances that a host's files may define. Those with even numbers are probed, and the others report to TTL checks.
+pub(crate) const INSTANCES: u8 = 4;
+
+/// Node ids go to the servers, two hosts, two lock clients and one client, in this order.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) struct Setup {
+    pub(crate) founders: u16,
+    /// Whether one more server waits to be added.
+    pub(crate) has_spare: bool,
+    /// If there is a small quota: the time from which the servers' files have the raised one.
+    pub(crate) quota_until_ms: Option<u64>,
+    /// The size of an instance's metadata. Three large instances exceed what a full cluster always takes, and the small quota has room for all.
+    pub(crate) metadata_bytes: usize,
+    pub(crate) disks: Disks,
+}
+
+/// What else happens to the servers' disks.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) enum Disks {
+    Ordinary,
+    Cloned,
+    /// Each server is stopped, copied and started. Later the copies are started too.
+    CopiedInTurn,
+    AllSmall,
+    OneSmall(NodeId),
+}
+
+impl Setup {
+    pub(crate) fn draw(random: &mut Random, length_ms: u64) -> Setup {
+        let setup = Setup {
+            founders: [3, 3, 3, 5][random.below(4)],
+            has_spare: random.below(6) == 0,
+            quota_until_ms: (random.below(3) == 0).then(|| [length_ms / 2, length_ms][random.below(2)]),
+            metadata_bytes: [100, 22_000, 22_000][random.below(3)],
+            disks: Disks::Ordinary,
+        };
+        if setup.has_spare || setup.quota_until_ms.is_some() {
+            return setup;
+        }
+
+        match random.below(12) {
+            0 => Setup { disks: Disks::Cloned, ..setup },
+            1 => Setup { disks: Disks::CopiedInTurn, ..setup },
+            2 => Setup { disks: Disks::AllSmall, metadata_bytes: 100, ..setup },
+            3 => {
+                Setup { disks: Disks::OneSmall(NodeId(random.below(3) as u16)), metadata_bytes: 100, ..setup }
+            }
+            _ => setup,
+        }
+    }
+
+    pub(crate) fn has_small_volume(self) -> bool {
+        matches!(self.disks, Disks::AllSmall | Disks::OneSmall(_))
+    }
+
+    /// The size of a small volume. It has room for about half of what the filler writes, and cannot hold two snapshots of it all.
+    pub(crate) fn volume_bytes(self, server: NodeId) -> Option<u64> {
+        (self.disks == Disks::AllSmall || self.disks == Disks::OneSmall(server)).then_some(2 * QUOTA_BYTES)
+    }
+
+    pub(crate) fn server_count(self) -> u16 {
+        self.founders + u16::from(self.has_spare)
+    }
+
+    pub(crate) fn servers(self) -> impl Iterator<Item = NodeId> {
+        (0..self.server_count()).map(NodeId)
+    }
+
+    pub(crate) fn hosts(self) -> [NodeId; 2] {
+        [0, 1].map(|index| NodeId(self.server_count() + index))
+    }
+
+    pub(crate) fn lockers(self) -> [NodeId; 2] {
+        [2, 3].map(|index| NodeId(self.server_count() + index))
+    }
+
+    /// It writes at every server, and is the operator. No fault touches it, so its clock shows the true time.
+    pub(crate) fn client(self) -> NodeId {
+        NodeId(self.server_count() + 4)
+    }
+
+    pub(crate) fn shuffled_servers(self, random: &mut Random) -> Vec<NodeId> {
+        let mut servers: Vec<NodeId> = self.servers().collect();
+        servers.sort_by_cached_key(|_| random.bits());
+        servers
+    }
+}
+
+/// The entry of a server in the membership.
+pub(crate) fn voter(node: NodeId) -> quorate_core::node::Server {
+    quorate_core::node::Server::new(node.0.into(), true, format!("server-{node}:2888"))
+}
+
+/// The name of a computer in the catalog.
+pub(crate) fn node_name(node: NodeId) -> String {
+    format!("node-{node}")
+}
+
+/// The id of an instance, and of its check.
+pub(crate) fn instance_name(instance: u8) -> &'static str {
+    ["api", "batch", "cache", "dispatch"][usize::from(instance)]
+}
