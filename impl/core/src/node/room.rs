@@ -183,8 +183,13 @@ impl Node {
 
         let voters = self.voters_by(DiskSpace::ceiling);
         let has_majority_room = voters.get(last_of_majority).is_some_and(|(ceiling, _)| needed <= *ceiling);
-        if needed > own.space.ceiling() && has_majority_room {
-            self.withdraw(voters[0].1);
+
+        // Even a quorum that needs this node gains nothing if the missing entries and a snapshot would fill its disk.
+        let missing = needed.saturating_sub(own.peak);
+        let would_overflow = missing > own.space.free / 8 && needed + missing > own.space.free / 4 * 3;
+
+        if needed > own.space.ceiling() && (has_majority_room || would_overflow) {
+            self.withdraw(voters.first().map_or(self.id(), |(_, voter)| *voter));
         } else {
             self.room.is_full = false;
             self.room.yielding_since = None;
