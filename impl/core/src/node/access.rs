@@ -25,7 +25,8 @@ pub(super) struct Caller {
 impl Caller {
     /// The sender on a new connection, with its address and its certificate.
     pub(super) fn new(session: SessionId, connection: u32, request: &ConnectRequest) -> Caller {
-        let identities = request.ip.map(Identity::Ip).into_iter().collect();
+        let ipv6 = request.ipv6.as_deref().copied().map(Identity::Ipv6);
+        let identities = request.ip.map(Identity::Ip).into_iter().chain(ipv6).collect();
         let mut caller = Caller { session, connection, identities };
         if let Some(identity) = &request.identity {
             // A subject that is too long gives no identity.
@@ -58,11 +59,11 @@ impl Caller {
 
     /// The caller without the identities that a log in this format cannot store.
     pub(super) fn in_format(&self, format: u32) -> Caller {
-        if format >= 2 || !self.identities.iter().any(Identity::needs_format_2) {
+        if self.identities.iter().all(|identity| identity.first_format() <= format) {
             return self.clone();
         }
 
-        let storable = self.identities.iter().filter(|identity| !identity.needs_format_2());
+        let storable = self.identities.iter().filter(|identity| identity.first_format() <= format);
         Caller { identities: storable.cloned().collect(), ..*self }
     }
 

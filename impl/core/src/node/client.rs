@@ -28,6 +28,9 @@ pub struct ConnectRequest {
     /// An identity that the program has verified with the connection: that of a client certificate.
     #[serde(default)]
     pub identity: Option<Box<Identity>>,
+    /// The client's IPv6 address, for access lists.
+    #[serde(default)]
+    pub ipv6: Option<Box<[u8; 16]>>,
 }
 
 impl ConnectRequest {
@@ -41,6 +44,7 @@ impl ConnectRequest {
             ip: None,
             read_only: false,
             identity: None,
+            ipv6: None,
         }
     }
 }

@@ -9,7 +9,7 @@ use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 
 /// The newest format of entries, records and messages that this release can read. See [`State::format`](super::State::format).
-pub const FORMAT: u32 = 2;
+pub const FORMAT: u32 = 3;
 
 /// The most leader terms that are remembered.
 const MAX_TERMS: usize = 256;

@@ -8,8 +8,10 @@
 //! | `ip` | `a.b.c.d/bits` | 0 |
 //! | `digest` | `user:digest` | 0 |
 //! | `sasl`, `x509` | `sasl::NAME`, `x509::SUBJECT` | 2 |
+//! | `ip`, for IPv6 | `ip::ADDRESS/bits` | 3 |
 
 use crate::lock::{Acl, Grant, Holder, Permissions};
+use core::net::Ipv6Addr;
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 
@@ -41,6 +43,7 @@ impl AclEntry {
             ("auth", _) => Holder::Caller,
             ("digest", id) if is_digest(id) => Holder::Digest(id.to_owned()),
             ("ip", id) if parse_ip_range(id).is_some() => Holder::Digest(id.to_owned()),
+            ("ip", id) if parse_ipv6_range(id).is_some() => Holder::Digest(tagged("ip", id)),
             ("sasl", id) if is_principal(id) => Holder::Digest(tagged("sasl", id)),
             ("x509", id) if id.is_empty() || id.contains('=') => Holder::Digest(tagged("x509", id)),
             _ => return None,
@@ -70,18 +73,24 @@ pub(super) fn stored_acl(entries: &[AclEntry]) -> Acl {
     grants.unwrap_or_default().into()
 }
 
-/// The stored id of a holder in a scheme of format 2.
+/// The stored id of a holder that format 0 lacks.
 fn tagged(scheme: &str, name: &str) -> String {
     format!("{scheme}::{name}")
 }
 
-/// The inverse of [`tagged`]; `None` for a digest id or a range.
+/// The inverse of [`tagged`]; `None` for a digest id or an IPv4 range.
 fn untagged(id: &str) -> Option<(&str, &str)> {
-    id.split_once("::").filter(|(scheme, _)| matches!(*scheme, "sasl" | "x509"))
+    id.split_once("::").filter(|(scheme, _)| matches!(*scheme, "sasl" | "x509" | "ip"))
 }
 
-pub(super) fn needs_format_2(acl: &Acl) -> bool {
-    acl.iter().any(|grant| matches!(&grant.to, Holder::Digest(id) if untagged(id).is_some()))
+/// The first format in which a log can store this entry.
+pub(super) fn first_format(grant: &Grant) -> u32 {
+    let Holder::Digest(id) = &grant.to else { return 0 };
+    match untagged(id) {
+        Some(("ip", _)) => 3,
+        Some(_) => 2,
+        None => 0,
+    }
 }
 
 /// Whether ZooKeeper takes this as a SASL name. One with a realm has the form `name@realm` or `name/host@realm`.
@@ -109,6 +118,13 @@ fn parse_ip_range(id: &str) -> Option<(u32, u32)> {
     Some((address, mask))
 }
 
+/// Like [`parse_ip_range`], for IPv6.
+fn parse_ipv6_range(id: &str) -> Option<(u128, u128)> {
+    let (address, bits) = id.split_once('/').unwrap_or((id, "128"));
+    let bits = bits.parse::<u32>().ok().filter(|bits| *bits <= 128)?;
+    Some((address.parse::<Ipv6Addr>().ok()?.to_bits(), u128::MAX.checked_shl(128 - bits).unwrap_or(0)))
+}
+
 /// An identity of a client, which access lists can name.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -133,12 +149,14 @@ pub enum Identity {
         /// Whether access lists do not apply to it.
         is_super: bool,
     },
+    /// The IPv6 address of its connection. The log stores it from format 3 on.
+    Ipv6([u8; 16]),
 }
 
 impl Identity {
     pub(super) fn scheme(&self) -> &'static str {
         match self {
-            Identity::Ip(_) => "ip",
+            Identity::Ip(_) | Identity::Ipv6(_) => "ip",
             Identity::Digest(_) | Identity::Super(_) => "digest",
             Identity::Sasl { .. } => "sasl",
             Identity::X509 { .. } => "x509",
@@ -148,7 +166,7 @@ impl Identity {
     /// Its name within its scheme; `None` for an address, which is no credential.
     pub(super) fn name(&self) -> Option<&String> {
         match self {
-            Identity::Ip(_) => None,
+            Identity::Ip(_) | Identity::Ipv6(_) => None,
             Identity::Digest(name)
             | Identity::Super(name)
             | Identity::Sasl { user: name, .. }
@@ -159,11 +177,16 @@ impl Identity {
     /// The id that the scheme `auth` stores for it.
     pub(super) fn stored_id(&self) -> Option<String> {
         let name = self.name()?;
-        Some(if self.needs_format_2() { tagged(self.scheme(), name) } else { name.clone() })
+        Some(if self.first_format() > 0 { tagged(self.scheme(), name) } else { name.clone() })
     }
 
-    pub(super) fn needs_format_2(&self) -> bool {
-        matches!(self, Identity::Sasl { .. } | Identity::X509 { .. })
+    /// The first format in which a log can store it.
+    pub(super) fn first_format(&self) -> u32 {
+        match self {
+            Identity::Ip(_) | Identity::Digest(_) | Identity::Super(_) => 0,
+            Identity::Sasl { .. } | Identity::X509 { .. } => 2,
+            Identity::Ipv6(_) => 3,
+        }
     }
 
     pub(super) fn is_super(&self) -> bool {
@@ -186,6 +209,12 @@ impl Identity {
             Identity::Ip(octets) => {
                 let Some((network, mask)) = parse_ip_range(id) else { return false };
                 u32::from_be_bytes(*octets) & mask == network & mask
+            }
+            Identity::Ipv6(octets) => {
+                let Some((network, mask)) = id.strip_prefix("ip::").and_then(parse_ipv6_range) else {
+                    return false;
+                };
+                u128::from_be_bytes(*octets) & mask == network & mask
             }
         }
     }

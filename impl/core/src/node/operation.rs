@@ -1,6 +1,6 @@
 //! One write of a client, in the form that the log stores.
 
-use super::identity::{AclEntry, needs_format_2, stored_acl};
+use super::identity::{AclEntry, first_format, stored_acl};
 use crate::lock::{self, Create, Data, Lifetime, Path};
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
@@ -72,10 +72,9 @@ impl Operation {
 
     /// Makes its access list invalid if that has a scheme which a log in this format cannot store.
     pub(super) fn in_format(mut self, format: u32) -> Operation {
-        if format < 2
-            && let lock::Operation::Create(Create { acl, .. }) | lock::Operation::SetAcl { acl, .. } =
-                &mut self.inner
-            && needs_format_2(acl)
+        if let lock::Operation::Create(Create { acl, .. }) | lock::Operation::SetAcl { acl, .. } =
+            &mut self.inner
+            && acl.iter().any(|grant| first_format(grant) > format)
         {
             *acl = stored_acl(&[]);
         }

@@ -8,7 +8,6 @@ use crate::system::tls::{Acceptor, Stream};
 use bytes::Bytes;
 use quorate_core::lock::Password;
 use std::io::{self, ErrorKind};
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::AsyncWriteExt;
@@ -122,13 +121,7 @@ fn handshake(frame: &[u8], row: &Row) -> Option<Opening> {
         return None;
     }
 
-    // The `ip` scheme of access lists covers only IPv4.
-    let ip = match row.peer.ip() {
-        IpAddr::V4(ip) => Some(ip.octets()),
-        IpAddr::V6(_) => None,
-    };
-
-    match request::handshake(frame, password, ip) {
+    match request::handshake(frame, password, Some(row.peer.ip())) {
         Ok(handshake) => Some(Opening::Session(handshake)),
         Err(error) => {
             row.report(

@@ -7,7 +7,7 @@ use quorate_wire::zookeeper::{
     Access, Connected, Encode, Event, Handshake, Header, Reply, Response, Stat, append_frame, opcode,
 };
 use std::cmp::Ordering;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, Ipv6Addr};
 
 /// The xid of a watch event.
 const EVENT_XID: i32 = -1;
@@ -168,6 +168,10 @@ fn names_of(identity: &Identity) -> Vec<(&'static str, String)> {
     let digest = |id: &str| ("digest", id.split(':').next().unwrap_or_default().to_owned());
     match identity {
         Identity::Ip(octets) => vec![("ip", Ipv4Addr::from(*octets).to_string())],
+        // Java writes all eight groups.
+        Identity::Ipv6(octets) => {
+            vec![("ip", Ipv6Addr::from(*octets).segments().map(|group| format!("{group:x}")).join(":"))]
+        }
         Identity::Digest(id) => vec![digest(id)],
         Identity::Super(id) => vec![("super", String::new()), digest(id)],
         Identity::Sasl { user, is_super: false } => vec![("sasl", user.clone())],

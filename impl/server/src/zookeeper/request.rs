@@ -7,6 +7,7 @@ use quorate_core::lock::watches::Interest;
 use quorate_core::lock::{self, Data, Lifetime, Password, Permissions, SessionId, Zxid};
 use quorate_core::node::{self, AclEntry, ClientRequest, ConnectRequest, Error, Read, WatchKind};
 use quorate_wire::zookeeper::{Access, Connect, Handshake, Header, Malformed, Operation, opcode, open};
+use std::net::IpAddr;
 
 /// ZooKeeper's answer to a request that it cannot read.
 const MALFORMED: ClientRequest = ClientRequest::Refuse(Error::Tree(lock::Error::MarshallingError));
@@ -35,7 +36,7 @@ pub(super) struct ClientHandshake {
 pub(super) fn handshake(
     frame: &[u8],
     fresh: Password,
-    ip: Option<[u8; 4]>,
+    ip: Option<IpAddr>,
 ) -> Result<ClientHandshake, Malformed> {
     let (Handshake { record, has_flag, .. }, _) = open::<Handshake<Connect>>(frame)?;
     let session = (record.session != 0).then_some(SessionId(record.session as u64));
@@ -46,7 +47,11 @@ pub(super) fn handshake(
 
     let mut request = ConnectRequest::new(session, password, record.timeout_ms.try_into().unwrap_or(0));
     request.seen = zxid(record.last_zxid);
-    request.ip = ip;
+    match ip {
+        Some(IpAddr::V4(ip)) => request.ip = Some(ip.octets()),
+        Some(IpAddr::V6(ip)) => request.ipv6 = Some(ip.octets().into()),
+        None => {}
+    }
     request.read_only = record.read_only;
     Ok(ClientHandshake { request, has_read_only_flag: has_flag })
 }

@@ -14,6 +14,7 @@ const CATALOG: &str = "catalog";
 /// Likewise for the formats of entries, records and messages. Each format needs a name of its own, because values must be equal.
 const FORMAT_1: &str = "format.1";
 const FORMAT_2: &str = "format.2";
+const FORMAT_3: &str = "format.3";
 
 /// Facts about one server, which travel among the settings and are not compared: that its log has never had an entry, and
 /// the [`Vote`] of an empty server.
@@ -183,7 +184,10 @@ impl Terms {
 
     /// The newest format that the release can read.
     pub(super) fn format(&self) -> u32 {
-        self.settings.iter().filter(|(name, _)| name == FORMAT_1 || name == FORMAT_2).count() as u32
+        self.settings
+            .iter()
+            .filter(|(name, _)| [FORMAT_1, FORMAT_2, FORMAT_3].contains(&name.as_str()))
+            .count() as u32
     }
 
     pub(super) fn has_catalog(&self) -> bool {
@@ -313,6 +317,7 @@ fn shared_settings(config: &node::Config) -> Vec<(&'static str, u32)> {
         ("limits.answer_bytes", tree.answer_bytes),
         (FORMAT_1, 1),
         (FORMAT_2, 1),
+        (FORMAT_3, 1),
         (CATALOG, 1),
     ]
 }

@@ -1,9 +1,10 @@
-//! The requests that store the identities and access lists of format 2.
+//! The requests that store the identities and access lists of formats 2 and 3.
 
 use quorate_core::lock::{Lifetime, Permissions};
 use quorate_core::node::{AclEntry, ClientRequest, Identity, Operation};
 
 /// For a connection without identities. Two writes of `/secured` succeed, and the one before each is refused.
+/// Of the two ranges, the first has the address `::1`.
 pub(super) fn requests() -> Vec<ClientRequest> {
     let path = || "/secured".to_owned();
     let for_user = [
@@ -14,7 +15,7 @@ pub(super) fn requests() -> Vec<ClientRequest> {
 
     let set = ClientRequest::Write(Operation::set(path(), None, None));
     let set_acl = ClientRequest::Write(Operation::set_acl(path(), &for_caller, None));
-    vec![
+    let mut requests = vec![
         ClientRequest::Write(Operation::create(path(), None, &for_user, Lifetime::Persistent, false)),
         set.clone(),
         ClientRequest::Authenticate(Identity::Sasl { user: "alice".to_owned(), is_super: false }),
@@ -22,5 +23,18 @@ pub(super) fn requests() -> Vec<ClientRequest> {
         set_acl.clone(),
         ClientRequest::Authenticate(Identity::X509 { subject: "CN=bob".to_owned(), is_super: false }),
         set_acl,
-    ]
+    ];
+
+    for (path, range) in [("/near", "::/127"), ("/far", "::2/127")] {
+        let acl = [AclEntry::new(Permissions::ALL, "ip", range)];
+        requests.push(ClientRequest::Write(Operation::create(
+            path.into(),
+            None,
+            &acl,
+            Lifetime::Persistent,
+            false,
+        )));
+        requests.push(ClientRequest::Write(Operation::set(path.into(), None, None)));
+    }
+    requests
 }

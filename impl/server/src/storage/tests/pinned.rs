@@ -19,7 +19,7 @@ use std::sync::LazyLock;
 use std::{fmt::Debug, fs, io::Cursor};
 
 /// The prefix of the directories that `QUORATE_PIN=data` writes.
-const NEWEST: &str = "v1-policy";
+const NEWEST: &str = "v1-ipv6";
 
 static PINNED: LazyLock<Vec<(PathBuf, Files)>> = LazyLock::new(|| {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/storage/tests/data");

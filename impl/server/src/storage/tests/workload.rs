@@ -104,6 +104,7 @@ impl Nodes {
         let on = Connection { client: NodeId(100), number: self.connections };
         let mut request = ConnectRequest::new(session, *b"session password", timeout_ms);
         request.ip = Some([10, 1, 2, 3]);
+        request.ipv6 = Some(std::net::Ipv6Addr::LOCALHOST.octets().into());
         self.cluster.deliver((on.client, NodeId(node), Message::Connect(on, request)));
         self.cluster.deliver_all();
         let session = self.cluster.sent.iter().rev().find_map(|(.., message)| match message {

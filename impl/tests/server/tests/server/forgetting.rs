@@ -14,7 +14,7 @@ use std::path::PathBuf;
 pub(crate) fn start(settings: &str) -> (Cluster, [usize; 3]) {
     let cluster = Cluster::start_with(3, settings);
     for server in &cluster.servers {
-        wait_for_metric(server, "quorate_format", 2);
+        wait_for_metric(server, "quorate_format", 3);
         rest(server).put("kv/common", "kept");
     }
 

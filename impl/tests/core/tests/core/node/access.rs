@@ -281,3 +281,40 @@ fn a_new_cluster_reaches_format_2_while_a_member_is_absent() {
     assert_eq!(fleet.node(0).state().format(), 2);
     assert!(fleet.node(0).state().is_new_cluster());
 }
+
+#[test]
+fn ipv6_addresses_count_from_format_3_on() {
+    for format in [2, 3] {
+        let mut fleet = Fleet::new(3);
+        restart(&mut fleet, format, |_| {});
+
+        let mut request = ConnectRequest::new(None, [7; 16], 4000);
+        request.ipv6 = Some(std::net::Ipv6Addr::LOCALHOST.octets().into());
+        let client = fleet.client(1);
+        fleet.transmit(client, Message::Connect(client.on, request));
+        fleet.settle();
+        fleet.accepted(client);
+
+        let mut write =
+            |operation| matches!(fleet.call(client, ClientRequest::Write(operation)), Body::Written(_));
+        for (range, is_valid, is_granted) in [
+            ("::1", format == 3, true),
+            ("0:0:0:0:0:0:0:0/127", format == 3, true),
+            ("fd00::/0", format == 3, true),
+            ("::", format == 3, false),
+            ("::2/127", format == 3, false),
+            ("::1/129", false, false),
+            ("0.0.0.0/0", true, false),
+        ] {
+            let path = format!("/{}", range.replace('/', "-"));
+            let acl = [AclEntry::new(Permissions::ALL, "ip", range)];
+            assert_eq!(
+                write(Operation::create(path.clone(), None, &acl, Lifetime::Persistent, false)),
+                is_valid,
+                "{range}"
+            );
+            assert_eq!(write(Operation::set(path, None, None)), is_valid && is_granted, "{range}");
+        }
+        assert_eq!(format!("{:?}", fleet.inner.written).contains("Ipv6"), format == 3);
+    }
+}
