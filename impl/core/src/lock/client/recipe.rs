@@ -39,6 +39,9 @@ const KAZOO: &str = "__lock__";
 /// The marker after which Curator's `InterProcessMutex` reads the position of a node.
 const CURATOR: &str = "lock-";
 
+/// The beginning of the names of Curator's own nodes.
+const CURATOR_PREFIX: &str = "_c_";
+
 /// One client's state for one recipe lock.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Recipe {
@@ -74,6 +77,9 @@ enum Phase {
     Ending,
     /// Deleting the client's node, which Curator places too early, to create one with this prefix.
     Requeuing { own: Own, prefix: String },
+    /// Asking whether the node `before`, whose name is of no known recipe, is ephemeral. Otherwise it is no contender,
+    /// but for example the folder of another lock. `others` are the remaining names.
+    Inspecting { own: Own, before: String, others: Vec<String> },
 }
 
 /// The client's own node in the lock's queue.
@@ -164,6 +170,8 @@ impl Recipe {
         match &self.phase {
             // The create may have taken effect, so search for the node before creating another.
             Phase::Creating(prefix) => self.phase = Phase::Finding(prefix.clone()),
+            // The listing is outdated by now.
+            Phase::Inspecting { own, .. } => self.phase = Phase::Looking(own.clone()),
             // Check that the client's node still exists, because another client may have deleted it.
             Phase::Holding(own) => {
                 return Step::Call(ClientRequest::Read {
@@ -201,7 +209,9 @@ impl Recipe {
                 Step::Call(ClientRequest::Write(Operations::One(Operation::Create(create))))
             }
             Phase::Finding(_) | Phase::Looking(_) => read(Query::Children(self.folder.clone()), false),
-            Phase::Examining(path) => read(Query::Exists(path.clone()), false),
+            Phase::Examining(path) | Phase::Inspecting { before: path, .. } => {
+                read(Query::Exists(path.clone()), false)
+            }
             // Only this read sets a watch: on the predecessor.
             Phase::Waiting { before, .. } => read(Query::Data(before.clone()), true),
             Phase::Releasing(own) | Phase::Requeuing { own, .. } => {
@@ -229,6 +239,12 @@ impl Recipe {
             Phase::Holding(own) => match body {
                 Body::Answer(Answer::Exists(_)) => self.enter(Phase::Holding(own)),
                 _ => Step::Gone,
+            },
+            Phase::Inspecting { own, before, others } => match body {
+                Body::Answer(Answer::Exists(stat)) if stat.owner.is_none() => {
+                    self.enter(self.phase_for_queue(own, &others))
+                }
+                _ => self.enter(Phase::Waiting { own, before }),
             },
             Phase::Releasing(_) if is_deleted(&body) => Step::Free,
             Phase::Requeuing { prefix, .. } if is_deleted(&body) => self.enter(Phase::Creating(prefix)),
@@ -347,6 +363,10 @@ impl Recipe {
 
         match requeue_prefix(own_name, names) {
             Some(prefix) => Phase::Requeuing { own, prefix },
+            None if !predecessor.contains(KAZOO) && !predecessor.starts_with(CURATOR_PREFIX) => {
+                let others = names.iter().filter(|name| *name != predecessor).cloned().collect();
+                Phase::Inspecting { own, before: self.child_path(predecessor), others }
+            }
             None => Phase::Waiting { own, before: self.child_path(predecessor) },
         }
     }

@@ -2,7 +2,7 @@
 
 mod flock;
 
-use quorate_server_fixtures::client::{Client, children, delete};
+use quorate_server_fixtures::client::{Client, EPHEMERAL_SEQUENTIAL, PERSISTENT, children, create, delete};
 use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
 use quorate_server_fixtures::network::{Cut, Network};
 use quorate_server_fixtures::proxy::wait_past;
@@ -109,4 +109,20 @@ fn a_job_runs_on_when_its_follower_is_cut_off() {
     wait_past(10_000);
     holder.write("stop", "");
     assert!(holder.wait_for_exit().success());
+}
+
+#[test]
+fn the_folder_of_a_nested_lock_is_no_contender_but_an_unknown_ephemeral_node_is() {
+    let cluster = Cluster::start(1);
+    let mut client = Client::connect(cluster[0].zk_addr());
+    client.ok(create("/job", b"", PERSISTENT));
+    client.ok(create("/job/x-", b"", EPHEMERAL_SEQUENTIAL));
+    for folder in ["/job/shard-0000000000", "/job/lock-0000000001"] {
+        client.ok(create(folder, b"", PERSISTENT));
+    }
+
+    let attempt = || lock(&cluster[0], "--wait-ms 0", "true").wait_for_exit().code();
+    assert_eq!(attempt(), Some(124));
+    client.ok(delete("/job/x-0000000000"));
+    assert_eq!(attempt(), Some(0));
 }
