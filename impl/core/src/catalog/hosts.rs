@@ -56,6 +56,13 @@ impl Catalog {
         Ok(HostStatus { stamp: alive.since, is_alive: true, is_intact: changed <= alive.since })
     }
 
+    /// The live host that has this id under another name. An inventory with that id would remove it.
+    pub(crate) fn live_twin(&self, name: &str, id: &str) -> Option<&Arc<Node>> {
+        let node = self.record(&Table::NodeById.key(&[id]))?.as_node()?;
+        let is_alive = self.countdown(&Timer::Host(node.name.to_ascii_lowercase_smolstr())).is_some();
+        (is_alive && !node.name.eq_ignore_ascii_case(name)).then_some(node)
+    }
+
     /// The node of a server that has joined the catalog.
     pub fn node_of_server(&self, server: NodeId) -> Option<&Arc<Node>> {
         self.record(&Table::NodeByServer.key(&[&server.to_string()]))?.as_node()

@@ -144,7 +144,7 @@ impl Catalog {
         self.record(&Table::Node.key(&[name]))?.as_node()
     }
 
-    fn service(&self, node: &str, id: &str) -> Option<&Arc<Service>> {
+    pub(crate) fn service(&self, node: &str, id: &str) -> Option<&Arc<Service>> {
         self.record(&Table::Service.key(&[node, id]))?.as_service()
     }
 

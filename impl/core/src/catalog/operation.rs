@@ -148,7 +148,7 @@ pub enum Refusal {
     Delayed,
     /// The session's check with this id is critical.
     Critical(Name),
-    /// The name belongs to this live server, which has another id.
+    /// The name belongs to this live server, which has another id; or the id belongs to this live host.
     Reserved(Arc<Node>),
     /// The name, id or key of the record is empty.
     Unnamed,
@@ -158,6 +158,8 @@ pub enum Refusal {
     HostFull,
     /// The operation adds data, and the cluster has reached its quota of this many bytes.
     Quota(u64),
+    /// The host's agent cannot write a new registration to its disk.
+    HostDisk,
 }
 
 impl Member {

@@ -63,7 +63,7 @@ pub struct Service {
     pub passing_weight: u16,
     /// Its weight while a check warns.
     pub warning_weight: u16,
-    /// Consul's `EnableTagOverride`: a host's agent leaves the tags in the catalog as they are.
+    /// Consul's `EnableTagOverride`: a host's agent leaves the tags in the catalog as they are, until the next registration.
     pub tag_override: bool,
     /// When it was written.
     pub indexes: Indexes,

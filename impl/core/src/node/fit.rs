@@ -23,6 +23,8 @@ impl State {
 
         let mut records: Vec<Record> =
             inventory.records.iter().filter_map(|record| self.fit_record(record)).collect();
+        // An instance with new tags is listed twice, and the first copy sets them.
+        records.dedup_by_key(|record| record.target());
 
         // A record that is listed twice would count twice.
         let mut listed = BTreeSet::new();

@@ -3,7 +3,7 @@
 
 use super::Agent;
 use super::host::Host;
-use crate::catalog::{Name, Operation, Timer};
+use crate::catalog::{Name, Operation, Refusal, Timer};
 use crate::node::catalog_message::{CatalogReply, CatalogRequest};
 use crate::node::entry::Command;
 use crate::node::message::Peer;
@@ -27,6 +27,11 @@ pub(super) fn must_turn_away(request: &CatalogRequest, host: &Host) -> bool {
 
 /// Passes a live host's heartbeat to the leader, and returns what this server knows of the host.
 pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogReply {
+    // Without a stamp, the agent sends no inventory.
+    if let Some(twin) = host.catalog.live_twin(node, id) {
+        return CatalogReply::Host(Err(Refusal::Reserved(twin.clone())));
+    }
+
     let status = host.catalog.host_status(node, id);
     if status.as_ref().is_ok_and(|status| status.is_alive)
         && let Some(leader) = host.state.leader()

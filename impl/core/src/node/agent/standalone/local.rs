@@ -1,7 +1,8 @@
 //! A server's [`Agent`] without the server: its catalog holds one node, and its proposals are executed at once.
 
 use crate::catalog::{
-    self, Catalog, Check, Member, Operation, Outcome, Refusal, SERVER_CHECK, Service, Status, Transaction,
+    self, Catalog, Check, Member, Name, Operation, Outcome, Record, Refusal, SERVER_CHECK, Service, Status,
+    Transaction,
 };
 use crate::node::agent::Agent;
 use crate::node::agent::host::Host;
@@ -11,6 +12,8 @@ use crate::node::proposer::Proposer;
 use crate::node::{Config, Node, State};
 use crate::paxos::Ballot;
 use quorate_machine::{Effects, NodeId};
+use smol_str::StrExt;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The most instances and checks of a host, and the size at which it takes no more. Its inventory is one entry of the log.
@@ -26,6 +29,11 @@ pub(super) struct Local {
     index: u64,
     proposer: Proposer,
     heartbeats: Heartbeats,
+    /// The instances with `tag_override` whose own tags have yet to replace the cluster's, by their ids in lower case. Each has the
+    /// index of its registration.
+    pub(super) retagged: BTreeMap<Name, u64>,
+    /// The index of the last such registration, which counts as a change even if the local catalog stays the same.
+    pub(super) last_retagged: u64,
     /// The replies and probes that the program has yet to take.
     pub(super) effects: Effects<Node>,
 }
@@ -41,6 +49,8 @@ impl Local {
             index: index.max(1),
             proposer: Proposer::new(ProposerId { node: NodeId(0), disk: 0, start: 0 }),
             heartbeats: Heartbeats::always_ready(),
+            retagged: BTreeMap::new(),
+            last_retagged: 0,
             effects: Effects::default(),
         };
 
@@ -65,7 +75,17 @@ impl Local {
 
         while let Some((connection, transaction)) = self.proposer.take_transaction() {
             let outcome = self.execute(&transaction);
+            if outcome.is_ok() {
+                self.retag(overridable(&transaction.operations).map(|service| &service.id));
+            }
             self.with_host(|agent, host| agent.report_outcome(connection, Some(outcome), host));
+        }
+    }
+
+    pub(super) fn retag<'i>(&mut self, ids: impl IntoIterator<Item = &'i Name>) {
+        for id in ids {
+            self.retagged.insert(id.to_ascii_lowercase_smolstr(), self.index);
+            self.last_retagged = self.index;
         }
     }
 
@@ -107,4 +127,12 @@ impl Local {
         };
         step(&mut self.agent, &mut host);
     }
+}
+
+/// The instances with `tag_override` that these operations register.
+pub(super) fn overridable(operations: &[Operation]) -> impl Iterator<Item = &Arc<Service>> {
+    operations.iter().filter_map(|operation| match operation {
+        Operation::Put(Record::Service(service), _) if service.tag_override => Some(service),
+        _ => None,
+    })
 }

@@ -11,11 +11,11 @@ pub use uplink::Route;
 use super::Agent;
 use super::probes::OUTPUT_INTERVAL_MS;
 use crate::catalog::{
-    Check, HostStatus, Inventory, Name, Node, Operation, Query, Record, Refusal, Status, Target,
+    Check, HostStatus, Inventory, Name, Node, Operation, Query, Record, Refusal, Service, Status, Target,
 };
 use crate::node::catalog_message::{CatalogReply, CatalogRequest, Consistency, Probe};
 use crate::node::{Message, Notice};
-use local::Local;
+use local::{Local, overridable};
 use quorate_machine::{Connection, Effect};
 use serde::{Deserialize, Serialize};
 use smol_str::StrExt;
@@ -53,13 +53,42 @@ pub struct Registrations {
     records: Vec<Record>,
     /// Those that come from [`HostAgent::declare`].
     declared: BTreeSet<Target>,
+    /// The instances whose tags have yet to replace those in the cluster.
+    #[serde(default)]
+    retagged: BTreeSet<Name>,
+}
+
+impl Registrations {
+    /// The instances, and then the checks.
+    pub fn records(&self) -> &[Record] {
+        &self.records
+    }
+
+    /// Moves them to a node with this name.
+    pub fn rename(&mut self, node: &str) {
+        for record in &mut self.records {
+            match record {
+                Record::Service(service) => Arc::make_mut(service).node = node.into(),
+                Record::Check(check) => Arc::make_mut(check).node = node.into(),
+                _ => {}
+            }
+        }
+
+        for mut target in std::mem::take(&mut self.declared) {
+            if let Target::Service(owner, _) | Target::Check(owner, _) = &mut target {
+                *owner = node.into();
+            }
+            self.declared.insert(target);
+        }
+    }
 }
 
 /// What the program around a [`HostAgent`] must do, in order.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum HostEffect {
-    /// Makes these durable, before any later effect.
+    /// Makes these durable, before any later effect. A program that goes on without its disk may later start from
+    /// outdated results; see [`HostAgent::void_old_results`].
     Store(Registrations),
     /// Replies to a local client.
     Reply(Connection, CatalogReply),
@@ -89,6 +118,8 @@ pub enum SyncStatus {
     CutOff,
     /// The cluster does not accept the host's name, or has no room for all of its registrations.
     Refused(Refusal),
+    /// The host has [left](HostAgent::leave).
+    Left,
 }
 
 /// The agent of an application host. After each input, the program carries out its [`effects`](Self::effects).
@@ -121,6 +152,7 @@ pub struct HostAgent {
     /// The version that the cluster has, with the stamp that it got.
     synced: Option<(u64, u64)>,
     refusal: Option<Refusal>,
+    is_leaving: bool,
     /// The time until a refused inventory is offered again.
     backoff_ms: u64,
     /// Whether a TTL may have restarted since the program took the expiries.
@@ -149,6 +181,7 @@ impl HostAgent {
         let operations: Vec<Operation> = stored.records.into_iter().map(restore).collect();
         let mut local = Local::new(&config.node, config.tick_ms, config.first_index);
         local.execute_without_limit(&operations.into()).map_err(first_refusal)?;
+        local.retag(&stored.retagged);
 
         let mut agent = HostAgent {
             local,
@@ -161,6 +194,7 @@ impl HostAgent {
             sent: 0,
             synced: None,
             refusal: None,
+            is_leaving: false,
             backoff_ms: 0,
             has_new_expiries: true,
             deferred: None,
@@ -201,6 +235,43 @@ impl HostAgent {
         }
     }
 
+    /// Whether a request adds an instance, or a check that the agent runs.
+    pub fn is_new_registration(&self, request: &CatalogRequest) -> bool {
+        let CatalogRequest::Execute(transaction, _) = request else { return false };
+        let catalog = self.local.catalog();
+        transaction.operations.iter().any(|operation| match operation {
+            Operation::Put(Record::Service(new), _) => catalog.service(&new.node, &new.id).is_none(),
+            Operation::Define(new) => catalog.check(&new.node, &new.id).is_none(),
+            _ => false,
+        })
+    }
+
+    /// What [`HostEffect::Store`] would hold now.
+    pub fn registrations(&self) -> Registrations {
+        Registrations {
+            records: self.records(),
+            declared: self.declared.clone(),
+            retagged: self.local.retagged.keys().cloned().collect(),
+        }
+    }
+
+    /// Makes the checks critical that have had no result since the start, or since the last pause.
+    pub fn void_old_results(&mut self) {
+        let stale = std::mem::take(&mut self.unconfirmed);
+        let is_stale = |check: &Check| stale.contains(&check.id.to_ascii_lowercase_smolstr());
+        self.local.run(|agent, host| agent.void_results(is_stale, host));
+    }
+
+    /// Removes the host from the cluster, and ends in [`SyncStatus::Left`]. Its registrations stay on disk, without their results.
+    pub fn leave(&mut self) {
+        if !std::mem::replace(&mut self.is_leaving, true) {
+            self.local.run(|agent, host| agent.void_results(|_| true, host));
+            self.synced = None;
+            // The reply to an inventory in flight must not count as the departure.
+            self.sent = 0;
+        }
+    }
+
     /// Forgets a local client's request.
     pub fn cancel(&mut self, connection: Connection) {
         self.local.run(|agent, _| agent.cancel(connection));
@@ -218,10 +289,18 @@ impl HostAgent {
         };
         let declared: BTreeSet<Target> = registrations.iter().filter_map(target).collect();
 
+        // A file that is only read again must not undo a change of the tags in the cluster.
+        let has_new_tags = |new: &&Arc<Service>| {
+            self.local.catalog().service(&new.node, &new.id).is_none_or(|old| old.tags != new.tags)
+        };
+        let retagged: Vec<Name> =
+            overridable(&registrations).filter(has_new_tags).map(|new| new.id.clone()).collect();
+
         let removals = self.declared.difference(&declared).map(|gone| Operation::Delete(gone.clone(), None));
         let operations: Vec<Operation> = removals.chain(registrations).collect();
         self.local.execute(&operations.into()).map_err(first_refusal)?;
 
+        self.local.retag(&retagged);
         self.has_new_expiries = true;
         self.declared = declared;
         self.stored = None;
@@ -269,6 +348,9 @@ impl HostAgent {
             Some(CatalogReply::Executed(Ok(records))) => {
                 self.stamp = records.first().map(|(_, node)| node.indexes().modified);
                 self.synced = self.stamp.map(|stamp| (self.sent, stamp));
+                if self.local.retagged.extract_if(.., |_, index| *index <= self.sent).count() > 0 {
+                    self.stored = None;
+                }
                 self.refusal = None;
                 self.backoff_ms = 0;
             }
@@ -305,10 +387,7 @@ impl HostAgent {
         let mut effects = Vec::new();
         let version = self.version();
         if self.stored.replace(version) != Some(version) {
-            effects.push(HostEffect::Store(Registrations {
-                records: self.records(),
-                declared: self.declared.clone(),
-            }));
+            effects.push(HostEffect::Store(self.registrations()));
         }
 
         for effect in self.local.effects.drain() {
@@ -321,7 +400,9 @@ impl HostAgent {
             }
         }
 
-        if let Some((number, request)) = self.next_call() {
+        if !self.has_left()
+            && let Some((number, request)) = self.next_call()
+        {
             effects.push(HostEffect::Call { number, server: self.uplink.target, request });
         }
         effects
@@ -341,6 +422,7 @@ impl HostAgent {
     /// Whether the cluster has the present registrations.
     pub fn sync_status(&self) -> SyncStatus {
         match &self.refusal {
+            _ if self.has_left() => SyncStatus::Left,
             _ if self.uplink.is_cut_off() => SyncStatus::CutOff,
             Some(refusal) => SyncStatus::Refused(refusal.clone()),
             None if self.is_synced() => SyncStatus::Current,
@@ -371,9 +453,7 @@ impl HostAgent {
 
         // Old results survive a short interruption, which no client has seen. They must not bring a hidden instance back.
         if !status.is_alive {
-            let stale = std::mem::take(&mut self.unconfirmed);
-            let is_stale = |check: &Check| stale.contains(&check.id.to_ascii_lowercase_smolstr());
-            self.local.run(|agent, host| agent.void_results(is_stale, host));
+            self.void_old_results();
         }
     }
 
@@ -389,19 +469,43 @@ impl HostAgent {
     fn sync_request(&mut self, stamp: u64) -> CatalogRequest {
         self.sent = self.due_version();
 
-        // Only this agent runs the checks, and their headers may hold secrets.
-        let mut records = self.records();
-        for record in &mut records {
-            if let Record::Check(check) = record {
-                Arc::make_mut(check).definition = Arc::default();
-            }
-        }
+        let node = self.local.node();
+        let sync = |records, timeout_ms| {
+            Operation::SyncHost(Inventory::new(Arc::clone(node), records, timeout_ms).into(), stamp)
+        };
+        let operations = if self.is_leaving {
+            // The empty inventory shows that the node is still this agent's, and outdates all earlier ones.
+            vec![sync(Vec::new(), 0), Operation::Delete(Target::Node(node.name.clone()), None)]
+        } else {
+            vec![sync(self.published_records(), self.timeout_ms)]
+        };
+        CatalogRequest::Execute(operations.into(), Consistency::Default)
+    }
 
-        let inventory = Inventory::new(Arc::clone(self.local.node()), records, self.timeout_ms);
-        CatalogRequest::Execute(
-            vec![Operation::SyncHost(inventory.into(), stamp)].into(),
-            Consistency::Default,
-        )
+    fn published_records(&self) -> Vec<Record> {
+        let mut records = Vec::new();
+        for mut record in self.records() {
+            match &mut record {
+                // Only this agent runs the checks, and their headers may hold secrets.
+                Record::Check(check) => Arc::make_mut(check).definition = Arc::default(),
+                // A first copy without the flag sets the tags, and the second keeps them.
+                Record::Service(service)
+                    if self.local.retagged.contains_key(&service.id.to_ascii_lowercase_smolstr()) =>
+                {
+                    records.push(Service { tag_override: false, ..Service::clone(service) }.into());
+                }
+                _ => {}
+            }
+            records.push(record);
+        }
+        records
+    }
+
+    /// An agent whose name or id is taken has nothing in the cluster.
+    fn has_left(&self) -> bool {
+        self.is_leaving
+            && (matches!(self.refusal, Some(Refusal::Reserved(_)))
+                || self.synced.is_some_and(|(version, _)| version > 0))
     }
 
     fn is_synced(&self) -> bool {
@@ -430,7 +534,7 @@ impl HostAgent {
     /// The local index of the last change of an instance or a check.
     fn version(&self) -> u64 {
         let catalog = self.local.catalog();
-        catalog.index(&Query::Services).max(catalog.index(&Query::Checks))
+        catalog.index(&Query::Services).max(catalog.index(&Query::Checks)).max(self.local.last_retagged)
     }
 
     fn records(&self) -> Vec<Record> {
