@@ -9,6 +9,8 @@ pub(crate) struct ZnodePolicy {
     pub(crate) serves_anonymous_clients: bool,
     /// False until the server knows its [origin](crate::storage::origin).
     pub(crate) is_new_cluster: bool,
+    /// Whether a refusal also covers the paths of locks, and the sessions.
+    pub(crate) hides_locks: bool,
 }
 
 impl ZnodePolicy {

@@ -75,10 +75,12 @@ fn run(command: Option<Command>, check: bool, command_line: CommandLine) -> Exit
 }
 
 fn load(command_line: CommandLine, check: bool) -> Result<Config> {
-    let config = Config::load(command_line)?;
-    if check {
-        serve::check(&config)?;
+    if !check {
+        return block_on(serve::load(command_line));
     }
+
+    let config = Config::load(command_line)?;
+    serve::check(&config)?;
     Ok(config)
 }
 
@@ -86,7 +88,7 @@ fn print_error(error: &anyhow::Error) {
     log::write_line(&format!("error: {error:#}"));
 }
 
-fn block_on(task: impl Future<Output = Result<()>>) -> Result<()> {
+fn block_on<T>(task: impl Future<Output = Result<T>>) -> Result<T> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let result = runtime.block_on(task);
     // A DNS lookup may hang, and must not delay the exit.

@@ -82,6 +82,7 @@ pub(super) fn znode_policy(options: &Options, has_plain_port: bool, opt_in: &Opt
         has_opted_in: opt_in.is_granted(Feature::UiZnodes),
         serves_anonymous_clients: has_open_port && options.require_auth.as_ref().is_none_or(Vec::is_empty),
         is_new_cluster: false,
+        hides_locks: false,
     }
 }
 

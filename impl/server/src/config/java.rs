@@ -8,6 +8,8 @@ use crate::zookeeper::Users;
 pub(super) struct JavaOptions {
     /// The features that apply only because the cluster is new.
     pub(super) implied_features: Vec<Feature>,
+    /// Whether a wildcard address for clients also stands for IPv6, as in Java.
+    pub(super) is_dual_stack: bool,
     pub(super) sasl_users: Users,
     /// A setting that shows that clients are meant to use SASL.
     pub(super) sign_of_sasl: Option<String>,

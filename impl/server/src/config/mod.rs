@@ -52,6 +52,8 @@ pub(crate) struct Config {
     pub(crate) implied_features: Vec<Feature>,
     pub(crate) trace_events: Option<PathBuf>,
     pub(crate) zk_addr: Option<Address>,
+    /// Whether `0.0.0.0` also stands for IPv6 in the addresses for ZooKeeper's clients.
+    pub(crate) is_dual_stack: bool,
     pub(crate) zk_admin_addr: Option<Address>,
     pub(crate) http_addr: Option<Address>,
     /// Whether `http_addr` is only the default. The server then runs without HTTP if that port is taken.
@@ -67,11 +69,16 @@ pub(crate) struct Config {
 impl Config {
     /// Reads the files that the command line names. An error is a message for the user.
     pub(crate) fn load(command_line: CommandLine) -> Result<Config> {
+        Config::load_for(command_line, None)
+    }
+
+    /// Like [`Config::load`]. A `generation` takes the place of that of the data directory.
+    pub(crate) fn load_for(command_line: CommandLine, generation: Option<Generation>) -> Result<Config> {
         let CommandLine { config, zoo_cfg, options: flags, .. } = command_line;
         let is_http_optional = config.is_none() && zoo_cfg.is_none() && flags.http_addr.is_none();
         let file = match (config, zoo_cfg) {
             (Some(path), _) => read_toml(&path)?,
-            (None, Some(path)) => zoo_cfg::read(&path, &flags)?,
+            (None, Some(path)) => zoo_cfg::read(&path, &flags, generation)?,
             // Without a file, the server takes ZooKeeper's and Consul's usual ports, on loopback.
             (None, None) => Options {
                 zk_addr: Some(Address::loopback(2181)),
@@ -79,11 +86,11 @@ impl Config {
                 ..Options::default()
             },
         };
-        Config::resolve(&flags.or(file), is_http_optional)
+        Config::resolve(&flags.or(file), is_http_optional, generation)
     }
 
     /// Fills in the defaults, and validates the result.
-    fn resolve(options: &Options, is_http_optional: bool) -> Result<Config> {
+    fn resolve(options: &Options, is_http_optional: bool, generation: Option<Generation>) -> Result<Config> {
         let data_dir = options.data_dir.clone().unwrap_or_else(|| "./quorated-data".into());
         if data_dir.as_os_str().is_empty() {
             bail!("the data directory is an empty path");
@@ -96,7 +103,7 @@ impl Config {
         let mut node = node_config(options, &peers)?;
         let mut zookeeper = zookeeper_settings(options, &peers, shown_by_conf(&data_dir, &node, &members))?;
 
-        let mut opt_in = OptIn::new(&data_dir, options.opt_in.as_deref());
+        let mut opt_in = OptIn::new(&data_dir, options.opt_in.as_deref(), generation);
         zookeeper.authentication = access::authentication(options, &mut opt_in)?;
         node.required_schemes = zookeeper.authentication.required;
         node.skip_acl = options.skip_acl;
@@ -116,6 +123,12 @@ impl Config {
         let mut security = Security::new(options, &peers.tls)?;
         if has_clients && !consul.znodes.serves_anonymous_clients {
             security.require_admin_token(http_addr.as_ref(), &mut opt_in);
+
+            let has_page = http_addr.is_some() || options.https_addr.is_some();
+            consul.znodes.hides_locks = has_page
+                && !consul.znodes.has_opted_in
+                && opt_in
+                    .allows(Feature::HideLocks, "that /ui shows the locks of clients that must authenticate");
         }
 
         Ok(Config {
@@ -133,6 +146,7 @@ impl Config {
             implied_features: [opt_in.implied, options.java.implied_features.clone()].concat(),
             trace_events: options.trace_events.clone(),
             zk_addr,
+            is_dual_stack: options.java.is_dual_stack,
             zk_admin_addr: options.zk_admin_addr.clone(),
             consul,
             http_addr,

@@ -23,6 +23,8 @@ pub(crate) enum Feature {
     AdminToken,
     AgentDns,
     ListedClients,
+    Ipv6,
+    HideLocks,
 }
 
 impl Feature {
@@ -33,7 +35,9 @@ impl Feature {
             | Feature::SaslUsers
             | Feature::AdminToken
             | Feature::AgentDns
-            | Feature::ListedClients => Generation::Strict,
+            | Feature::ListedClients
+            | Feature::Ipv6
+            | Feature::HideLocks => Generation::Strict,
             _ => Generation::Format2,
         }
     }
@@ -48,9 +52,10 @@ pub(super) struct OptIn {
 }
 
 impl OptIn {
-    pub(super) fn new(data_dir: &Path, granted: Option<&[Feature]>) -> OptIn {
+    /// `reported` is the generation that the members have told an empty server.
+    pub(super) fn new(data_dir: &Path, granted: Option<&[Feature]>, reported: Option<Generation>) -> OptIn {
         OptIn {
-            generation: Generation::of(data_dir),
+            generation: reported.unwrap_or_else(|| Generation::of(data_dir)),
             granted: granted.unwrap_or_default().to_vec(),
             implied: Vec::new(),
         }

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use std::path::PathBuf;
 
 /// The flags that configure a server.
-#[derive(Parser, Debug)]
+#[derive(Parser, Clone, Debug)]
 pub(crate) struct CommandLine {
     /// A TOML configuration file
     #[arg(long, value_name = "FILE")]

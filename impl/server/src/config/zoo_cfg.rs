@@ -7,27 +7,26 @@ mod monitoring;
 mod shell;
 mod start_scripts;
 mod tls;
+mod unused;
 
 use super::access::NO_KERBEROS;
 use super::members;
 use super::opt_in::{Feature, OptIn};
 use super::options::{MemberOptions, Options};
 use super::properties::{self, Property};
+use crate::storage::origin::Generation;
 use crate::system::text;
 use crate::zookeeper::server_line::{ServerLine, is_observer};
 use anyhow::{Context, Result, anyhow, bail};
+use quorate_auth::jvm;
 use quorate_net::address::{Address, parse_port};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
-use tracing::{info, warn};
+use tracing::warn;
 
 /// ZooKeeper's default `tickTime`, in milliseconds.
 const TICK_TIME: u32 = 3000;
-
-/// The prefixes of keys that are safe to ignore: they tune features that quorated lacks or manages by itself.
-const NEEDLESS: &str = "initLimit electionAlg autopurge. admin. snapCount preAllocSize standaloneEnabled \
-                        extendedTypesEnabled metricsProvider. serverCnxnFactory syncEnabled leaderServes cnxTimeout";
 
 /// Switches that turn on TLS, SASL or mandatory authentication.
 const SECURITY_SWITCHES: &str = "sslQuorum portUnification client.portUnification quorum.auth.enableSasl \
@@ -39,12 +38,12 @@ const SECURITY_KEYS: &str = "secureClientPort ssl. authProvider. requireClientAu
                              metricsProvider.ssl. metricsProvider.httpsPort";
 
 /// The settings of the file. `flags` may name the data directory, the id and the client address in its place.
-pub(super) fn read(path: &Path, flags: &Options) -> Result<Options> {
+pub(super) fn read(path: &Path, flags: &Options, generation: Option<Generation>) -> Result<Options> {
     let mut file = File::read(path)?;
     let data_dir = flags.data_dir.clone().or(file.take("dataDir")?);
     let data_dir = data_dir.with_context(|| format!("{}: dataDir is not set", path.display()))?;
 
-    file.opt_in = OptIn::new(&data_dir, flags.opt_in.as_deref());
+    file.opt_in = OptIn::new(&data_dir, flags.opt_in.as_deref(), generation);
     let jvm_flags = file.collect_jvm_flags(flags)?;
     file.add_jvm_flags(&jvm_flags);
 
@@ -73,7 +72,7 @@ pub(super) fn read(path: &Path, flags: &Options) -> Result<Options> {
     options.id = Some(id);
     options.data_dir = Some(data_dir);
 
-    file.take_addresses(&mut options, flags)?;
+    file.take_addresses(&mut options, flags, &jvm_flags)?;
     or_default(file.take_admin_server(&mut options), "the admin port stays closed");
     file.take_limits(&mut options)?;
     options.reconfig = file.take_with("reconfigEnabled", parse_bool)? == Some(true);
@@ -190,7 +189,7 @@ impl File {
 
     /// Moves the addresses for clients, metrics and peers into `options`, which must already have
     /// the members and the id.
-    fn take_addresses(&mut self, options: &mut Options, flags: &Options) -> Result<()> {
+    fn take_addresses(&mut self, options: &mut Options, flags: &Options, jvm_flags: &str) -> Result<()> {
         let this_server = options.members.iter().find(|member| Some(member.id) == options.id);
 
         // The address for clients is in `clientPort`, in the suffix of the `server.` line, or in both.
@@ -206,6 +205,15 @@ impl File {
             (Some(client), Some(suffix)) if client.is_wildcard() => Some(suffix),
             (client, suffix) => client.or(suffix),
         };
+
+        let has_wildcard = [&options.zk_addr, &options.zk_tls_addr]
+            .into_iter()
+            .flatten()
+            .any(|address| *address == Address::wildcard(address.port));
+        let prefers_ipv4 = jvm::system_properties(jvm_flags).get("java.net.preferIPv4Stack") == Some(&"true");
+        let has_flag = flags.zk_addr.is_some() || flags.zk_tls_addr.is_some();
+        options.java.is_dual_stack =
+            has_wildcard && !prefers_ipv4 && !has_flag && self.opt_in.applies(Feature::Ipv6);
 
         options.http_addr = self.take_address("metricsProvider.httpHost", "metricsProvider.httpPort")?;
         if options.http_addr.is_none() {
@@ -273,23 +281,6 @@ impl File {
         let words = words.split(',').map(str::trim).filter(|word| !word.is_empty()).chain(["srvr"]);
         options.four_letter_words = Some(words.map(str::to_owned).collect());
         Ok(())
-    }
-
-    /// Warns of each remaining key, except for harmless ones, which share one line.
-    fn log_unused_keys(&self) {
-        let mut needless = Vec::new();
-        for (key, property) in &self.properties {
-            // A security switch that remains is off, or it would have been refused.
-            if begins_with_any(key, NEEDLESS) || is_security_switch(key) {
-                needless.push(key.as_str());
-            } else {
-                warn!("{}: unknown or unsupported key, ignored", self.location(property));
-            }
-        }
-
-        if !needless.is_empty() {
-            info!("{}: quorated has no use for {}", self.path.display(), needless.join(", "));
-        }
     }
 }
 

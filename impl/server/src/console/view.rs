@@ -68,7 +68,8 @@ impl<'r> View<'r> {
 
     /// ZooKeeper's tree, for its sessions and the queues of its locks. Its access lists still apply.
     pub(super) fn tree(&self) -> Option<&'r Tree> {
-        self.is_operator().then(|| self.state.tree())
+        let is_hidden = self.znode_refusal.is_some() && self.call.settings.znodes.hides_locks;
+        (self.is_operator() && !is_hidden).then(|| self.state.tree())
     }
 
     /// The tree, if the caller may also see its nodes and their data.

@@ -6,9 +6,9 @@ use crate::storage::Storage;
 use anyhow::{Context, Result};
 use quorate_net::address::Address;
 use std::io::{self, Write};
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv6Addr};
 use std::time::Duration;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 use tokio::time::{Instant, sleep};
 use tracing::warn;
 
@@ -39,10 +39,12 @@ impl Listeners {
         let peers_purpose =
             format!("the peers of server {} (--peer-addr; is that id right?)", config.peers.own_id());
 
-        let zookeeper = listen(config.zk_addr.as_ref(), "ZooKeeper clients (--zk-addr)").await?;
+        let zookeeper =
+            listen_for_clients(config, config.zk_addr.as_ref(), "ZooKeeper clients (--zk-addr)").await?;
         let peers = listen(config.peers.listen.as_ref(), &peers_purpose).await?;
         let zookeeper_tls =
-            listen(security.zk_tls_addr.as_ref(), "ZooKeeper clients (--zk-tls-addr)").await?;
+            listen_for_clients(config, security.zk_tls_addr.as_ref(), "ZooKeeper clients (--zk-tls-addr)")
+                .await?;
         let https = listen(security.https_addr.as_ref(), "HTTPS (--https-addr)").await?;
 
         // An empty server only presumes that its cluster is new.
@@ -141,6 +143,27 @@ impl Listeners {
         let _ = writeln!(io::stdout(), "{line}");
         Ok(())
     }
+}
+
+async fn listen_for_clients(
+    config: &Config,
+    address: Option<&Address>,
+    purpose: &str,
+) -> Result<Option<TcpListener>> {
+    // A host without IPv6 gets the plain listener, which also reports any other failure.
+    if config.is_dual_stack
+        && let Some(address) = address.filter(|address| address.is_wildcard())
+        && let Ok(listener) = listen_on_both_versions(address.port)
+    {
+        return Ok(Some(listener));
+    }
+    listen(address, purpose).await
+}
+
+fn listen_on_both_versions(port: u16) -> io::Result<TcpListener> {
+    let socket = TcpSocket::new_v6()?;
+    socket2::SockRef::from(&socket).set_only_v6(false)?;
+    quorate_net::address::listen_with(socket, (Ipv6Addr::UNSPECIFIED, port).into())
 }
 
 async fn listen(address: Option<&Address>, purpose: &str) -> Result<Option<TcpListener>> {

@@ -10,6 +10,7 @@ mod startup;
 mod waiting;
 
 pub(super) use check::check;
+pub(super) use startup::load;
 
 use super::recover::Responder;
 use crate::access::Access;

@@ -3,8 +3,8 @@
 use super::listeners::{self, Listeners};
 use super::waiting::{Waiting, duplicate};
 use crate::cluster::peers::{self, Links, Operators, Terms};
-use crate::config::Config;
-use crate::storage::origin::{self, Origin};
+use crate::config::{CommandLine, Config};
+use crate::storage::origin::{self, Generation, Origin};
 use crate::storage::{CONFIGURED_ID_BYTES, Identity, Storage, StorageError};
 use crate::system::process;
 use anyhow::{Result, anyhow, bail};
@@ -13,6 +13,28 @@ use quorate_core::paxos::{self, quorum::Quorums};
 use quorate_machine::NodeId;
 use std::time::Duration;
 use tracing::info;
+use tracing::subscriber::{NoSubscriber, with_default};
+
+/// Reads the configuration. An empty server that would refuse it first asks the members whether their cluster is exempt.
+pub(crate) async fn load(command_line: CommandLine) -> Result<Config> {
+    let refusal = match Config::load(command_line.clone()) {
+        Ok(config) => return Ok(config),
+        Err(refusal) => refusal,
+    };
+
+    for generation in [Generation::Format2, Generation::First] {
+        let trial =
+            with_default(NoSubscriber::new(), || Config::load_for(command_line.clone(), Some(generation)));
+        if let Ok(trial) = trial
+            && !Storage::exists(&trial.data_dir)
+            && peers::ask_generation(&trial.peers).await == Some(generation)
+        {
+            tracing::callsite::rebuild_interest_cache();
+            return Config::load_for(command_line, Some(generation));
+        }
+    }
+    Err(refusal)
+}
 
 const FULL_DISK_RETRY: Duration = Duration::from_secs(2);
 
@@ -106,6 +128,9 @@ pub(super) async fn open_when_room(config: &Config, origin: &Origin, waiting: &W
 
 /// Opens the data directory. Its members take precedence over those of the configuration.
 fn open(config: &Config, origin: &Origin) -> Result<Opened> {
+    if origin.generation > config.generation {
+        bail!("the members have founded a new cluster meanwhile. Start this server again");
+    }
     origin::record(&config.data_dir, origin).map_err(|error| match error.downcast() {
         Ok(known) => advise(known),
         Err(other) => other,

@@ -31,8 +31,31 @@ const OTHER_VARIABLES: [&str; 11] = [
 /// The files beside `zoo.cfg` that the scripts source, in their order.
 const SOURCED: [&str; 3] = ["environment", "zookeeper-env.sh", "java.env"];
 
-/// The scripts in `../bin`, into which many guides put the flags.
-const LAUNCHERS: [&str; 4] = ["zkEnv.sh", "zkServer.sh", "zookeeper-server-start.sh", "kafka-run-class.sh"];
+/// The scripts in `../bin`, into which many guides put the flags. Confluent's have no suffix.
+const LAUNCHERS: [&str; 6] = [
+    "zkEnv.sh",
+    "zkServer.sh",
+    "zookeeper-server-start.sh",
+    "kafka-run-class.sh",
+    "zookeeper-server-start",
+    "kafka-run-class",
+];
+
+/// The variables that Confluent's image turns into lines of its file, as far as they restrict access.
+const CONFLUENT_VARIABLES: [(&str, &str); 12] = [
+    ("ZOOKEEPER_SECURE_CLIENT_PORT", "secureClientPort"),
+    ("ZOOKEEPER_CLIENT_PORT_ADDRESS", "clientPortAddress"),
+    ("ZOOKEEPER_AUTH_PROVIDER_SASL", "authProvider.sasl"),
+    ("ZOOKEEPER_AUTH_PROVIDER_X509", "authProvider.x509"),
+    ("ZOOKEEPER_SSL_AUTH_PROVIDER", "ssl.authProvider"),
+    ("ZOOKEEPER_SSL_ENABLED_PROTOCOLS", "ssl.enabledProtocols"),
+    ("ZOOKEEPER_SSL_CIPHER_SUITES", "ssl.ciphersuites"),
+    ("ZOOKEEPER_SSL_CRL", "ssl.crl"),
+    ("ZOOKEEPER_SSL_OCPS", "ssl.ocsp"),
+    ("ZOOKEEPER_SSL_QUORUM", "sslQuorum"),
+    ("ZOOKEEPER_SSL_QUORUM_CRL", "ssl.quorum.crl"),
+    ("ZOOKEEPER_SSL_QUORUM_OCPS", "ssl.quorum.ocsp"),
+];
 
 /// The parts of a key, in lower case, that mark it as a security setting.
 const SECURITY_WORDS: [&str; 8] =
@@ -67,8 +90,21 @@ impl File {
         for file in sourced_files(dir, Path::new(&reader.variables["ZOOCFGDIR"])) {
             reader.read(&file, Reader::follow)?;
         }
-        for name in LAUNCHERS {
-            reader.read(&dir.join("../bin").join(name), |_, _| Ok(()))?;
+        // Confluent's archive has `etc/kafka` beside `bin`, and its packages use `/usr/bin`.
+        let folders: &[&str] =
+            if dir.ends_with("etc/kafka") { &["../bin", "../../bin", "../../usr/bin"] } else { &["../bin"] };
+        for folder in folders {
+            for name in LAUNCHERS {
+                reader.read(&dir.join(folder).join(name), |_, _| Ok(()))?;
+            }
+        }
+
+        for (variable, key) in CONFLUENT_VARIABLES {
+            let is_off = matches!(join(&reader.variables, &[variable]).as_str(), "" | "false");
+            ensure!(
+                is_off || self.properties.contains_key(key),
+                "${variable} is set, but the file lacks {key}: use the file that Confluent's image has generated"
+            );
         }
 
         let flags = reader.flags()?;

@@ -17,6 +17,7 @@ mod import;
 mod lock;
 mod members;
 mod metrics;
+mod network;
 mod nginx;
 mod peers;
 mod proxy;

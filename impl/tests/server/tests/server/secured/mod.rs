@@ -3,6 +3,8 @@
 mod certificates;
 mod check;
 mod deployment;
+mod ipv6;
+mod keys;
 mod scripts;
 mod settings;
 mod stock;

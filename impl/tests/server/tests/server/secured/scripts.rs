@@ -2,7 +2,7 @@
 
 use super::deployment::{JAAS_FLAG, SASL_PROVIDER, append, assert_refused, configure, start};
 use quorate_server_fixtures::client::{Client, get};
-use quorate_server_fixtures::cluster::{Cluster, Server, program};
+use quorate_server_fixtures::cluster::{Cluster, Server, program, wait_until};
 use quorate_server_fixtures::operator::{assert_fails, quorated, run};
 use quorate_skip::require;
 use std::fs;
@@ -132,8 +132,11 @@ fn signs_of_authentication_without_users_are_refused() {
     for line in [SASL_PROVIDER, "requireClientAuthScheme=sasl", "java.security.auth.login.config=jaas.conf"] {
         assert_refused(&mut configure(1, line)[0], "", "there are no users");
     }
-    for (name, value) in [("ZOO_ENABLE_AUTH", "yes"), ("ZOO_CFG_EXTRA", "sessionRequireClientSASLAuth=true")]
-    {
+    for (name, value) in [
+        ("ZOO_ENABLE_AUTH", "yes"),
+        ("ZOO_CFG_EXTRA", "sessionRequireClientSASLAuth=true"),
+        ("ZOOKEEPER_SSL_QUORUM", "true"),
+    ] {
         let server = &mut spawn_with_variable(name, value)[0];
         assert_eq!(server.wait_for_exit().code(), Some(2));
         assert!(server.log().contains(name));
@@ -171,9 +174,12 @@ fn a_cluster_of_0_1_3_locks_nobody_out_until_it_opts_in() {
     cluster[2].write("java.env", ". ./other.sh");
     start(&mut cluster, "");
 
-    // An emptied server learns the generation from the members.
-    cluster[0].wipe();
-    start(&mut cluster, "");
+    // An emptied server learns the generation from the members, even if it would refuse its files in a new cluster.
+    for index in [0, 2] {
+        cluster[index].wipe();
+        start(&mut cluster, "");
+        wait_until("its vote", || cluster[index].metric("quorate_voting") == Some(1));
+    }
     for server in &cluster.servers {
         server.wait_for_log("--opt-in start-scripts");
         server.wait_for_log("--opt-in sasl-users");
@@ -188,4 +194,27 @@ fn a_cluster_of_0_1_3_locks_nobody_out_until_it_opts_in() {
         assert_eq!(back_up(&cluster[0], feature).is_ok(), allows_backup);
     }
     cluster[0].wait_for_log("--opt-in admin-token");
+}
+
+#[test]
+fn an_empty_server_is_refused_beside_a_new_cluster_and_beside_none() {
+    let mut cluster = configure(3, "");
+    append(&cluster[0], SASL_PROVIDER);
+    assert_refused(&mut cluster[0], "", "there are no users");
+
+    start(&mut cluster, JAAS_FLAG);
+    cluster[0].wipe();
+    assert_refused(&mut cluster[0], "", "there are no users");
+}
+
+#[test]
+fn an_edited_launcher_of_confluent_is_refused() {
+    for launcher in ["bin/zookeeper-server-start", "usr/bin/kafka-run-class"] {
+        let server = &mut configure(1, "")[0];
+        server.args[1] = "etc/kafka/zookeeper.properties".to_owned();
+        server.write(&server.args[1], fs::read(server.dir().join("zoo.cfg")).unwrap());
+        server.write(launcher, expand("exec java BOTH"));
+        assert_refused(server, "", &format!("{launcher}:1 mentions"));
+    }
+    assert!(admits_strangers(&spawn_with_variable("ZOOKEEPER_CLIENT_PORT_ADDRESS", "127.0.0.1")[0]));
 }

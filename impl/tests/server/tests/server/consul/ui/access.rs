@@ -96,8 +96,8 @@ fn every_view_shows_only_what_the_token_may_read() {
     assert_eq!(state(server, &format!("view=locks&search=hidden&token={WEB}"))["locks"]["total"], 0);
 }
 
-/// Whether the views show the nodes and data that contain `private`. All must agree, and show the lock's queue.
-fn shows_znodes(server: &Server, token: &str) -> bool {
+/// Whether the views show the nodes and data that contain `private`. All must agree. An old cluster shows the lock's queue in any case.
+fn shows_znodes(server: &Server, token: &str, is_old: bool) -> bool {
     let view = |query| state(server, &format!("{query}&token={token}"));
     let is_shown = view("view=znodes&path=/")["refusal"].is_null();
 
@@ -112,7 +112,10 @@ fn shows_znodes(server: &Server, token: &str) -> bool {
         assert_eq!(view(query).to_string().contains("private"), is_shown, "{query}");
     }
     assert_eq!(view("view=locks&search=private")["locks"]["total"], u64::from(is_shown));
-    assert_eq!(view("view=locks")["locks"]["rows"][0]["queue"]["total"], 1);
+    assert_eq!(view("view=locks")["locks"]["rows"][0]["queue"]["total"] == 1, is_shown || is_old);
+    for query in ["", "view=overview", "view=sessions"] {
+        assert_eq!(view(query).to_string().contains("ZooKeeper"), is_shown || is_old, "{query}");
+    }
     is_shown
 }
 
@@ -145,17 +148,17 @@ fn an_old_or_authenticating_cluster_shows_znodes_only_to_operators_until_it_opts
         let mut client = Client::connect(server.zk_addr());
         client.ok(create("/private", b"private", PERSISTENT));
         client.ok(create("/lock-", b"private", EPHEMERAL_SEQUENTIAL));
-        let shown = |server: &Server| ["", ROOT, OPERATOR].map(|token| shows_znodes(server, token));
+        let shown = |server: &Server| ["", ROOT, OPERATOR].map(|token| shows_znodes(server, token, is_old));
         assert_eq!(shown(server), [true; 3]);
 
         if is_old {
             std::fs::remove_file(server.data_dir().join("origin.toml")).unwrap();
             restart(server, &[]);
             assert_hidden_because(server, "founded");
-        } else {
-            restart(server, &["--require-auth", "digest"]);
-            assert_hidden_because(server, "authentication");
+            assert_eq!(shown(server), [false, false, true]);
         }
+        restart(server, &["--require-auth", "digest"]);
+        assert_hidden_because(server, "authentication");
         assert_eq!(shown(server), [false, false, true]);
 
         restart(server, &["--opt-in", "ui-znodes"]);
