@@ -13,6 +13,8 @@ pub(crate) enum View {
     Catalog,
     /// `/v1/agent` shows instances without their node, so they need no right to it.
     Agent,
+    /// Only the names and the tags of services.
+    Names,
 }
 
 impl Scope {
@@ -82,7 +84,7 @@ impl Scope {
         match view {
             _ if self.is_unrestricted() => {}
             View::Catalog => self.filter(Arc::make_mut(&mut found)),
-            View::Agent => self.filter_for_agent(Arc::make_mut(&mut found)),
+            View::Agent | View::Names => self.filter_for_agent(Arc::make_mut(&mut found)),
         }
         found
     }

@@ -56,7 +56,7 @@ impl Resource {
 pub(super) type Levels = BTreeMap<String, Level>;
 
 /// The rules for one resource, by normalised names.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Rules {
     pub(super) exact: Levels,
     pub(super) prefixes: Levels,
@@ -129,6 +129,14 @@ impl Scope {
             Some((*resource, rules.intersection(other.rules.get(resource)?)))
         });
         Scope::new(shared.collect()).into()
+    }
+
+    /// These rules, and the right to write these services.
+    pub(crate) fn with_services<'n>(&self, names: impl Iterator<Item = &'n str>) -> Scope {
+        let mut rules = self.rules.clone();
+        let services = rules.entry(Resource::Service).or_default();
+        services.exact.extend(names.map(|name| (name.to_ascii_lowercase(), Level::Write)));
+        Scope::new(rules)
     }
 
     pub(crate) fn is_unrestricted(&self) -> bool {

@@ -1,18 +1,24 @@
 //! The flags of `quorated agent`.
 
+mod consul_keys;
+
 use super::options::Options;
 use super::{agent, members};
 use crate::access::Access;
 use crate::consul::Settings;
+use crate::consul::hosts::{Directory, Reloadable};
 use crate::http::Remote;
-use anyhow::{Context, Result, bail};
+use crate::system::text;
+use anyhow::{Context, Result, bail, ensure};
+use consul_keys::Keys;
+use quorate_core::catalog::Pairs;
 use quorate_net::address::Address;
 use std::path::PathBuf;
 
-#[derive(clap::Args, Debug)]
+#[derive(clap::Args, Clone, Debug)]
 pub(crate) struct HostFlags {
-    /// The servers' HTTP ports, each as HOST:PORT or https://HOST:PORT
-    #[arg(long, value_name = "HOST:PORT,...", required = true, value_delimiter = ',')]
+    /// The servers' HTTP ports, each as HOST:PORT or https://HOST:PORT [default: the hosts of retry_join]
+    #[arg(long, value_name = "HOST:PORT,...", required_unless_present = "config_dir", value_delimiter = ',')]
     servers: Vec<String>,
     /// Verify the flags and the files that they name, and exit
     #[arg(long)]
@@ -23,18 +29,21 @@ pub(crate) struct HostFlags {
     /// This host's address in the catalog [default: its address on the route to a server]
     #[arg(long, value_name = "HOST")]
     pub(crate) advertise_addr: Option<String>,
-    /// The address for Consul's API, /ui, /healthz and /readyz
-    #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:8500")]
-    pub(crate) http_addr: Address,
-    /// The address for DNS, over UDP and TCP
-    #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:8600")]
-    pub(crate) dns_addr: Address,
-    /// The directory of this host's id and registrations
-    #[arg(long, value_name = "DIR", default_value = "./quorated-agent")]
-    pub(crate) data_dir: PathBuf,
-    /// A directory of Consul's service definition files, *.json and *.hcl; may be repeated. SIGHUP reloads them
+    /// The address for Consul's API, /ui, /healthz and /readyz [default: 127.0.0.1:8500]
+    #[arg(long, value_name = "HOST:PORT")]
+    http_addr: Option<Address>,
+    /// The address for DNS, over UDP and TCP [default: 127.0.0.1:8600]
+    #[arg(long, value_name = "HOST:PORT")]
+    pub(crate) dns_addr: Option<Address>,
+    /// The directory of this host's id and registrations [default: ./quorated-agent]
+    #[arg(long, value_name = "DIR")]
+    data_dir: Option<PathBuf>,
+    /// A directory of Consul's definitions and settings, *.json and *.hcl; may be repeated. SIGHUP reloads definitions and tokens
     #[arg(long, value_name = "DIR")]
     pub(crate) config_dir: Vec<PathBuf>,
+    /// Remove this host from the catalog on SIGTERM, as `consul leave` does
+    #[arg(long)]
+    pub(crate) leave_on_terminate: bool,
     /// The servers' datacenter [default: dc1]
     #[arg(long, value_name = "NAME")]
     datacenter: Option<String>,
@@ -68,9 +77,35 @@ pub(crate) struct HostFlags {
     /// With that certificate, the authorities that checks trust [default: the system's]
     #[arg(long, value_name = "FILE")]
     pub(crate) check_ca_file: Option<PathBuf>,
+    #[arg(skip)]
+    pub(crate) node_meta: Pairs,
 }
 
 impl HostFlags {
+    /// Reads the files. Their settings fill in the flags that were not given.
+    pub(crate) fn load(&self) -> Result<(HostFlags, Reloadable)> {
+        let directory = Directory::read(&self.config_dir)?;
+        let keys = Keys::new(&directory.settings)?;
+        let mut flags = self.clone();
+        keys.fill_in(&mut flags)?;
+        ensure!(!flags.servers.is_empty(), "no server is named: pass --servers");
+
+        let default_token = keys.default_token()?;
+        let token = match &self.http_token_file {
+            Some(path) => Some(String::from_utf8(text::read_token(path)?)?.into()),
+            None => keys.agent_token()?,
+        };
+        Ok((flags, Reloadable { directory, token, default_token }))
+    }
+
+    pub(crate) fn http_addr(&self) -> Address {
+        self.http_addr.clone().unwrap_or_else(|| Address::loopback(8500))
+    }
+
+    pub(crate) fn data_dir(&self) -> PathBuf {
+        self.data_dir.clone().unwrap_or_else(|| "./quorated-agent".into())
+    }
+
     /// The servers, with their TLS files verified.
     pub(crate) fn remotes(&self) -> Result<Vec<Remote>> {
         let tls_files = [self.ca_file.clone(), self.cert_file.clone(), self.key_file.clone()];
@@ -83,7 +118,7 @@ impl HostFlags {
     }
 
     /// The settings of the API, which are those of a lone server with this address.
-    pub(crate) fn api_settings(&self, advertised: String) -> Result<Settings> {
+    pub(crate) fn api_settings(&self, advertised: String, loaded: &Reloadable) -> Result<Settings> {
         if Address::new(&advertised, 0).is_ok_and(|address| address.is_wildcard()) {
             bail!("--advertise-addr: other hosts cannot connect to {advertised}");
         }
@@ -93,15 +128,17 @@ impl HostFlags {
             advertise_addr: Some(advertised),
             datacenter: self.datacenter.clone(),
             min_deregister_ms: self.min_deregister_ms,
-            http_token_file: self.http_token_file.clone(),
             insecure_http: self.insecure_http,
             ..Options::default()
         };
         let alone = members::peer_settings(&options, &[], 1)?;
-        let settings = agent::settings(&options, &alone, Some(&self.http_addr))?;
+        let mut settings = agent::settings(&options, &alone, Some(&self.http_addr()))?;
+        if let Some(token) = &loaded.token {
+            settings.access = Access::Token(blake3::hash(token.as_bytes()));
+        }
         if let Access::Closed = settings.access {
             bail!(
-                "--http-addr is not on loopback: pass --http-token-file, or --insecure-http on a trusted network"
+                "--http-addr (client_addr) is not on loopback: pass --http-token-file, or --insecure-http on a trusted network"
             );
         }
         Ok(settings)

@@ -190,7 +190,11 @@ impl Api {
         call.scope.check_query(&query, View::Catalog)?;
         let concealed = call.scope.conceal(&mut query);
 
-        let read = Read { api: self, call, view: View::Catalog, render };
+        // A selection could reveal the properties of nodes.
+        let lists_names =
+            query == Query::Services && call.value("filter").is_none() && !call.has("node-meta");
+        let view = if lists_names { View::Names } else { View::Catalog };
+        let read = Read { api: self, call, view, render };
         let fetched = read.run(BlockingRead::new(query, consistency, seen), wait).await?;
 
         let mut reply = self.with_leader(fetched.reply, consistency).with(INDEX, fetched.index);

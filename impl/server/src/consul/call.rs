@@ -5,7 +5,7 @@ use super::duration;
 use super::input::{NO_PEERING, require_default_tenant};
 use super::reply::{Answer, Reply, ensure};
 use super::settings::Settings;
-use crate::access::{Access, Level, Resource, Scope};
+use crate::access::{Access, Denial, Level, Resource, Scope};
 use axum::http::{Method, Uri, request::Parts};
 use quorate_core::catalog::{Instance, Name, Node};
 use quorate_core::node::Consistency;
@@ -64,7 +64,7 @@ impl Call {
     /// Parses the head of a request, and checks its token. The name and the body are left empty.
     pub(crate) fn authorize(head: &Parts, settings: &Arc<Settings>) -> Result<Call, Reply> {
         let call = Call::parse(head, settings)?;
-        let scope = settings.access.scope_of(call.token.as_deref())?;
+        let scope = call.or_public(settings.access.scope_of(call.token.as_deref()))?;
         call.admit(head, scope)
     }
 
@@ -95,6 +95,16 @@ impl Call {
         let tokens = [call.value("token"), header(head, "x-consul-token"), bearer_token(head)];
         let token = tokens.into_iter().flatten().find(|token| !token.is_empty()).map(Name::from);
         Ok(Call { token, ..call })
+    }
+
+    /// As in Consul, `/v1/status` needs no token: clients and health checks wait for a leader there.
+    pub(super) fn or_public(&self, scope: Result<Arc<Scope>, Denial>) -> Result<Arc<Scope>, Denial> {
+        let is_public =
+            self.method == Method::GET && matches!(&*self.path, "/v1/status/leader" | "/v1/status/peers");
+        match scope {
+            Err(Denial::MissingToken | Denial::WrongToken) if is_public => Ok(Scope::none()),
+            other => other,
+        }
     }
 
     /// Gives the request the scope of its token.

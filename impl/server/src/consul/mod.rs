@@ -80,7 +80,7 @@ async fn serve(State(api): State<Arc<Api>>, request: Request) -> Answer {
             call.stop_blocking();
         }
         // The file may also have changed while the body arrived.
-        call.scope = api.settings.access.scope_of(call.token.as_deref())?;
+        call.scope = call.or_public(api.settings.access.scope_of(call.token.as_deref()))?;
     }
     endpoints::dispatch(&api, call).await
 }

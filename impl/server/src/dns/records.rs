@@ -1,7 +1,7 @@
 //! The records of nodes and instances. Their TTL is 0, since health can change at any moment.
 
 use super::lookup::DOMAIN;
-use quorate_core::catalog::Instance;
+use quorate_core::catalog::{Instance, Node};
 use simple_dns::rdata::{CNAME, RData, SOA, SRV};
 use simple_dns::{CLASS, Name, ResourceRecord};
 use std::net::IpAddr;
@@ -13,9 +13,33 @@ pub(super) enum Host {
     Named(String),
 }
 
+impl Host {
+    fn second_ip<'t>(&self, mut tagged: impl Iterator<Item = (&'t str, &'t str)>) -> Option<IpAddr> {
+        tagged.find_map(|(tag, address)| match (self, tag) {
+            (Host::Ip(IpAddr::V4(_)), "lan_ipv6") => address.parse().ok().map(IpAddr::V6),
+            (Host::Ip(IpAddr::V6(_)), "lan_ipv4") => address.parse().ok().map(IpAddr::V4),
+            _ => None,
+        })
+    }
+}
+
+fn tagged_addresses(node: &Node) -> impl Iterator<Item = (&str, &str)> {
+    node.tagged_addresses.iter().map(|(tag, address)| (tag.as_str(), address.as_str()))
+}
+
+/// An A or AAAA record.
+pub(super) fn ip_data(ip: IpAddr) -> RData<'static> {
+    match ip {
+        IpAddr::V4(ip) => RData::A(ip.into()),
+        IpAddr::V6(ip) => RData::AAAA(ip.into()),
+    }
+}
+
 /// A node, or an instance that may get traffic.
 pub(super) struct Endpoint {
     pub(super) host: Host,
+    /// Its tagged address in the IP version that `host` lacks.
+    pub(super) second_ip: Option<IpAddr>,
     /// `None` for a node.
     pub(super) instance: Option<Instance>,
     /// The name that an SRV, NS or PTR record gives.
@@ -58,7 +82,12 @@ impl Endpoint {
             Err(_) if is_host_name(name) => Host::Named(name.to_owned()),
             Err(_) => return None,
         };
-        Some(Endpoint { host, instance: None, target: String::new() })
+        Some(Endpoint { host, second_ip: None, instance: None, target: String::new() })
+    }
+
+    pub(super) fn from_node(node: &Node) -> Option<Endpoint> {
+        let endpoint = Endpoint::from_address(&node.address)?;
+        Some(Endpoint { second_ip: endpoint.host.second_ip(tagged_addresses(node)), ..endpoint })
     }
 
     /// The endpoint to which a PTR record gives this name; `None` if DNS cannot carry it.
@@ -85,14 +114,25 @@ impl Endpoint {
             Host::Ip(IpAddr::V4(ip)) => format!("{:08x}.addr.{datacenter}.{DOMAIN}", ip.to_bits()),
             Host::Ip(IpAddr::V6(ip)) => format!("{:032x}.addr.{datacenter}.{DOMAIN}", ip.to_bits()),
         };
-        Some(Endpoint { host, instance: Some(instance.clone()), target })
+
+        let own = instance
+            .service
+            .tagged_addresses
+            .iter()
+            .map(|(tag, address, _)| (tag.as_str(), address.as_str()));
+        let inherited = tagged_addresses(&instance.node).filter(|_| instance.service.address.is_empty());
+        Some(Endpoint {
+            second_ip: host.second_ip(own.chain(inherited)),
+            host,
+            instance: Some(instance.clone()),
+            target,
+        })
     }
 
     /// An A, AAAA or CNAME record.
     pub(super) fn address(&self) -> RData<'_> {
         match &self.host {
-            Host::Ip(IpAddr::V4(ip)) => RData::A((*ip).into()),
-            Host::Ip(IpAddr::V6(ip)) => RData::AAAA((*ip).into()),
+            Host::Ip(ip) => ip_data(*ip),
             Host::Named(name) => RData::CNAME(CNAME(Name::new_unchecked(name))),
         }
     }

@@ -1,6 +1,6 @@
 //! Chooses the records of a response, and encodes it within a size limit.
 
-use super::records::{Endpoint, Host, record, soa};
+use super::records::{Endpoint, Host, ip_data, record, soa};
 use simple_dns::rdata::{NS, RData};
 use simple_dns::{Name, Packet, PacketFlag, QTYPE, RCODE, ResourceRecord, TYPE};
 use std::collections::BTreeSet;
@@ -81,20 +81,28 @@ pub(super) fn encode_addresses<'a>(
     mut reply: Packet<'a>,
     owner: Name<'a>,
     kind: QTYPE,
-    mut endpoints: Vec<&'a Endpoint>,
+    endpoints: Vec<&'a Endpoint>,
     limit: Limit,
 ) -> Result<Vec<u8>, RCODE> {
-    endpoints.retain(|endpoint| match (kind, &endpoint.host) {
-        (QTYPE::TYPE(TYPE::A), Host::Ip(ip)) => ip.is_ipv4(),
-        (QTYPE::TYPE(TYPE::AAAA), Host::Ip(ip)) => ip.is_ipv6(),
-        (QTYPE::ANY, Host::Ip(_)) => true,
-        _ => false,
-    });
-    endpoints.dedup_by(|one, other| one.host == other.host);
-    sample(&mut endpoints, limit.bytes / RECORD_BYTES);
+    let mut ips = Vec::new();
+    for endpoint in endpoints {
+        if let Host::Ip(ip) = endpoint.host {
+            ips.push(ip);
+        }
+        ips.extend(endpoint.second_ip);
+    }
 
-    let needed = reply.answers.len() + endpoints.len().min(1);
-    reply.answers.extend(endpoints.iter().map(|endpoint| record(owner.clone(), endpoint.address())));
+    ips.retain(|ip| match kind {
+        QTYPE::TYPE(TYPE::A) => ip.is_ipv4(),
+        QTYPE::TYPE(TYPE::AAAA) => ip.is_ipv6(),
+        other => other == QTYPE::ANY,
+    });
+    ips.sort_unstable();
+    ips.dedup();
+    sample(&mut ips, limit.bytes / RECORD_BYTES);
+
+    let needed = reply.answers.len() + ips.len().min(1);
+    reply.answers.extend(ips.into_iter().map(|ip| record(owner.clone(), ip_data(ip))));
     encode_within(reply, needed, limit)
 }
 
@@ -137,7 +145,7 @@ pub(super) fn encode_name_servers<'a>(
 }
 
 /// Keeps at most `count` random endpoints, in random order.
-fn sample(endpoints: &mut Vec<&Endpoint>, count: usize) {
+fn sample<T>(endpoints: &mut Vec<T>, count: usize) {
     fastrand::shuffle(endpoints);
     endpoints.truncate(count);
 }

@@ -142,6 +142,7 @@ impl Zone {
             match self.find(&target.to_ascii_lowercase()).await {
                 Ok(found) => resolved.extend(found.iter().map(|endpoint| Endpoint {
                     host: endpoint.host.clone(),
+                    second_ip: None,
                     instance: None,
                     target: target.clone(),
                 })),
@@ -194,9 +195,7 @@ impl Zone {
     /// The usable endpoints in a result, sorted so that duplicates are adjacent.
     fn sorted_endpoints(&self, query: &Query, found: &Found) -> Endpoints {
         let mut endpoints: Vec<Endpoint> = match query {
-            Query::Node(_) => {
-                found.nodes.iter().filter_map(|node| Endpoint::from_address(&node.address)).collect()
-            }
+            Query::Node(_) => found.nodes.iter().filter_map(|node| Endpoint::from_node(node)).collect(),
             Query::Nodes => found
                 .nodes
                 .iter()

@@ -36,6 +36,9 @@ pub(crate) struct Remote {
     /// The longest time for which the server may be silent [default: 120000, or 10000 for `status` and `member list`]
     #[arg(long, global = true, value_name = "MS")]
     timeout_ms: Option<u32>,
+    /// For one of several servers behind a name: its index, and their number.
+    #[arg(skip)]
+    share: Option<(usize, usize)>,
 }
 
 #[derive(Clone, Debug)]
@@ -57,8 +60,15 @@ impl Remote {
     pub(crate) fn new(url: &str, tls_files: [Option<PathBuf>; 3], timeout_ms: u32) -> Result<Remote> {
         let addr = parse_url(url).map_err(|error| anyhow!("--servers: {error}"))?;
         let [ca_file, cert_file, key_file] = tls_files;
-        let remote =
-            Remote { addr, token_file: None, ca_file, cert_file, key_file, timeout_ms: Some(timeout_ms) };
+        let remote = Remote {
+            addr,
+            token_file: None,
+            ca_file,
+            cert_file,
+            key_file,
+            timeout_ms: Some(timeout_ms),
+            share: None,
+        };
         remote.tls_config()?;
         Ok(remote)
     }
@@ -67,11 +77,31 @@ impl Remote {
         &self.addr.address
     }
 
+    /// One server for each address that the name has now.
+    pub(crate) async fn split(&self) -> Vec<Remote> {
+        let count = self.with_timeout(self.address().resolve()).await.map_or(1, |all| all.len());
+        (0..count).map(|index| Remote { share: Some((index, count)), ..self.clone() }).collect()
+    }
+
+    async fn connect_tcp(&self) -> std::io::Result<TcpStream> {
+        let Address { host, port } = self.address();
+        let Some((index, count)) = self.share else {
+            return TcpStream::connect((host.as_str(), *port)).await;
+        };
+
+        // The name may have gained addresses. In a fixed order, a silent one would hide those after it.
+        let mut all = self.address().resolve().await?;
+        all.sort();
+        let mut own: Vec<_> = all[index % all.len()..].iter().copied().step_by(count).collect();
+        fastrand::shuffle(&mut own);
+        TcpStream::connect(&own[..]).await
+    }
+
     /// Opens a connection to the server, with TLS if that is configured.
     pub(crate) async fn connect(&self) -> Result<Stream> {
         let tls_config = self.tls_config()?;
-        let Address { host, port } = &self.addr.address;
-        let stream = self.with_timeout(TcpStream::connect((host.as_str(), *port))).await?;
+        let host = &self.addr.address.host;
+        let stream = self.with_timeout(self.connect_tcp()).await?;
         stream.set_nodelay(true)?;
 
         match tls_config {

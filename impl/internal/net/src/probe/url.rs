@@ -19,11 +19,11 @@ pub struct Url {
 }
 
 impl Url {
-    /// Parses an absolute HTTP or HTTPS URL. An empty host means `localhost`, and a fragment is
+    /// Parses an absolute HTTP or HTTPS URL. An empty host means `localhost`, a space is encoded, and a fragment is
     /// dropped.
     pub fn parse(text: &str) -> Result<Url> {
         let invalid = || anyhow!("expected a URL that begins with http:// or https://, got {text:?}");
-        let uri: Uri = text.parse().map_err(|_| invalid())?;
+        let uri: Uri = text.replace(' ', "%20").parse().map_err(|_| invalid())?;
         let is_https = match uri.scheme_str() {
             Some("http") => false,
             Some("https") => true,

@@ -1,13 +1,17 @@
 //! The task that feeds the core's [`HostAgent`], and carries out its effects.
 
+use super::disk::Disk;
 use super::expiries::ExpiryFile;
-use super::store::Store;
-use crate::consul::hosts::{AgentChannels, Declaration, Standing, TokenStanding};
+use super::store::{Snapshot, Store};
+use super::tokens::Tokens;
+use crate::consul::hosts::{AgentChannels, Control, Standing, TokenStanding};
 use crate::consul::uplink::{Answered, Receipt, TokenRefused, Uplink};
 use crate::engine::{Command, Handle};
-use anyhow::{Context, Result};
+use anyhow::Result;
+use quorate_core::catalog::Refusal;
 use quorate_core::node::{CatalogReply, CatalogRequest, HostAgent, HostEffect, Message, Probe, SyncStatus};
 use quorate_machine::Connection;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -21,11 +25,16 @@ const BATCH: usize = 256;
 
 pub(super) struct Driver {
     agent: HostAgent,
-    store: Arc<Store>,
+    disk: Disk,
+    /// The new registrations, which take effect once they are durable. Each has the number of its first snapshot.
+    arriving: Vec<(u64, Connection, CatalogRequest)>,
+    /// Whether a part of the snapshot has changed that the agent does not hold.
+    must_save: bool,
+    service_tokens: Tokens,
     uplink: Arc<Uplink>,
     probes: mpsc::UnboundedSender<Probe>,
     commands: mpsc::UnboundedReceiver<Command>,
-    declarations: mpsc::Receiver<Declaration>,
+    controls: mpsc::Receiver<Control>,
     standing: watch::Sender<Standing>,
     clients: BTreeMap<Connection, oneshot::Sender<Message>>,
     /// The calls in flight, each of which returns its number.
@@ -41,26 +50,31 @@ impl Driver {
     pub(super) fn new(
         agent: HostAgent,
         store: Store,
+        stored: Snapshot,
         uplink: Arc<Uplink>,
         probes: mpsc::UnboundedSender<Probe>,
     ) -> (Driver, AgentChannels) {
         let (requests, commands) = Handle::without_cluster();
-        let (declare, declarations) = mpsc::channel(1);
-        let token = TokenStanding { was_unscoped: store.was_unscoped(), ..TokenStanding::default() };
+        let (control, controls) = mpsc::channel(1);
+        let token = TokenStanding { was_unscoped: stored.is_unscoped, ..TokenStanding::default() };
         let standing = watch::Sender::new(Standing {
             sync: agent.sync_status(),
             failure: String::new(),
+            disk_failure: None,
             token: token.clone(),
         });
-        let channels = AgentChannels { requests, declarations: declare, standing: standing.subscribe() };
+        let channels = AgentChannels { requests, control, standing: standing.subscribe() };
 
         let driver = Driver {
             agent,
-            store: store.into(),
+            disk: Disk::start(store),
+            arriving: Vec::new(),
+            must_save: false,
+            service_tokens: Tokens::new(stored.tokens),
             uplink,
             probes,
             commands,
-            declarations,
+            controls,
             standing,
             clients: BTreeMap::new(),
             heartbeat: JoinSet::new(),
@@ -72,11 +86,15 @@ impl Driver {
         (driver, channels)
     }
 
-    /// Runs from the first declaration on, until the disk fails.
+    /// Runs from the first declaration on.
     pub(super) async fn run(mut self, tick: Duration, mut expiries: ExpiryFile) -> Result<()> {
         // An instance whose file was deleted while the agent was down must not reach the catalog.
-        if let Some(declaration) = self.declarations.recv().await {
-            self.declare(declaration).await?;
+        if let Some(declaration) = self.controls.recv().await {
+            self.handle_control(declaration).await?;
+        }
+        // The last run has probably had results that this disk did not take.
+        if self.disk.failure().is_some() {
+            self.agent.void_old_results();
         }
         expiries.restore(&mut self.agent);
 
@@ -94,9 +112,10 @@ impl Driver {
                     last_tick = SystemTime::now();
                     expiries.update(&mut self.agent);
                 }
-                Some(ended) = self.inventory.join_next() => self.receive(ended?).await?,
-                Some(ended) = self.heartbeat.join_next() => self.receive(ended?).await?,
-                Some(declaration) = self.declarations.recv() => self.declare(declaration).await?,
+                Some(ended) = self.inventory.join_next() => self.receive(ended?),
+                Some(ended) = self.heartbeat.join_next() => self.receive(ended?),
+                progress = self.disk.changed() => progress?,
+                Some(control) = self.controls.recv() => self.handle_control(control).await?,
                 1.. = self.commands.recv_many(&mut batch, BATCH) => {
                     for command in batch.drain(..) {
                         self.handle_command(command);
@@ -107,27 +126,64 @@ impl Driver {
         }
     }
 
-    /// Records whether the servers have scopes, for a start at which none of them answers.
-    async fn store_scoping(&mut self) -> Result<()> {
-        let is_unscoped = self.token.is_unscoped;
+    fn note_scoping(&mut self) {
         let is_known = self.token.was_accepted || self.token.refusal.is_some();
-        if !is_known || is_unscoped == self.token.was_unscoped {
-            return Ok(());
+        if is_known && self.token.is_unscoped != self.token.was_unscoped {
+            self.token.was_unscoped = self.token.is_unscoped;
+            self.must_save = true;
         }
+    }
 
-        self.token.was_unscoped = is_unscoped;
-        let store = Arc::clone(&self.store);
-        if let Err(error) = tokio::task::spawn_blocking(move || store.set_unscoped(is_unscoped)).await? {
-            tracing::warn!("cannot record whether the servers have scopes: {error:#}");
+    async fn handle_control(&mut self, control: Control) -> Result<()> {
+        match control {
+            Control::Declare(operations, tokens, reply) => {
+                let outcome = self.agent.declare(operations);
+                if outcome.is_ok() {
+                    self.service_tokens.declared = tokens;
+                }
+                self.flush().await?;
+                let _ = reply.send(outcome);
+            }
+            Control::Token { service, token } => {
+                self.service_tokens.offer(service, token);
+                self.must_save = true;
+            }
+            Control::Leave => self.agent.leave(),
         }
         Ok(())
     }
 
-    async fn declare(&mut self, (operations, reply): Declaration) -> Result<()> {
-        let outcome = self.agent.declare(operations);
-        self.flush().await?;
-        let _ = reply.send(outcome);
-        Ok(())
+    /// Stores the registrations as they will be with the arriving ones.
+    async fn save(&mut self) {
+        let mut future = Cow::Borrowed(&self.agent);
+        for (_, connection, request) in &self.arriving {
+            future.to_mut().call(*connection, request.clone());
+        }
+
+        let registrations = future.registrations();
+        let tokens = self.service_tokens.retain(&registrations);
+        self.must_save = false;
+        self.disk.save(Snapshot { registrations, tokens, is_unscoped: self.token.was_unscoped }).await;
+        self.publish_standing();
+    }
+
+    fn admit_arrivals(&mut self) {
+        for (number, connection, request) in std::mem::take(&mut self.arriving) {
+            match self.disk.outcome(number) {
+                None => self.arriving.push((number, connection, request)),
+                Some(true) => self.agent.call(connection, request),
+                Some(false) => {
+                    self.must_save = true;
+                    self.reply(connection, CatalogReply::Executed(Err(vec![(0, Refusal::HostDisk)])));
+                }
+            }
+        }
+    }
+
+    fn reply(&mut self, connection: Connection, reply: CatalogReply) {
+        if let Some(client) = self.clients.remove(&connection) {
+            let _ = client.send(Message::CatalogReply(connection, reply));
+        }
     }
 
     fn handle_command(&mut self, command: Command) {
@@ -136,7 +192,12 @@ impl Driver {
                 if let Some(client) = client {
                     self.clients.insert(connection, client);
                 }
-                self.agent.call(connection, *request);
+                if self.agent.is_new_registration(&request) {
+                    self.arriving.push((self.disk.submitted() + 1, connection, *request));
+                    self.must_save = true;
+                } else {
+                    self.agent.call(connection, *request);
+                }
             }
             Command::Cancel(connection) => {
                 self.clients.remove(&connection);
@@ -172,9 +233,9 @@ impl Driver {
         Ok(reply)
     }
 
-    async fn receive(&mut self, (number, receipt): (u64, Result<Receipt>)) -> Result<()> {
+    fn receive(&mut self, (number, receipt): (u64, Result<Receipt>)) {
         if !self.agent.awaits(number) {
-            return Ok(());
+            return;
         }
 
         let reply = self.open_receipt(receipt);
@@ -192,26 +253,22 @@ impl Driver {
             Err(Some(_)) => self.agent.receive(number, Some(CatalogReply::Interrupted)),
             Err(None) => self.agent.receive(number, None),
         }
-        self.store_scoping().await
+        self.note_scoping();
     }
 
     async fn flush(&mut self) -> Result<()> {
+        self.admit_arrivals();
         // A client that gets its reply must find that its change is pending.
         self.publish_standing();
         self.uplink.follow(self.agent.route());
 
+        if self.must_save {
+            self.save().await;
+        }
         for effect in self.agent.effects() {
             match effect {
-                HostEffect::Store(registrations) => {
-                    let store = Arc::clone(&self.store);
-                    let saved = tokio::task::spawn_blocking(move || store.save(registrations)).await?;
-                    saved.context("cannot write to the data directory")?;
-                }
-                HostEffect::Reply(connection, reply) => {
-                    if let Some(client) = self.clients.remove(&connection) {
-                        let _ = client.send(Message::CatalogReply(connection, reply));
-                    }
-                }
+                HostEffect::Store(_) => self.save().await,
+                HostEffect::Reply(connection, reply) => self.reply(connection, reply),
                 HostEffect::Probe(probe) => self.probes.send(probe)?,
                 HostEffect::Call { number, server, request } => self.begin_call(number, server, request),
                 other => anyhow::bail!("the agent has an unknown effect: {other:?}"),
@@ -223,10 +280,11 @@ impl Driver {
     /// Abandons the earlier call of the same kind.
     fn begin_call(&mut self, number: u64, server: usize, request: CatalogRequest) {
         let uplink = Arc::clone(&self.uplink);
+        let tokens = self.service_tokens.all();
         let is_heartbeat = matches!(request, CatalogRequest::HostHeartbeat { .. });
         let call = if is_heartbeat { &mut self.heartbeat } else { &mut self.inventory };
         *call = JoinSet::new();
-        call.spawn(async move { (number, uplink.call(server, &request).await) });
+        call.spawn(async move { (number, uplink.call(server, &request, &tokens).await) });
     }
 
     fn publish_standing(&self) {
@@ -234,6 +292,7 @@ impl Driver {
         let new = Standing {
             sync: self.agent.sync_status(),
             failure: failure.to_owned(),
+            disk_failure: self.disk.failure(),
             token: self.token.clone(),
         };
         if *self.standing.borrow() == new {

@@ -1,26 +1,28 @@
 //! `quorated agent`: the sockets, files and clock around a [`HostAgent`].
 //!
 //! ```text
-//! clients ◄─► consul::hosts ◄─┬─► driver ─► store, probes
+//! clients ◄─► consul::hosts ◄─┬─► driver ─► disk, probes
 //!                             │     ▼
 //!         ◄─► dns ◄───────────┴─► uplink ◄─► servers
 //! ```
 
+mod disk;
 mod driver;
 mod expiries;
 mod store;
+mod tokens;
 
 use crate::access::Access;
 use crate::config::HostFlags;
 use crate::consul::Settings;
-use crate::consul::hosts::{self, HostApi};
+use crate::consul::hosts::{self, Directory, HostApi};
 use crate::consul::uplink::Uplink;
 use crate::engine::probes;
 use crate::engine::replies::Budget;
 use crate::engine::{Command, Handle};
 use crate::http::Remote;
 use crate::system::files::Files;
-use crate::system::{paths, text, tls};
+use crate::system::{paths, tls};
 use crate::{console, dns, http};
 use anyhow::{Context, Result, anyhow, bail};
 use driver::Driver;
@@ -29,49 +31,71 @@ use quorate_core::node::{HostAgent, HostConfig, Message};
 use std::io::{self, Write};
 use std::net::{IpAddr, ToSocketAddrs, UdpSocket};
 use std::sync::Arc;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 use store::Store;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
-use tracing::{error, info};
+use tracing::{error, info, warn};
+
+/// After a reboot, the network may come up later than the agent.
+const NETWORK_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Runs the agent until it is stopped or fails.
-pub(crate) async fn run(flags: HostFlags) -> Result<()> {
-    let servers = flags.remotes()?;
-    let advertised = flags.advertise_addr.clone().map_or_else(|| own_address(&servers), Ok)?;
-    let settings = flags.api_settings(advertised)?;
-    let token = flags.http_token_file.as_deref().map(text::read_token).transpose()?;
+pub(crate) async fn run(given: HostFlags) -> Result<()> {
+    let (flags, loaded) = given.load()?;
+    let names = flags.remotes()?;
+    let advertised = match &flags.advertise_addr {
+        Some(address) => address.clone(),
+        None if flags.check => own_address(&names)?,
+        None => wait_for_own_address(&names).await?,
+    };
+    let settings = flags.api_settings(advertised, &loaded)?;
     let check_tls = probes::credentials(&flags.check_cert_file, &flags.check_key_file, &flags.check_ca_file)?;
     if flags.check {
-        return check(&flags, settings).await;
+        return check(&flags, settings, loaded.directory).await;
     }
 
     let datacenter = settings.datacenter.clone();
     let max_connections = settings.max_connections;
-    let uplink =
-        Arc::new(Uplink::new(servers, token.map(TryInto::try_into).transpose()?, datacenter.clone()));
+    let mut servers = Vec::new();
+    for name in names {
+        servers.extend(name.split().await);
+    }
+    let uplink = Arc::new(Uplink::new(servers, loaded.token.clone(), datacenter.clone()));
 
-    let HostFlags { http_addr, dns_addr, data_dir, .. } = &flags;
+    let http_addr = flags.http_addr();
     let listener =
         http_addr.listen().await.with_context(|| format!("cannot listen on {http_addr} (--http-addr)"))?;
-    let sockets = dns::Sockets::open(dns_addr)
-        .await
-        .with_context(|| format!("cannot listen on {dns_addr} (--dns-addr)"))?;
+    let sockets = match &flags.dns_addr {
+        Some(address) => Some(
+            dns::Sockets::open(address)
+                .await
+                .with_context(|| format!("cannot listen on {address} (--dns-addr)"))?,
+        ),
+        None => None,
+    };
+
+    let data_dir = &flags.data_dir();
     let in_data_dir = || format!("the data directory {}", data_dir.display());
     let (store, stored) = Store::open(data_dir, &settings.node).with_context(in_data_dir)?;
 
-    let member = settings.member(store.seed);
+    let mut member = settings.member(store.seed);
+    let meta = &mut Arc::make_mut(&mut member.node).meta;
+    meta.extend_from_slice(&flags.node_meta);
+    meta.sort();
+
     let mut config = HostConfig::new((*member.node).clone(), uplink.servers());
     config.timeout_ms = flags.host_timeout_ms.into();
     config.first_index = UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64;
-    let agent =
-        HostAgent::new(&config, stored).map_err(|why| anyhow!("{} is damaged: {why:?}", in_data_dir()))?;
+    let agent = HostAgent::new(&config, stored.registrations.clone())
+        .map_err(|why| anyhow!("{} is damaged: {why:?}", in_data_dir()))?;
 
     let files = Files::new();
     let mut services = JoinSet::new();
     let (probe_sender, due_probes) = mpsc::unbounded_channel();
-    let (driver, channels) = Driver::new(agent, store, Arc::clone(&uplink), probe_sender);
+    let records = stored.registrations.records().to_vec();
+    let (driver, channels) = Driver::new(agent, store, stored, Arc::clone(&uplink), probe_sender);
     let mut driver =
         tokio::spawn(driver.run(Duration::from_millis(config.tick_ms.into()), ExpiryFile::new(data_dir)));
     services.spawn(probes::run(due_probes, channels.requests.clone(), files.clone(), check_tls.clone()));
@@ -79,29 +103,35 @@ pub(crate) async fn run(flags: HostFlags) -> Result<()> {
         services.spawn(tls::reloader(vec![credentials])?);
     }
 
-    let api =
-        Arc::new(HostApi::new(settings, member, channels, Arc::clone(&uplink), flags.config_dir.clone()));
+    let load = Arc::new(move || Ok(given.load()?.1));
+    let api = Arc::new(HostApi::new(settings, member, channels, Arc::clone(&uplink), load, records));
     tokio::select! {
         biased;
         failure = &mut driver => return failure?,
-        loaded = api.reload() => loaded?,
+        applied = api.apply(loaded) => applied?,
     }
 
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
     services.spawn(reload_on(signal(SignalKind::hangup())?, Arc::clone(&api)));
     info!(version = %env!("CARGO_PKG_VERSION"), node = %config.node.name, address = %config.node.address, "started");
-    let _ = writeln!(io::stdout(), "listening http={} dns={}", listener.local_addr()?, sockets.local_addr()?);
+    let dns = match &sockets {
+        Some(sockets) => format!(" dns={}", sockets.local_addr()?),
+        None => String::new(),
+    };
+    let _ = writeln!(io::stdout(), "listening http={}{dns}", listener.local_addr()?);
     quorate_net::systemd::notify_ready();
 
-    let (catalog, reads) = Handle::without_cluster();
-    services.spawn(relay_reads(reads, uplink));
-    // The servers apply the scope of the agent's token to these reads.
-    services.spawn(dns::serve(sockets, datacenter, Access::Open, catalog, files.clone()));
+    if let Some(sockets) = sockets {
+        let (catalog, reads) = Handle::without_cluster();
+        services.spawn(relay_reads(reads, uplink));
+        // The servers apply the scope of the agent's token to these reads.
+        services.spawn(dns::serve(sockets, datacenter, Access::Open, catalog, files.clone()));
+    }
     services.spawn(http::serve(
         listener,
         tls::Acceptor::Plain,
-        api.routes().merge(console::static_routes()),
+        Arc::clone(&api).routes().merge(console::static_routes()),
         max_connections,
         files,
         Budget::default(),
@@ -110,7 +140,15 @@ pub(crate) async fn run(flags: HostFlags) -> Result<()> {
     tokio::select! {
         failure = driver => failure??,
         _ = services.join_next() => bail!("a listener has failed"),
-        _ = terminate.recv() => {}
+        () = api.stop.notified() => {
+            // The request has already waited for this, unless its client has hung up.
+            api.leave().await?;
+        }
+        _ = terminate.recv() => {
+            if flags.leave_on_terminate {
+                api.leave().await?;
+            }
+        }
         _ = interrupt.recv() => {}
     }
     info!("stopped");
@@ -118,17 +156,32 @@ pub(crate) async fn run(flags: HostFlags) -> Result<()> {
 }
 
 /// Applies the definition files to a copy of the stored registrations. It opens no port, and writes nothing.
-async fn check(flags: &HostFlags, settings: Settings) -> Result<()> {
-    let data_dir = format!("the data directory {}", flags.data_dir.display());
-    paths::require_writable_dir(&flags.data_dir).context(data_dir.clone())?;
-    let (seed, stored) = Store::read(&flags.data_dir, &settings.node).context(data_dir.clone())?;
+async fn check(flags: &HostFlags, settings: Settings, directory: Directory) -> Result<()> {
+    let data_dir = format!("the data directory {}", flags.data_dir().display());
+    paths::require_writable_dir(&flags.data_dir()).context(data_dir.clone())?;
+    let (seed, stored) = Store::read(&flags.data_dir(), &settings.node).context(data_dir.clone())?;
     let member = settings.member(seed);
     let config = HostConfig::new((*member.node).clone(), 1);
-    let agent = HostAgent::new(&config, stored).map_err(|why| anyhow!("{data_dir} is damaged: {why:?}"))?;
+    let agent = HostAgent::new(&config, stored.registrations)
+        .map_err(|why| anyhow!("{data_dir} is damaged: {why:?}"))?;
 
-    hosts::check_definitions(settings, member, agent, &flags.config_dir).await?;
+    hosts::check_definitions(settings, member, agent, directory).await?;
     info!("the configuration is valid");
     Ok(())
+}
+
+async fn wait_for_own_address(servers: &[Remote]) -> Result<String> {
+    let start = Instant::now();
+    let mut found = own_address(servers);
+    if let Err(error) = &found {
+        warn!("{error:#}; retrying for {NETWORK_TIMEOUT:?}");
+    }
+
+    while found.is_err() && start.elapsed() < NETWORK_TIMEOUT {
+        tokio::time::sleep(Duration::from_millis(500)).await;
+        found = own_address(servers);
+    }
+    found
 }
 
 /// This host's address on the route to a server. Connecting a UDP socket sends nothing.
@@ -154,8 +207,8 @@ fn own_address(servers: &[Remote]) -> Result<String> {
 async fn reload_on(mut hangup: Signal, api: Arc<HostApi>) {
     while hangup.recv().await.is_some() {
         match api.reload().await {
-            Ok(()) => info!("reloaded the definition files"),
-            Err(error) => error!("the definitions stay as they were: {error:#}"),
+            Ok(()) => info!("reloaded the definition files and the tokens; other settings need a restart"),
+            Err(error) => error!("the definitions and the tokens stay as they were: {error:#}"),
         }
     }
 }

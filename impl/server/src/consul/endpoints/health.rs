@@ -47,8 +47,18 @@ pub(super) fn node(call: &Call, found: &Found) -> Answer {
 /// `GET /v1/health/state/STATE`: the checks with this status, or all for `any`.
 pub(super) fn state(call: &Call, found: &Found) -> Answer {
     let has_state = |check: &Check| call.name == "any" || call.name == render::status(check.status);
-    let all = found.checks.iter().map(|(node, check)| (node, check));
-    list(call, all.filter(|(node, check)| has_state(check) && call.selects_node(node)).collect())
+    let mut rows = Vec::new();
+    for (node, check) in
+        found.checks.iter().filter(|(node, check)| has_state(check) && call.selects_node(node))
+    {
+        // Traefik reads addresses again only if this list differs. In Consul, a host that moves fails this check for a moment.
+        let mut check = Arc::clone(check);
+        if check.id == SERVER_CHECK && check.indexes.modified < node.indexes.modified {
+            Arc::make_mut(&mut check).indexes.modified = node.indexes.modified;
+        }
+        rows.push((node, check));
+    }
+    list(call, rows.iter().map(|(node, check)| (*node, check)).collect())
 }
 
 fn list(call: &Call, checks: Vec<(&Arc<Node>, &Arc<Check>)>) -> Answer {

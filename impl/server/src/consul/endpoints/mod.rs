@@ -93,6 +93,7 @@ static ENDPOINTS: &[Endpoint] = endpoints! { |api, call|
 
     GET "agent/self" => status::agent_self(api, call),
     GET "agent/members" => status::members(api, call).await,
+    PUT "agent/force-leave/" => status::force_leave(api, call).await,
     GET "agent/metrics" => status::metrics(api, call),
     GET "status/leader" => status::leader(api, call),
     GET "status/peers" => status::peers(api, call),

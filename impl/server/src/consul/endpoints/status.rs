@@ -1,12 +1,12 @@
-//! `/v1/status`, and the endpoints of `/v1/agent` that describe the servers.
+//! `/v1/status`, and the endpoints of `/v1/agent` that concern the members.
 
-use crate::access::{Level, Scope};
-use crate::consul::reply::{Answer, Reply, ensure};
+use crate::access::{Level, Resource, Scope};
+use crate::consul::reply::{Answer, REASON, Reply, ensure};
 use crate::consul::selectors::{Filter, MEMBER};
 use crate::consul::settings::{SERVER_SERVICE, VERSION};
 use crate::consul::{api::Api, call::Call, object::List, render};
 use crate::engine::Role;
-use quorate_core::catalog::{Node, Query, SERVER_CHECK, Status};
+use quorate_core::catalog::{Node, Operation, Query, SERVER_CHECK, Status, Target};
 use quorate_core::node::Consistency;
 use quorate_net::metrics::Page;
 use serde_json::{Value, json};
@@ -79,6 +79,31 @@ pub(super) async fn members(api: &Api, call: &Call) -> Answer {
         }
     }
     call.json(rows)
+}
+
+/// `PUT /v1/agent/force-leave/NAME`: removes a failed host. As in Consul, a live one stays.
+pub(super) async fn force_leave(api: &Api, call: &Call) -> Answer {
+    let name = call.required_name("node name")?;
+    call.scope.require(Resource::Node, &name, Level::Write)?;
+
+    let all = Scope::all();
+    let found = api.fetch(&all, Query::NodeChecks(name.clone()), Consistency::Default).await?;
+    let Some((_, check)) = found.checks.iter().find(|(_, check)| check.id == SERVER_CHECK) else {
+        return Err(Reply::text(500, format!("agent: No node found with name '{name}'")));
+    };
+    let server =
+        api.fetch(&all, Query::Instance(name.clone(), SERVER_SERVICE.into()), Consistency::Stale).await?;
+    ensure(server.instances.is_empty(), 400, "That node is a server: use `quorated member remove`")?;
+
+    // The first operation fails if the host has returned meanwhile.
+    let removal = vec![
+        Operation::Delete(Target::Check(name.clone(), check.id.clone()), Some(check.indexes.modified)),
+        Operation::Delete(Target::Node(name), None),
+    ];
+    if check.status == Status::Critical && api.write(call, removal).await?.is_ok() {
+        return Ok(Reply::done());
+    }
+    Ok(Reply::done().with(REASON, "The host has not failed, so it stays"))
 }
 
 /// `GET /v1/agent/self`: describes this server in the shape of a Consul agent, with constants for

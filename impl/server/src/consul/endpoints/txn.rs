@@ -153,7 +153,7 @@ fn render_errors(call: &Call, errors: &[StepError]) -> Answer {
 fn read_entry(input: Input) -> Result<Entry, Reply> {
     input.deny_other_tenants()?;
     let mut value = BASE64_STANDARD
-        .decode(input.text("Value")?.as_bytes())
+        .decode(input.text("Value")?.replace(['\r', '\n'], ""))
         .map_err(|error| input::invalid(format!("expected Base64 for Value: {error}")))?;
     // This entry is the result if the key is missing.
     if input.text("Verb")? == "get-or-empty" {

@@ -1,40 +1,54 @@
 //! Consul's service definition files. Each definition is read like the body of its endpoint, so both have the same rules.
 
-use super::hcl::{self, Block, into_items};
+use super::dialect::{self, CHECK_ORDER, OLD_CHECK_ORDER};
+use super::directory::{Directory, Item};
 use super::{REGISTER_CHECK, REGISTER_SERVICE};
 use crate::consul::api::Api;
 use crate::consul::call::Call;
-use crate::consul::input::is_named;
+use crate::consul::input::Input;
+use crate::consul::uplink::ServiceTokens;
 use crate::consul::{Settings, endpoints, refusal};
 use crate::engine::{Command, Handle};
-use crate::system::text;
-use anyhow::{Context, Result, anyhow, bail, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
 use quorate_core::catalog::{Member, Name, Operation, Record, Refusal, Target};
 use quorate_core::node::{CatalogReply, CatalogRequest, HostAgent, Message};
-use serde_json::{Map, Value};
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 pub(super) struct Definitions {
     pub(super) operations: Vec<Operation>,
+    pub(super) tokens: ServiceTokens,
     /// For each instance that a check names, the location of the first such check.
     pub(super) references: BTreeMap<Name, String>,
 }
 
-/// The registrations of all `*.json` and `*.hcl` files in these directories.
-pub(super) async fn read(directories: &[PathBuf], api: &Api) -> Result<Definitions> {
+/// The registrations of all definitions. `stored` has the records with which the agent has started.
+pub(super) async fn read(directory: Directory, stored: &[Record], api: &Api) -> Result<Definitions> {
     let mut operations = Vec::new();
+    let mut tokens = ServiceTokens::new();
     let mut references = BTreeMap::new();
     let mut defined = BTreeSet::new();
 
-    for (location, block) in read_blocks(directories)? {
-        for operation in registrations(block, api).await.with_context(|| location.clone())? {
+    for Item { location, key, value } in directory.definitions {
+        let token = Input::body(&value).text("Token").unwrap_or_default();
+        let registrations = if key.starts_with("service") {
+            service(value, stored, api).await
+        } else {
+            check(value, api).await
+        };
+
+        for operation in registrations.with_context(|| location.clone())? {
             if let Some(name) = name_of(&operation) {
                 ensure!(defined.insert(name.to_ascii_lowercase()), "{location}: {name} is defined twice");
             }
             if let Operation::Define(check) = &operation {
                 references.entry(check.service.clone()).or_insert_with(|| location.clone());
+            }
+            if let Operation::Put(Record::Service(service), _) = &operation
+                && !token.is_empty()
+            {
+                tokens.push((service.name.clone(), token.clone()));
             }
             operations.push(operation);
         }
@@ -42,19 +56,19 @@ pub(super) async fn read(directories: &[PathBuf], api: &Api) -> Result<Definitio
 
     // A check may name an instance from a later file.
     operations.sort_by_key(|operation| !matches!(operation, Operation::Put(..)));
-    Ok(Definitions { operations, references })
+    Ok(Definitions { operations, tokens, references })
 }
 
-/// Fails if this agent would refuse the files in these directories.
+/// Fails if this agent would refuse these definitions.
 pub(crate) async fn check_definitions(
     settings: Settings,
     member: Member,
     mut agent: HostAgent,
-    directories: &[PathBuf],
+    directory: Directory,
 ) -> Result<()> {
     let (unused, _) = Handle::without_cluster();
-    let Definitions { operations, references } =
-        read(directories, &Api::new(settings, member, unused)).await?;
+    let Definitions { operations, references, .. } =
+        read(directory, agent.registrations().records(), &Api::new(settings, member, unused)).await?;
     agent.declare(operations).map_err(|refusal| explain(&refusal, &references))
 }
 
@@ -76,82 +90,49 @@ fn name_of(operation: &Operation) -> Option<String> {
     }
 }
 
-fn has_extension(path: &Path, wanted: &str) -> bool {
-    path.extension().is_some_and(|extension| extension == wanted)
-}
-
-fn list(directory: &Path) -> Result<BTreeSet<PathBuf>> {
-    let mut paths = BTreeSet::new();
-    for entry in directory.read_dir()? {
-        let path = entry?.path();
-        if (has_extension(&path, "json") || has_extension(&path, "hcl")) && path.is_file() {
-            paths.insert(path);
-        }
+/// Applications report to the ids of checks, so stored checks keep the numbers that an older release gave them.
+async fn service(definition: Value, stored: &[Record], api: &Api) -> Result<Vec<Operation>> {
+    let [body, old_body] =
+        [CHECK_ORDER, OLD_CHECK_ORDER].map(|order| dialect::service_body(definition.clone(), order));
+    let operations = dry_run(api, REGISTER_SERVICE, &body).await?;
+    if body == old_body {
+        return Ok(operations);
     }
-    Ok(paths)
+
+    let old = dry_run(api, REGISTER_SERVICE, &old_body).await?;
+    Ok(if resemblance(&old, stored) > resemblance(&operations, stored) { old } else { operations })
 }
 
-/// The blocks of all files, each with its location for errors.
-fn read_blocks(directories: &[PathBuf]) -> Result<Vec<(String, Block)>> {
-    let mut blocks = Vec::new();
-    for directory in directories {
-        for path in list(directory).with_context(|| format!("cannot read {}", directory.display()))? {
-            for block in read_file(&path).with_context(|| path.display().to_string())? {
-                let line = block.line.map(|line| format!(": line {line}")).unwrap_or_default();
-                blocks.push((format!("{}{line}", path.display()), block));
+/// Counts the properties that these checks share with the stored ones of the same ids.
+fn resemblance(operations: &[Operation], stored: &[Record]) -> usize {
+    let mut count = 0;
+    for operation in operations {
+        for record in stored {
+            if let (Operation::Define(new), Record::Check(old)) = (operation, record)
+                && new.id == old.id
+            {
+                let same = [
+                    new.kind == old.kind,
+                    new.name == old.name,
+                    new.notes == old.notes,
+                    new.definition == old.definition,
+                ];
+                count += same.into_iter().filter(|is_same| *is_same).count();
             }
         }
     }
-    Ok(blocks)
+    count
 }
 
-fn read_file(path: &Path) -> Result<Vec<Block>> {
-    let text = text::read(path)?;
-    let is_json = has_extension(path, "json") || text.trim_start().starts_with('{');
-    if !is_json {
-        return hcl::parse(&text);
-    }
+async fn check(definition: Value, api: &Api) -> Result<Vec<Operation>> {
+    let (body, has_name) = dialect::check_body(definition);
+    let mut operations = dry_run(api, REGISTER_CHECK, &body).await?;
+    dialect::deny_unknown_check_fields(&body)?;
 
-    let mut blocks = Vec::new();
-    for (key, items) in serde_json::from_str::<Map<String, Value>>(&text)? {
-        for value in into_items(items) {
-            blocks.push(Block { key: key.clone(), value, line: None });
-        }
+    if !has_name && let [Operation::Define(check)] = &mut operations[..] {
+        Arc::make_mut(check).name = Name::default();
     }
-    Ok(blocks)
-}
-
-async fn registrations(Block { key, value, .. }: Block, api: &Api) -> Result<Vec<Operation>> {
-    match key.to_ascii_lowercase().as_str() {
-        "service" | "services" => dry_run(api, REGISTER_SERVICE, &service_body(value)).await,
-        "check" | "checks" => dry_run(api, REGISTER_CHECK, &value).await,
-        _ => bail!(
-            "expected service, services, check or checks, got {key:?}; a definition goes inside one of those, and the agent's settings are flags"
-        ),
-    }
-}
-
-/// In a file, `check` and `checks` may each be one block or several, and the id of such a check is `id`.
-fn service_body(definition: Value) -> Value {
-    let Value::Object(fields) = definition else { return definition };
-    let mut body = Map::new();
-    let mut checks = Vec::new();
-    for (key, value) in fields {
-        if is_named(&key, "Check") || is_named(&key, "Checks") {
-            checks.extend(into_items(value));
-        } else {
-            body.insert(key, value);
-        }
-    }
-
-    for check in checks.iter_mut().filter_map(Value::as_object_mut) {
-        let rename = |(key, value): (String, Value)| {
-            (if is_named(&key, "ID") { "CheckID".into() } else { key }, value)
-        };
-        *check = std::mem::take(check).into_iter().map(rename).collect();
-    }
-    body.insert("Checks".to_owned(), checks.into());
-    body.into()
+    Ok(operations)
 }
 
 /// The operations that an endpoint would execute for this body.

@@ -5,17 +5,18 @@ use crate::access::{Access, Level, Rejection, Resource, Scope};
 use crate::consul::api::{Api, QUORUM_TIMEOUT};
 use crate::consul::call::Call;
 use crate::consul::reply::{Answer, Reply, ensure};
-use crate::consul::uplink::{BLOCKED, SCOPE_DIGEST};
+use crate::consul::uplink::{BLOCKED, SCOPE_DIGEST, ServiceTokens};
 use axum::body::HttpBody;
 use axum::extract::{Request, State};
 use axum::http::request::Parts;
-use quorate_core::catalog::{Operation, Transaction};
+use quorate_core::catalog::{Operation, Target, Transaction};
 use quorate_core::node::{CatalogReply, CatalogRequest, Consistency};
 use std::sync::Arc;
 use tokio::time::Instant;
 
 /// Room for the largest inventory, with the longest output for each check.
 const MAX_BYTES: u64 = 32 << 20;
+const MAX_TOKEN_BYTES: usize = 4 << 20;
 
 pub(in crate::consul) async fn serve(State(api): State<Arc<Api>>, request: Request) -> Answer {
     let (head, body) = request.into_parts();
@@ -37,27 +38,46 @@ pub(in crate::consul) async fn serve(State(api): State<Arc<Api>>, request: Reque
         format_args!("The agent needs --datacenter {datacenter}"),
     )?;
 
+    let (request, rest) = postcard::take_from_bytes(&bytes).map_err(|_| unknown_request())?;
+    ensure(rest.len() <= MAX_TOKEN_BYTES, 413, "The tokens of the services exceed 4 MiB")?;
+    let host_scope = with_service_tokens(&api, &call.scope, postcard::from_bytes(rest).unwrap_or_default());
+
     // The node trusts its other requests to come from its own program.
-    let reply = match postcard::from_bytes(&bytes) {
-        Ok(CatalogRequest::HostHeartbeat { node, id }) => {
+    let reply = match request {
+        CatalogRequest::HostHeartbeat { node, id } => {
             call.scope.require(Resource::Node, &node, Level::Write)?;
             encode(&api, api.request(CatalogRequest::HostHeartbeat { node, id }).await)?
         }
-        Ok(CatalogRequest::Read { query, cached, .. }) => {
+        CatalogRequest::Read { query, cached, .. } => {
             let deadline = Instant::now() + QUORUM_TIMEOUT;
             let limit = api.settings.access.explicit_dns_scope().filter(|_| api.settings.limits_agent_dns);
             let scope = limit.unwrap_or_else(Scope::all).intersection(Arc::clone(&call.scope));
             encode(&api, scope.read_for_dns(&api.engine, query, cached, deadline).await)?
         }
-        Ok(CatalogRequest::Execute(transaction, _)) => sync_host(&api, &call.scope, transaction).await?,
+        CatalogRequest::Execute(transaction, _) => sync_host(&api, &host_scope, transaction).await?,
         _ => return Err(unknown_request()),
     };
-    Ok(if has_scopes(&api) { reply.with(SCOPE_DIGEST, call.scope.digest()) } else { reply })
+    Ok(if has_scopes(&api) { reply.with(SCOPE_DIGEST, host_scope.digest()) } else { reply })
 }
 
-/// Stores the part of an inventory that the agent's token may write.
+/// The agent's scope, and the right to each service whose own token may write it.
+fn with_service_tokens(api: &Api, own: &Arc<Scope>, mut tokens: ServiceTokens) -> Arc<Scope> {
+    tokens.retain(|(service, token)| {
+        let scope = api.settings.access.scope_of(Some(token.as_str()).filter(|token| !token.is_empty()));
+        scope.is_ok_and(|scope| scope.require(Resource::Service, service, Level::Write).is_ok())
+    });
+    if tokens.is_empty() || own.is_unrestricted() {
+        return Arc::clone(own);
+    }
+    own.with_services(tokens.iter().map(|(service, _)| service.as_str())).into()
+}
+
+/// Stores the part of an inventory that the agent's token may write. A host that leaves then deletes its node.
 async fn sync_host(api: &Api, scope: &Scope, mut transaction: Transaction) -> Answer {
-    let [Operation::SyncHost(inventory, _)] = &mut transaction.operations[..] else {
+    let ([Operation::SyncHost(inventory, _)]
+    | [Operation::SyncHost(inventory, _), Operation::Delete(Target::Node(_), None)]) =
+        &mut transaction.operations[..]
+    else {
         return Err(unknown_request());
     };
     let blocked = scope.trim_inventory(Arc::make_mut(inventory));

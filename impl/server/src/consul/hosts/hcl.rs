@@ -86,8 +86,9 @@ impl<'t> Parser<'t> {
         let mut blocks = Vec::new();
         while self.peek().is_some() {
             let line = self.line_number();
-            let key = self.key()?;
-            let items = if self.accept("[") { self.list(1)? } else { vec![(line, self.value(1)?)] };
+            let (key, has_label) = self.key()?;
+            let items =
+                if self.accept("[") { self.list(1)? } else { vec![(line, self.after_key(has_label, 1)?)] };
             self.accept(",");
 
             for (line, value) in items {
@@ -99,19 +100,37 @@ impl<'t> Parser<'t> {
         Ok(blocks)
     }
 
-    /// A key, with the `=` that may follow it.
-    fn key(&mut self) -> Result<String> {
+    /// A key, with the `=` that may follow it; and whether a label follows instead.
+    fn key(&mut self) -> Result<(String, bool)> {
         let key = if self.peek() == Some('"') { self.string()? } else { self.word("a key")?.to_owned() };
-        ensure!(self.accept("=") || self.peek() == Some('{'), "expected = or {{ after {key:?}");
-        Ok(key)
+        if self.accept("=") || self.peek() == Some('{') {
+            return Ok((key, false));
+        }
+
+        ensure!(
+            self.peek().is_some_and(|next| next == '"' || next.is_alphabetic()),
+            "expected = or {{ after {key:?}"
+        );
+        Ok((key, true))
+    }
+
+    /// `a "b" { … }` stands for `a { b { … } }`.
+    fn after_key(&mut self, has_label: bool, depth: usize) -> Result<Value> {
+        if !has_label {
+            return self.value(depth);
+        }
+
+        let label = if self.peek() == Some('"') { self.string()? } else { self.word("a label")?.to_owned() };
+        ensure!(self.peek() == Some('{'), "expected = before a value, or {{ after a label");
+        Ok(Map::from_iter([(label, self.value(depth + 1)?)]).into())
     }
 
     /// The fields up to the closing brace.
     fn fields(&mut self, depth: usize) -> Result<Map<String, Value>> {
         let mut fields = Map::new();
         while !self.accept("}") {
-            let key = self.key()?;
-            let mut value = self.value(depth + 1)?;
+            let (key, has_label) = self.key()?;
+            let mut value = self.after_key(has_label, depth + 1)?;
             self.accept(",");
 
             if let Some(earlier) = fields.remove(&key) {

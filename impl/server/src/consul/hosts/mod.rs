@@ -4,16 +4,20 @@
 //! | file | what it holds |
 //! |---|---|
 //! | `forward.rs` | the requests that go to a server |
-//! | `files.rs`, `hcl.rs` | service definition files |
+//! | `directory.rs`, `hcl.rs` | reading configuration directories |
+//! | `files.rs`, `dialect.rs` | the definitions in them |
 //! | `gateway.rs` | the servers' routes for agents |
 //! | `scopes.rs` | the scopes of the callers' tokens |
 
+mod dialect;
+mod directory;
 mod files;
 mod forward;
 pub(super) mod gateway;
 mod hcl;
 mod scopes;
 
+pub(crate) use directory::{Directory, Item};
 pub(crate) use files::check_definitions;
 
 use super::api::Api;
@@ -22,24 +26,23 @@ use super::input::{self, Input};
 use super::reply::{Answer, REASON, Reply};
 use super::settings::VERSION;
 use super::{Settings, endpoints, refusal, render};
-use crate::access::{Denial, Level, Resource, Scope};
-use crate::consul::uplink::{Forward, TOKEN, Uplink};
+use crate::access::{Access, Denial, Level, Resource, Scope};
+use crate::consul::uplink::{Forward, ServiceTokens, TOKEN, Uplink};
 use crate::engine::Handle;
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get};
-use quorate_core::catalog::{Member, Operation, Refusal};
+use quorate_core::catalog::{Member, Name, Operation, Record, Refusal};
 use quorate_core::node::SyncStatus;
 use quorate_core::node::timed::RequestKind;
 use scopes::Scopes;
 use serde_json::json;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{Mutex, Notify, mpsc, oneshot, watch};
 
 /// The beginnings of the paths that concern only this host.
 const LOCAL: [&str; 4] =
@@ -49,10 +52,11 @@ const REGISTER_SERVICE: &str = "/v1/agent/service/register";
 const REGISTER_CHECK: &str = "/v1/agent/check/register";
 
 /// The endpoints about the agent itself. A GET needs `agent:read`, and any other method `agent:write`.
-static OWN: [(Method, &str, Own); 3] = [
+static OWN: [(Method, &str, Own); 4] = [
     (Method::GET, "/v1/agent/self", Own::Describe),
     (Method::GET, "/v1/agent/metrics", Own::Metrics),
     (Method::PUT, "/v1/agent/reload", Own::Reload),
+    (Method::PUT, "/v1/agent/leave", Own::Leave),
 ];
 
 #[derive(Clone, Copy)]
@@ -60,13 +64,34 @@ enum Own {
     Describe,
     Metrics,
     Reload,
+    Leave,
 }
 
 /// How long a client waits for its registration to reach the catalog. It is durable on this host in any case.
 const SYNC_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The registrations of all definition files, and where the outcome goes.
-pub(crate) type Declaration = (Vec<Operation>, oneshot::Sender<Result<(), Refusal>>);
+/// A request to the task that runs the agent.
+pub(crate) enum Control {
+    /// The registrations and the tokens of all definition files, and where the outcome goes.
+    Declare(Vec<Operation>, ServiceTokens, oneshot::Sender<Result<(), Refusal>>),
+    /// Precedes a registration of this service.
+    Token {
+        service: Name,
+        token: Name,
+    },
+    Leave,
+}
+
+/// The part of the configuration that a reload replaces.
+pub(crate) struct Reloadable {
+    pub(crate) directory: Directory,
+    pub(crate) token: Option<Name>,
+    /// The token of callers that send none.
+    pub(crate) default_token: Option<Name>,
+}
+
+/// Reads it from the disk.
+type Loader = Arc<dyn Fn() -> Result<Reloadable> + Send + Sync>;
 
 /// An agent's standing with the servers.
 #[derive(Clone, PartialEq)]
@@ -74,6 +99,8 @@ pub(crate) struct Standing {
     pub(crate) sync: SyncStatus,
     /// Why the last call has failed.
     pub(crate) failure: String,
+    /// Why the data directory takes no writes.
+    pub(crate) disk_failure: Option<String>,
     pub(crate) token: TokenStanding,
 }
 
@@ -99,6 +126,10 @@ impl Standing {
                 Some(refusal) => format!("the servers refuse this agent's --http-token-file: {refusal}"),
                 None => format!("no server takes this agent: {}", self.failure),
             }),
+            SyncStatus::Refused(refusal @ Refusal::Reserved(_)) => Some(format!(
+                "{}. That live node has this agent's name, or its data directory; waiting until it fails or leaves",
+                refusal::text(refusal)
+            )),
             SyncStatus::Refused(refusal) => Some(refusal::text(refusal)),
             _ => Some(format!("this agent's token lacks service:write for {}", self.token.blocked.as_ref()?)),
         }
@@ -108,7 +139,7 @@ impl Standing {
 /// The ways to the task that runs the host's agent.
 pub(crate) struct AgentChannels {
     pub(crate) requests: Handle,
-    pub(crate) declarations: mpsc::Sender<Declaration>,
+    pub(crate) control: mpsc::Sender<Control>,
     pub(crate) standing: watch::Receiver<Standing>,
 }
 
@@ -116,7 +147,13 @@ pub(crate) struct HostApi {
     api: Api,
     agent: AgentChannels,
     uplink: Arc<Uplink>,
-    config_dirs: Vec<PathBuf>,
+    /// Locked during a reload.
+    load: Mutex<Loader>,
+    /// The records with which the agent has started.
+    stored: Vec<Record>,
+    default_token: watch::Sender<Option<Name>>,
+    /// Signalled once a client has made the agent leave.
+    pub(crate) stop: Notify,
     scopes: Scopes,
 }
 
@@ -126,10 +163,20 @@ impl HostApi {
         member: Member,
         agent: AgentChannels,
         uplink: Arc<Uplink>,
-        config_dirs: Vec<PathBuf>,
+        load: Loader,
+        stored: Vec<Record>,
     ) -> HostApi {
         let api = Api::new(settings, member, agent.requests.clone());
-        HostApi { api, agent, uplink, config_dirs, scopes: Scopes::default() }
+        HostApi {
+            api,
+            agent,
+            uplink,
+            load: load.into(),
+            stored,
+            default_token: watch::Sender::new(None),
+            stop: Notify::new(),
+            scopes: Scopes::default(),
+        }
     }
 
     pub(crate) fn routes(self: Arc<Self>) -> Router {
@@ -145,13 +192,42 @@ impl HostApi {
             .with_state(self)
     }
 
-    /// Applies all definition files, or none.
     pub(crate) async fn reload(&self) -> Result<()> {
-        let files::Definitions { operations, references } = files::read(&self.config_dirs, &self.api).await?;
-        let (sender, outcome) = oneshot::channel();
-        self.agent.declarations.send((operations, sender)).await?;
+        let guard = self.load.lock().await;
+        let load = Arc::clone(&guard);
+        self.apply(tokio::task::spawn_blocking(move || load()).await??).await
+    }
 
-        outcome.await?.map_err(|refusal| files::explain(&refusal, &references))
+    /// Applies all definitions and tokens, or none.
+    pub(crate) async fn apply(&self, new: Reloadable) -> Result<()> {
+        ensure!(
+            new.token.is_some() == self.uplink.token().is_some(),
+            "adding or removing the agent's token needs a restart"
+        );
+
+        let files::Definitions { operations, tokens, references } =
+            files::read(new.directory, &self.stored, &self.api).await?;
+        let (sender, outcome) = oneshot::channel();
+        self.agent.control.send(Control::Declare(operations, tokens, sender)).await?;
+        outcome.await?.map_err(|refusal| files::explain(&refusal, &references))?;
+
+        self.uplink.set_token(new.token);
+        self.default_token.send_replace(new.default_token);
+        Ok(())
+    }
+
+    /// Removes this host from the catalog. The agent must stop afterwards.
+    pub(crate) async fn leave(&self) -> Result<()> {
+        self.agent.control.send(Control::Leave).await?;
+
+        let mut standing = self.agent.standing.clone();
+        let left = standing.wait_for(|standing| standing.sync == SyncStatus::Left);
+        ensure!(
+            matches!(tokio::time::timeout(SYNC_TIMEOUT, left).await, Ok(Ok(_))),
+            "no server has confirmed the leave. The agent stops; once its host has failed, run `consul force-leave`"
+        );
+        tracing::info!("left the catalog");
+        Ok(())
     }
 
     /// Waits until the catalog has this host's registrations, unless it cannot get them now.
@@ -162,7 +238,9 @@ impl HostApi {
     }
 
     async fn scope_of(&self, token: Option<&str>) -> Result<Arc<Scope>, Denial> {
-        let fallback = self.api.settings.access.scope_of(token);
+        let access =
+            self.uplink.token().map_or(Access::Open, |own| Access::Token(blake3::hash(own.as_bytes())));
+        let fallback = access.scope_of(token);
         let TokenStanding { is_unscoped, was_unscoped, .. } = self.agent.standing.borrow().token;
         if is_unscoped {
             return fallback;
@@ -179,7 +257,7 @@ impl HostApi {
         scope.is_ok_and(|scope| scope.digest() == call.scope.digest())
     }
 
-    /// Refuses a registration that the agent's own token cannot bring into the catalog.
+    /// Refuses a registration while the servers refuse the agent's token. If that cannot write the service, the caller's is kept for it.
     async fn check_own_token(&self, call: &Call) -> Result<(), Reply> {
         // A new agent has yet to learn whether the servers take it.
         if !self.agent.standing.borrow().token.was_accepted {
@@ -196,14 +274,22 @@ impl HostApi {
             return Ok(());
         }
 
-        let name = Input::body(&input::parse(&call.body)?).text("Name")?;
-        let scope = self.scope_of(self.uplink.token()).await;
-        match scope.and_then(|scope| scope.require(Resource::Service, &name, Level::Write)) {
-            Err(denial) if !name.is_empty() => {
-                Err(Reply::text(403, format!("{denial} (this agent's --http-token-file)")))
-            }
-            _ => Ok(()),
+        let service = Input::body(&input::parse(&call.body)?).text("Name")?;
+        let may_write = |scope: &Scope| scope.require(Resource::Service, &service, Level::Write).is_ok();
+        let own = self.scope_of(self.uplink.token().as_deref()).await;
+        // Without a server, the agent presumes that its own token has all rights.
+        let is_covered = standing.token.was_accepted && own.is_ok_and(|own| may_write(&own));
+
+        if !is_covered && call.token != self.uplink.token() && may_write(&call.scope) {
+            let token = call.token.clone().unwrap_or_default();
+            super::ensure(
+                service.len() + token.len() <= 512,
+                400,
+                "The name and the token exceed 512 bytes",
+            )?;
+            let _ = self.agent.control.send(Control::Token { service, token }).await;
         }
+        Ok(())
     }
 
     /// Answers a request about this host's instances and checks.
@@ -235,6 +321,12 @@ impl HostApi {
         match endpoint {
             Own::Describe => self.describe(call).await,
             Own::Metrics => self.metrics(call),
+            Own::Leave => {
+                // The agent stops even if the client does not wait.
+                let _stop = NotifyOnDrop(&self.stop);
+                self.leave().await.map_err(|error| Reply::text(500, format!("{error:#}")))?;
+                Ok(Reply::done())
+            }
             Own::Reload => {
                 self.reload().await.map_err(|error| Reply::text(500, format!("{error:#}")))?;
                 Ok(Reply::done())
@@ -245,8 +337,9 @@ impl HostApi {
     /// `None` unless a server answers within a second.
     async fn leader_addr(&self) -> Option<String> {
         let token = self.uplink.token().unwrap_or_default();
-        let request =
-            |_| Ok(Request::get("/v1/status/leader").header(TOKEN, token).body(bytes::Bytes::new())?);
+        let request = |_| {
+            Ok(Request::get("/v1/status/leader").header(TOKEN, token.as_str()).body(bytes::Bytes::new())?)
+        };
         let forward = Forward { request: &request, wait: Duration::ZERO, kind: RequestKind::Repeatable };
         let response =
             tokio::time::timeout(Duration::from_secs(1), self.uplink.forward(forward)).await.ok()?.ok()?;
@@ -296,11 +389,22 @@ impl HostApi {
     }
 }
 
+struct NotifyOnDrop<'n>(&'n Notify);
+
+impl Drop for NotifyOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.notify_one();
+    }
+}
+
 async fn serve(State(host): State<Arc<HostApi>>, request: Request) -> Result<Response, Reply> {
     let (head, mut body) = request.into_parts();
     let call = Call::parse(&head, &host.api.settings)?;
-    let scope = host.scope_of(call.token.as_deref()).await?;
+    let token = call.token.clone().or_else(|| host.default_token.borrow().clone());
+    let scope = call.or_public(host.scope_of(token.as_deref()).await)?;
+    // A browser is judged by the token that it has sent itself.
     let mut call = call.admit(&head, scope)?;
+    call.token = token;
     let _memory = super::read_body_in_time(&host.api, &mut body, &mut call).await?;
 
     let own = OWN.iter().find(|(method, path, _)| *method == call.method && *path == call.path);
@@ -318,7 +422,10 @@ async fn serve(State(host): State<Arc<HostApi>>, request: Request) -> Result<Res
 
     if head.method == Method::PUT {
         host.wait_for_sync().await;
-        if host.agent.standing.borrow().sync != SyncStatus::Current {
+        let standing = host.agent.standing.borrow();
+        if standing.disk_failure.is_some() {
+            reply = reply.with(REASON, "In effect, but not yet stored on this host: see /readyz");
+        } else if !matches!(standing.sync, SyncStatus::Current | SyncStatus::Left) {
             reply = reply.with(REASON, "Stored on this host, but not yet in the catalog: see /readyz");
         }
     }
@@ -334,6 +441,10 @@ async fn readiness(State(host): State<Arc<HostApi>>) -> Reply {
         None if standing.sync == SyncStatus::Pending => {
             Reply::text(503, "the catalog lacks this host's changes\n")
         }
+        None if let Some(cause) = &standing.disk_failure => Reply::text(
+            200,
+            format!("ready, but new registrations fail: cannot write to the data directory: {cause}\n"),
+        ),
         None => Reply::text(200, "ready\n"),
     }
 }

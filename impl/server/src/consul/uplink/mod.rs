@@ -5,10 +5,11 @@ mod pool;
 
 use crate::http::Remote;
 use anyhow::{Context, Result, anyhow, bail};
-use axum::http::{HeaderName, HeaderValue, Request, Response, StatusCode, header};
+use axum::http::{HeaderName, Request, Response, StatusCode, header};
 use bytes::Bytes;
 use flight::Flight;
 use pool::Pool;
+use quorate_core::catalog::Name;
 use quorate_core::node::timed::{Next, RequestKind, Route};
 use quorate_core::node::{CatalogReply, CatalogRequest};
 use std::ops::ControlFlow::{Break, Continue};
@@ -27,10 +28,13 @@ pub(crate) const BLOCKED: HeaderName = HeaderName::from_static("x-quorate-blocke
 
 pub(crate) struct Uplink {
     servers: Vec<Pool>,
-    token: Option<HeaderValue>,
+    token: watch::Sender<Option<Name>>,
     datacenter: String,
     route: watch::Sender<Route>,
 }
+
+/// The names of services, each with a token that may write it. They follow a request, where older servers ignore them.
+pub(crate) type ServiceTokens = Vec<(Name, Name)>;
 
 /// A server's answer to a request of the agent itself.
 pub(crate) struct Receipt {
@@ -65,7 +69,8 @@ pub(crate) struct Forward<'f> {
 
 impl Uplink {
     /// The servers get a random order, so that agents spread over them, also after a failure.
-    pub(crate) fn new(mut servers: Vec<Remote>, token: Option<HeaderValue>, datacenter: String) -> Uplink {
+    pub(crate) fn new(mut servers: Vec<Remote>, token: Option<Name>, datacenter: String) -> Uplink {
+        let token = watch::Sender::new(token);
         fastrand::shuffle(&mut servers);
         let route = watch::Sender::new(Route::new(servers.len()));
         let servers = servers.into_iter().map(Pool::new).collect();
@@ -73,8 +78,12 @@ impl Uplink {
     }
 
     /// The agent's own token.
-    pub(crate) fn token(&self) -> Option<&str> {
-        self.token.as_ref()?.to_str().ok()
+    pub(crate) fn token(&self) -> Option<Name> {
+        self.token.borrow().clone()
+    }
+
+    pub(crate) fn set_token(&self, token: Option<Name>) {
+        self.token.send_replace(token);
     }
 
     pub(crate) fn servers(&self) -> usize {
@@ -99,9 +108,14 @@ impl Uplink {
     }
 
     /// Sends a request of the agent itself to one server.
-    pub(crate) async fn call(&self, server: usize, request: &CatalogRequest) -> Result<Receipt> {
+    pub(crate) async fn call(
+        &self,
+        server: usize,
+        request: &CatalogRequest,
+        tokens: &ServiceTokens,
+    ) -> Result<Receipt> {
         let pool = &self.servers[server];
-        let request = with_host(self.encode(request)?, pool)?;
+        let request = with_host(self.encode(&(request, tokens))?, pool)?;
         let response = pool.send(pool.take().await?, request).await?;
         let reply = decode(&response).with_context(|| Answered {
             address: pool.remote.address().to_string(),
@@ -146,10 +160,10 @@ impl Uplink {
         }
     }
 
-    fn encode(&self, request: &CatalogRequest) -> Result<Request<Bytes>> {
+    fn encode(&self, request: &impl serde::Serialize) -> Result<Request<Bytes>> {
         let mut head = Request::put(format!("{PATH}?dc={}", self.datacenter));
-        if let Some(token) = &self.token {
-            head = head.header(TOKEN, token);
+        if let Some(token) = self.token() {
+            head = head.header(TOKEN, token.as_str());
         }
         Ok(head.body(postcard::to_stdvec(request)?.into())?)
     }

@@ -33,7 +33,7 @@ fn without_the_token_nothing_is_read_or_written() {
             "%6bv/k",
             "txn",
             "agent/self",
-            "status/leader",
+            "catalog/datacenters",
             "catalog/nodes",
             "session/create",
             "health/state/any",
