@@ -1,11 +1,11 @@
 //! Patroni elects a PostgreSQL primary through three servers, keeps it while their leader is killed, and then fails over:
-//! once as a client of ZooKeeper, and once as one of Consul.
+//! once as a client of ZooKeeper, and once as one of Consul. Then it switches over between two hosts with agents, and DNS follows.
 //!
 //! This is a program of its own, which only `cargo test --workspace --test patroni` builds. It needs Debian's `patroni`, `postgresql`,
-//! `python3-kazoo` and `python3-consul`. Everything listens on loopback, and lives in temporary directories.
+//! `bind9-dnsutils`, `python3-kazoo` and `python3-consul`. Everything listens on loopback, and lives in temporary directories.
 
 use quorate_server_fixtures::client::{Client, get};
-use quorate_server_fixtures::cluster::{Cluster, Port, http_get, wait_for, wait_until};
+use quorate_server_fixtures::cluster::{Cluster, Port, Server, http_get, wait_for, wait_until};
 use quorate_server_fixtures::rest::Rest;
 use quorate_wire::zookeeper::Operation;
 use rustix::process::{Pid, Signal, geteuid, kill_process, test_kill_process};
@@ -200,6 +200,65 @@ const CONSUL: Store = Store {
 
 fn main() {
     [ZOOKEEPER, CONSUL].iter().for_each(fail_over);
+    switch_over();
+}
+
+fn start_agent(cluster: &Cluster, id: u64) -> Server {
+    let mut agent = Server::new(id);
+    let line = format!(
+        "agent --servers {} --node-name host-{id} --http-addr {} --dns-addr 127.0.0.1:0",
+        cluster[0].http_addr(),
+        agent.http_addr()
+    );
+    agent.args = line.split(' ').map(str::to_owned).collect();
+    agent.start();
+    agent.wait_until_ready();
+    agent
+}
+
+/// The ports in the SRV records of a role.
+fn ports_of(agent: &Server, role: &str) -> Vec<u16> {
+    let line = format!("-r @127.0.0.1 -p {} +short {role}.test.service.consul SRV", agent.dns_addr().port());
+    let output = isolated("dig").args(line.split(' ')).output().expect("dig is installed");
+    String::from_utf8_lossy(&output.stdout)
+        .lines()
+        .filter_map(|line| line.split(' ').nth(2)?.parse().ok())
+        .collect()
+}
+
+fn switch_over() {
+    let cluster = Cluster::start(1);
+    let agents = [1, 2].map(|id| start_agent(&cluster, id));
+    let password = format!("{:032x}", fastrand::u128(..));
+    let mut databases = [("first", &agents[0]), ("second", &agents[1])].map(|(name, agent)| {
+        let settings = format!("consul: {{host: '{}', register_service: true}}", agent.http_addr());
+        Database::new(name, &password, &settings)
+    });
+    databases.iter_mut().for_each(Database::start);
+
+    let elected = wait_for("a primary", || databases.iter().position(|database| database.is("primary")));
+    databases.swap(0, elected);
+    let [old, new] = &databases;
+    let expect = |role, database: &Database| {
+        wait_until(&format!("DNS to name the {role}"), || {
+            ports_of(&agents[0], role) == [database.sql.addr().port()]
+        });
+    };
+    expect("primary", old);
+    expect("replica", new);
+    assert_eq!(
+        Rest::new(agents[0].http_addr()).get("catalog/service/test")[0]["ServiceEnableTagOverride"],
+        true
+    );
+
+    let mut command = isolated("patronictl");
+    command.args(["-c", "patroni.yml", "switchover", "--force", "--candidate", new.name]);
+    let output = command.current_dir(&old.dir).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+
+    expect("primary", new);
+    expect("replica", old);
+    println!("DNS names {} as the primary after a switchover", new.name);
 }
 
 fn fail_over(Store { settings, read }: &Store) {

@@ -7,7 +7,8 @@ use std::net::SocketAddr;
 use std::process::Command;
 
 pub(crate) struct Consul {
-    server: Server,
+    /// Its definition files are in `conf`.
+    pub(crate) server: Server,
     _gossip: Port,
 }
 
@@ -57,7 +58,8 @@ impl Consul {
         }
 
         server.write("consul.json", config.to_string());
-        server.add_args(&["agent", "-config-file", "consul.json"]);
+        server.write("conf/a.json", "{}");
+        server.add_args(&["agent", "-config-file", "consul.json", "-config-dir", "conf"]);
         server.spawn_with(program());
         wait_until("Consul to register its node", || {
             client

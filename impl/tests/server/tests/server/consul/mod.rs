@@ -2,7 +2,7 @@
 
 mod cases;
 mod checks;
-mod differential;
+pub(crate) mod differential;
 pub(crate) mod dns;
 mod guards;
 mod haproxy;

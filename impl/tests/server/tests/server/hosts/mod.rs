@@ -2,7 +2,11 @@
 
 mod availability;
 mod cases;
+mod consul_d;
+mod differential;
+mod disk;
 mod files;
+mod moves;
 mod outages;
 mod settings;
 

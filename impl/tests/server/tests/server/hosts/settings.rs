@@ -62,7 +62,6 @@ fn a_wrong_set_up_is_explained() {
     };
     assert_fails(run("--node-name host-1"), "another agent");
     first.stop();
-    assert_fails(run("--node-name other"), "belongs to the node host-1");
     assert_fails(run("--node-name host-1 --config-dir missing"), "cannot read missing");
     assert_fails(run("--advertise-addr 0.0.0.0"), "other hosts cannot connect");
     first.write("quorated-agent/agent.json", "{");

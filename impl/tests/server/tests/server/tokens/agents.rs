@@ -1,6 +1,6 @@
 //! The token of a host's agent, and those of its callers.
 
-use super::{REGISTER, WEB, assert_denied, begin_get, client, reload, start, start_agent, token};
+use super::{REGISTER, WEB, assert_denied, begin_get, client, reload, secret, start, start_agent, token};
 use crate::consul::dns::{dig, has_dig};
 use crate::hosts;
 use quorate_server_fixtures::cluster::{Cluster, wait_until};
@@ -36,7 +36,13 @@ fn an_agent_publishes_only_the_services_that_its_token_may_write() {
     let agent = start_agent(&cluster, "host");
     let mut root = client(agent.http_addr(), "root");
     agent.wait_until_ready();
-    assert_denied(&mut root, "PUT", REGISTER, json!({"Name": "db"}), "this agent's --http-token-file");
+    assert_denied(
+        &mut client(agent.http_addr(), "host"),
+        "PUT",
+        REGISTER,
+        json!({"Name": "db"}),
+        "lacks service:write",
+    );
 
     agent.write("conf/a.json", json!({"services": [{"name": "web"}, {"name": "db"}]}).to_string());
     root.put("agent/reload", "");
@@ -119,4 +125,74 @@ fn an_agent_resolves_only_what_both_its_token_and_the_section_dns_allow() {
     cluster.start_all();
     cluster[0].wait_for_log("--opt-in agent-dns");
     expect([true, true, false]);
+}
+
+#[test]
+fn a_service_is_published_with_its_own_token_for_as_long_as_that_may_write_it() {
+    let lasting = token("host", "node.host-1 = 'write'") + &token("db", "service_prefix.d = 'write'");
+    let cluster = start(&(token("web", "service.web = 'write'") + &lasting), "");
+    let mut agent = start_agent(&cluster, "host");
+    let mut root = client(cluster[0].http_addr(), "root");
+    let mut web = client(agent.http_addr(), "web");
+    web.put(REGISTER, json!({"Name": "web"}));
+    assert_denied(
+        &mut client(agent.http_addr(), "db"),
+        "PUT",
+        REGISTER,
+        json!({"Name": "web"}),
+        "lacks service:write",
+    );
+
+    // A token counts only for its own service.
+    let services = json!([{"name": "db", "token": secret("db")}, {"name": "dns"}, {"name": "other", "token": secret("db")}]);
+    agent.write("conf/a.json", json!({"services": services}).to_string());
+    agent.kill();
+    agent.start();
+    agent.wait_until_unready_with(r#"lacks service:write for "dns", "other""#);
+    assert_eq!(root.get("catalog/services"), json!({"consul": [], "db": [], "web": []}));
+
+    reload(&cluster[0], &(token("new", "service.web = 'write'") + &lasting));
+    wait_until("the revocation", || root.get("catalog/services")["web"].is_null());
+    let mut new = client(agent.http_addr(), "new");
+    new.put(REGISTER, json!({"Name": "web"}));
+    wait_until("the new token", || root.get("catalog/services")["web"].is_array());
+
+    new.put("agent/service/deregister/web", "");
+    let stored = || std::fs::read_to_string(agent.dir().join("quorated-agent/agent.json")).unwrap();
+    wait_until("the token to leave the disk", || !stored().contains(super::SECRET));
+    assert!(!(agent.log() + &cluster[0].log()).contains(super::SECRET));
+}
+
+#[test]
+fn a_reload_replaces_the_agents_token_and_the_default_one() {
+    let cluster = start(&(token("host", HOST) + &token("web", WEB)), "");
+    let agent = start_agent(&cluster, "expired");
+    agent.wait_until_unready_with("ACL not found");
+
+    agent.write("token", secret("host"));
+    agent.write("conf/acl.json", json!({"acl": {"tokens": {"default": secret("web")}}}).to_string());
+    agent.signal("HUP");
+    agent.wait_until_ready();
+
+    agent.write("token", "");
+    agent.signal("HUP");
+    agent.wait_for_log("stay as they were");
+
+    let mut anonymous = Rest::new(agent.http_addr());
+    anonymous.put("kv/web/k", "");
+    assert_denied(&mut anonymous, "PUT", "kv/other", "", "lacks key:write");
+    anonymous.headers = "Origin: http://other.example\r\n".to_owned();
+    assert_denied(&mut anonymous, "PUT", "kv/web/k", "", "another origin");
+}
+
+#[test]
+fn the_names_of_services_need_no_right_to_nodes_unless_they_are_selected_by_nodes() {
+    let cluster = start(&token("names", "service_prefix.c = 'read'"), "");
+    client(cluster[0].http_addr(), "root").put(REGISTER, json!({"Name": "web"}));
+
+    let mut names = client(cluster[0].http_addr(), "names");
+    assert_eq!(names.get("catalog/services"), json!({"consul": []}));
+    for selection in ["node-meta=consul-network-segment:", "filter=Node!=x"] {
+        assert_eq!(names.get(&format!("catalog/services?{selection}")), json!({}));
+    }
 }

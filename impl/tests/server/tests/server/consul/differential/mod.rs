@@ -132,7 +132,7 @@ fn normalize(path: &str, field: &str, value: &mut Value) {
 }
 
 /// The first place where two values differ.
-fn difference(ours: &Value, theirs: &Value) -> Option<String> {
+pub(crate) fn difference(ours: &Value, theirs: &Value) -> Option<String> {
     match (ours, theirs) {
         (Value::Object(a), Value::Object(b)) if a.keys().eq(b.keys()) => {
             a.iter().find_map(|(name, value)| Some(format!(".{name}{}", difference(value, &b[name])?)))

@@ -1,0 +1,121 @@
+//! The same random definition files, reloads and registrations go to our agent and to Consul's. Both must accept the same ones, and
+//! then have the same instances and checks, locally and in the catalog.
+
+mod draw;
+mod syntax;
+
+use super::start_agent;
+use crate::consul::differential::difference;
+use crate::environment::{is_full_tier, seeded};
+use crate::reference::{self, Consul};
+use draw::{Draw, Step};
+use quorate_server_fixtures::cluster::{Cluster, Server, wait_for};
+use quorate_server_fixtures::rest::Rest;
+use quorate_skip::require;
+use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
+
+const SERVICE: &str = "Service Tags Meta Port Address TaggedAddresses Weights EnableTagOverride";
+const CHECK: &str = "Name Notes ServiceID ServiceName Type Status";
+
+struct Side<'s> {
+    process: &'s Server,
+    client: Rest,
+    node: &'static str,
+}
+
+/// These fields of each row of a list or a map, by id. Empty ones are left out.
+fn table(rows: &Value, id: &str, fields: &str) -> Value {
+    let rows =
+        rows.as_array().into_iter().flatten().chain(rows.as_object().into_iter().flat_map(Map::values));
+    let mut table = json!({});
+    for row in rows.filter(|row| row[id] != "consul" && row[id] != "serfHealth") {
+        let is_set = |field: &&str| ![json!(null), json!([]), json!({})].contains(&row[field]);
+        table[row[id].as_str().unwrap()] =
+            fields.split(' ').filter(is_set).map(|field| (field, row[field].clone())).collect();
+    }
+    table
+}
+
+impl Side<'_> {
+    /// Returns the reason if the step is refused.
+    fn take(&mut self, step: &Step) -> Option<String> {
+        for (name, text) in &step.files {
+            self.process.write(&format!("conf/{name}"), text);
+        }
+        let response = self.client.call("PUT", &step.path, &step.body);
+        (response.status != 200).then_some(response.body)
+    }
+
+    /// What the agent has, once the catalog has the same.
+    fn state(&mut self) -> Value {
+        let Side { client, node, .. } = self;
+        wait_for(&format!("the catalog to follow {node}"), || {
+            let services = table(&client.get("agent/services"), "ID", SERVICE);
+            let checks = table(&client.get("agent/checks"), "CheckID", CHECK);
+
+            let is_synced = services
+                == table(&client.get(&format!("catalog/node/{node}"))["Services"], "ID", SERVICE)
+                && checks == table(&client.get(&format!("health/node/{node}")), "CheckID", CHECK);
+            // Consul may take minutes after a reload.
+            (is_synced || *node == "server-1").then(|| json!({"services": services, "checks": checks}))
+        })
+    }
+
+    fn reset(&mut self) {
+        assert_eq!(self.take(&Step::reload([String::new(), String::new()])), None);
+        for kind in ["check", "service"] {
+            for id in self.client.get(&format!("agent/{kind}s")).as_object().unwrap().keys() {
+                self.client.put(&format!("agent/{kind}/deregister/{id}"), "");
+            }
+        }
+    }
+}
+
+#[test]
+fn random_definitions_have_the_effect_that_they_have_in_consul() {
+    if !require(reference::version().is_some_and(|version| version.starts_with("1.7.")), "consul 1.7") {
+        return;
+    }
+    let (consul, theirs) = Consul::start();
+    let cluster = Cluster::start(1);
+    let (agent, ours) = start_agent(&cluster, 1, "--log-level error --host-timeout-ms 60000");
+    let mut sides = [
+        Side { process: &agent, client: ours, node: "host-1" },
+        Side { process: &consul.server, client: theirs, node: "server-1" },
+    ];
+
+    let mut draw = Draw(seeded());
+    let mut counts = BTreeMap::new();
+    let mut differences = Vec::new();
+    for _ in 0..if is_full_tier() { 200 } else { 40 } {
+        let mut history = String::new();
+        for _ in 0..6 {
+            let step = draw.step();
+            history += &format!("{step}\n");
+            let refusals = sides.each_mut().map(|side| side.take(&step));
+            let is_accepted = refusals[1].is_none();
+            *counts
+                .entry((if step.files.is_empty() { "call" } else { "reload" }, is_accepted))
+                .or_insert(0) += 1;
+
+            let found = if refusals[0].is_none() == is_accepted {
+                let [ours, theirs] = sides.each_mut().map(Side::state);
+                difference(&ours, &theirs)
+            } else {
+                Some(format!("refusals: {refusals:?}"))
+            };
+            if let Some(found) = found {
+                differences.push(format!("{history}=> {found}\n"));
+                break;
+            }
+        }
+        for side in &mut sides {
+            side.reset();
+        }
+    }
+
+    println!("steps by kind and acceptance: {counts:?}");
+    assert!(differences.is_empty(), "{}", differences.join("\n"));
+    assert_eq!(counts.len(), 4);
+}
