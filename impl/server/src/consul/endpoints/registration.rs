@@ -97,6 +97,8 @@ pub(super) async fn check(api: &Api, call: &Call) -> Answer {
     let name = input.text("Name")?;
     ensure(!name.is_empty(), 400, "Missing check name")?;
     definitions::deny_unsupported_check(input)?;
+    // With a misspelt `ServiceID`, the check would hide every instance of the node.
+    input.deny_unknown_fields(&format!("{CHECK_FIELDS} ID ServiceID Token"))?;
 
     let id = input.text_or("ID", &name)?;
     let mut check = runnable_check(call, input, &id, &input.text("ServiceID")?, "Bad check status")?;

@@ -1,9 +1,7 @@
 //! Turns a definition in a file into the body of its endpoint. Consul reads the two by slightly different rules.
 
 use super::hcl::into_items;
-use crate::consul::definitions::CHECK_FIELDS;
-use crate::consul::input::{Input, is_named};
-use anyhow::{Result, bail};
+use crate::consul::input::is_named;
 use serde_json::{Map, Value};
 
 /// The fields with a service's checks, in the order in which Consul numbers them; and in that of releases up to 0.1.3.
@@ -84,15 +82,4 @@ pub(super) fn check_body(definition: Value) -> (Value, bool) {
     let has_name = name.is_some();
     body.insert("Name".to_owned(), name.or(id).into());
     (body.into(), has_name)
-}
-
-/// The endpoint ignores unknown fields. In a file, a misspelt `service_id` would make a check hide every instance of the node.
-pub(super) fn deny_unknown_check_fields(body: &Value) -> Result<()> {
-    let known = CHECK_FIELDS.split(' ').chain(["ID", "ServiceID", "Token"]);
-    for (key, value) in body.as_object().into_iter().flatten() {
-        if !Input::body(value).is_empty() && !known.clone().any(|name| is_named(key, name)) {
-            bail!("a check has no field {key:?}");
-        }
-    }
-    Ok(())
 }

@@ -127,7 +127,6 @@ fn resemblance(operations: &[Operation], stored: &[Record]) -> usize {
 async fn check(definition: Value, api: &Api) -> Result<Vec<Operation>> {
     let (body, has_name) = dialect::check_body(definition);
     let mut operations = dry_run(api, REGISTER_CHECK, &body).await?;
-    dialect::deny_unknown_check_fields(&body)?;
 
     if !has_name && let [Operation::Define(check)] = &mut operations[..] {
         Arc::make_mut(check).name = Name::default();

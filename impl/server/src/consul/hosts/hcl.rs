@@ -156,7 +156,7 @@ impl<'t> Parser<'t> {
             Ok(self.string()?.into())
         } else {
             let word = self.word("a value")?;
-            word.parse().ok().with_context(|| format!("expected a value, got {word}; a string needs quotes"))
+            literal(word).with_context(|| format!("expected a value, got {word}; a string needs quotes"))
         }
     }
 
@@ -189,6 +189,15 @@ impl<'t> Parser<'t> {
         }
         bail!("expected {marker}, got the end of the file")
     }
+}
+
+/// A number or a boolean. As in C, an integer may be hexadecimal or octal.
+fn literal(word: &str) -> Option<Value> {
+    word.parse().ok().or_else(|| {
+        let digits = word.strip_prefix('0')?;
+        let (digits, radix) = digits.strip_prefix(['x', 'X']).map_or((digits, 8), |hex| (hex, 16));
+        u64::from_str_radix(digits, radix).ok().map(Value::from)
+    })
 }
 
 /// The items of a list. Any other value is one item.

@@ -2,7 +2,7 @@
 
 use crate::catalog::{
     self, Catalog, Check, Member, Name, Operation, Outcome, Record, Refusal, SERVER_CHECK, Service, Status,
-    Transaction,
+    Target, Transaction,
 };
 use crate::node::agent::Agent;
 use crate::node::agent::host::Host;
@@ -13,7 +13,7 @@ use crate::node::{Config, Node, State};
 use crate::paxos::Ballot;
 use quorate_machine::{Effects, NodeId};
 use smol_str::StrExt;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The most instances and checks of a host, and the size at which it takes no more. Its inventory is one entry of the log.
@@ -29,6 +29,8 @@ pub(super) struct Local {
     index: u64,
     proposer: Proposer,
     heartbeats: Heartbeats,
+    /// The instances and checks whose last registration came from a file.
+    pub(super) declared: BTreeSet<Target>,
     /// The instances with `tag_override` whose own tags have yet to replace the cluster's, by their ids in lower case. Each has the
     /// index of its registration.
     pub(super) retagged: BTreeMap<Name, u64>,
@@ -49,6 +51,7 @@ impl Local {
             index: index.max(1),
             proposer: Proposer::new(ProposerId { node: NodeId(0), disk: 0, start: 0 }),
             heartbeats: Heartbeats::always_ready(),
+            declared: BTreeSet::new(),
             retagged: BTreeMap::new(),
             last_retagged: 0,
             effects: Effects::default(),
@@ -76,6 +79,9 @@ impl Local {
         while let Some((connection, transaction)) = self.proposer.take_transaction() {
             let outcome = self.execute(&transaction);
             if outcome.is_ok() {
+                for target in targets(&transaction.operations) {
+                    self.declared.remove(&target);
+                }
                 self.retag(overridable(&transaction.operations).map(|service| &service.id));
             }
             self.with_host(|agent, host| agent.report_outcome(connection, Some(outcome), host));
@@ -133,6 +139,15 @@ impl Local {
 pub(super) fn overridable(operations: &[Operation]) -> impl Iterator<Item = &Arc<Service>> {
     operations.iter().filter_map(|operation| match operation {
         Operation::Put(Record::Service(service), _) if service.tag_override => Some(service),
+        _ => None,
+    })
+}
+
+/// What these operations register.
+pub(super) fn targets(operations: &[Operation]) -> impl Iterator<Item = Target> {
+    operations.iter().filter_map(|operation| match operation {
+        Operation::Put(record, _) => Some(record.target()),
+        Operation::Define(check) => Some(Target::Check(check.node.clone(), check.id.clone())),
         _ => None,
     })
 }

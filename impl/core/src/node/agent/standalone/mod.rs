@@ -15,7 +15,7 @@ use crate::catalog::{
 };
 use crate::node::catalog_message::{CatalogReply, CatalogRequest, Consistency, Probe};
 use crate::node::{Message, Notice};
-use local::{Local, overridable};
+use local::{Local, overridable, targets};
 use quorate_machine::{Connection, Effect};
 use serde::{Deserialize, Serialize};
 use smol_str::StrExt;
@@ -141,7 +141,6 @@ pub struct HostAgent {
     local: Local,
     uplink: Uplink,
     timeout_ms: u64,
-    declared: BTreeSet<Target>,
     /// The checks whose results are from before a restart or a pause, by their ids in lower case.
     unconfirmed: BTreeSet<Name>,
     /// The host's stamp in the cluster; `None` until a heartbeat has brought it.
@@ -181,13 +180,13 @@ impl HostAgent {
         let operations: Vec<Operation> = stored.records.into_iter().map(restore).collect();
         let mut local = Local::new(&config.node, config.tick_ms, config.first_index);
         local.execute_without_limit(&operations.into()).map_err(first_refusal)?;
+        local.declared = stored.declared;
         local.retag(&stored.retagged);
 
         let mut agent = HostAgent {
             local,
             uplink: Uplink::new(config.servers, config.tick_ms, config.timeout_ms),
             timeout_ms: config.timeout_ms,
-            declared: stored.declared,
             unconfirmed: BTreeSet::new(),
             stamp: None,
             stored: None,
@@ -228,7 +227,11 @@ impl HostAgent {
         let keeps_status = self.keeps_status(&request);
         let version = self.version();
         let deferred = self.deferral().unwrap_or(Deferred { first: version, last: version, age_ms: 0 });
+        let declared = self.local.declared.len();
         self.local.run(|agent, host| agent.call(connection, request, host));
+        if self.local.declared.len() != declared {
+            self.stored = None;
+        }
 
         if keeps_status && self.version() != version {
             self.deferred = Some(Deferred { last: self.version(), ..deferred });
@@ -250,7 +253,7 @@ impl HostAgent {
     pub fn registrations(&self) -> Registrations {
         Registrations {
             records: self.records(),
-            declared: self.declared.clone(),
+            declared: self.local.declared.clone(),
             retagged: self.local.retagged.keys().cloned().collect(),
         }
     }
@@ -282,12 +285,7 @@ impl HostAgent {
     /// # Errors
     /// If any is refused. Nothing has changed then.
     pub fn declare(&mut self, registrations: Vec<Operation>) -> Result<(), Refusal> {
-        let target = |operation: &Operation| match operation {
-            Operation::Put(record, _) => Some(record.target()),
-            Operation::Define(check) => Some(Target::Check(check.node.clone(), check.id.clone())),
-            _ => None,
-        };
-        let declared: BTreeSet<Target> = registrations.iter().filter_map(target).collect();
+        let declared: BTreeSet<Target> = targets(&registrations).collect();
 
         // A file that is only read again must not undo a change of the tags in the cluster.
         let has_new_tags = |new: &&Arc<Service>| {
@@ -296,13 +294,14 @@ impl HostAgent {
         let retagged: Vec<Name> =
             overridable(&registrations).filter(has_new_tags).map(|new| new.id.clone()).collect();
 
-        let removals = self.declared.difference(&declared).map(|gone| Operation::Delete(gone.clone(), None));
+        let removals =
+            self.local.declared.difference(&declared).map(|gone| Operation::Delete(gone.clone(), None));
         let operations: Vec<Operation> = removals.chain(registrations).collect();
         self.local.execute(&operations.into()).map_err(first_refusal)?;
 
         self.local.retag(&retagged);
         self.has_new_expiries = true;
-        self.declared = declared;
+        self.local.declared = declared;
         self.stored = None;
         Ok(())
     }

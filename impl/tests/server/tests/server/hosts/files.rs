@@ -63,7 +63,7 @@ fn definition_files_are_applied_and_reloaded_as_a_whole() {
         ("service { name = \"x }", "not closed"),
         (&format!("service = {}", "[".repeat(10_000)), "nested"),
         ("servise = [\"x\"]", "got \"servise\""),
-        ("check { name = \"c\" ttl = \"1s\" service = \"web\" }", "no field \"service\""),
+        ("check { name = \"c\" ttl = \"1s\" service = \"web\" }", "unknown field \"service\""),
         ("service { name \"x\" }", "expected = before a value"),
         ("service { name = \"x\" prot = 1 }", "prot"),
         ("service { name = \"Web\" }", "defined twice"),
@@ -155,4 +155,18 @@ fn a_tagged_address_a_url_with_a_space_and_wrapped_base64_work() {
             assert_eq!(dig(&agent, &format!("+short {name}.consul AAAA")), [address]);
         }
     }
+}
+
+#[test]
+fn a_registration_through_the_api_outlives_its_file() {
+    let cluster = Cluster::start(1);
+    let (mut agent, mut client) = start_agent(&cluster, 1, "");
+    agent.write("conf/a.hcl", r#"services = [{ name = "db" }, { name = "web", port = 0x50 }]"#);
+    client.put("agent/reload", "");
+    client.put(REGISTER, json!({"Name": "web", "Port": 80}));
+
+    agent.kill();
+    agent.write("conf/a.hcl", "");
+    agent.start();
+    assert_eq!(ids(&mut client, "agent/services"), ["web"]);
 }

@@ -2,10 +2,12 @@
 
 mod flock;
 
-use quorate_server_fixtures::client::{Client, EPHEMERAL_SEQUENTIAL, PERSISTENT, children, create, delete};
+use quorate_server_fixtures::client::{Client, PERSISTENT, children, create, delete};
 use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
 use quorate_server_fixtures::network::{Cut, Network};
 use quorate_server_fixtures::proxy::wait_past;
+
+const EPHEMERAL_SEQUENTIAL: i32 = 3;
 
 fn lock(server: &Server, flags: &str, script: &str) -> Server {
     let mut process = Server::new(0);

@@ -58,7 +58,7 @@ impl Draw {
             3,
             json!({
                 id_field: [id],
-                "name|Name": [id],
+                "name": [id],
                 "notes": ["", "é \"x\""],
                 "status": ["passing", "warning", "critical", ""],
             }),
@@ -67,8 +67,8 @@ impl Draw {
             &mut check,
             8,
             json!({
-                "deregister_critical_service_after|DeregisterCriticalServiceAfter": ["1h"],
-                "tls_skip_verify|TLSSkipVerify": [true, false],
+                "deregister_critical_service_after": ["1h"],
+                "tls_skip_verify": [true, false],
                 "header": [{"a": ["1", "2"]}],
                 "timeout": ["1s"],
             }),
@@ -79,17 +79,24 @@ impl Draw {
 
     fn service(&mut self, id: &str, is_file: bool) -> Value {
         let mut service = json!({self.word("name|Name|NAME"): id});
-        self.add(&mut service, 3, json!({
-            "id|ID": [id, ""],
-            "port|Port": [0, 80, 65535],
-            "address": ["", "192.0.2.1", "2001:db8::1", "db.example"],
-            "tags|Tags": [[], ["primary"], ["replica", "a=b", "replica"]],
-            "meta": [{}, {"Key": "x", "snake_case": ""}],
-            "enable_tag_override|EnableTagOverride|enableTagOverride": [true, true, false],
-            "weights": [{"passing": 10}, {"Passing": 3, "Warning": 0}, {"passing": 2, "warning": 5}],
-            "tagged_addresses": [{"wan": {"address": "192.0.2.2", "port": 1}, "lan_ipv4": {"address": "192.0.2.3"}}],
-        }));
-        self.add(&mut service, 20, json!({"prot": [1], "tags": ["one"]}));
+        self.add(
+            &mut service,
+            3,
+            json!({
+                "id|ID": [id, ""],
+                "port|Port": [0, 80, 65535],
+                "address": ["", "192.0.2.1", "2001:db8::1", "db.example"],
+                "tags|Tags": [[], ["primary"], ["replica", "a=b", "replica"]],
+                "meta": [{}, {"Key": "x", "snake_case": ""}],
+                "enable_tag_override": [true, true, false],
+                "weights": [{"passing": 10}, {"Passing": 3, "Warning": 0}, {"passing": 2, "warning": 5}],
+                "tagged_addresses": [
+                    {"wan": {"address": "192.0.2.2", "port": 1}, "lan_ipv4": {"address": "192.0.2.3"}},
+                    {"lan_ipv6": {"address": "2001:db8::2"}},
+                ],
+            }),
+        );
+        self.add(&mut service, 40, json!({"prot": [1], "socket": ["one"]}));
         if is_file {
             self.add(&mut service, 8, json!({"weights": [{}, {"warning": 2}, [{"passing": 4}]], "meta": [[{"a": "b"}]], "token": ["x"]}));
         }
@@ -109,7 +116,7 @@ impl Draw {
         let id = format!("check-{service}");
         let mut check = self.check("id", &id);
         check[self.word("id|name|name")] = id.into();
-        self.add(&mut check, 2, json!({"service_id|ServiceID|serviceId": [service]}));
+        self.add(&mut check, 2, json!({"service_id": [service]}));
         check
     }
 
@@ -144,6 +151,20 @@ impl Draw {
             10 => (format!("service/maintenance/{id}?enable=true"), Value::Null),
             _ => (format!("service/deregister/{id}"), Value::Null),
         };
-        Step { files: Vec::new(), path: format!("agent/{path}"), body: body.to_string() }
+
+        // Consul takes camel case in all bodies, but not everywhere in files.
+        let mut body = body.to_string();
+        for key in [
+            "deregister_critical_service_after",
+            "tls_skip_verify",
+            "service_id",
+            "enable_tag_override",
+            "tagged_addresses",
+        ] {
+            if self.one_in(2) {
+                body = body.replace(key, &key.replace('_', ""));
+            }
+        }
+        Step { files: Vec::new(), path: format!("agent/{path}"), body }
     }
 }

@@ -14,7 +14,8 @@ pub(super) fn hcl(rng: &mut Rng, object: &Value) -> String {
                     text += &format!("{name} {}\n", literal(rng, item));
                 }
             }
-            Value::Object(fields) if key == "tagged_addresses" && rng.bool() => {
+            // A second label makes Consul panic.
+            Value::Object(fields) if key == "tagged_addresses" && fields.len() == 1 && rng.bool() => {
                 for (label, item) in fields {
                     let label = if rng.bool() { format!("{label:?}") } else { label.clone() };
                     text += &format!("{name} {label} {}\n", literal(rng, item));
