@@ -45,6 +45,9 @@ const NETWORK_TIMEOUT: Duration = Duration::from_secs(60);
 pub(crate) async fn run(given: HostFlags) -> Result<()> {
     let (flags, loaded) = given.load()?;
     let names = flags.remotes()?;
+    let listed: Vec<String> = names.iter().map(|name| name.address().to_string()).collect();
+    info!("the servers are {}", listed.join(", "));
+
     let advertised = match &flags.advertise_addr {
         Some(address) => address.clone(),
         None if flags.check => own_address(&names)?,
@@ -143,10 +146,12 @@ pub(crate) async fn run(given: HostFlags) -> Result<()> {
         () = api.stop.notified() => {
             // The request has already waited for this, unless its client has hung up.
             api.leave().await?;
+            info!("left the catalog");
         }
         _ = terminate.recv() => {
             if flags.leave_on_terminate {
                 api.leave().await?;
+                info!("left the catalog");
             }
         }
         _ = interrupt.recv() => {}
@@ -206,9 +211,8 @@ fn own_address(servers: &[Remote]) -> Result<String> {
 
 async fn reload_on(mut hangup: Signal, api: Arc<HostApi>) {
     while hangup.recv().await.is_some() {
-        match api.reload().await {
-            Ok(()) => info!("reloaded the definition files and the tokens; other settings need a restart"),
-            Err(error) => error!("the definitions and the tokens stay as they were: {error:#}"),
+        if let Err(error) = api.reload().await {
+            error!("the definitions and the tokens stay as they were: {error:#}");
         }
     }
 }

@@ -15,6 +15,8 @@ use std::time::Duration;
 use tracing::info;
 use tracing::subscriber::{NoSubscriber, with_default};
 
+const FULL_DISK_RETRY: Duration = Duration::from_secs(2);
+
 /// Reads the configuration. An empty server that would refuse it first asks the members whether their cluster is exempt.
 pub(crate) async fn load(command_line: CommandLine) -> Result<Config> {
     let refusal = match Config::load(command_line.clone()) {
@@ -35,8 +37,6 @@ pub(crate) async fn load(command_line: CommandLine) -> Result<Config> {
     }
     Err(refusal)
 }
-
-const FULL_DISK_RETRY: Duration = Duration::from_secs(2);
 
 /// Opens the ports. While a name does not lead to this machine yet, those for HTTP answer if they can.
 pub(super) async fn listen(config: &Config) -> Result<Listeners> {

@@ -127,7 +127,7 @@ impl Standing {
                 None => format!("no server takes this agent: {}", self.failure),
             }),
             SyncStatus::Refused(refusal @ Refusal::Reserved(_)) => Some(format!(
-                "{}. That live node has this agent's name, or its data directory; waiting until it fails or leaves",
+                "{}. After a renaming, this ends with the old node's timeout. Otherwise a live node has this agent's name, or a copy of its data directory",
                 refusal::text(refusal)
             )),
             SyncStatus::Refused(refusal) => Some(refusal::text(refusal)),
@@ -195,7 +195,9 @@ impl HostApi {
     pub(crate) async fn reload(&self) -> Result<()> {
         let guard = self.load.lock().await;
         let load = Arc::clone(&guard);
-        self.apply(tokio::task::spawn_blocking(move || load()).await??).await
+        self.apply(tokio::task::spawn_blocking(move || load()).await??).await?;
+        tracing::info!("reloaded the definition files and the tokens; other settings need a restart");
+        Ok(())
     }
 
     /// Applies all definitions and tokens, or none.
@@ -226,7 +228,6 @@ impl HostApi {
             matches!(tokio::time::timeout(SYNC_TIMEOUT, left).await, Ok(Ok(_))),
             "no server has confirmed the leave. The agent stops; once its host has failed, run `consul force-leave`"
         );
-        tracing::info!("left the catalog");
         Ok(())
     }
 

@@ -63,6 +63,8 @@ fn an_agent_that_must_verify_its_servers_sends_nothing_in_plain_text() {
 fn settings_that_cannot_be_honoured_are_refused() {
     for (line, reason) in [
         ("", "the configuration is valid"),
+        ("", "the servers are 127.0.0.1:8500"),
+        ("verify_outgoing = true", "the servers are 127.0.0.1:8501"),
         (r#"acl { enabled = false, default_policy = "deny" }"#, "the configuration is valid"),
         (r#"acl { enabled = true, default_policy = "deny" }"#, "has no token"),
         (r#"acl { tokens { agent = "hunter2" } }"#, "at least 16"),
@@ -82,7 +84,11 @@ fn settings_that_cannot_be_honoured_are_refused() {
             "--check --node-name a",
         );
         agent.spawn();
-        assert_eq!(agent.wait_for_exit().success(), reason.ends_with("valid"), "{line}");
+        assert_eq!(
+            agent.wait_for_exit().success(),
+            reason.ends_with("valid") || reason.starts_with("the servers"),
+            "{line}"
+        );
         assert!(agent.log().contains(reason) && !agent.log().contains("hunter2"), "{line}");
     }
 }
