@@ -38,7 +38,7 @@ pub(crate) struct InFlightRequest<S: Service<R>, C, R, E> {
     /// The request for the next attempt, and the copy from which later ones are made.
     request: Option<R>,
     spare: Option<R>,
-    upload: Option<Upload>,
+    pub(crate) upload: Option<Upload>,
     /// The start of the total timeout.
     began: Instant,
     /// The first attempt starts at once, so that the balancer's next `poll_ready` counts it.
@@ -51,8 +51,8 @@ pub(crate) struct Served<T> {
     pub(crate) response: T,
     /// Counts towards the host's load until it is dropped.
     pub(crate) lease: Option<Lease>,
-    /// Whether the attempt has succeeded so far. The caller reports that, because the body may still say otherwise.
-    pub(crate) is_success: bool,
+    /// The ending of an answer. The caller reports it, because the body may still say otherwise.
+    pub(crate) unreported: Option<Ending>,
 }
 
 /// Why an attempt has no result.
@@ -65,6 +65,28 @@ enum Interruption {
     #[error("no response, and the health check timed out")]
     Hung,
 }
+
+/// The result of an attempt, and what it means.
+struct Ended<T, E> {
+    outcome: Result<Result<T, E>, Interruption>,
+    ending: Ending,
+}
+
+impl<T, E> Ended<T, E> {
+    /// Whether the client gets this result, even if another attempt is still running.
+    fn is_final(&self) -> bool {
+        self.ending.is_answer() || self.ending == Ending::InternalError
+    }
+}
+
+/// What ends the wait for a single attempt.
+enum Waited<S: Service<R>, R> {
+    Over(Result<Result<S::Response, S::Error>, Interruption>),
+    Copied(Box<Started<S, R>>),
+}
+
+/// Gives the cause of a failure, for `on_failure` and the host's status.
+type Describe<T, E> = fn(Result<&T, &E>) -> String;
 
 fn ms(count: u32) -> Duration {
     Duration::from_millis(count.into())
@@ -87,6 +109,15 @@ impl<S: Service<R>, C, R, E> InFlightRequest<S, C, R, E> {
 
     fn total_deadline(&self) -> Option<Instant> {
         (self.config.total_ms > 0).then(|| self.began + ms(self.config.total_ms))
+    }
+
+    /// The first timeout of an attempt that has been waiting since then.
+    fn deadline(&self, since: Instant) -> (Instant, Interruption) {
+        let attempt_deadline = since + ms(self.config.try_ms);
+        match self.total_deadline() {
+            Some(total) if total <= attempt_deadline => (total, Interruption::TotalTimeout),
+            _ => (attempt_deadline, Interruption::AttemptTimeout),
+        }
     }
 }
 
@@ -147,11 +178,10 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> InFlightRequest<S, C, 
         }
     }
 
-    /// Tries one host after another until the request is answered or may not be retried. `describe` gives the cause
-    /// of a failure, for `on_failure` and the host's status.
+    /// Tries one host after another until the request is answered or may not be retried.
     pub(crate) async fn run(
         &mut self,
-        describe: fn(Result<&S::Response, &E>) -> String,
+        describe: Describe<S::Response, E>,
         on_failure: &mut impl FnMut(FailedAttempt),
     ) -> Result<Served<S::Response>, Error<E>> {
         // The result of the last attempt, unless that timed out.
@@ -173,45 +203,133 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> InFlightRequest<S, C, 
             // The previous response may hold a connection, and is no longer needed.
             drop(last_result.take());
             let began = lease.began;
+            let mut newest_host = lease.assignment.host();
             self.running = Some(lease);
 
-            let is_sent = call.is_ok();
-            let outcome = match call {
-                Ok(call) => self.wait(pin!(call), began, hung).await,
-                Err(not_ready) => Ok(Err(not_ready)),
+            let ended = match call {
+                Ok(call) => {
+                    let mut call = pin!(call);
+                    match self.wait(call.as_mut(), began, hung).await {
+                        Waited::Over(outcome) => self.ended(outcome, is_immediate),
+                        Waited::Copied(copy) => {
+                            newest_host = copy.lease.assignment.host();
+                            Box::pin(self.race(call, began, *copy, describe, on_failure)).await
+                        }
+                    }
+                }
+                Err(error) => self.unready(error),
             };
-            let outcome = outcome.map(|result| result.map_err(self.convert_error));
             let lease = self.running.take().expect("the attempt is in flight");
 
-            let ending = match &outcome {
-                Ok(_) if !is_sent => Ending::Unreached,
-                Ok(result) => self.classify.ending(result.as_ref()),
-                // Earlier attempts may have left this host hardly any of the total time.
-                Err(Interruption::TotalTimeout) if !is_immediate => Ending::Abandoned,
-                Err(_) => Ending::TimedOut,
-            };
-            let cause = match outcome {
-                Ok(Ok(response)) if ending == Ending::Answered => {
-                    return Ok(Served { response, lease: Some(lease), is_success: true });
-                }
-                Ok(ref result) => describe(result.as_ref()),
-                Err(interruption) => interruption.to_string(),
-            };
+            if ended.ending.is_answer()
+                && let Ok(Ok(response)) = ended.outcome
+            {
+                return Ok(Served { response, lease: Some(lease), unreported: Some(ended.ending) });
+            }
 
-            let ending = self.attribute(ending);
-            self.shared.report(&lease, ending, Some(&cause));
-            on_failure(FailedAttempt::new(&lease.name, ending, cause));
-            if matches!(outcome, Err(Interruption::TotalTimeout)) {
+            let ending = self.report_failure(&lease, &ended, describe, on_failure);
+            if matches!(ended.outcome, Err(Interruption::TotalTimeout)) {
                 return Err(Error::Late(Stop::Time));
             }
 
-            last_result = outcome.ok();
-            match self.retry.after(lease.assignment.host(), ending) {
+            last_result = ended.outcome.ok();
+            match self.retry.after(newest_host, ending) {
                 Ok(()) => {}
                 Err(why) if ending == Ending::TimedOut => return Err(Error::Late(why)),
                 Err(why) => return finish(last_result, Some(lease), why),
             }
         }
+    }
+
+    /// Waits for an attempt and its copy. Returns the first final result, or else the later failure, and leaves the
+    /// lease of that attempt in `running`.
+    async fn race(
+        &mut self,
+        original: Pin<&mut S::Future>,
+        began: Instant,
+        Started { lease: copy_lease, call, .. }: Started<S, R>,
+        describe: Describe<S::Response, E>,
+        on_failure: &mut impl FnMut(FailedAttempt),
+    ) -> Ended<S::Response, E> {
+        let mut original = pin!(within(self.deadline(began), original));
+        let mut copy = pin!(match call {
+            Ok(call) => within(self.deadline(copy_lease.began), call),
+            Err(error) => {
+                self.report_failure(&copy_lease, &self.unready(error), describe, on_failure);
+                drop(copy_lease);
+                let outcome = original.await;
+                return self.ended(outcome, false);
+            }
+        });
+
+        let (outcome, is_copy_first) = tokio::select! {
+            biased;
+            outcome = &mut original => (outcome, false),
+            outcome = &mut copy => (outcome, true),
+        };
+        let first = self.ended(outcome, false);
+
+        // The copy decides if it answers first, or if the original fails first.
+        let loser = if is_copy_first == first.is_final() {
+            self.running.replace(copy_lease).expect("the attempt is in flight")
+        } else {
+            copy_lease
+        };
+        if first.is_final() {
+            if is_copy_first {
+                self.report_failure(
+                    &loser,
+                    &self.ended(Err(Interruption::Hung), false),
+                    describe,
+                    on_failure,
+                );
+            }
+            return first;
+        }
+
+        self.report_failure(&loser, &first, describe, on_failure);
+        drop((loser, first));
+        let outcome = if is_copy_first { original.await } else { copy.await };
+        self.ended(outcome, false)
+    }
+
+    /// Classifies the outcome of a call. An immediate attempt has had all of the total timeout.
+    fn ended(
+        &self,
+        outcome: Result<Result<S::Response, S::Error>, Interruption>,
+        is_immediate: bool,
+    ) -> Ended<S::Response, E> {
+        let outcome = outcome.map(|result| result.map_err(self.convert_error));
+        let ending = match &outcome {
+            Ok(result) => self.classify.ending(result.as_ref()),
+            Err(Interruption::TotalTimeout) if !is_immediate => Ending::Abandoned,
+            Err(_) => Ending::TimedOut,
+        };
+        Ended { outcome, ending }
+    }
+
+    /// The end of an attempt whose host failed in `poll_ready`.
+    fn unready(&self, error: S::Error) -> Ended<S::Response, E> {
+        Ended { outcome: Ok(Err((self.convert_error)(error))), ending: Ending::Unreached }
+    }
+
+    /// Tells the dispatcher and the caller of a failure. Returns the ending that was reported.
+    fn report_failure(
+        &self,
+        lease: &Lease,
+        ended: &Ended<S::Response, E>,
+        describe: Describe<S::Response, E>,
+        on_failure: &mut impl FnMut(FailedAttempt),
+    ) -> Ending {
+        let cause = match &ended.outcome {
+            Ok(result) => describe(result.as_ref()),
+            Err(interruption) => interruption.to_string(),
+        };
+
+        let ending = self.attribute(ended.ending);
+        self.shared.report(lease, ending, Some(&cause));
+        on_failure(FailedAttempt::new(&lease.name, ending, cause));
+        ending
     }
 
     /// Adds what the state of the client's body says about a failure.
@@ -269,29 +387,29 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> InFlightRequest<S, C, 
 
     /// Waits for a call. A result that is ready wins even after the deadline. The timeouts restart whenever the
     /// request body moves, and stand still while the host waits for the client.
-    async fn wait<F: Future>(
+    async fn wait(
         &mut self,
-        mut call: Pin<&mut F>,
+        mut call: Pin<&mut S::Future>,
         mut since: Instant,
         hung: Option<OwnedNotified>,
-    ) -> Result<F::Output, Interruption> {
-        // A body may outgrow its recording, so only a request without one is sure to get its next attempt.
+    ) -> Waited<S, R> {
+        // Only one attempt at a time can read a body, so a request with one gets no copy.
         let mut hung = pin!(hung.filter(|_| self.upload.is_none()));
 
         loop {
-            let attempt_deadline = since + ms(self.config.try_ms);
-            let (deadline, timeout) = match self.total_deadline() {
-                Some(total) if total <= attempt_deadline => (total, Interruption::TotalTimeout),
-                _ => (attempt_deadline, Interruption::AttemptTimeout),
-            };
-
+            let deadline = self.deadline(since);
             tokio::select! {
                 biased;
-                result = timeout_at(deadline, call.as_mut()) => match result {
-                    Ok(result) => return Ok(result),
-                    Err(_) => since = self.restart_timeouts(since).ok_or(timeout)?,
-                },
-                () = notified(hung.as_mut()) => hung.set(self.keep_waiting()?),
+                outcome = within(deadline, call.as_mut()) => {
+                    let restart = if outcome.is_err() { self.restart_timeouts(since) } else { None };
+                    let Some(restart) = restart else { return Waited::Over(outcome) };
+                    since = restart;
+                }
+                () = notified(hung.as_mut()) => {
+                    if let Some(copy) = self.start_copy(hung.as_mut()) {
+                        return Waited::Copied(Box::new(copy));
+                    }
+                }
             }
         }
     }
@@ -313,15 +431,25 @@ impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> InFlightRequest<S, C, 
         Some(since.max(moved_at))
     }
 
-    /// Asks the dispatcher whether to leave a hung host. If not, subscribes to that host's next probe timeout.
-    fn keep_waiting(&self) -> Result<Option<OwnedNotified>, Interruption> {
-        let Lease { assignment, .. } = self.running.as_ref().expect("the attempt is in flight");
-        let state = self.shared.lock();
-        if state.dispatcher.should_recall(assignment, &self.retry) {
-            return Err(Interruption::Hung);
+    /// Starts a copy of the attempt on a hung host, if the dispatcher allows one, and renews the subscription.
+    fn start_copy(&mut self, mut hung: Pin<&mut Option<OwnedNotified>>) -> Option<Started<S, R>> {
+        let mut request = self.spare.as_ref().and_then(|spare| self.classify.copy(spare));
+        if let Some(request) = &mut request {
+            (self.refresh)(&self.classify, request);
         }
-        Ok(state.hosts.get(&assignment.host()).and_then(|host| host.subscribe_to_hangs()))
+
+        let original = self.running.as_ref().expect("the attempt is in flight");
+        let mut state = self.shared.lock();
+        hung.set(state.hosts.get(&original.assignment.host()).and_then(|host| host.subscribe_to_hangs()));
+        self.shared.start_copy(&mut state, self.key, original, &mut self.retry, request?)
     }
+}
+
+async fn within<F: Future>(
+    (deadline, timeout): (Instant, Interruption),
+    call: F,
+) -> Result<F::Output, Interruption> {
+    timeout_at(deadline, call).await.map_err(|_| timeout)
 }
 
 async fn notified(subscription: Pin<&mut Option<OwnedNotified>>) {
@@ -339,7 +467,7 @@ fn finish<T, E>(
     why: Stop,
 ) -> Result<Served<T>, Error<E>> {
     match last_result {
-        Some(Ok(response)) => Ok(Served { response, lease, is_success: false }),
+        Some(Ok(response)) => Ok(Served { response, lease, unreported: None }),
         Some(Err(error)) => Err(Error::Host(error, why)),
         None => Err(Error::Late(why)),
     }

@@ -241,25 +241,48 @@ impl<B> fmt::Debug for Replay<B> {
     }
 }
 
-/// A gRPC call whose status is still to come in the trailers. Dropping it reports the attempt.
-struct AwaitedStatus {
-    balancer: AssertUnwindSafe<Arc<dyn Report>>,
-    lease: Lease,
-    /// OK until the trailers say otherwise, so a stream that ends without them counts as answered.
-    code: u32,
+/// An attempt whose response has begun well. Dropping it reports what is still unreported.
+pub(crate) struct Verdict {
+    pub(crate) balancer: AssertUnwindSafe<Arc<dyn Report>>,
+    pub(crate) lease: Lease,
+    pub(crate) upload: Option<Upload>,
+    pub(crate) is_grpc: bool,
+    /// The ending, unless the body says otherwise. So a stream that its client ends counts as answered.
+    pub(crate) unreported: Option<Ending>,
 }
 
-impl Drop for AwaitedStatus {
-    fn drop(&mut self) {
-        let ending = Ending::of_grpc_status(self.code);
-        let cause = ending.is_host_failure().then(|| format!("gRPC status {}", self.code));
-        self.balancer.report(&self.lease, ending, cause.as_deref());
+impl Verdict {
+    fn report(&mut self, ending: Ending, cause: Option<&str>) {
+        self.unreported = None;
+        self.balancer.report(&self.lease, ending, cause);
+    }
+
+    fn read_trailers(&mut self, trailers: &HeaderMap) {
+        if let Some(code) = grpc::status(trailers).filter(|code| self.is_grpc && *code != 0) {
+            self.report(Ending::of_grpc_status(code), Some(&format!("gRPC status {code}")));
+        }
+    }
+
+    /// Blames the host for a broken body, unless the client's own body has stalled or broken.
+    fn break_off(&mut self) {
+        let progress = self.upload.as_deref().map(|upload| *lock(upload));
+        if !matches!(progress, Some(Progress::Starved | Progress::Failed)) {
+            self.report(Ending::Disconnected, Some("the response broke off"));
+        }
     }
 }
 
-impl fmt::Debug for AwaitedStatus {
+impl Drop for Verdict {
+    fn drop(&mut self) {
+        if let Some(ending) = self.unreported {
+            self.report(ending, None);
+        }
+    }
+}
+
+impl fmt::Debug for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("AwaitedStatus").finish_non_exhaustive()
+        f.debug_struct("Verdict").finish_non_exhaustive()
     }
 }
 
@@ -271,20 +294,19 @@ pin_project_lite::pin_project! {
         #[pin]
         body: B,
         lease: Option<Lease>,
-        status: Option<Box<AwaitedStatus>>,
+        verdict: Option<Box<Verdict>>,
     }
 }
 
 impl<B> Tracked<B> {
     pub(crate) fn new(body: B, lease: Option<Lease>) -> Self {
-        Tracked { body, lease, status: None }
+        Tracked { body, lease, verdict: None }
     }
 
-    /// The body of a gRPC call, which reports its attempt to `balancer` when it ends.
-    pub(crate) fn awaiting_status(body: B, mut lease: Lease, balancer: Arc<dyn Report>) -> Self {
-        lease.answered = Some(Instant::now());
-        let status = AwaitedStatus { balancer: AssertUnwindSafe(balancer), lease, code: 0 };
-        Tracked { body, lease: None, status: Some(Box::new(status)) }
+    /// A body whose end counts for or against its host.
+    pub(crate) fn judged(body: B, mut verdict: Verdict) -> Self {
+        verdict.lease.answered = Some(Instant::now());
+        Tracked { body, lease: None, verdict: Some(Box::new(verdict)) }
     }
 
     /// The host's body.
@@ -308,15 +330,18 @@ impl<B: Body> Body for Tracked<B> {
 
         if let Some(Ok(frame)) = &frame
             && let Some(trailers) = frame.trailers_ref()
-            && let Some(mut status) = this.status.take()
+            && let Some(mut verdict) = this.verdict.take()
         {
-            status.code = grpc::status(trailers).unwrap_or(0);
+            verdict.read_trailers(trailers);
+        }
+        if let (Some(Err(_)), Some(verdict)) = (&frame, &mut this.verdict) {
+            verdict.break_off();
         }
 
         let has_ended = matches!(frame, None | Some(Err(_))) || this.body.is_end_stream();
         if has_ended {
             *this.lease = None;
-            *this.status = None;
+            *this.verdict = None;
         }
         Poll::Ready(frame)
     }

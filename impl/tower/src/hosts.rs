@@ -94,7 +94,7 @@ impl<S> Hosts<S> {
     /// Starts, replaces or ends the active check of all hosts, present and future. A replacement keeps their status.
     ///
     /// A host's first probe is sent at once, and decides without thresholds. Until then, the host is used only if
-    /// none passes. When a check fails by a timeout, the reads that wait for that host go to another one.
+    /// none passes. When a check fails by a timeout, a read that waits for that host may get one copy on another.
     ///
     /// # Panics
     /// Outside a tokio runtime.

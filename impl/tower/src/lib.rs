@@ -47,7 +47,8 @@
 //! # What is checked
 //!
 //! [`quorate_core::balance`] makes the decisions, which are model-checked exhaustively within printed bounds.
-//! This crate sends the requests and supplies clocks and random numbers. It is tested, but not model-checked.
+//! This crate sends the requests and supplies clocks and random numbers. Its timers, waiting and cancellation are
+//! searched as async code, and the rest is tested.
 
 mod attempts;
 mod body;

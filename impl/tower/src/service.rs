@@ -6,7 +6,7 @@ use crate::{
     error::Error,
     shared::Shared,
 };
-use quorate_core::balance::{Ending, Refused};
+use quorate_core::balance::Refused;
 use std::{
     convert::identity,
     fmt,
@@ -150,9 +150,9 @@ where
 
         Box::pin(async move {
             // Responses and errors of any type cannot be described, and only named hosts have a status that shows causes.
-            let Served { response, lease, is_success } = in_flight.run(|_| String::new(), &mut drop).await?;
-            if let Some(lease) = lease.filter(|_| is_success) {
-                in_flight.shared.report(&lease, Ending::Answered, None);
+            let Served { response, lease, unreported } = in_flight.run(|_| String::new(), &mut drop).await?;
+            if let Some((lease, ending)) = lease.zip(unreported) {
+                in_flight.shared.report(&lease, ending, None);
             }
             Ok(response)
         })

@@ -1,7 +1,9 @@
 //! The state that the handles of a balancer share.
 
 use crate::config::{Config, HostSettings};
-use quorate_core::balance::{Assignment, Dispatcher, Ending, Host, HostId, Invalid, PickRequest, Refused};
+use quorate_core::balance::{
+    Assignment, Dispatcher, Ending, Host, HostId, Invalid, PickRequest, Refused, Retry,
+};
 use std::{
     collections::BTreeMap,
     panic::AssertUnwindSafe,
@@ -15,9 +17,6 @@ use tokio::{
     time::Instant,
 };
 use tower::Service;
-
-/// The least latency that is recorded for a failure, because failing fast must not attract requests.
-const FAILURE_LATENCY_MS: u32 = 5_000;
 
 /// The task that probes a host. Dropping it ends the task.
 type Probes = JoinSet<Option<()>>;
@@ -59,7 +58,9 @@ pub(crate) struct Entry<S> {
     pub(crate) last_failure: Option<String>,
     pub(crate) check_failure: Option<String>,
     pub(crate) probes: Option<Probes>,
-    /// Notified after each probe that finds the host hung.
+    /// Whether a body has broken since the last complete response. The next head then does not count as an answer.
+    pub(crate) is_cutting: bool,
+    /// Notified after each probe and tick that finds the host hung.
     pub(crate) hung: Arc<Notify>,
 }
 
@@ -77,6 +78,7 @@ impl<S> Entry<S> {
             last_failure: None,
             check_failure: None,
             probes: None,
+            is_cutting: false,
             hung: Arc::default(),
         }
     }
@@ -191,12 +193,47 @@ impl<S> Shared<S> {
     where
         S: Service<R>,
     {
+        self.start_with(state, now, key, request, |dispatcher, pick, is_ready| {
+            dispatcher.assign(pick, failed, is_ready)
+        })
+    }
+
+    /// Like [`Shared::start`], for a copy of an attempt on a hung host. `None` if the dispatcher allows none now.
+    pub(crate) fn start_copy<R>(
+        &self,
+        state: &mut State<S>,
+        key: u64,
+        original: &Lease,
+        retry: &mut Retry,
+        request: R,
+    ) -> Option<Started<S, R>>
+    where
+        S: Service<R>,
+    {
+        let started =
+            self.start_with(state, Instant::now(), key, &mut Some(request), |dispatcher, pick, is_ready| {
+                dispatcher.assign_copy(pick, &original.assignment, retry, is_ready).ok_or(())
+            });
+        started.ok()
+    }
+
+    fn start_with<R, E>(
+        &self,
+        state: &mut State<S>,
+        now: Instant,
+        key: u64,
+        request: &mut Option<R>,
+        assign: impl FnOnce(&mut Dispatcher, PickRequest, &mut dyn FnMut(HostId) -> bool) -> Result<Assignment, E>,
+    ) -> Result<Started<S, R>, E>
+    where
+        S: Service<R>,
+    {
         let pick = PickRequest { random: fastrand::u64(..), key, now_ms: self.clock_ms(now) };
         let mut context = Context::from_waker(&self.waker);
         let mut errors = BTreeMap::new();
         let State { dispatcher, hosts, config, .. } = state;
 
-        let is_ready = |id| {
+        let mut is_ready = |id| {
             let Some(host) = hosts.get_mut(&id) else { return false };
             match host.service.poll_ready(&mut context) {
                 Poll::Pending => false,
@@ -208,7 +245,7 @@ impl<S> Shared<S> {
                 }
             }
         };
-        let assignment = dispatcher.assign(pick, failed, is_ready)?;
+        let assignment = assign(dispatcher, pick, &mut is_ready)?;
 
         let host = hosts.get_mut(&assignment.host()).expect("a ready host has a service");
         let call = match errors.remove(&assignment.host()) {
@@ -226,30 +263,32 @@ impl<S> Shared<S> {
     pub(crate) fn report(&self, lease: &Lease, ending: Ending, cause: Option<&str>) {
         let now = Instant::now();
         let elapsed = lease.answered.unwrap_or(now) - lease.began;
-        let took = |latency: Duration| {
-            lease.assignment.took(latency.as_micros().try_into().unwrap_or(u32::MAX), self.clock_ms(now));
-        };
 
-        let State { dispatcher, hosts, latency, config, .. } = &mut *self.lock();
-        dispatcher.report(&lease.assignment, ending);
+        let State { dispatcher, hosts, latency, .. } = &mut *self.lock();
+        dispatcher.report_timed(&lease.assignment, ending, elapsed, self.clock_ms(now));
         // The host may have been removed during the attempt.
         let Some(host) = hosts.get_mut(&lease.assignment.host()) else { return };
 
         if ending == Ending::Answered {
-            took(elapsed);
             // An exponential moving average, in which the new sample weighs 1/16.
             *latency = (*latency * 15 + elapsed) / 16;
+        }
+
+        if ending.is_answer() {
+            host.is_cutting = false;
             host.answers += 1;
             host.recent_answers += 1.0;
             host.update_failure_share(false);
         } else if ending.is_host_failure() {
-            took(elapsed.max(Duration::from_millis(config.requests.try_ms.min(FAILURE_LATENCY_MS).into())));
+            host.is_cutting |= lease.answered.is_some();
             host.failures += 1;
             host.update_failure_share(true);
             host.last_failure = cause.map(str::to_owned);
-        } else if ending == Ending::Abandoned {
-            took(elapsed);
         }
+    }
+
+    pub(crate) fn is_cutting(&self, lease: &Lease) -> bool {
+        self.lock().hosts.get(&lease.assignment.host()).is_some_and(|host| host.is_cutting)
     }
 }
 
@@ -281,9 +320,14 @@ impl<S> State<S> {
     /// Advances ejections and slow starts, and lets the recent answers decay.
     pub(crate) fn tick(&mut self) {
         self.dispatcher.publisher().tick();
-        for host in self.hosts.values_mut() {
+        for (id, host) in &mut self.hosts {
             host.recent_answers *= 0.8;
             host.recent_attempts *= 0.8;
+
+            // The budget may now allow a copy that it refused before.
+            if self.dispatcher.is_hung(*id) {
+                host.hung.notify_waiters();
+            }
         }
     }
 

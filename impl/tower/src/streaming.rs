@@ -2,7 +2,7 @@
 
 use crate::{
     attempts::{Call, InFlightRequest, Served},
-    body::{Replay, Tracked},
+    body::{Replay, Tracked, Upload, Verdict},
     classify::{Streaming, describe},
     config::Config,
     error::{Error, FailedAttempt, HostError},
@@ -16,6 +16,7 @@ use http_body::Body;
 use quorate_core::balance::{Ending, Invalid, Refused, requests::Stop};
 use std::{
     fmt,
+    panic::AssertUnwindSafe,
     sync::Arc,
     task::{Context, Poll},
 };
@@ -110,7 +111,7 @@ impl<S> HttpBalance<S> {
                 None => Ok(in_flight.run(describe, &mut on_failure).await),
             };
             if let Ok(served) = result {
-                return Ok(track(served?, is_grpc, &in_flight.shared));
+                return Ok(track(served?, is_grpc, in_flight.upload.take(), &in_flight.shared));
             }
 
             if let Some(lease) = &in_flight.running {
@@ -122,22 +123,28 @@ impl<S> HttpBalance<S> {
     }
 }
 
-/// Reports a success, or leaves that to the trailers of a gRPC call, and hands the lease to the response's body.
+/// Hands the lease to the response's body. An answer is reported at once, because a body may stream for hours,
+/// unless it is that of a gRPC call or of a host whose last body broke.
 fn track<S: Send + 'static, R: Body>(
     served: Served<Response<R>>,
     is_grpc: bool,
+    upload: Option<Upload>,
     shared: &Arc<Shared<S>>,
 ) -> Response<Tracked<R>> {
-    let Served { response, lease, is_success } = served;
+    let Served { response, mut lease, mut unreported } = served;
     let has_body = !response.body().is_end_stream();
+    let is_judged = has_body && unreported.is_some();
 
-    match lease {
-        Some(lease) if is_success && is_grpc && has_body => {
-            return response
-                .map(|body| Tracked::awaiting_status(body, lease, Arc::<Shared<S>>::clone(shared)));
+    if let Some(lease) = &lease {
+        let awaits_body = is_judged && (is_grpc || shared.is_cutting(lease));
+        if let Some(ending) = unreported.take_if(|_| !awaits_body) {
+            shared.report(lease, ending, None);
         }
-        Some(ref lease) if is_success => shared.report(lease, Ending::Answered, None),
-        _ => {}
+    }
+    if let Some(lease) = lease.take_if(|_| is_judged) {
+        let balancer = AssertUnwindSafe(Arc::clone(shared) as _);
+        return response
+            .map(|body| Tracked::judged(body, Verdict { balancer, lease, upload, is_grpc, unreported }));
     }
 
     // The host stays busy while the body streams, or while an upgraded connection is in use.

@@ -7,6 +7,9 @@ use super::message::{Change, HostId};
 use quorate_machine::{Driver, NodeId, Output, RequestId};
 use std::{collections::BTreeMap, fmt};
 
+/// A host that has answered a request stays a reserve until this many probes have found it hung.
+const GRACE_PROBES: u8 = 5;
+
 /// What checks say about a host, from best to worst. A host has the worst condition of its checks.
 ///
 /// ```
@@ -29,7 +32,7 @@ pub enum Condition {
     /// The agent that checks the host is gone. Without a panic threshold, the host is used if none passes. With
     /// one, it counts as failing.
     AgentGone,
-    /// A check fails. The host is used only in panic mode.
+    /// A check fails. The host is used only in panic mode, unless none passes and it is merely too busy for probes.
     Failing,
     /// The host is draining, is in maintenance, or awaits the first result of a registered check. It is never used.
     Withheld,
@@ -89,6 +92,10 @@ struct Probed {
     machine: Driver<Health>,
     /// The latest result. `None` is a timeout.
     result: Option<Status>,
+    /// Whether a probe has reported a failure, and the check has not passed since.
+    is_sick: bool,
+    /// What is left of [`GRACE_PROBES`].
+    grace: u8,
 }
 
 impl Conditions {
@@ -116,12 +123,36 @@ impl Conditions {
     pub(super) fn record(&mut self, host: HostId, result: Option<Status>) {
         if let Some(probed) = self.probed.get_mut(&host) {
             probed.count(result);
+            probed.classify();
         } else if let Some(check) = &self.check
             && self.listed.contains_key(&host)
         {
             let machine = start(check, result.unwrap_or(Status::Critical));
-            self.probed.insert(host, Probed { machine, result });
+            let is_sick = result == Some(Status::Critical);
+            self.probed.insert(host, Probed { machine, result, is_sick, grace: 0 });
         }
+    }
+
+    /// Records that a host has answered a request, which refutes the timeouts of its probes. Returns whether that
+    /// has changed its status.
+    pub(super) fn record_answer(&mut self, host: HostId) -> bool {
+        let Some((probed, check)) = self.probed.get_mut(&host).zip(self.check.as_ref()) else { return false };
+        if probed.is_sick {
+            return false;
+        }
+
+        probed.grace = GRACE_PROBES;
+        let was_critical = probed.status() == Status::Critical;
+        if was_critical || probed.result.is_none() {
+            probed.machine = start(check, Status::Passing);
+        }
+        was_critical
+    }
+
+    /// Whether only timeouts fail the host's check, and it has answered a request shortly before them.
+    pub(super) fn is_busy(&self, host: HostId) -> bool {
+        self.probed.get(&host).is_some_and(|probed| probed.status() == Status::Critical && probed.grace > 0)
+            && self.listed[&host] < Condition::Failing
     }
 
     /// A host's condition. A probe stands in for an agent that is gone, but overrules no check that fails.
@@ -153,7 +184,7 @@ impl Conditions {
 
         let mut changes = Vec::new();
         for (host, condition) in all() {
-            let is_needed = !has_passing && condition.is_reserve(panic_threshold);
+            let is_needed = !has_passing && (condition.is_reserve(panic_threshold) || self.is_busy(host));
             changes.push(Change::Health { host, is_healthy: condition.is_passing() || is_needed });
             changes.push(Change::Drain { host, is_draining: condition == Condition::Withheld });
         }
@@ -164,6 +195,19 @@ impl Conditions {
 impl Probed {
     fn status(&self) -> Status {
         self.machine.machine().status().unwrap_or(Status::Critical)
+    }
+
+    /// Tells a sick host from a busy one, after a probe.
+    fn classify(&mut self) {
+        let is_critical = self.status() == Status::Critical;
+        match self.result {
+            Some(Status::Critical) => {
+                self.is_sick = true;
+                self.grace = 0;
+            }
+            Some(_) => self.is_sick &= is_critical,
+            None => self.grace = self.grace.saturating_sub(is_critical.into()),
+        }
     }
 
     /// Takes the machine through one whole probe.

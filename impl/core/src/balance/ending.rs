@@ -19,12 +19,12 @@ pub enum Ending {
     ServerError,
     /// The request did not reach the host, for example because the connection was refused.
     Unreached,
-    /// The host closed or reset the connection before a response arrived.
+    /// The host closed or reset the connection before its response was complete.
     Disconnected,
-    /// The attempt's timeout expired. It counts as five failures if the host has answered no later attempt.
+    /// The attempt's timeout expired.
     TimedOut,
-    /// The client stopped waiting after an unusually long time. That is no failure of the host. But a host is
-    /// treated as hung if it answers nothing during five such waits in succession, while other hosts answer.
+    /// The client stopped waiting after an unusually long time. That is no failure of the host. But it
+    /// counts when hosts are compared, so that a hang is found even if no client waits for the timeout.
     Abandoned,
     /// The host answered with a server error that the client gets without a retry, such as status 500.
     InternalError,
@@ -40,6 +40,8 @@ pub enum Ending {
     Starved,
     /// The client withdrew the request, or its body broke.
     Cancelled,
+    /// The host answered that it gets too many requests, as with status 429. That is a cost, but no failure.
+    Throttled,
 }
 
 /// Unix's `ENFILE` and `EMFILE`, which have no [`io::ErrorKind`].
@@ -49,6 +51,7 @@ impl Ending {
     /// The ending of a response with this HTTP status.
     pub fn of_http_status(status: u16) -> Ending {
         match status {
+            429 => Ending::Throttled,
             500 => Ending::InternalError,
             502 | 503 => Ending::ServerError,
             504 => Ending::GatewayTimeout,
@@ -63,6 +66,8 @@ impl Ending {
             2 | 13 | 15 => Ending::InternalError,
             // DEADLINE_EXCEEDED: the client has chosen the deadline.
             4 => Ending::Abandoned,
+            // RESOURCE_EXHAUSTED.
+            8 => Ending::Throttled,
             // UNAVAILABLE.
             14 => Ending::ServerError,
             _ => Ending::Answered,
@@ -93,6 +98,11 @@ impl Ending {
     pub fn of_departure(waited: Duration, usual: Duration, timeout: Duration) -> Ending {
         let long = usual.saturating_mul(2).max(Duration::from_millis(5)).min(timeout / 50);
         if waited >= long { Ending::Abandoned } else { Ending::Cancelled }
+    }
+
+    /// Whether the host gave a response that is no server error.
+    pub fn is_answer(self) -> bool {
+        matches!(self, Ending::Answered | Ending::Throttled)
     }
 
     /// Whether the host has failed, as opposed to the client, the balancer's process or nobody.

@@ -37,7 +37,7 @@ impl Decay {
     /// The decay rate configured in a [`Policy::PeakEwma`]; `None` for any other policy.
     pub(super) fn of(policy: Policy) -> Option<Decay> {
         let Policy::PeakEwma { decay_ms } = policy else { return None };
-        Decay::new(decay_ms)
+        Decay::new(decay_ms).filter(|_| policy != Policy::ADAPTIVE)
     }
 
     /// Packs the decay into a non-zero `u64`.

@@ -106,6 +106,12 @@ pub enum Policy {
 }
 
 impl Policy {
+    /// Like [`Policy::LeastRequests`], but a [`Dispatcher`](super::Dispatcher) multiplies the requests of a host
+    /// that is clearly slower than the others by the ratio of their latencies. Equally loaded hosts take turns.
+    ///
+    /// This enum is exhaustive, so the policy is encoded as a reserved half-life of 49 days. Match it before
+    /// [`Policy::PeakEwma`].
+    pub const ADAPTIVE: Policy = Policy::PeakEwma { decay_ms: u32::MAX - 1 };
     /// The maximum number of hosts for which [`Policy::LeastRequests`] compares all of them.
     pub const EXACT: usize = 64;
     /// The number of hosts that [`Policy::LeastRequests`] samples when there are more than [`Policy::EXACT`].
@@ -129,13 +135,28 @@ pub enum Panic {
 /// The settings of outlier ejection, which takes a host out of rotation after failed requests.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Ejection {
-    /// The number of consecutive failures that ejects a host. See [`Outcome`] and [`Ending`](super::Ending).
+    /// The number of consecutive failures that ejects a host, or [`Ejection::OUTLIERS`]. See [`Outcome`] and
+    /// [`Ending`](super::Ending).
     pub failures: u32,
     /// The number of ticks for which a host stays ejected. A [`Publisher`](super::Publisher) multiplies it by the
     /// number of the host's ejections, up to 10, and forgets those once the host has been up for 10 times `ticks`.
     pub ticks: u32,
     /// The maximum share of hosts that may be ejected at a time, in percent, rounded down.
     pub percent: u32,
+}
+
+impl Ejection {
+    /// The value of [`Ejection::failures`] with which a [`Dispatcher`](super::Dispatcher) ejects only hosts that
+    /// refuse connections, or clearly fail where others succeed. A bare [`Publisher`](super::Publisher) cannot
+    /// compare hosts, and ejects after five failures.
+    pub const OUTLIERS: u32 = u32::MAX - 1;
+
+    /// The default number of consecutive failures, which is also the least that makes an outlier.
+    pub(super) const FAILURES: u32 = 5;
+
+    pub(super) fn threshold(self) -> u64 {
+        u64::from(if self.failures == Ejection::OUTLIERS { Ejection::FAILURES } else { self.failures })
+    }
 }
 
 /// The retry budget that all requests share. Without one, retries multiply the load on a service that is
@@ -236,7 +257,7 @@ impl Default for Config {
             panic_threshold: 50,
             panic: Panic::Spread,
             slow_start: 0,
-            ejection: Some(Ejection { failures: 5, ticks: 30, percent: 50 }),
+            ejection: Some(Ejection { failures: Ejection::FAILURES, ticks: 30, percent: 50 }),
             retries: Retries { burst: 10, percent: 20 },
             limit: 0,
             near: None,
@@ -249,10 +270,12 @@ impl Config {
     /// sum of the products must fit into 64 bits.
     pub const MAX_SLOW_START: u32 = 3_600;
 
-    /// The defaults without panic mode, so that a host whose check fails gets no requests. The tower layer and the
-    /// proxy start from these.
+    /// The defaults of the tower layer and the proxy: [`Policy::ADAPTIVE`], [`Ejection::OUTLIERS`], and no panic
+    /// mode, so that a host whose check fails gets no requests.
     pub fn without_panic() -> Config {
-        Config { panic_threshold: 0, ..Config::default() }
+        let plain = Config { panic_threshold: 0, ..Config::default() };
+        let ejection = plain.ejection.map(|ejection| Ejection { failures: Ejection::OUTLIERS, ..ejection });
+        Config { policy: Policy::ADAPTIVE, ejection, ..plain }
     }
 
     /// Checks the configuration.

@@ -36,7 +36,9 @@
 //!
 //! A [`Dispatcher`] joins a publisher and a picker, so that ejection, retries and their budget work together.
 //!
-//! * **Ejection.** A host that fails [`Ejection::failures`] consecutive requests gets none for some ticks.
+//! * **Costs.** A host with more errors than the others gets fewer requests. Under [`Policy::ADAPTIVE`], so does a
+//!   slower one.
+//! * **Ejection.** A clear outlier, or a host that fails [`Ejection::failures`] requests in a row, gets none for some ticks.
 //!   Timeouts count too, because nothing else reveals a host that accepts connections
 //!   and never answers. Only a bounded share of the hosts is ejected, and never the last one that is up.
 //! * **Panic mode.** If too few hosts are up, they could not carry the load. [`Panic`] selects what happens

@@ -49,6 +49,7 @@ pub struct Retry {
     config: Config,
     safety: Safety,
     failed: Vec<(HostId, Ending)>,
+    is_copied: bool,
     /// It starts at the first failure, so that a request that succeeds allocates nothing.
     machine: Option<Box<Driver<Attempts>>>,
 }
@@ -56,12 +57,18 @@ pub struct Retry {
 impl Retry {
     /// A request before its first attempt.
     pub fn new(config: Config, safety: Safety) -> Retry {
-        Retry { config, safety, failed: Vec::new(), machine: None }
+        Retry { config, safety, failed: Vec::new(), is_copied: false, machine: None }
     }
 
     /// The attempts so far, for [`Dispatcher::assign`](super::Dispatcher::assign).
     pub fn failed(&self) -> &[(HostId, Ending)] {
         &self.failed
+    }
+
+    /// The request once its attempt on `host` has a copy, which uses up an attempt. `None` if it may not have one.
+    pub(super) fn with_copy(&self, host: HostId) -> Option<Retry> {
+        let mut copied = Retry { is_copied: true, ..self.clone() };
+        (!self.is_copied && copied.after(host, Ending::TimedOut).is_ok()).then_some(copied)
     }
 
     /// Records the end of an attempt, and allows another one.
@@ -70,7 +77,7 @@ impl Retry {
     /// If the client must get the result of this attempt. The request is then over.
     pub fn after(&mut self, host: HostId, ending: Ending) -> Result<(), Stop> {
         let failure = match ending {
-            Ending::Answered | Ending::InternalError => return Err(Stop::Tries),
+            Ending::Answered | Ending::Throttled | Ending::InternalError => return Err(Stop::Tries),
             Ending::Abandoned | Ending::Cancelled => return Err(Stop::Unsafe),
             _ if ending.may_be_running() && self.safety != Safety::Read => return Err(Stop::Unsafe),
             _ if ending.is_unsent() => Failure::Unreached,

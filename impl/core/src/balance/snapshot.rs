@@ -236,8 +236,8 @@ fn prepare<L>(members: &Members, exact: usize, hosts: &mut [Candidate<L>]) -> Me
         Policy::Random => Method::Chance(Shares::new(&weights())),
         Policy::RoundRobin => rotation(members, hosts),
         Policy::SmoothRoundRobin => Method::Turns(Schedule::new(&weights())),
-        Policy::LeastRequests if count <= exact => compare(count, policy, hosts),
-        Policy::LeastRequests => compare(Policy::SAMPLE, policy, hosts),
+        Policy::LeastRequests | Policy::ADAPTIVE if count <= exact => compare(count, policy, hosts),
+        Policy::LeastRequests | Policy::ADAPTIVE => compare(Policy::SAMPLE, policy, hosts),
         Policy::TwoChoices | Policy::PeakEwma { .. } => compare(2, policy, hosts),
         Policy::Hash { points, bound } => {
             Method::Ring(Ring::new(hosts.iter().map(|host| (host.id, host.weight)), points, bound))

@@ -32,7 +32,7 @@ pub(crate) struct CommandLine {
     /// Send all requests to these instances
     #[arg(long, value_name = "HOST:PORT,...", value_delimiter = ',', group = "routes")]
     instances: Vec<String>,
-    /// How an instance is chosen [default: two-choices]
+    /// How an instance is chosen [default: adaptive]
     #[arg(long)]
     policy: Option<PolicyName>,
     /// Probe this path on each instance every second

@@ -12,11 +12,12 @@ use std::{num::NonZeroU32, path::PathBuf, time::Duration};
 #[derive(Clone, Copy, Default, PartialEq, Deserialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum PolicyName {
+    #[default]
+    Adaptive,
     Random,
     RoundRobin,
     SmoothRoundRobin,
     LeastRequests,
-    #[default]
     TwoChoices,
     PeakEwma,
     Hash,
@@ -25,6 +26,7 @@ pub(super) enum PolicyName {
 impl From<PolicyName> for Policy {
     fn from(name: PolicyName) -> Policy {
         match name {
+            PolicyName::Adaptive => Policy::ADAPTIVE,
             PolicyName::Random => Policy::Random,
             PolicyName::RoundRobin => Policy::RoundRobin,
             PolicyName::SmoothRoundRobin => Policy::SmoothRoundRobin,

@@ -136,10 +136,13 @@ fn state_of(route: &Route, host: &HostStatus) -> (Severity, String) {
         None if critical_cause(host).is_none() => state_in_use(route, host),
         None if host.condition == Condition::AgentGone => (Warning, "used as a last resort".to_owned()),
         Some(_) if host.condition == Condition::Unprobed => (Warning, "awaiting its first check".to_owned()),
+        None if route.config.balancing().balancer.panic_threshold == 0 => {
+            (Warning, "too busy for its check, used as a last resort".to_owned())
+        }
         None => (Critical, "critical, used in panic mode".to_owned()),
         Some(SkipReason::Unhealthy) => (Critical, "critical".to_owned()),
         Some(SkipReason::Draining) => (Warning, "in maintenance or unchecked".to_owned()),
-        Some(SkipReason::Ejected { ticks }) => (Critical, format!("ejected for {ticks} s")),
+        Some(SkipReason::Ejected { ticks }) => (Critical, format!("ejected, {ticks} s left")),
         Some(reason) => (Unused, format!("unused: {reason}")),
     }
 }

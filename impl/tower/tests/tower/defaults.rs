@@ -133,12 +133,27 @@ async fn a_host_that_answers_500_is_ejected_and_its_requests_are_not_retried() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_hanging_host_is_ejected_within_a_second_of_the_attempt_timeout() {
+async fn an_explicit_number_of_failures_ejects_at_exactly_that_number() {
+    for failures in [2, 20] {
+        let (balance, hosts) = over(&["a", "b", "500"], |_| {});
+        let mut config = Config::default();
+        config.balancer.policy = Policy::Random;
+        config.balancer.ejection.as_mut().unwrap().failures = failures;
+        hosts.reload(config).unwrap();
+
+        assert_eq!(load(&balance, 1, 200).await["500"], failures as usize);
+        assert!(is_ejected(&hosts, "500"));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_hanging_host_that_keeps_its_turn_is_ejected_within_a_second_of_the_attempt_timeout() {
     for gap_ms in [40, 1] {
         fastrand::seed(gap_ms);
         let ((balance, hosts), mut requests) = (over(&["a", "b", "hangs"], |_| {}), JoinSet::new());
         let mut config = Config::default();
         config.requests.try_ms = 5_000;
+        config.balancer.policy = Policy::RoundRobin;
         hosts.reload(config).unwrap();
 
         let began = Instant::now();
@@ -154,12 +169,23 @@ async fn a_hanging_host_is_ejected_within_a_second_of_the_attempt_timeout() {
 #[tokio::test(start_paused = true)]
 async fn an_outer_timeout_ejects_a_hanging_host_and_hasty_clients_eject_none() {
     for (ms, expected) in [(80, [false, true]), (2, [false, false])] {
-        let (balance, hosts) = over(&["a", "hangs"], |_| {});
+        let (balance, hosts) = over(&["a", "hangs"], |config| config.policy = Policy::RoundRobin);
         for _ in 0..100 {
             drop(Timeout::new(balance.clone(), Duration::from_millis(ms)).oneshot(get()).await);
         }
         assert_eq!(["a", "hangs"].map(|name| is_ejected(&hosts, name)), expected);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_hanging_host_costs_few_requests_under_an_outer_timeout() {
+    let (balance, _) = over(&["a", "hangs"], |_| {});
+    let mut failed = 0;
+    for _ in 0..1_000 {
+        failed +=
+            u32::from(Timeout::new(balance.clone(), Duration::from_millis(80)).oneshot(get()).await.is_err());
+    }
+    assert!(failed < 10, "{failed} failed");
 }
 
 #[tokio::test(start_paused = true)]

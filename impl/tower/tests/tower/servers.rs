@@ -112,8 +112,8 @@ async fn a_hanging_server_is_ejected_after_one_round_of_timeouts() {
     };
 
     let begin = Instant::now();
-    let mut calls: JoinSet<_> = (0..10).map(|_| post()).collect();
-    for _ in 0..5 {
+    let mut calls: JoinSet<_> = (0..12).map(|_| post()).collect();
+    for _ in 0..6 {
         arrivals.recv().await.expect("expected every other request to reach the server that hangs");
         assert!(matches!(calls.join_next().await, Some(Ok(Ok(_)))), "the other server answers");
     }

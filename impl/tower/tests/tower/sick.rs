@@ -29,6 +29,8 @@ enum Mode {
     GoingAway,
     UnavailableInHead,
     UnavailableInTrailers,
+    /// Breaks the body of its response.
+    Cutting,
 }
 
 #[derive(Default)]
@@ -72,6 +74,10 @@ async fn serve(
         Mode::UnavailableInTrailers => {
             let trailers = HeaderMap::from_iter([("grpc-status".parse()?, 14.into())]);
             return Ok(grpc.body(Body::new(Body::from("message").with_trailers(ready(Some(Ok(trailers))))))?);
+        }
+        Mode::Cutting => {
+            let chunks = tokio_stream::iter([Ok("half"), Err(io::Error::other("cut"))]);
+            return Ok(Response::new(Body::from_stream(chunks)));
         }
         Mode::Status(status) => status,
         _ if path == "bad" => 500,
@@ -185,35 +191,88 @@ async fn critical_hosts_get_requests_only_with_an_explicit_panic_threshold() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_slow_post_starts_no_panic_even_if_it_ejects_its_host() {
+async fn a_slow_post_ejects_nobody_and_starts_no_panic() {
     let fleet = Fleet::new();
     fleet.list(&[Condition::Failing, Condition::Passing, Condition::Passing]);
     fleet.set(0, Mode::Status(500));
 
     for (path, timeouts) in [("/6000", 0), ("/61000", 1)] {
         assert_eq!(fleet.post(path, 1).await, timeouts);
-        assert_eq!(fleet.out().len(), 1 + timeouts);
+        assert_eq!(fleet.out(), "0");
         assert_eq!(fleet.post("/", 100).await, 0);
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_host_that_warms_up_displaces_the_one_that_restarted_before_it() {
+async fn a_host_that_warms_up_is_left_although_the_previous_one_is_still_ejected() {
     for count in [2, 3] {
-        let fleet = Fleet::new();
-        fleet.list(&[Condition::Passing; 3][..count]);
-        for host in 0..count {
-            fleet.set(host, Mode::Status(503));
-            assert_eq!(fleet.post("/", 150).await, 5, "only the failures that eject it");
-            assert_eq!(fleet.out(), host.to_string());
-            assert_eq!(fleet.post("/", 50).await, 0);
-            fleet.set(host, Mode::Well);
+        for fleet in [Fleet::new(), Fleet::with(|config| config.balancer.policy = Policy::RoundRobin)] {
+            fleet.list(&[Condition::Passing; 3][..count]);
+            let mut failed = 0;
+            for host in 0..count {
+                fleet.set(host, Mode::Status(503));
+                failed += fleet.post("/", 800).await;
+                fleet.set(host, Mode::Well);
+            }
+            assert!(failed < count * 800 / 50, "{failed} failed on {count} hosts");
         }
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn two_unavailable_hosts_that_displace_each_other_cost_no_get() {
+async fn a_host_that_cuts_every_body_is_ejected_and_one_that_cuts_one_is_not() {
+    let fleet = Fleet::with(|config| config.balancer.policy = Policy::RoundRobin);
+    for _ in 0..6 {
+        fleet.set(0, Mode::Cutting);
+        assert_eq!(fleet.post("/", 3).await, 1);
+        fleet.set(0, Mode::Well);
+        assert_eq!(fleet.post("/", 3).await, 0);
+    }
+    assert_eq!(fleet.out(), "");
+
+    let fleet = Fleet::new();
+    fleet.set(0, Mode::Cutting);
+    assert!(fleet.post("/", 1_500).await < 10);
+    assert_eq!(fleet.out(), "0");
+    assert_eq!(fleet.hosts.status()[0].last_failure.as_deref(), Some("the response broke off"));
+}
+
+#[tokio::test(start_paused = true)]
+async fn one_client_that_abandons_many_urls_on_an_answering_host_does_not_eject_it() {
+    let fleet = Fleet::new();
+    fleet.list(&[Condition::Passing]);
+    let mut clients: JoinSet<_> =
+        (0..9).map(|id| fleet.send(request("GET", &format!("/9000?{id}")))).collect();
+    fleet.post("/", 10).await;
+
+    fleet.list(&[Condition::Passing; 3]);
+    fleet.post("/", 10).await;
+    clients.shutdown().await;
+    assert_eq!(fleet.out(), "");
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_only_host_is_given_up_at_once_if_it_is_sick_and_later_if_it_is_silent() {
+    for (mode, out_at_first) in [(Mode::Status(404), "0"), (Mode::Hung, "")] {
+        let fleet = Fleet::new();
+        fleet.list(&[Condition::Passing]);
+        fleet.check().await;
+        fleet.post("/", 1).await;
+        let answered = tokio::spawn(fleet.send(request("GET", "/5000")));
+        pass(1).await;
+
+        fleet.set(0, mode);
+        pass(4_500).await;
+        assert_eq!(fleet.out(), out_at_first);
+        assert_eq!(answered.await.unwrap(), Some(200));
+        assert_eq!(fleet.out(), out_at_first, "an answer refutes no reported failure");
+        pass(15_000).await;
+        assert_eq!(fleet.out(), "0");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn two_unavailable_hosts_cost_no_get() {
     let fleet = Fleet::new();
     fleet.set(0, Mode::Status(503));
     fleet.set(1, Mode::Status(503));
@@ -263,13 +322,21 @@ async fn after_a_url_that_fails_everywhere_only_a_broken_host_is_out() {
         let fleet = Fleet::new();
         assert_eq!(fleet.post("/bad", 13).await, 13);
         fleet.set(broken, Mode::Status(500));
-        fleet.post("/", 200).await;
+        assert!(fleet.post("/", 2_000).await < 20);
         assert_eq!(fleet.out(), broken.to_string());
     }
 
     let fleet = Fleet::with(|config| config.balancer.policy = Policy::RoundRobin);
     fleet.post("/bad", 60).await;
     assert_eq!(fleet.out(), "");
+}
+
+#[tokio::test(start_paused = true)]
+async fn errors_that_all_hosts_had_cost_none_of_them_its_share() {
+    let fleet = Fleet::new();
+    fleet.post("/bad", 60).await;
+    fleet.post("/", 30).await;
+    assert_eq!(fleet.received(), [30; 3]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -410,8 +477,8 @@ async fn slow_requests_and_writes_that_time_out_run_once() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn two_hung_hosts_cost_no_get_and_checks_shorten_the_delay() {
-    for (has_checks, max_seconds) in [(false, 120), (true, 4)] {
+async fn two_hung_hosts_cost_no_get_and_checks_shorten_the_delay_within_the_budget() {
+    for (has_checks, count, seconds) in [(false, 100, 60..=120), (true, 15, 0..=4), (true, 100, 60..=60)] {
         let fleet = Fleet::new();
         if has_checks {
             fleet.check().await;
@@ -420,9 +487,9 @@ async fn two_hung_hosts_cost_no_get_and_checks_shorten_the_delay() {
         fleet.set(1, Mode::Hung);
 
         let began = Instant::now();
-        let clients: JoinSet<_> = (0..100).map(|_| fleet.send(request("GET", "/"))).collect();
-        assert_eq!(clients.join_all().await, [Some(200); 100]);
-        assert!(began.elapsed().as_secs() <= max_seconds, "{:?}", began.elapsed());
+        let clients: JoinSet<_> = (0..count).map(|_| fleet.send(request("GET", "/"))).collect();
+        assert_eq!(clients.join_all().await, vec![Some(200); count]);
+        assert!(seconds.contains(&began.elapsed().as_secs()), "{:?}", began.elapsed());
     }
 }
 

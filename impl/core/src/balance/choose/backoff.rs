@@ -43,7 +43,7 @@ impl Backoff {
         changed
     }
 
-    /// Forgets a host's latest ejection, which was cut short to make room for another host.
+    /// Forgets a host's latest ejection, which was cut short.
     pub(super) fn retract(&mut self, host: HostId) {
         if let Some(history) = self.0.get_mut(&host) {
             history.ejections = history.ejections.saturating_sub(1);

@@ -1,123 +1,113 @@
-//! Decides how much the ending of an attempt counts against its host.
+//! The evidence that a host's failures are its own, and not those of the requests or of an overload.
 //!
-//! A dispatcher numbers its attempts in the order in which they begin. A host is *silent* since an attempt if it
-//! has answered no later one.
+//! A *run* is the attempts that a host has failed since its last answer. A failure is a *strike* if it is new
+//! evidence: the host has answered no later attempt, and another host has answered one that began after the
+//! previous strike did. If the request's key has struck before, that answer must have had the same key. So a burst
+//! of fast errors is one strike, and so is a URL that always fails.
 
 use crate::balance::ending::Ending;
-use crate::balance::message::HostId;
+use crate::balance::message::{Ejection, HostId};
 use crate::balance::state::Members;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// The number of failures for which the timeout of a silent host counts. A policy that compares loads gives a
-/// hanging host one request at a time, so five timeouts would take five deadlines.
-const SILENCE: u64 = 5;
+/// A run is unusual if the other hosts would have one of its length with at most this probability.
+const CHANCE: f64 = 1e-9;
 
-/// The number of successive abandoned waits that equal the timeout of a silent host.
-const ABANDONED_WAITS: u32 = 5;
+/// The most keys whose successes are remembered. With more in use, strikes have different keys anyway.
+const KEYS: u64 = 61;
 
-/// The number of ticks for which an error response excuses those of other hosts.
-const RECENT_TICKS: u64 = 10;
-
-/// The evidence against the hosts.
+/// The evidence against the hosts. A dispatcher numbers its attempts in the order in which they begin.
 #[derive(Debug, Default)]
 pub(super) struct Blame {
-    /// What has happened to each host since its last success. Usually there is no entry.
-    records: BTreeMap<HostId, Record>,
+    runs: BTreeMap<HostId, Run>,
+    /// The newest attempt that has succeeded on each host.
+    by_host: BTreeMap<HostId, u64>,
+    /// The key and the attempt of the newest success, by the key's remainder.
+    by_key: BTreeMap<u64, (u64, u64)>,
     /// The newest attempt that has succeeded on any host.
     newest_success: u64,
-    pub(super) ticks: u64,
+    /// The hosts for whose ejection there was no room in this tick.
+    pub(super) passed_over: BTreeSet<HostId>,
 }
 
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Record {
-    pub(super) last_failure: Option<Ending>,
-    /// The tick of that failure.
-    pub(super) failed_at: u64,
-    /// The tick at which another host took over this one's ejection.
-    pub(super) displaced_at: Option<u64>,
-    abandoned_waits: u32,
-    /// The newest attempt at the end of the last of those waits.
-    waited_until: u64,
+#[derive(Debug)]
+pub(super) struct Run {
+    pub(super) last: Ending,
+    length: u32,
+    /// The key of each strike.
+    strikes: Vec<u64>,
+    /// The attempt after that of the latest strike.
+    next_attempt: u64,
 }
 
-/// An attempt that has ended.
-pub(super) struct Ended {
-    pub(super) host: HostId,
-    pub(super) ending: Ending,
-    pub(super) number: u64,
-    pub(super) is_silent: bool,
-    /// The newest attempt on any host.
-    pub(super) newest: u64,
+impl Run {
+    pub(super) fn is_long(&self) -> bool {
+        self.length >= Ejection::FAILURES
+    }
+
+    /// Whether chance does not explain the run, if the other hosts fail this share of their attempts.
+    pub(super) fn is_unusual(&self, usual_share: f64) -> bool {
+        self.is_long() && usual_share.powi(self.length.try_into().unwrap_or(i32::MAX)) <= CHANCE
+    }
+
+    pub(super) fn has_all_strikes(&self) -> bool {
+        self.strikes.len() >= Ejection::FAILURES as usize
+    }
 }
 
 impl Blame {
-    pub(super) fn record(&self, host: HostId) -> Record {
-        self.records.get(&host).copied().unwrap_or_default()
+    pub(super) fn run(&self, host: HostId) -> Option<&Run> {
+        self.runs.get(&host)
     }
 
-    pub(super) fn succeed(&mut self, host: HostId, number: u64) {
+    /// Records that the attempt with this key and number has succeeded.
+    pub(super) fn succeed(&mut self, host: HostId, key: u64, number: u64) {
         self.newest_success = self.newest_success.max(number);
-        self.forget(host);
+        let known = self.by_key.entry(key % KEYS).or_default();
+        if known.1 < number {
+            *known = (key, number);
+        }
+
+        let newest = self.by_host.entry(host).or_default();
+        *newest = number.max(*newest);
     }
 
+    /// Extends a host's run by the attempt with this key and number.
+    pub(super) fn fail(&mut self, host: HostId, ending: Ending, key: u64, number: u64) {
+        let empty = Run { last: ending, length: 0, strikes: Vec::new(), next_attempt: 0 };
+        let run = self.runs.entry(host).or_insert(empty);
+        run.last = ending;
+        run.length = run.length.saturating_add(1);
+
+        let is_separate = self.newest_success >= run.next_attempt;
+        let is_overtaken = self.by_host.get(&host).is_some_and(|newest| *newest > number);
+        let key_works = self
+            .by_key
+            .get(&(key % KEYS))
+            .is_some_and(|&(known, success)| known == key && success >= run.next_attempt);
+        let is_new = is_separate && (key_works || !run.strikes.contains(&key));
+        if is_new && !is_overtaken && !run.has_all_strikes() {
+            run.strikes.push(key);
+            run.next_attempt = number + 1;
+        }
+    }
+
+    /// Ends a host's run.
     pub(super) fn forget(&mut self, host: HostId) {
-        self.records.remove(&host);
-    }
-
-    pub(super) fn displace(&mut self, host: HostId) {
-        self.records.entry(host).or_default().displaced_at = Some(self.ticks);
+        self.runs.remove(&host);
+        self.passed_over.remove(&host);
     }
 
     /// Forgets the hosts that were removed.
     pub(super) fn retain(&mut self, members: &Members) {
-        self.records.retain(|host, _| members.get(*host).is_some());
+        self.runs.retain(|host, _| members.get(*host).is_some());
+        self.by_host.retain(|host, _| members.get(*host).is_some());
+        self.passed_over.retain(|host| members.get(*host).is_some());
     }
 
-    /// Records an attempt that did not succeed, and returns the number of failures for which it counts.
-    pub(super) fn weigh(&mut self, attempt: &Ended, members: &Members) -> u64 {
-        let ending = match attempt.ending {
-            Ending::Abandoned if self.count_abandoned_wait(attempt) => Ending::TimedOut,
-            ending => ending,
-        };
-        if !ending.is_host_failure() {
-            return 0;
-        }
-
-        let record = self.records.entry(attempt.host).or_default();
-        record.last_failure = Some(ending);
-        record.failed_at = self.ticks;
-
-        if ending == Ending::TimedOut && attempt.is_silent {
-            SILENCE
-        } else if ending.is_error_response() && self.fails_everywhere(members) {
-            0
-        } else {
-            1
-        }
-    }
-
-    /// Returns whether the host has been silent for too many waits. Waits that overlap count once, so clients that
-    /// leave together show nothing. Neither does a wait during which no other host succeeded.
-    fn count_abandoned_wait(&mut self, attempt: &Ended) -> bool {
-        let waited_until = self.record(attempt.host).waited_until;
-        if !attempt.is_silent || attempt.number <= waited_until || self.newest_success <= waited_until {
-            return false;
-        }
-
-        let record = self.records.entry(attempt.host).or_default();
-        record.waited_until = attempt.newest;
-        record.abandoned_waits = (record.abandoned_waits + 1) % ABANDONED_WAITS;
-        record.abandoned_waits == 0
-    }
-
-    /// Whether the latest result of every healthy host is a recent error response. The fault then lies with the
-    /// requests, or with something that the hosts share. An ejected host may have recovered, so it excuses nobody.
-    fn fails_everywhere(&self, members: &Members) -> bool {
-        let mut healthy = members.iter().filter(|(_, member)| member.is_healthy && member.takes_requests());
-        healthy.all(|(host, member)| {
-            let record = self.record(host);
-            let is_recent = self.ticks - record.failed_at < RECENT_TICKS;
-            member.is_up() && is_recent && record.last_failure.is_some_and(Ending::is_error_response)
-        })
+    /// The hosts in use whose latest attempt has not failed.
+    pub(super) fn answering(&self, members: &Members) -> impl Iterator<Item = HostId> {
+        let in_use = members.iter().filter(|(_, member)| member.is_up() && member.takes_requests());
+        in_use.map(|(host, _)| host).filter(|host| !self.runs.contains_key(host))
     }
 }

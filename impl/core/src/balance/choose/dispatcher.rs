@@ -1,24 +1,28 @@
 //! Assigns a host to each attempt of a request, and acts on the attempt's result at once.
 //!
 //! A host is *eligible* if the current snapshot lets it take new requests, and *ready* if the caller's `is_ready`
-//! accepts it. It is *suspect* if it is down or removed, or has failed often enough to be ejected; otherwise it is
+//! accepts it. It is *suspect* if it is down or removed, or has an unusual run of failures; otherwise it is
 //! *sound*.
 
-use super::blame::Ended;
-use super::load::LiveSnapshot;
+use super::blame::Run;
+use super::load::{Handicap, LiveSnapshot};
 use super::{InFlight, PickRequest, Picker, Publisher, Sound};
 use crate::balance::condition::{Condition, Conditions};
 use crate::balance::ending::Ending;
 use crate::balance::error::{Invalid, Refused};
 use crate::balance::health::{self, Status};
-use crate::balance::message::{Change, Config, Host, HostId, Policy};
+use crate::balance::message::{Change, Config, Ejection, Host, HostId, Policy};
 use crate::balance::retry::Retry;
 use crate::balance::state::Member;
-use crate::sync::Ordering;
+use crate::sync::{Arc, Ordering};
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// How often a host may leave a request unprocessed before the request stops returning to it.
 const MAX_UNPROCESSED: usize = 16;
+
+/// The latency for which an error counts while the usual one is unknown.
+const ERROR_LATENCY_US: u32 = 1_000_000;
 
 /// A [`Publisher`] and a [`Picker`] with one owner. Threads share it behind a mutex.
 ///
@@ -35,12 +39,13 @@ const MAX_UNPROCESSED: usize = 16;
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 ///
-/// A host is *suspect* if it is down or removed, or has reached the ejection threshold.
+/// A host is *suspect* if it is down or removed, or has an unusual run of failures.
 ///
-/// * The failure that crosses the threshold ejects its host. If the bounds leave no room, an ejected host returns in
-///   its place, and stays suspect until it answers.
-/// * Only [failures of the host](Ending::is_host_failure) count. Error responses do not count while every host
-///   gives them.
+/// * Under the policies that compare loads, a host that does worse than the others counts as more loaded.
+/// * A host is ejected as a [clear outlier](Ejection::OUTLIERS), or by a number of consecutive
+///   [failures](Ending::is_host_failure), and only while another host answers. If none does, all ejections end.
+///   Give each request the [key](PickRequest::key) of its URL, so that one bad URL makes no outlier.
+/// * An answer to a request refutes the timeouts of probes, but no failure that a probe has reported.
 /// * A host whose check recovers returns at once, even if it was ejected.
 /// * A retry prefers an untried host that is not suspect. If no untried host is eligible, it returns to one that
 ///   only dropped the connection, or goes to an ejected one. An answer from the latter ends its ejection.
@@ -63,6 +68,7 @@ pub struct Assignment {
     guard: InFlight,
     /// Later attempts have higher numbers.
     number: u64,
+    key: u64,
     is_last_resort: bool,
 }
 
@@ -129,19 +135,19 @@ impl Dispatcher {
 
     /// Records the result of a probe. `None` is a timeout. A host's first result decides without thresholds.
     pub fn report_probe(&mut self, host: HostId, result: Option<Status>) {
-        let before = self.condition(host);
+        let before = (self.condition(host), self.conditions.is_busy(host));
         let was_down = self.conditions.has_failed_last_probe(host)
-            || self.publisher.blame.record(host).last_failure == Some(Ending::Unreached);
+            || self.publisher.blame.run(host).is_some_and(|run| run.last == Ending::Unreached);
 
         self.conditions.record(host, result);
-        if self.condition(host) != before {
+        if (self.condition(host), self.conditions.is_busy(host)) != before {
             self.refresh_health();
         }
 
         // A restart can eject a host without reaching the check's threshold. But a host that passes all its probes
         // while it fails its requests stays ejected.
         if was_down && result.is_some_and(|status| status != Status::Critical) {
-            self.publisher.blame.forget(host);
+            self.publisher.forget(host);
             self.publisher.readmit(host);
         }
     }
@@ -156,15 +162,39 @@ impl Dispatcher {
         self.conditions.is_hung(host)
     }
 
-    /// Whether an attempt should end as [`Ending::TimedOut`] at once: its host is hung, its request may be sent
-    /// again, and a sound host is left for it.
+    /// Whether a request should not wait for this attempt alone: its host answers neither probes nor requests
+    /// while another answers both, and it is a read that has had no copy. [`Dispatcher::assign_copy`] acts on that.
     pub fn should_recall(&self, attempt: &Assignment, request: &Retry) -> bool {
-        let is_alternative = |(host, member): (HostId, &Member)| {
-            member.takes_requests() && !self.is_suspect(host) && !is_tried(request.failed(), host)
-        };
         self.is_hung(attempt.host)
-            && request.clone().after(attempt.host, Ending::TimedOut).is_ok()
-            && self.publisher.members().iter().any(is_alternative)
+            && request.with_copy(attempt.host).is_some()
+            && self.responsive().any(|host| !is_tried(request.failed(), host))
+    }
+
+    /// Picks the host for a copy of a running attempt, if [that is due](Dispatcher::should_recall) and the retry
+    /// budget allows it. Keep both attempts running, and take the first answer. If both fail, call
+    /// [`Retry::after`] once, with the host of the copy.
+    pub fn assign_copy(
+        &mut self,
+        request: PickRequest,
+        attempt: &Assignment,
+        retry: &mut Retry,
+        mut is_ready: impl FnMut(HostId) -> bool,
+    ) -> Option<Assignment> {
+        if !self.should_recall(attempt, retry) {
+            return None;
+        }
+
+        self.attempts += 1;
+        let copied = retry.with_copy(attempt.host)?;
+        let responsive: Vec<_> = self.responsive().collect();
+        let mut is_fit = |host| responsive.binary_search(&host).is_ok() && is_ready(host);
+        let copy = self.untried(request, copied.failed(), &mut is_fit).ok()?;
+        if !self.picker.budget.take() {
+            return None;
+        }
+
+        *retry = copied;
+        Some(copy)
     }
 
     /// Picks the host for a request's next attempt. `failed` lists its earlier attempts in order, and `is_ready`
@@ -185,7 +215,7 @@ impl Dispatcher {
         // A server error from a sound host may be the request's own fault, so it justifies no last resort.
         let is_outage = !ending.is_error_response() || self.is_suspect(last);
         let next = match self.untried(request, failed, &mut is_ready) {
-            Err(Refused::Tried) if is_outage => self.last_resort(failed, &mut is_ready),
+            Err(Refused::Tried) if is_outage => self.last_resort(request.key, failed, &mut is_ready),
             found => found,
         }?;
 
@@ -195,33 +225,44 @@ impl Dispatcher {
         if is_free || self.picker.budget.take() { Ok(next) } else { Err(Refused::Spent) }
     }
 
-    /// Records how an attempt ended.
+    /// Records how an attempt ended. If the body of an answer breaks later, report that too.
     pub fn report(&mut self, attempt: &Assignment, ending: Ending) {
-        let &Assignment { host, number, guard: InFlight(ref load), .. } = attempt;
-        let answered = load.newest_answered.load(Ordering::Relaxed);
-        if ending == Ending::Answered || ending.is_error_response() {
-            load.newest_answered.store(answered.max(number), Ordering::Relaxed);
-        }
-
-        if ending == Ending::Answered {
-            load.forgive();
-            self.publisher.blame.succeed(host, number);
-            // A host of last resort may be ejected, and its answer shows that it has recovered.
-            if attempt.is_last_resort {
-                self.publisher.readmit(host);
-            }
+        let &Assignment { host, key, guard: InFlight(ref load), .. } = attempt;
+        load.last_used.store(self.attempts, Ordering::Relaxed);
+        let is_evidence = ending.is_answer() || ending.is_host_failure() || ending == Ending::Abandoned;
+        if !is_evidence || !self.is_current(attempt) {
             return;
         }
 
-        let ended = Ended { host, ending, number, is_silent: answered < number, newest: self.attempts };
-        let failures = self.publisher.blame.weigh(&ended, &self.publisher.members);
-        load.add_failures(failures);
-
-        // The attempt's counters are obsolete if its host was removed and added again.
-        let is_failing = self.publisher.load(host).is_some_and(|load| self.publisher.is_failing(load));
-        if failures > 0 && is_failing {
-            self.publisher.eject_or_displace(host);
+        self.publisher.costs.record(host, ending == Ending::Answered, load.in_flight());
+        self.publisher.update_handicap(host);
+        if ending.is_answer() {
+            return self.accept_answer(attempt, ending);
         }
+
+        self.publisher.blame.fail(host, ending, key, attempt.number);
+        if ending.is_host_failure() && !(ending.is_error_response() && self.fails_everywhere()) {
+            load.add_failure();
+        }
+        if ending.is_host_failure() || self.ejects_outliers() {
+            self.judge(host);
+        }
+    }
+
+    /// Like [`Dispatcher::report`], with the time that the attempt took until its response began or it failed.
+    /// [`Policy::ADAPTIVE`] needs that. It replaces [`Assignment::took`].
+    pub fn report_timed(&mut self, attempt: &Assignment, ending: Ending, took: Duration, now_ms: u32) {
+        let us = took.as_micros().try_into().unwrap_or(u32::MAX);
+        if matches!(ending, Ending::Answered | Ending::TimedOut | Ending::Abandoned)
+            && self.is_current(attempt)
+        {
+            attempt.took(us, now_ms);
+            self.publisher.costs.record_latency(attempt.host, us);
+        } else if ending.is_host_failure() || ending == Ending::Throttled {
+            // Failing fast must not make a host look fast.
+            attempt.took(us.max(self.publisher.costs.usual_latency_us().unwrap_or(ERROR_LATENCY_US)), now_ms);
+        }
+        self.report(attempt, ending);
     }
 
     /// Whether a new request would have to wait: hosts are eligible, but each is unready or at its limit.
@@ -231,6 +272,73 @@ impl Dispatcher {
         // A limit of 0 means no limit.
         let has_room = |(host, requests)| (limit == 0 || requests < u64::from(limit)) && is_ready(host);
         !snapshot.hosts.is_empty() && !eligible(snapshot).any(has_room)
+    }
+
+    /// Whether the attempt's host was not removed in the meantime, even if it was added again.
+    fn is_current(&self, attempt: &Assignment) -> bool {
+        self.publisher.load(attempt.host).is_some_and(|load| Arc::ptr_eq(load, &attempt.guard.0))
+    }
+
+    fn accept_answer(&mut self, attempt: &Assignment, ending: Ending) {
+        attempt.guard.0.forgive();
+        self.publisher.blame.forget(attempt.host);
+        if ending == Ending::Answered {
+            self.publisher.blame.succeed(attempt.host, attempt.key, attempt.number);
+        }
+
+        // A host of last resort may be ejected, and its answer shows that it has recovered.
+        if attempt.is_last_resort {
+            self.publisher.readmit(attempt.host);
+        }
+        if self.conditions.record_answer(attempt.host) {
+            self.refresh_health();
+        }
+    }
+
+    /// Decides on ejection after a host has failed.
+    fn judge(&mut self, host: HostId) {
+        let Publisher { members, blame, .. } = &self.publisher;
+        let is_in_use = members.get(host).is_some_and(|member| member.is_up() && member.takes_requests());
+        let Some(run) = blame.run(host).filter(|_| is_in_use) else { return };
+
+        let is_long = if self.ejects_outliers() { run.is_long() } else { self.has_reached_threshold(host) };
+        let is_due = if self.ejects_outliers() { self.is_outlier(run) } else { is_long };
+        if is_due && self.is_any_answering() {
+            self.publisher.take_out(host);
+        } else if is_long && !self.is_any_answering() {
+            // The hosts in use are no better than the ejected ones, which may have recovered.
+            self.publisher.readmit_all();
+        }
+    }
+
+    fn ejects_outliers(&self) -> bool {
+        self.publisher.members().config().ejection.is_some_and(|it| it.failures == Ejection::OUTLIERS)
+    }
+
+    fn is_outlier(&self, run: &Run) -> bool {
+        run.last == Ending::Unreached || (run.has_all_strikes() && self.is_unusual(run))
+    }
+
+    fn is_unusual(&self, run: &Run) -> bool {
+        run.is_unusual(self.publisher.costs.usual_share()) && self.is_any_answering()
+    }
+
+    fn has_reached_threshold(&self, host: HostId) -> bool {
+        self.publisher.load(host).is_some_and(|load| self.publisher.is_failing(load))
+    }
+
+    fn fails_everywhere(&self) -> bool {
+        !self.is_any_answering() && self.publisher.members().ejected() == 0
+    }
+
+    fn is_any_answering(&self) -> bool {
+        self.publisher.blame.answering(self.publisher.members()).next().is_some()
+    }
+
+    /// The hosts in use that have failed neither their latest attempt nor their latest probe, sorted by id.
+    fn responsive(&self) -> impl Iterator<Item = HostId> {
+        let answering = self.publisher.blame.answering(self.publisher.members());
+        answering.filter(|host| !self.conditions.has_failed_last_probe(*host))
     }
 
     fn panic_threshold(&self) -> u32 {
@@ -251,32 +359,47 @@ impl Dispatcher {
                 && self.publisher.members().get(host).is_some_and(|member| member.is_healthy != is_healthy)
             {
                 self.publisher.end_ejection(host);
-                self.publisher.blame.forget(host);
+                self.publisher.forget(host);
             }
         }
         self.publisher.publish(changes);
     }
 
     fn is_suspect(&self, host: HostId) -> bool {
-        !self.publisher.members().get(host).is_some_and(Member::is_up)
-            || self.publisher.blame.record(host).displaced_at.is_some()
-            || self.publisher.load(host).is_some_and(|load| self.publisher.is_failing(load))
+        let is_failing = if self.ejects_outliers() {
+            self.publisher.blame.run(host).is_some_and(|run| self.is_unusual(run))
+        } else {
+            self.has_reached_threshold(host)
+        };
+        is_failing
+            || self.publisher.blame.passed_over.contains(&host)
+            || !self.publisher.members().get(host).is_some_and(Member::is_up)
     }
 
-    fn assignment(&self, host: HostId, guard: InFlight) -> Assignment {
-        Assignment { host, guard, number: self.attempts, is_last_resort: false }
+    /// Whether the host's load alone does not say how good a pick it is.
+    fn is_disfavoured(&self, host: HostId) -> bool {
+        self.publisher.blame.passed_over.contains(&host)
+            || self.publisher.load(host).is_some_and(|load| load.handicap() != Handicap::default())
+    }
+
+    fn assignment(&self, host: HostId, key: u64, guard: InFlight) -> Assignment {
+        guard.0.last_used.store(self.attempts, Ordering::Relaxed);
+        Assignment { host, guard, number: self.attempts, key, is_last_resort: false }
     }
 
     /// Assigns the attempt to this host, if it is ready and below its limit.
-    fn begin(&self, host: HostId, is_ready: IsReady<'_>) -> Option<Assignment> {
+    fn begin(&self, host: HostId, key: u64, is_ready: IsReady<'_>) -> Option<Assignment> {
         let guard = self.publisher.load(host)?.begin()?;
-        is_ready(host).then(|| self.assignment(host, guard))
+        is_ready(host).then(|| self.assignment(host, key, guard))
     }
 
     /// Assigns the host that the policy picks, or another one if that is busy. The request adds to the retry budget.
     fn first_attempt(&mut self, request: PickRequest, is_ready: IsReady<'_>) -> Result<Assignment, Refused> {
         let host = self.picker.peek(request)?;
-        let found = match self.begin(host, is_ready) {
+        let host = self.break_tie(host).unwrap_or(host);
+        // `peek` compares only loads. `untried` repeats the pick with all costs.
+        let picked = if self.is_disfavoured(host) { None } else { self.begin(host, request.key, is_ready) };
+        let found = match picked {
             Some(found) => found,
             None => self.untried(request, &[], is_ready)?,
         };
@@ -285,6 +408,27 @@ impl Dispatcher {
             self.picker.budget.earn();
         }
         Ok(found)
+    }
+
+    /// Under [`Policy::ADAPTIVE`], an equally loaded host whose load has been unchanged for longer. Its requests are
+    /// the nearest to their end.
+    fn break_tie(&mut self, picked: HostId) -> Option<HostId> {
+        let snapshot = self.picker.snapshot();
+        if self.publisher.members().config().policy != Policy::ADAPTIVE
+            || snapshot.hosts.len() > Policy::EXACT
+        {
+            return None;
+        }
+
+        let picked = snapshot.explain(picked).ok()?;
+        let requests = picked.load.in_flight();
+        let equals = snapshot
+            .hosts
+            .iter()
+            .filter(|host| host.weight == picked.weight && host.load.cost(0) == requests);
+        let oldest =
+            equals.min_by_key(|host| (host.load.last_used.load(Ordering::Relaxed), host.id != picked.id))?;
+        Some(oldest.id)
     }
 
     /// Assigns a ready host that is not among the request's `failed` attempts, and prefers a sound one.
@@ -308,7 +452,7 @@ impl Dispatcher {
         loop {
             // `redirect` picks a host outside `excluded`, without using the retry budget.
             let found = match self.picker.redirect(request, &excluded) {
-                Ok(pick) => self.assignment(pick.host(), pick.into_guard()),
+                Ok(pick) => self.assignment(pick.host(), request.key, pick.into_guard()),
                 Err(why) => {
                     // No further host can be picked. A suspect one may still answer, which is better than a refusal.
                     let refusal = if may_wait { Refused::Full } else { why };
@@ -332,7 +476,12 @@ impl Dispatcher {
 
     /// A host for a request that has tried every eligible one. A host that dropped the connection may only have
     /// closed an idle one, an ejected host may have recovered, and a host may outlive its agent.
-    fn last_resort(&self, failed: &[(HostId, Ending)], is_ready: IsReady<'_>) -> Result<Assignment, Refused> {
+    fn last_resort(
+        &self,
+        key: u64,
+        failed: &[(HostId, Ending)],
+        is_ready: IsReady<'_>,
+    ) -> Result<Assignment, Refused> {
         let mut hosts = Vec::new();
         for (host, member) in self.publisher.members().iter() {
             let is_reserve = self.condition(host).is_some_and(|it| it.is_reserve(self.panic_threshold()));
@@ -354,7 +503,8 @@ impl Dispatcher {
         }
 
         hosts.sort_unstable();
-        let found = hosts.iter().find_map(|(_, host)| self.begin(*host, is_ready)).ok_or(Refused::Full)?;
+        let found =
+            hosts.iter().find_map(|(_, host)| self.begin(*host, key, is_ready)).ok_or(Refused::Full)?;
         Ok(Assignment { is_last_resort: true, ..found })
     }
 }

@@ -32,11 +32,22 @@ pub struct Load<D = Sound> {
     limit: AtomicU64,
     /// The total number of requests in flight over all hosts.
     all: Arc<AtomicU64>,
-    /// The number of a dispatcher's newest attempt that this host has answered.
-    pub(super) newest_answered: AtomicU64,
+    /// The [`Handicap`] that a dispatcher has given this host, packed into a `u64`.
+    handicap: AtomicU64,
+    /// The number of a dispatcher's attempts when one last began or ended on this host.
+    pub(super) last_used: AtomicU64,
     /// The longest run of failures that a success has ended since the publisher last looked for failing hosts.
     ended_run: AtomicU64,
     of: PhantomData<D>,
+}
+
+/// What a host's errors and latency add to its cost. The default adds nothing.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(super) struct Handicap {
+    /// The requests that the host seems to have beyond its own.
+    pub(super) requests: u16,
+    /// How many more times each request counts, including the new one.
+    pub(super) slowness: u16,
 }
 
 /// The latency that is assumed for a busy host which has never answered. No measured latency is higher.
@@ -58,7 +69,8 @@ impl<D: Discipline> Load<D> {
             limit: AtomicU64::new(config.limit.into()),
             in_flight: AtomicU64::new(if needs_total(config) { IN_TOTAL } else { 0 }),
             all,
-            newest_answered: AtomicU64::new(0),
+            handicap: AtomicU64::new(0),
+            last_used: AtomicU64::new(0),
             ended_run: AtomicU64::new(0),
             of: PhantomData,
         }
@@ -109,13 +121,39 @@ impl<D: Discipline> Load<D> {
     /// The cost by which policies compare hosts: the number of requests in flight.
     ///
     /// For [`Policy::PeakEwma`] the cost is the expected latency of the next request: the requests in flight
-    /// plus one, times the estimated latency.
+    /// plus one, times the estimated latency. A [`Dispatcher`](super::Dispatcher) adds requests to a host that
+    /// does worse than the others.
     #[inline(always)]
     pub fn cost(&self, now_ms: u32) -> u64 {
+        let handicap = self.handicap();
+        let added = u64::from(handicap.requests);
         match self.decay() {
-            Some(decay) => self.timing(now_ms, decay).cost,
-            None => self.in_flight(),
+            Some(decay) => {
+                let timing = self.timing(now_ms, decay);
+                timing.cost + added * timing.latency
+            }
+            None => {
+                let requests = self.in_flight();
+                requests + added + (requests + 1) * u64::from(handicap.slowness)
+            }
         }
+    }
+
+    #[inline]
+    pub(super) fn handicap(&self) -> Handicap {
+        let word = self.handicap.load(Ordering::Relaxed);
+        Handicap { requests: word as u16, slowness: (word >> u16::BITS) as u16 }
+    }
+
+    pub(super) fn set_handicap(&self, Handicap { requests, slowness }: Handicap) {
+        self.handicap.store(u64::from(slowness) << u16::BITS | u64::from(requests), Ordering::Relaxed);
+    }
+
+    /// Halves the estimate of [`Policy::PeakEwma`]. It stays above 0, which stands for no estimate.
+    pub(super) fn fade_latency(&self) {
+        let mut estimate = Latency::from_word(self.latency.load(Ordering::Relaxed));
+        estimate.us = estimate.us.div_ceil(2);
+        self.latency.store(estimate.to_word(), Ordering::Relaxed);
     }
 
     /// The requests and the latency estimate, with the expected latency of the next request.
@@ -152,8 +190,8 @@ impl<D: Discipline> Load<D> {
     }
 
     /// Adds to the count of consecutive failures.
-    pub(super) fn add_failures(&self, count: u64) {
-        self.failures.fetch_add(count, Ordering::Relaxed);
+    pub(super) fn add_failure(&self) {
+        self.failures.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Resets the count of consecutive failures.

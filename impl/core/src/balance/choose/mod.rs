@@ -8,7 +8,8 @@
 //! | `picker.rs` | a per-thread handle, and the guard for a picked request |
 //! | `budget.rs` | the retry budget that all threads share |
 //! | `backoff.rs` | the growing duration of repeated ejections |
-//! | `blame.rs` | how much the ending of an attempt counts against its host |
+//! | `blame.rs` | the evidence that a host's failures are its own |
+//! | `costs.rs` | each host's recent errors and latency, compared with the others' |
 //! | `dispatcher.rs` | a publisher and a picker with one owner: prompt ejection, and the host for each attempt |
 //!
 //! A pick takes no lock unless something was published since the last pick of the same picker. An idle picker
@@ -18,6 +19,7 @@ mod backoff;
 mod blame;
 mod budget;
 mod cell;
+mod costs;
 mod dispatcher;
 mod load;
 mod picker;

@@ -4,12 +4,13 @@ use super::backoff::Backoff;
 use super::blame::Blame;
 use super::budget::RetryBudget;
 use super::cell::SnapshotCell;
+use super::costs::Costs;
 use super::load::{LiveSnapshot, needs_total};
 use super::{Discipline, Load, Picker, Sound};
 use crate::balance::error::Invalid;
-use crate::balance::message::{Change, Config, HostId, Policy};
+use crate::balance::message::{Change, Config, Ejection, HostId, Policy};
 use crate::balance::snapshot::Snapshot;
-use crate::balance::state::{Member, Members};
+use crate::balance::state::Members;
 use crate::sync::{Arc, AtomicU64};
 use std::collections::BTreeMap;
 
@@ -25,6 +26,7 @@ pub struct Publisher<D = Sound> {
     backoff: Backoff,
     /// A dispatcher's evidence, which follows the ticks and the list of hosts.
     pub(super) blame: Blame,
+    pub(super) costs: Costs,
     /// The number of hosts above which least requests compares a sample.
     exact: usize,
 }
@@ -42,6 +44,7 @@ impl<D: Discipline> Publisher<D> {
             budget: Arc::new(RetryBudget::new(config.retries)),
             backoff: Backoff::default(),
             blame: Blame::default(),
+            costs: Costs::default(),
             exact: Policy::EXACT,
         }
     }
@@ -68,9 +71,46 @@ impl<D: Discipline> Publisher<D> {
     /// Applies a change to the hosts, with longer ejections for those that fail repeatedly. Returns whether any changed.
     fn update_members(&mut self, change: &Change) -> bool {
         let Change::Tick { failing } = change else { return self.members.apply_unsettled(change) };
-        self.blame.ticks += 1;
+        self.fade_evidence();
         self.backoff.tick(&self.members);
         self.backoff.lengthen(&mut self.members, failing, |members| members.apply_unsettled(change))
+    }
+
+    /// Lets a dispatcher's evidence fade by one tick.
+    fn fade_evidence(&mut self) {
+        for (host, is_fresh) in self.costs.hosts() {
+            if let Some(load) = self.loads.get(&host).filter(|load| !is_fresh && load.in_flight() == 0) {
+                load.fade_latency();
+            }
+        }
+
+        self.blame.passed_over.clear();
+        self.costs.tick();
+        self.update_handicaps();
+    }
+
+    /// Drops a dispatcher's evidence about a host.
+    pub(super) fn forget(&mut self, host: HostId) {
+        self.blame.forget(host);
+        self.costs.forget(host);
+        self.update_handicap(host);
+    }
+
+    pub(super) fn update_handicap(&self, host: HostId) {
+        if let Some(load) = self.loads.get(&host) {
+            load.set_handicap(self.costs.handicap(host, &self.members));
+        }
+    }
+
+    /// Only a host's own result raises its cost of errors. Errors that all hosts had would otherwise begin to count
+    /// as soon as one of them recovers.
+    fn update_handicaps(&self) {
+        for (host, _) in self.costs.hosts() {
+            let Some(load) = self.loads.get(&host) else { continue };
+            let mut handicap = self.costs.handicap(host, &self.members);
+            handicap.requests = handicap.requests.min(load.handicap().requests);
+            load.set_handicap(handicap);
+        }
     }
 
     /// Brings the hosts' counters in line with a change that was just applied.
@@ -111,6 +151,7 @@ impl<D: Discipline> Publisher<D> {
         // The reload may readmit an ejected host, which must not keep its old failure count.
         self.reset_failures_of_down_hosts();
         if self.members.reload(config)? {
+            self.update_handicaps();
             for load in self.loads.values() {
                 load.reload(&config);
             }
@@ -153,33 +194,25 @@ impl<D: Discipline> Publisher<D> {
         changed
     }
 
-    /// Ejects a failing host. If the bounds leave no room, it readmits another in its place: one that is down
-    /// anyway, or else the one that failed longest ago.
-    ///
-    /// A host that has only failed since it was readmitted like this must wait for the next tick. Two broken hosts
-    /// would otherwise cause a new snapshot every few requests.
-    pub(super) fn eject_or_displace(&mut self, failing: HostId) {
-        let is_in_use =
-            self.members.get(failing).is_some_and(|member| member.is_up() && member.takes_requests());
-        if !is_in_use
-            || self.eject(&[failing])
-            || self.blame.record(failing).displaced_at == Some(self.blame.ticks)
-        {
-            return;
+    /// Ejects a failing host. If other ejections leave no room, picks pass it over until the next tick.
+    pub(super) fn take_out(&mut self, failing: HostId) {
+        if !self.eject(&[failing]) && self.members.ejected() > 0 {
+            self.blame.passed_over.insert(failing);
+        }
+    }
+
+    /// Ends all ejections early.
+    pub(super) fn readmit_all(&mut self) {
+        let ejected = self.members.iter().filter(|(_, member)| member.ejected > 0);
+        let ejected: Vec<_> = ejected.map(|(host, _)| host).collect();
+        for host in &ejected {
+            self.end_ejection(*host);
+            self.backoff.retract(*host);
         }
 
-        let (_, up) = self.members.available();
-        let can_serve = |member: &Member| member.is_healthy && member.takes_requests();
-        let candidates =
-            self.members.iter().filter(|(_, member)| member.ejected > 0 && (up > 1 || can_serve(member)));
-        let best =
-            candidates.min_by_key(|(host, member)| (can_serve(member), self.blame.record(*host).failed_at));
-        let Some((returning, _)) = best else { return };
-
-        self.end_ejection(returning);
-        self.backoff.retract(returning);
-        self.blame.displace(returning);
-        self.eject(&[failing]);
+        if !ejected.is_empty() {
+            self.publish_snapshot();
+        }
     }
 
     /// Ends a host's ejection early.
@@ -206,15 +239,16 @@ impl<D: Discipline> Publisher<D> {
 
     /// Whether a host has reached the threshold of consecutive failures.
     pub(super) fn is_failing(&self, load: &Load<D>) -> bool {
-        self.members.config().ejection.is_some_and(|ejection| load.failures() >= ejection.failures.into())
+        self.members.config().ejection.is_some_and(|ejection| load.failures() >= ejection.threshold())
     }
 
     /// The hosts that have reached the threshold since the last call, even if they have answered afterwards.
+    /// A dispatcher has already judged the failures that were reported to it.
     fn failing(&self) -> Vec<HostId> {
-        let threshold = self.members.config().ejection.map_or(u64::MAX, |ejection| ejection.failures.into());
+        let threshold = self.members.config().ejection.map_or(u64::MAX, Ejection::threshold);
         self.loads
             .iter()
-            .filter(|(_, load)| load.take_longest_run() >= threshold)
+            .filter(|(host, load)| load.take_longest_run() >= threshold && self.blame.run(**host).is_none())
             .map(|(host, _)| *host)
             .collect()
     }
@@ -258,6 +292,7 @@ impl<D: Discipline> Publisher<D> {
         let members = &self.members;
         self.backoff.retain(members);
         self.blame.retain(members);
+        self.costs.retain(members);
         self.loads.retain(|host, _| members.get(*host).is_some());
         for (host, _) in members.iter() {
             self.loads

@@ -2,7 +2,7 @@
 
 use quorate_server_fixtures::instances::{Instance, Mode, entry, registered};
 use quorate_server_fixtures::proxy::{Process, route, unused_address, wait_for, wait_past};
-use quorate_server_fixtures::wire::{GET, POST, Wire, get, named, outcome};
+use quorate_server_fixtures::wire::{GET, POST, Wire, get, named, outcome, server};
 use serde_json::Value;
 
 const CHECK: &str = "check = { path = '/health', interval_ms = 50 }\n";
@@ -40,21 +40,32 @@ fn instances_whose_agents_are_gone_are_served_by_default() {
 }
 
 #[test]
-fn instances_that_warm_up_in_turn_are_out_in_turn() {
+fn instances_that_warm_up_in_turn_are_left_in_turn() {
     for check in ["", CHECK] {
         let ([a, b, _c], route) = Instance::three();
         let proxy = Process::proxy(&(route + check));
 
         for restarting in [&a, &b] {
             restarting.set(Mode::Status(503));
-            proxy.outcomes(POST, 30);
-            wait_for(|| !proxy.is_serving(&restarting.address));
-
-            let outcomes = proxy.outcomes(POST, 50);
-            assert!(outcomes.iter().all(|name| name.len() == 1), "{outcomes:?} with {check:?}");
+            wait_for(|| proxy.outcomes(POST, 50).iter().all(|name| name.len() == 1));
             restarting.set(Mode::Well);
         }
     }
+}
+
+#[test]
+fn an_instance_that_cuts_every_body_is_ejected() {
+    let cutting = server(|mut wire| {
+        wire.message();
+        wire.send("HTTP/1.1 200 OK\ncontent-length: 9\n\nhalf");
+    });
+    let proxy = Process::proxy(&(route(&[&named("a"), &named("b"), &cutting]) + "policy = 'round-robin'"));
+
+    wait_for(|| {
+        Wire::open(&proxy.address, GET).message();
+        !proxy.is_serving(&cutting)
+    });
+    assert_eq!(proxy.outcomes(GET, 10), ["a", "b"]);
 }
 
 #[test]
@@ -84,8 +95,8 @@ fn a_url_that_fails_everywhere_does_not_shield_a_broken_instance() {
         assert_eq!(proxy.outcomes("GET /broken HTTP/1.1\nhost: test\n\n", 13), ["500"]);
 
         broken.set(Mode::Status(500));
-        proxy.outcomes(GET, 30);
-        assert_eq!(proxy.outcomes(GET, 30), others);
+        // Until it is ejected, the instance gets a request now and then.
+        wait_for(|| proxy.outcomes(GET, 50) == others);
         broken.set(Mode::Well);
     }
 }

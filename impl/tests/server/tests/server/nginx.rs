@@ -18,11 +18,12 @@ fn start_proxy(config: &str) -> Process {
 }
 
 /// Offers `rate` requests a second for a few seconds to three nginx processes, of which `victims` get `signal` after
-/// a quarter of a second. Every request must be answered, and a victim must be ejected by then.
-fn survives(rate: u32, victims: usize, signal: Signal) {
+/// a quarter of a second. Every request must be answered. Returns whether a victim is ejected by then.
+fn survives(rate: u32, victims: usize, signal: Signal, policy: &str) -> bool {
     let backends = [(); 3].map(|()| Process::nginx(""));
     let proxy = start_proxy(
-        &(route(&backends.each_ref().map(|it| it.address.as_str())) + "attempt_timeout_ms = 5000"),
+        &(route(&backends.each_ref().map(|it| it.address.as_str()))
+            + &format!("attempt_timeout_ms = 5000\npolicy = '{policy}'")),
     );
     let (began, next) = (Instant::now(), AtomicU32::new(0));
     let client = || {
@@ -39,23 +40,24 @@ fn survives(rate: u32, victims: usize, signal: Signal) {
         }
     };
     thread::scope(|scope| (0..32).for_each(|_| drop(scope.spawn(client))));
-    assert!(backends[..victims].iter().any(|victim| proxy.metric("instance_serving", &victim.address) == 0));
+    backends[..victims].iter().any(|victim| proxy.metric("instance_serving", &victim.address) == 0)
 }
 
 #[test]
 fn no_request_is_lost_when_one_or_two_of_three_servers_are_killed() {
     if require_program("nginx") {
         for (rate, victims) in [(25, 1), (25, 2), (1_000, 1), (1_000, 2)] {
-            survives(rate, victims, Signal::KILL);
+            assert!(survives(rate, victims, Signal::KILL, "adaptive"));
         }
     }
 }
 
-/// The load ends before the first timeout, so one round of timeouts must eject the server.
+/// The load ends before the first timeout, so one round of timeouts must eject a server that keeps its turn.
 #[test]
-fn a_stopped_server_is_ejected_at_its_first_timeout_and_no_request_is_lost() {
+fn a_stopped_server_costs_no_request_and_one_round_of_timeouts_ejects_it() {
     if require_program("nginx") {
-        [25, 1_000].into_iter().for_each(|rate| survives(rate, 1, Signal::STOP));
+        survives(1_000, 1, Signal::STOP, "adaptive");
+        assert!(survives(25, 1, Signal::STOP, "round-robin"));
     }
 }
 

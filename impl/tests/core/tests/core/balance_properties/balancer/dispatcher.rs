@@ -4,7 +4,7 @@ use super::inputs;
 use proptest::{collection::vec, prelude::*};
 use quorate_core::balance::{Assignment, Change, Config, Dispatcher, Ending, Host, HostId, Member, Refused};
 use quorate_core_tests::strategies::{check, mostly, one_of, reach_if};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 const SITUATIONS: &[&str] = &[
     "a request waits",
@@ -12,8 +12,8 @@ const SITUATIONS: &[&str] = &[
     "the budget is spent",
     "a host is tried again",
     "an ejected host answers",
-    "a silent host times out",
-    "a host is displaced",
+    "all ejections end",
+    "a host is passed over",
     "every host answers errors",
 ];
 
@@ -31,7 +31,6 @@ enum Step {
 struct Running {
     assignment: Assignment,
     failed: Failed,
-    is_silent: bool,
     is_last_resort: bool,
 }
 
@@ -40,13 +39,10 @@ struct Run {
     dispatcher: Dispatcher,
     running: Vec<Running>,
     budget: u64,
-    ticks: u32,
-    /// The hosts whose latest result is an error response, each with its tick.
-    erring: BTreeMap<HostId, u32>,
-    /// The hosts that have not answered since they were displaced, each with the tick of that.
-    displaced: BTreeMap<HostId, u32>,
-    /// The number of clients that have left each host since its last answer.
-    departures: BTreeMap<HostId, u32>,
+    /// The hosts whose latest attempt has failed.
+    failing: BTreeSet<HostId>,
+    /// The hosts for whose ejection there was no room in this tick.
+    passed_over: BTreeSet<HostId>,
 }
 
 impl Run {
@@ -59,28 +55,13 @@ impl Run {
     fn is_suspect(&mut self, host: HostId) -> bool {
         let (member, failures) = self.host(host);
         !member.is_up()
-            || self.displaced.contains_key(&host)
+            || self.passed_over.contains(&host)
             || self.config.ejection.is_some_and(|it| failures >= it.failures.into())
     }
 
     fn hosts_where(&mut self, condition: fn(&Member) -> bool) -> BTreeSet<HostId> {
         let members = self.dispatcher.publisher().members().iter();
         members.filter(|(_, member)| condition(member)).map(|(host, _)| host).collect()
-    }
-
-    /// Records a failure, and returns whether every healthy host has just answered with an error.
-    fn is_excused(&mut self, host: HostId, ending: Ending) -> bool {
-        match ending {
-            Ending::ServerError => _ = self.erring.insert(host, self.ticks),
-            Ending::Abandoned | Ending::Cancelled => {}
-            _ => _ = self.erring.remove(&host),
-        }
-
-        let healthy = self.hosts_where(|member| member.is_healthy && member.weight > 0);
-        let up = self.hosts_where(Member::is_up);
-        let is_erring =
-            |host| up.contains(host) && self.erring.get(host).is_some_and(|at| self.ticks - at < 10);
-        ending == Ending::ServerError && healthy.iter().all(is_erring)
     }
 
     /// The hosts that a request may try, and whether they are its last resort.
@@ -136,47 +117,44 @@ impl Run {
                 self.budget -= 100;
             }
         } else {
+            // RB-S45: an earlier ejection does not keep a failing host in use.
+            if hosts.iter().any(|host| !self.is_suspect(*host)) {
+                hosts.retain(|host| !self.passed_over.contains(host));
+            }
             self.budget =
                 (self.budget + u64::from(retries.percent)).min(100 * u64::from(retries.burst.max(1)));
         }
         let assignment = result.expect("RB-S20: a request gets a host while one has room");
         assert!(hosts.contains(&assignment.host()), "expected one of {hosts:?}, got {:?}", assignment.host());
         reach_if(failed.iter().any(|it| it.0 == assignment.host()), "a host is tried again");
-        self.running.push(Running { assignment, failed, is_silent: true, is_last_resort });
+        self.running.push(Running { assignment, failed, is_last_resort });
     }
 
     fn end(&mut self, at: usize, ending: Ending) -> Option<Failed> {
         let at = at.checked_rem(self.running.len())?;
-        let Running { assignment, mut failed, is_silent, is_last_resort } = self.running.remove(at);
+        let Running { assignment, mut failed, is_last_resort } = self.running.remove(at);
         let host = assignment.host();
         let (before, failures) = self.host(host);
         let ejected = self.hosts_where(|member| member.ejected > 0);
-        let has_substitute =
-            !self.hosts_where(|it| it.ejected > 0 && it.is_healthy && it.weight > 0).is_empty();
-
-        // The fifth departure may reveal a hang, which the tower layer's tests cover.
-        let departures = self.departures.entry(host).or_default();
-        *departures += u32::from(ending == Ending::Abandoned);
-        let ending = if ending == Ending::Abandoned && *departures >= 5 { Ending::Cancelled } else { ending };
-        let is_excused = self.is_excused(host, ending);
+        let in_use = self.hosts_where(|member| member.is_up() && member.weight > 0);
 
         assignment.took(1_000, 0);
         self.dispatcher.report(&assignment, ending);
         let (after, counted) = self.host(host);
-        for other in self.running[..at].iter_mut().filter(|it| it.assignment.host() == host) {
-            other.is_silent &= !matches!(ending, Ending::Answered | Ending::ServerError);
-        }
         if ending == Ending::Answered {
             reach_if(is_last_resort && before.ejected > 0, "an ejected host answers");
             let ejected = if is_last_resort { 0 } else { before.ejected };
             assert_eq!((counted, after.ejected), (0, ejected), "an answer readmits only a last resort");
-            self.displaced.remove(&host);
-            self.departures.remove(&host);
+            self.passed_over.remove(&host);
+            self.failing.remove(&host);
             return None;
         }
 
         failed.push((host, ending));
-        if is_excused || matches!(ending, Ending::Abandoned | Ending::Cancelled) {
+        self.failing.insert(host);
+        let is_any_answering = !in_use.is_subset(&self.failing);
+        let is_excused = ending == Ending::ServerError && !is_any_answering && ejected.is_empty();
+        if is_excused || ending == Ending::Abandoned {
             reach_if(is_excused, "every host answers errors");
             assert_eq!(
                 (after, counted),
@@ -186,28 +164,23 @@ impl Run {
             return Some(failed);
         }
 
-        for returned in &ejected - &self.hosts_where(|member| member.ejected > 0) {
-            reach_if(true, "a host is displaced");
-            self.displaced.insert(returned, self.ticks);
-        }
-        let hangs = is_silent && ending == Ending::TimedOut;
-        reach_if(hangs, "a silent host times out");
-        let failures = failures + if hangs { 5 } else { 1 };
-        let is_due = self.config.ejection.is_some_and(|it| failures >= it.failures.into());
+        let is_due = in_use.contains(&host)
+            && self.config.ejection.is_some_and(|it| failures + 1 >= it.failures.into());
         let members = self.dispatcher.publisher().members();
         members.check_invariants();
-        if after.is_up() {
-            assert_eq!(counted, failures, "a host counts its consecutive failures");
-            let is_bound = members.ejected() == members.most_ejected() || members.available().1 == 1;
-            assert!(!is_due || is_bound, "RB-S22: the failure that crosses the threshold ejects");
-            let may_displace = has_substitute && self.displaced.get(&host) != Some(&self.ticks);
-            assert!(
-                !is_due || !may_displace,
-                "RB-S45: an earlier ejection does not keep a failing host in use"
-            );
-        } else {
-            assert!(is_due || !before.is_up(), "RB-S22: no earlier failure ejects");
+
+        let mut expected = ejected;
+        if is_due && !is_any_answering {
+            reach_if(!expected.is_empty(), "all ejections end");
+            expected.clear();
+        } else if is_due && expected.len() < members.most_ejected() {
+            expected.insert(host);
+        } else if is_due && !expected.is_empty() {
+            reach_if(true, "a host is passed over");
+            self.passed_over.insert(host);
         }
+        assert_eq!(self.hosts_where(|it| it.ejected > 0), expected, "RB-S22: exactly the threshold ejects");
+        assert!(!after.is_up() || counted == failures + 1, "a host counts its consecutive failures");
         Some(failed)
     }
 }
@@ -234,10 +207,8 @@ fn a_dispatcher_behaves_like_its_model() {
             dispatcher,
             running: Vec::new(),
             budget: 100 * u64::from(config.retries.burst),
-            ticks: 0,
-            erring: BTreeMap::new(),
-            displaced: BTreeMap::new(),
-            departures: BTreeMap::new(),
+            failing: BTreeSet::new(),
+            passed_over: BTreeSet::new(),
         };
         for (step, random, unready) in steps {
             match step {
@@ -249,7 +220,7 @@ fn a_dispatcher_behaves_like_its_model() {
                     run.dispatcher.publisher().publish(&[Change::Health { host: HostId(host), is_healthy }]);
                 }
                 Step::Tick => {
-                    run.ticks += 1;
+                    run.passed_over.clear();
                     run.dispatcher.publisher().tick();
                 }
             }
