@@ -5,7 +5,7 @@
 //! | `choose` | shared value | `picks`, `handles` and `schedule` in results: the published snapshot, the policies, and the counters of requests; loom checks what threads share, in `checks/tests/loom/tests/balance.rs` |
 //! | `health` | machine | the health check of one instance (`health-check` in results); refines the model `health` |
 //! | `requests` | machine | the attempts of one request; refines the model `requests` |
-//! | `dispatcher` | value | health, blame and the host of each attempt; refines the model `dispatch` |
+//! | `dispatcher` | value | health, blame and the host of each attempt; refines the models `dispatch` and `overload` |
 //! | `catalog` | replicated | nodes, services, checks, keys and sessions (`records` in results); refines the model `catalog` |
 //! | `legacy` | both | the superseded registry, keys and blocking queries |
 //!
@@ -58,6 +58,7 @@ pub fn register_shipped(registry: &mut Registry) {
     refine::schedule::register(registry);
     refine::catalog::register(registry);
     refine::dispatch::register(registry);
+    refine::overload::register(registry);
     fleets::register_shipped(registry);
     outages::register(registry);
     health::register_shipped(registry);

@@ -96,6 +96,8 @@ struct Run {
     random: u64,
     /// Each host's consecutive failures while it is up.
     failures: Vec<u32>,
+    /// The hosts whose latest attempt failed, as a bit set.
+    failing: u8,
     running: VecDeque<(Request, Attempt, Assignment)>,
     /// Whether a host is healthy and alive in this round.
     has_healthy: bool,
@@ -150,19 +152,16 @@ impl Run {
         let (host, before) = (assignment.host().0 as usize, self.members());
         self.dispatcher.report(assignment, ending);
         self.failures[host] += 1;
+        self.failing |= 1 << host;
         let has_room = before.iter().filter(|member| member.ejected > 0).count() < before.len() / 2;
-        let has_others = before.iter().filter(|member| member.is_up()).count() > 1;
-        if (self.failures[host] >= 5 || ending == Ending::TimedOut)
-            && before[host].is_up()
-            && has_room
-            && has_others
-        {
+        let has_others =
+            (0..before.len()).any(|other| before[other].is_up() && self.failing >> other & 1 == 0);
+        if self.failures[host] >= 5 && before[host].is_up() && has_room && has_others {
             self.state.due += 1;
-            // Another failing host may have been waiting for room, and takes it first.
             self.state.missed_ejections += u32::from(self.members() == before);
         }
 
-        // An ejection that another host takes over has not run its course.
+        // An ejection that ends because no host answers has not run its course.
         for (host, after) in self.members().iter().enumerate() {
             if after.ejected < before[host].ejected {
                 self.state.ejections[host].pop();
@@ -193,6 +192,7 @@ impl Run {
             if ending == Ending::Answered {
                 self.dispatcher.report(&assignment, ending);
                 self.failures[to.host.0 as usize] = 0;
+                self.failing &= !(1 << to.host.0);
                 continue;
             }
             self.report_failure(&assignment, ending);
@@ -264,6 +264,7 @@ impl Outages {
         let mut run = Run {
             dispatcher,
             dead: 0,
+            failing: 0,
             random: 1,
             failures,
             running,
@@ -332,13 +333,12 @@ impl Spec for Outages {
             .always("RB-S21", says, |_, state| !state.is_first_outage() || state.lost_in_flight == 0)
             .because(why_lost)
             .when(|_, state| state.is_first_outage() && state.interrupted > 0);
-        let says =
-            "the fifth failure in a row, or a timeout of a silent host, ejects at once if the bound allows";
+        let says = "the fifth failure in a row ejects at once, if another host answers and the bound allows";
         claims
             .always("RB-S22", says, |_, state| state.missed_ejections == 0)
             .because(why_not_ejected)
             .when(|_, state| state.due > 0);
-        let says = "each ejection of a host lasts longer than its previous one, unless that was displaced";
+        let says = "each ejection of a host lasts longer than its previous one, unless that was cut short";
         claims
             .always("RB-S23", says, |_, state| {
                 state.ejections.iter().all(|ticks| ticks.is_sorted_by(u32::lt))

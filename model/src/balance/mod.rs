@@ -12,6 +12,7 @@
 //! | [`queries`] | replicas of the registry, and watchers with blocking queries | no watcher sees an older result, and none misses the last change |
 //! | [`requests`] | the attempts of requests that share a retry budget | retries hide failures from clients without overloading the service |
 //! | [`dispatch`] | hosts that answer errors, clients that leave, probes and recovery | a sick host is never preferred, only its own faults count against a host, and no running write is repeated |
+//! | [`overload`] | equal hosts with a capacity, a URL that fails everywhere, and probes that wait for a worker | the safeguards do no harm: no equal host is ejected, and work stays within the budget |
 //! | [`liveness`] | runs that need not end | no host starves, instances are readmitted or removed, and watchers get the last change |
 //!
 //! They are separate models because they interact only through narrow interfaces. Round robin uses the
@@ -57,6 +58,7 @@ pub mod health;
 pub mod hosts;
 pub mod keys;
 pub mod liveness;
+pub mod overload;
 pub mod queries;
 pub mod registry;
 pub mod requests;

@@ -11,7 +11,7 @@ use quorate::{
     trace::Form,
 };
 use quorate_core::balance::{
-    Assignment, Condition, Config, Dispatcher, Ejection, Ending, Host, HostId, Retry, Safety,
+    Assignment, Condition, Config, Dispatcher, Ejection, Ending, Host, HostId, Policy, Retry, Safety,
     health::{self, Status},
     requests,
 };
@@ -86,9 +86,10 @@ struct Run {
 }
 
 impl Run {
-    /// The defaults of the tower layer, with lower thresholds.
+    /// The defaults of the tower layer, with a low count of failures, and low thresholds for the check.
     fn new(focus: Focus) -> Run {
-        let mut config = Config::without_panic();
+        // This policy leaves ties to the random number, so the search tries each.
+        let mut config = Config { policy: Policy::LeastRequests, ..Config::without_panic() };
         config.ejection =
             config.ejection.map(|ejection| Ejection { failures: focus.threshold().into(), ..ejection });
         let mut dispatcher = Dispatcher::new(config).expect("the configuration is valid");

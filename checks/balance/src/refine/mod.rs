@@ -18,6 +18,7 @@ pub(crate) mod catalog;
 pub mod choose;
 pub(crate) mod dispatch;
 pub mod lockstep;
+pub(crate) mod overload;
 pub mod schedule;
 
 pub use crate::health::refine as health;

@@ -6,7 +6,9 @@ use crate::scoped::scoped;
 use quorate::registry::{Registry, Search};
 use quorate_model::{
     Scope,
-    balance::{catalog, choose, dispatch, health, keys, queries, registry as instances, requests, schedule},
+    balance::{
+        catalog, choose, dispatch, health, keys, overload, queries, registry as instances, requests, schedule,
+    },
 };
 
 /// The protocol name under which load balancing is checked.
@@ -63,6 +65,13 @@ pub fn register_shipped(registry: &mut Registry) {
     for (_, scope) in dispatch::planted::all() {
         let id = scope.name;
         registry.add(dispatching(scope).planted(id));
+    }
+    for (tier, scope) in overload::scopes::tiered() {
+        registry.add(overloading(scope).in_tier(tier));
+    }
+    for (_, scope) in overload::planted::all() {
+        let id = scope.name;
+        registry.add(overloading(scope).planted(id));
     }
     for scope in requests::scopes::all() {
         registry.add(tries(scope));
@@ -134,6 +143,16 @@ fn dispatching(scope: Scope<dispatch::Dispatch>) -> Search<dispatch::Dispatch> {
     scoped(PROTOCOL, "dispatch", scope, uses)
         .rust(uses, &format!("Dispatch::new(Focus::{focus:?}, {longest}, {planted:?})"))
         .bound("hosts", focus.hosts() as u64)
+        .bound("steps", longest)
+}
+
+#[inline]
+fn overloading(scope: Scope<overload::Overload>) -> Search<overload::Overload> {
+    let overload::Overload { traffic, longest, planted, .. } = scope.model;
+    let uses = "use quorate_model::balance::overload::{Overload, planted::Defect::*, scopes::Traffic};";
+    scoped(PROTOCOL, "overload", scope, uses)
+        .rust(uses, &format!("Overload::new(Traffic::{traffic:?}, {longest}, {planted:?})"))
+        .bound("hosts", traffic.hosts() as u64)
         .bound("steps", longest)
 }
 

@@ -4,7 +4,7 @@ use crate::models::expected::{all_agree, all_caught, pinned};
 use quorate::stateright::{Checker, Model, Property};
 use quorate::test::tier;
 use quorate_model::balance::{
-    catalog, choose, dispatch, health, keys, queries, registry, requests, schedule,
+    catalog, choose, dispatch, health, keys, overload, queries, registry, requests, schedule,
 };
 use quorate_spec::{Claims, Shape, Spec};
 
@@ -17,6 +17,7 @@ fn stateright_agrees_in_every_scope() {
     all_agree("balance/registry", registry::scopes::all());
     all_agree("balance/watchers", queries::scopes::all());
     all_agree("balance/catalog", tier().select(catalog::scopes::tiered()));
+    all_agree("balance/overload", tier().select(overload::scopes::tiered()));
     all_agree("balance/keys", keys::scopes::all());
 }
 
@@ -66,6 +67,7 @@ fn every_planted_defect_must_violate_its_property() {
     all_caught(registry::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(queries::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(dispatch::planted::all());
+    all_caught(overload::planted::all());
     all_caught(catalog::planted::all());
     all_caught(keys::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
 }
@@ -88,6 +90,10 @@ fn every_claim_that_must_hold_is_violated_by_some_planted_defect() {
     assert_eq!(unbroken(&catalog::Catalog::new(1, true, None), &broken), [""; 0]);
     let broken: Vec<&str> = dispatch::planted::all().iter().map(|(property, _)| *property).collect();
     for (_, scope) in dispatch::scopes::tiered() {
+        assert_eq!(unbroken(&scope.model, &broken), [""; 0]);
+    }
+    let broken: Vec<&str> = overload::planted::all().iter().map(|(property, _)| *property).collect();
+    for (_, scope) in overload::scopes::tiered() {
         assert_eq!(unbroken(&scope.model, &broken), [""; 0]);
     }
     let broken: Vec<&str> = keys::planted::all().iter().map(|planted| planted.property).collect();

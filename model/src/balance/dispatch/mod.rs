@@ -8,9 +8,10 @@
 //!
 //! Any attempt may have any outcome. So the runs include hosts that answer errors and recover, requests that fail on
 //! every host, and clients that leave. Only a host's own failures count against it, and enough of them in a row eject
-//! it. One host may be ejected at a time, so a second one displaces the first. A check that recovers ends an ejection.
+//! it while another host answers. One host may be ejected at a time, so picks pass a second one over. An ejection ends
+//! if no host in use answers, or if a check recovers. An answer refutes the timeout of a probe.
 //!
-//! A read is retried after any failure, and recalled from a host whose probe times out. A write is retried only if no
+//! A read is retried after any failure, and is due for a copy if its host is hung. A write is retried only if no
 //! earlier attempt may be running. The model assumes that a host which closes a connection has stopped its request.
 //!
 //! Sources: Envoy's documentation of outlier detection; RFC 9110, section 9.2.2; RFC 9113, section 8.7.
@@ -18,8 +19,8 @@
 //! # What refines it
 //!
 //! `quorate_core::balance::Dispatcher` with `Retry`, through `checks/balance/src/refine/dispatch.rs`. Other models have
-//! the expiry of ejections (`choose`), the retry budget (`requests`) and the thresholds of a check (`health`). No run is
-//! long enough for the dispatcher to infer a hang from five successive clients that wait in vain.
+//! the expiry of ejections (`choose`), the retry budget (`requests`) and the thresholds of a check (`health`). The model
+//! `overload` has copies, and the ejection of outliers, which replaces the count of failures by default.
 //!
 //! # Properties
 //!
@@ -31,6 +32,7 @@
 //! | RB-S44 | a write that may be running is not sent again |
 //! | RB-S45 | an earlier ejection does not keep a failing host in use |
 //! | RB-S46 | a request is refused only if the check of every host fails |
+//! | RB-S53 | timeouts of probes keep no host out that answers a request |
 
 pub mod action;
 pub mod planted;
@@ -76,8 +78,10 @@ impl Dispatch {
             inputs.extend(focus.methods().iter().copied().map(Input::Send));
         }
         for (index, request) in state.running.iter().enumerate() {
-            let outcomes = if request.is_recalled { &[Outcome::TimedOut] } else { focus.outcomes() };
-            inputs.extend(outcomes.iter().map(|outcome| Input::End(index, *outcome)));
+            inputs.extend(focus.outcomes().iter().map(|outcome| Input::End(index, *outcome)));
+            if request.is_recalled {
+                inputs.push(Input::End(index, Outcome::TimedOut));
+            }
         }
 
         for (id, host) in state.hosts.iter().enumerate() {
@@ -93,7 +97,7 @@ impl Dispatch {
             }
         }
 
-        if focus == Focus::Errors && state.hosts.iter().any(|host| host.is_just_displaced) {
+        if focus == Focus::Errors && state.hosts.iter().any(|host| host.is_passed_over) {
             inputs.push(Input::Tick);
         }
         inputs

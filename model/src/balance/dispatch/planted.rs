@@ -1,7 +1,7 @@
 //! Planted defects.
 
 use super::Dispatch;
-use super::scopes::Focus::{Errors, Faults, Registry};
+use super::scopes::Focus::{Errors, Faults, Probes, Registry};
 use crate::{Expectation, Scope};
 
 /// A planted defect.
@@ -24,13 +24,15 @@ pub enum Defect {
     RepeatedPut,
     /// A host whose agent is gone is never used.
     NoReserve,
+    /// A host whose probe has timed out stays out although it answers.
+    SlowIsDead,
 }
 
 /// Every planted variant, with the property that it must violate. A scope's name is the id of its defect.
 pub fn all() -> Vec<(&'static str, Scope<Dispatch>)> {
     use Defect::{
         ClientBlamed, EjectionPanics, NoDisplacement, NoReserve, Panic, RepeatedPut, RequestBlamed,
-        StaysEjected,
+        SlowIsDead, StaysEjected,
     };
     let defects = [
         ("default-panic", Panic, Registry, "RB-S41", 3, "two critical hosts of three get requests"),
@@ -41,6 +43,7 @@ pub fn all() -> Vec<(&'static str, Scope<Dispatch>)> {
         ("stays-ejected", StaysEjected, Registry, "RB-S43", 4, "a host stays out after it recovers"),
         ("repeated-put", RepeatedPut, Faults, "RB-S44", 2, "a PUT is sent again after a timeout"),
         ("no-reserve", NoReserve, Registry, "RB-S46", 4, "the loss of all agents empties a route"),
+        ("slow-is-dead", SlowIsDead, Probes, "RB-S53", 3, "a busy host counts as down"),
     ];
 
     let plant = |(name, defect, focus, property, steps, says)| {

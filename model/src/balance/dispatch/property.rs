@@ -3,7 +3,7 @@
 use super::Dispatch;
 use super::action::{Action, Input};
 use super::scopes::Focus;
-use super::state::{Host, Method, Outcome, Request, State};
+use super::state::{Host, Listing, Method, Outcome, Probe, Request, State};
 use quorate_spec::Claims;
 
 type Verdict = Result<(), String>;
@@ -27,6 +27,16 @@ pub(super) fn claims(focus: Focus, claims: &mut Claims<Dispatch>) {
                 reserves_serve,
             )
             .when_step(|_, before, action, _| is_send(action) && passing_host(before).is_none());
+    }
+
+    if focus == Focus::Probes {
+        claims
+            .always_step(
+                "RB-S53",
+                "timeouts of probes keep no host out that answers a request",
+                slow_host_serves,
+            )
+            .when_step(|_, before, action, _| slow_host(before, action).is_some());
     }
 
     if focus == Focus::Faults {
@@ -101,6 +111,23 @@ fn reserves_serve(_: &Dispatch, before: &State, action: &Action, _: &State) -> V
     }
 }
 
+/// The host that answers a request while nothing but a timeout fails its checks.
+fn slow_host(before: &State, action: &Action) -> Option<usize> {
+    let (request, outcome) = ended(before, action)?;
+    let host = before.hosts[request.host];
+    let is_slow = host.probe == Some(Probe::Hung) && !host.is_sick && host.listing != Listing::Failing;
+    (is_slow && outcome == Outcome::Answered).then_some(request.host)
+}
+
+fn slow_host_serves(_: &Dispatch, before: &State, action: &Action, after: &State) -> Verdict {
+    match slow_host(before, action) {
+        Some(id) if !after.hosts[id].is_healthy => {
+            Err(format!("host {id} answers a request, but counts as down"))
+        }
+        _ => Ok(()),
+    }
+}
+
 fn is_fault_of_others(action: &Action) -> bool {
     use Outcome::{ClientFault, ClientLeft, ProxyFault, Unprocessed};
     matches!(action.input, Input::End(_, ClientFault | ClientLeft | ProxyFault | Unprocessed))
@@ -146,18 +173,20 @@ fn write_is_not_repeated(_: &Dispatch, before: &State, action: &Action, _: &Stat
     }
 }
 
-/// The host that reaches the threshold while another is ejected, unless that one has displaced it in this tick.
+/// The host that reaches the threshold while another is ejected.
 fn second_failing_host(model: &Dispatch, before: &State, action: &Action) -> Option<usize> {
     let (request, outcome) = ended(before, action)?;
     let host = before.hosts[request.host];
     let is_failing =
         outcome.is_error_response() && host.is_up() && host.failures + 1 >= model.focus.threshold();
-    (is_failing && before.ejected().is_some() && !host.is_just_displaced).then_some(request.host)
+    (is_failing && before.ejected().is_some()).then_some(request.host)
 }
 
 fn failing_host_leaves(model: &Dispatch, before: &State, action: &Action, after: &State) -> Verdict {
     match second_failing_host(model, before, action).zip(before.ejected()) {
-        Some((failing, earlier)) if after.hosts[failing].is_up() => {
+        Some((failing, earlier))
+            if after.hosts[earlier].is_ejected && !after.hosts[failing].is_passed_over =>
+        {
             Err(format!("host {failing} keeps failing, but stays in use because host {earlier} is ejected"))
         }
         _ => Ok(()),

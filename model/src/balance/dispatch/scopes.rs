@@ -27,7 +27,7 @@ impl Focus {
 
     /// The number of consecutive failures that ejects a host.
     pub fn threshold(self) -> u8 {
-        if self == Focus::Probes { 1 } else { 2 }
+        if self.has_registry() { 1 } else { 2 }
     }
 
     pub(super) fn has_registry(self) -> bool {

@@ -43,11 +43,22 @@ pub struct Host {
     pub is_ejected: bool,
     /// Its consecutive failures while it is up, capped at the threshold.
     pub failures: u8,
-    /// Its latest failure, unless it has succeeded or recovered since.
+    /// Its latest attempt without an answer, unless it has succeeded or recovered since.
     pub last_failure: Option<Outcome>,
-    /// Whether another host took over its ejection, and it has not succeeded or recovered since.
+    /// Whether there was no room for its ejection in this tick.
+    pub is_passed_over: bool,
+    /// Whether it has answered a request since its latest probe timed out.
+    pub is_only_slow: bool,
+    /// Whether a probe has reported a failure, and none has passed since.
+    pub is_sick: bool,
+    /// The timeouts of probes for which its last answer keeps it a reserve.
+    pub grace: u8,
+    /// Always false, like the next field. Both remain for compatibility.
+    #[doc(hidden)]
+    #[serde(skip)]
     pub is_displaced: bool,
-    /// Whether that happened in the current tick.
+    #[doc(hidden)]
+    #[serde(skip)]
     pub is_just_displaced: bool,
 }
 
@@ -57,12 +68,12 @@ impl Host {
     }
 
     pub(super) fn has_failed_check(&self) -> bool {
-        self.listing == Listing::Failing || self.has_failed_probe()
+        self.listing == Listing::Failing || (self.has_failed_probe() && !self.is_only_slow)
     }
 
     pub(super) fn is_passing(&self) -> bool {
         match self.probe {
-            Some(probe) => probe == Probe::Passing && self.listing != Listing::Failing,
+            Some(probe) => (probe == Probe::Passing || self.is_only_slow) && self.listing != Listing::Failing,
             None => self.listing == Listing::Passing,
         }
     }
@@ -71,13 +82,20 @@ impl Host {
         self.is_healthy && !self.is_ejected
     }
 
+    pub(super) fn is_answering(&self) -> bool {
+        self.is_up() && self.last_failure.is_none()
+    }
+
+    pub(super) fn is_reserve(&self) -> bool {
+        !self.has_failed_check() || (self.grace > 0 && self.listing != Listing::Failing)
+    }
+
     pub(super) fn is_erring(&self) -> bool {
         self.is_up() && self.last_failure.is_some_and(Outcome::is_error_response)
     }
 
     pub(super) fn forgive(&mut self) {
-        *self =
-            Host { failures: 0, last_failure: None, is_displaced: false, is_just_displaced: false, ..*self };
+        *self = Host { failures: 0, last_failure: None, is_passed_over: false, ..*self };
     }
 }
 
@@ -143,11 +161,13 @@ pub struct Request {
     pub host: usize,
     /// The earlier attempts, in order.
     pub failed: Vec<(usize, Outcome)>,
-    /// Whether the host has answered no later attempt.
+    /// Always true. It remains for compatibility.
+    #[doc(hidden)]
+    #[serde(skip)]
     pub is_silent: bool,
     /// Whether the request had tried every host that was up.
     pub is_last_resort: bool,
-    /// Whether the attempt must end at once, because its host is hung.
+    /// Whether the attempt is due for a copy, because its host is hung.
     pub is_recalled: bool,
 }
 

@@ -8,6 +8,9 @@ use super::state::{Host, Method, Outcome, Probe, Request, State};
 /// The most attempts of one request that hosts may execute.
 const TRIES: usize = 3;
 
+/// The number of timeouts of probes after which a host that has answered is no reserve any more.
+const GRACE: u8 = 5;
+
 impl Dispatch {
     /// The state after an action, even if its host is not one that the balancer may choose.
     pub fn apply(&self, state: &State, action: Action) -> State {
@@ -15,7 +18,7 @@ impl Dispatch {
         let waiting = self.receive(&mut state, action.input);
         if let Some((request, host)) = waiting.zip(action.host) {
             let is_last_resort = self.untried(&state, &request).is_empty();
-            state.running.push(Request { host, is_silent: true, is_last_resort, ..request });
+            state.running.push(Request { host, is_last_resort, ..request });
         }
 
         for index in 0..state.running.len() {
@@ -32,7 +35,10 @@ impl Dispatch {
             return vec![None];
         };
 
-        let untried = self.untried(&state, &request);
+        let mut untried = self.untried(&state, &request);
+        if untried.iter().any(|id| state.hosts[*id].is_answering()) {
+            untried.retain(|id| !state.hosts[*id].is_passed_over);
+        }
         if !untried.is_empty() {
             return untried.into_iter().map(Some).collect();
         }
@@ -41,7 +47,7 @@ impl Dispatch {
         let last_resorts = state.hosts_where(|id, host| {
             let is_worth_trying =
                 !request.has_tried(id) || request.last_outcome_on(id) == Some(Outcome::Closed);
-            !request.failed.is_empty() && !host.has_failed_check() && is_worth_trying
+            !request.failed.is_empty() && (host.is_healthy || !host.has_failed_check()) && is_worth_trying
         });
         last_resorts.into_iter().map(Some).chain([None]).collect()
     }
@@ -94,8 +100,9 @@ impl Dispatch {
     }
 
     fn must_recall(&self, state: &State, request: &Request) -> bool {
-        let is_sound = |host: &Host| !host.is_displaced && host.failures < self.focus.threshold();
+        let is_sound = |host: &Host| host.is_answering() && !host.has_failed_probe();
         state.hosts[request.host].probe == Some(Probe::Hung)
+            && !state.hosts[request.host].is_only_slow
             && request.method == Method::Get
             && request.executions() + 1 < TRIES
             && self.untried(state, request).iter().any(|id| is_sound(&state.hosts[*id]))
@@ -104,65 +111,58 @@ impl Dispatch {
     fn end(&self, state: &mut State, index: usize, outcome: Outcome) -> Request {
         let mut request = state.running.remove(index);
         request.failed.push((request.host, outcome));
-        if outcome == Outcome::Answered || outcome.is_error_response() {
-            for earlier in state.running[..index].iter_mut().filter(|earlier| earlier.host == request.host) {
-                earlier.is_silent = false;
-            }
-        }
 
         match outcome {
-            Outcome::Answered => {
-                state.hosts[request.host].forgive();
-                state.hosts[request.host].is_ejected &= !request.is_last_resort;
+            Outcome::Answered => self.answer(state, &request),
+            Outcome::ClientLeft if !self.has(Defect::ClientBlamed) => {
+                state.hosts[request.host].last_failure = Some(outcome);
             }
-            Outcome::ClientLeft if self.has(Defect::ClientBlamed) => self.blame(state, &request, outcome),
-            Outcome::Unprocessed | Outcome::ProxyFault | Outcome::ClientFault | Outcome::ClientLeft => {}
-            _ => self.blame(state, &request, outcome),
+            Outcome::Unprocessed | Outcome::ProxyFault | Outcome::ClientFault => {}
+            _ => self.blame(state, request.host, outcome),
         }
         request
     }
 
-    fn blame(&self, state: &mut State, request: &Request, outcome: Outcome) {
-        state.hosts[request.host].last_failure = Some(outcome);
-        let fails_everywhere = state.hosts.iter().all(|host| !host.is_healthy || host.is_erring());
+    fn answer(&self, state: &mut State, request: &Request) {
         let host = &mut state.hosts[request.host];
-        if !host.is_up() || (fails_everywhere && !self.has(Defect::RequestBlamed)) {
-            return;
-        }
+        host.forgive();
+        host.is_ejected &= !request.is_last_resort;
 
-        let threshold = self.focus.threshold();
-        let is_hanging = outcome == Outcome::TimedOut && request.is_silent;
-        host.failures = if is_hanging { threshold } else { threshold.min(host.failures + 1) };
-        if host.failures == threshold {
-            self.eject(state, request.host);
-            self.displace(state, request.host);
+        let is_probed = matches!(host.probe, Some(Probe::Passing | Probe::Hung));
+        if is_probed && !host.is_sick && !self.has(Defect::SlowIsDead) {
+            host.grace = GRACE;
+            host.is_only_slow = host.probe == Some(Probe::Hung);
+            self.derive_health(state);
         }
     }
 
-    /// Ejects a host at the threshold, unless another is ejected or none would be left.
-    fn eject(&self, state: &mut State, id: usize) {
-        let host = state.hosts[id];
-        if host.failures == self.focus.threshold() && state.ejected().is_none() && state.up() > 1 {
-            state.hosts[id] = Host { is_ejected: true, failures: 0, ..host };
-        }
-    }
+    fn blame(&self, state: &mut State, id: usize, outcome: Outcome) {
+        state.hosts[id].last_failure = Some(outcome);
+        let is_any_answering = state.hosts.iter().any(Host::is_answering);
+        let ejected = state.ejected();
+        let is_excused = outcome.is_error_response() && !is_any_answering && ejected.is_none();
 
-    fn displace(&self, state: &mut State, failing: usize) {
-        let host = state.hosts[failing];
-        let Some(returning) = state.ejected() else { return };
-        if host.is_ejected || host.is_just_displaced || self.has(Defect::NoDisplacement) {
+        let host = &mut state.hosts[id];
+        if !host.is_up() || (is_excused && !self.has(Defect::RequestBlamed)) {
+            return;
+        }
+        host.failures = self.focus.threshold().min(host.failures + 1);
+        if host.failures < self.focus.threshold() {
             return;
         }
 
-        state.hosts[failing] = Host { is_ejected: true, failures: 0, ..host };
-        state.hosts[returning] =
-            Host { is_ejected: false, is_displaced: true, is_just_displaced: true, ..state.hosts[returning] };
+        match ejected {
+            None if is_any_answering => *host = Host { is_ejected: true, failures: 0, ..*host },
+            None => {}
+            Some(_) if self.has(Defect::NoDisplacement) => {}
+            Some(_) if is_any_answering => host.is_passed_over = true,
+            Some(returning) => state.hosts[returning].is_ejected = false,
+        }
     }
 
     fn tick(&self, state: &mut State) {
-        for id in 0..state.hosts.len() {
-            state.hosts[id].is_just_displaced = false;
-            self.eject(state, id);
+        for host in &mut state.hosts {
+            host.is_passed_over = false;
         }
     }
 
@@ -172,7 +172,14 @@ impl Dispatch {
         {
             self.start_afresh(host);
         }
+
         host.probe = Some(probe);
+        host.is_only_slow = false;
+        match probe {
+            Probe::Failing => *host = Host { is_sick: true, grace: 0, ..*host },
+            Probe::Hung => host.grace = host.grace.saturating_sub(1),
+            Probe::Passing | Probe::Pending => host.is_sick = false,
+        }
     }
 
     fn start_afresh(&self, host: &mut Host) {
@@ -183,7 +190,7 @@ impl Dispatch {
     fn derive_health(&self, state: &mut State) {
         let needs_reserves = !state.hosts.iter().any(Host::is_passing) && !self.has(Defect::NoReserve);
         for host in &mut state.hosts {
-            let is_healthy = host.is_passing() || (needs_reserves && !host.has_failed_check());
+            let is_healthy = host.is_passing() || (needs_reserves && host.is_reserve());
             if is_healthy != host.is_healthy {
                 host.is_healthy = is_healthy;
                 self.start_afresh(host);
