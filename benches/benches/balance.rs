@@ -3,7 +3,8 @@
 //! retryable request.
 //!
 //! `cargo bench -p quorate-benches --bench balance -- --summary` prints the tables of `docs/performance.md`.
-//! Without `--summary` criterion runs the benches, and `-- --test` runs each once.
+//! `-- --scenarios` prints the simulation of `docs/performance-overload.md`.
+//! Otherwise criterion runs the benches, and `-- --test` runs each once.
 
 mod misses;
 mod overview;
@@ -160,6 +161,9 @@ fn picks(criterion: &mut Criterion) {
 fn main() {
     if misses::run_if_asked() {
         return;
+    }
+    if std::env::args().any(|argument| argument == "--scenarios") {
+        return queueing::overload();
     }
     if std::env::args().any(|argument| argument == "--summary") {
         return summary();

@@ -72,7 +72,7 @@ fn proxy(folder: &Path, which: usize) -> Server {
     let ([a, b, c], listen) = ([0, 1, 2].map(address), address(3 + which));
     if which == 0 {
         let flags = format!(
-            "--threads 1 --admin 127.0.0.1:0 --listen {listen} --check-path / --instances {a},{b},{c}"
+            "--threads 1 --policy two-choices --admin 127.0.0.1:0 --listen {listen} --check-path / --instances {a},{b},{c}"
         );
         Server::start(pinned("0", env!("CARGO_BIN_EXE_quorate-proxy")).args(flags.split(' ')), 3)
     } else if which == 1 {

@@ -27,6 +27,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/tests/library", "impl/core impl/tests/core impl/machine"),
     ("impl/server", "impl/"),
     ("impl/tests/fixtures", "impl/wire"),
+    ("impl/tests/traffic", "impl/tower"),
     ("impl/tests/server", "impl/"),
     ("impl/", "impl/core impl/flat impl/machine"),
     ("model", "checks/spec impl/flat"),
@@ -65,6 +66,8 @@ const ALLOWED_IN_TESTS: &[(&str, &str)] = &[
     ("impl/tests/server", "checks/server"),
     ("checks/tests/harness", "impl/tests/skip"),
     ("ci/gate", "impl/tests/skip"),
+    ("checks/tokio", "impl/tower"),
+    ("impl/proxy", "impl/tests/traffic"),
 ];
 
 /// Each row has a package, and the only third-party crates that it may depend on outside tests.
