@@ -39,7 +39,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
 
         // A message that a partition or a failed link blocks may be lost, even without a budget for losses.
         let can_disconnect = scope.partitions.max(scope.links) > 0 && scope.network != NetworkKind::Monotone;
-        let can_crash = scope.crashes > 0 || !self.first_inputs.disk_faults().is_none();
+        let can_crash = scope.crashes > 0 || self.first_inputs.disk_faults().has_rollbacks();
         // A crash breaks FIFO links, which then lose messages.
         let can_break = scope.is_fifo() && can_crash && scope.replicas > 1;
 

@@ -52,7 +52,12 @@ impl DiskFaults {
     }
 
     pub(in crate::world) fn is_none(self) -> bool {
-        self.truncations == 0 && self.reverts == 0 && self.clones == 0
+        !self.has_rollbacks() && self.clones == 0
+    }
+
+    /// Whether a fault crashes its node.
+    pub(in crate::world) fn has_rollbacks(self) -> bool {
+        self.truncations > 0 || self.reverts > 0
     }
 
     /// The number of writes that all truncations together can lose.
