@@ -33,10 +33,12 @@ pub fn register_disk_faults(registry: &mut Registry) {
         scopes::forgetful_leader,
         scopes::sound_disks,
         scopes::emptied_voter,
+        scopes::clone,
     ] {
         registry.add(search(scope()));
     }
     registry.add(search(scopes::two_histories()).violated("ND-S70", None));
+    registry.add(search(scopes::unopposed_clone()).violated("ND-S71", None));
 
     for (tier, says, model, seeds) in runs::tiered() {
         let name = model.scope().name;
@@ -57,7 +59,7 @@ fn search((checked, faults): (Checked, DiskFaults)) -> Search<Forgetful> {
     let bounds = format!("{}; {faults}", checked.bounds());
     let search = Search::new(PROTOCOL, "disks", forgetful(checked.model, faults), Form::serde());
     let search = search.scope(name, checked.says).bound("scope", bounds).in_tier(Tier::Full);
-    if faults == DiskFaults::new() {
+    if faults.clones(0) == DiskFaults::new() {
         search
     } else {
         search.waive("close", "no client sends to the server before its disk fails")

@@ -134,3 +134,30 @@ pub(super) fn emptied_voter() -> (Checked, DiskFaults) {
     let says = "one of three voters loses its disk at any moment of a write";
     (checked(scope, says, &[emptied_voter_returns]), DiskFaults::new())
 }
+
+/// At its tick, each server asks for the review in which a clone's start would count against it.
+fn cloned(name: &'static str, says: &'static str, reaches_originals: bool) -> (Checked, DiskFaults) {
+    let mut nodes = audited(settings(2, 0), 1);
+    for config in &mut nodes {
+        config.retry_ticks = 1;
+    }
+
+    let prelude = Prelude::new(nodes, None).client(&[Connect(LEADER)], &[Write]);
+    let mut scope = with_ticks(scope(name, prelude, FOLLOWER), &[(LEADER, 1), (FOLLOWER, 1)]);
+    scope.config.server.crashing.push(LEADER);
+    scope.config.server.wiring.reaches_originals = reaches_originals;
+    (checked(scope, says, &[no_false_accusation]), DiskFaults::new().clones(1))
+}
+
+pub(super) fn clone() -> (Checked, DiskFaults) {
+    cloned("clone", "a client writes, and a copy of either server's disk starts at another address", true)
+}
+
+/// The accusation that cannot be prevented: the clone looks like a member that has moved, and the original like its old copy.
+pub(super) fn unopposed_clone() -> (Checked, DiskFaults) {
+    cloned(
+        "unopposed-clone",
+        "as clone, while nobody answers at the original's address: the original is quarantined",
+        false,
+    )
+}

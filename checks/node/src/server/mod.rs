@@ -7,7 +7,7 @@ use crate::disk::Disk;
 use crate::operator::founders;
 use quorate_core::batch::Batch;
 use quorate_core::lock::SessionId;
-use quorate_core::node::{self, Entry, MembershipRequest, Message, Node, Request, Timer, Write};
+use quorate_core::node::{self, Callers, Entry, MembershipRequest, Message, Node, Request, Timer, Write};
 use quorate_core::paxos::{self, Slot, Value};
 use quorate_machine::{Connected, Connection, Effect, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
@@ -36,6 +36,8 @@ pub(crate) struct Wiring {
     pub(crate) reaches_clients: bool,
     /// Whether the heartbeats of nodes do.
     pub(crate) has_heartbeats: bool,
+    /// Whether a server knows that the first process of each peer answers at that peer's address.
+    pub(crate) reaches_originals: bool,
 }
 
 /// A server.
@@ -131,6 +133,7 @@ impl Machine for Server {
                 return past.filter(|effect| !is_lost(effect)).for_each(|effect| effects.push(effect));
             }
             Input::Start => Input::Start,
+            Input::Message { message, .. } if self.refuses_sender(&message) => return,
             Input::Message { from, message } => {
                 if message.connection().is_some() {
                     effects.publish(Notice::Received(message.clone()));
@@ -215,6 +218,15 @@ impl Server {
     /// This server as the beginning of a scope. `past` restores its disk, its timers and the history.
     pub(crate) fn with_past(&self, past: Vec<Effect<Server>>) -> Server {
         Server { past, ..self.clone() }
+    }
+
+    /// A handshake names the process behind every message. Here only a statement does, and a peer's other messages wait for that.
+    fn refuses_sender(&self, message: &Message) -> bool {
+        let mut callers = Callers::default();
+        if self.wiring.reaches_originals {
+            callers.reached(Some(0));
+        }
+        node::inspect::nonce_of(message).is_some_and(|nonce| !callers.admits(Some(nonce)))
     }
 
     fn is_cut_from(&self, peer: NodeId) -> bool {
