@@ -2,8 +2,9 @@
 
 use crate::node::cluster::create;
 use crate::node::fleet::Fleet;
+use quorate_core::catalog::Query;
 use quorate_core::lock::Lifetime;
-use quorate_core::node::{FORMAT, Fault, Request};
+use quorate_core::node::{CatalogReply, CatalogRequest, Consistency, FORMAT, Fault, Message, Request};
 use quorate_machine::NodeId;
 
 /// Restarts a node with the audit on.
@@ -90,6 +91,25 @@ fn two_starts_from_one_state_of_a_disk_are_told_apart() {
 }
 
 #[test]
+fn a_quarantined_server_refuses_reads_of_the_catalog() {
+    let (mut fleet, _, follower) = upgraded();
+    let copy = fleet.inner.disks[usize::from(follower)].clone();
+    write(&mut fleet, follower, "/forgotten");
+    fleet.inner.disks[usize::from(follower)] = copy;
+    upgrade(&mut fleet, follower);
+    connect(&mut fleet, [Some(FORMAT); 3]);
+    fleet.run(5);
+
+    for consistency in [Consistency::Stale, Consistency::Default] {
+        let client = fleet.client(follower);
+        let read = CatalogRequest::Read { query: Query::Nodes, consistency, seen: 0, cached: 0 };
+        fleet.transmit(client, Message::CatalogCall(client.on, read.into()));
+        fleet.run(1);
+        assert_eq!(fleet.take(client), [Message::CatalogReply(client.on, CatalogReply::Interrupted)]);
+    }
+}
+
+#[test]
 fn an_emptied_voter_is_not_replaced_while_its_old_disk_speaks() {
     let (mut fleet, leader, follower) = upgraded();
     let mut sent = fleet.inner.sent.iter().filter(|(from, to, _)| from.0 == follower && to.0 == leader);
@@ -120,5 +140,21 @@ fn after_a_crash_a_node_is_read_only_with_all_that_it_has_shown_or_not_at_all() 
         fleet.run(21);
         assert_eq!(fleet.has(follower, "/shown"), ticks_before_the_crash > 0);
         assert_eq!(fleet.node(follower).is_read_only(), ticks_before_the_crash > 0);
+    }
+}
+
+#[test]
+fn a_restarted_node_takes_no_part_before_it_is_reviewed() {
+    let (mut fleet, _, follower) = upgraded();
+    upgrade(&mut fleet, follower);
+
+    // Without a known format, no statements are exchanged.
+    for format in [None, Some(FORMAT)] {
+        for peer in 0..3 {
+            fleet.inner.ask(peer, Request::PeerFormat(NodeId(follower), format));
+            fleet.inner.ask(follower, Request::PeerFormat(NodeId(peer), format));
+        }
+        fleet.run(30);
+        assert_eq!(fleet.node(follower).is_ready(), format.is_some());
     }
 }

@@ -1,9 +1,11 @@
 //! A host's agent with its default settings, before a catalog that stands for the servers. Times are in milliseconds.
 
-use quorate_core::catalog::{Catalog, Check, Definition, Node, Operation, Refusal, Service, Status};
+use quorate_core::catalog::{
+    Catalog, Check, Definition, Node, Operation, Query, Refusal, Service, Status, Target,
+};
 use quorate_core::node::timed::{Forwarding, Next, RequestKind};
 use quorate_core::node::{
-    CatalogReply, CatalogRequest, HostAgent, HostConfig, HostEffect, Registrations, SyncStatus,
+    CatalogReply, CatalogRequest, Consistency, HostAgent, HostConfig, HostEffect, Registrations, SyncStatus,
 };
 use quorate_machine::{Connection, NodeId, Replicated};
 
@@ -35,16 +37,21 @@ struct Site {
 fn start(disk: Registrations) -> HostAgent {
     let mut node = Node::new("host", "");
     node.id = "id".into();
+
+    let mut agent = HostAgent::new(&HostConfig::new(node, 3), disk).unwrap();
+    load_file(&mut agent);
+    agent
+}
+
+fn load_file(agent: &mut HostAgent) {
     let mut definition = Definition::default();
     definition.ttl_ms = 25_000;
     let mut check = Check::new("host", "TTL", "web", Status::Passing);
     check.definition = definition.into();
 
-    let mut agent = HostAgent::new(&HostConfig::new(node, 3), disk).unwrap();
     agent
         .declare(vec![Operation::put(Service::new("host", "web", "web")), Operation::Define(check.into())])
         .unwrap();
-    agent
 }
 
 impl Site {
@@ -226,4 +233,52 @@ fn new_notes_share_one_inventory_in_five_minutes_but_a_new_status_does_not_wait(
     site.report(Status::Critical, "still down");
     site.run(TICK_MS);
     assert_eq!((site.inventories, site.check().output.as_str()), (2, "still down"));
+}
+
+#[test]
+fn neither_a_reload_nor_a_restart_changes_the_catalog() {
+    let mut site = Site::new();
+    site.report(Status::Warning, "");
+
+    let added = Operation::put(Service::new("host", "db", "db"));
+    let removed = Operation::Delete(Target::Service("host".into(), "db".into()), None);
+    for operation in [added, removed] {
+        let request = CatalogRequest::Execute(vec![operation].into(), Consistency::Default);
+        site.agent.call(Connection { client: NodeId(9), number: 0 }, request);
+        site.run(TICK_MS);
+        let listed = |site: &Site| {
+            (site.check().clone(), site.catalog.query(&Query::Health("db".into())).instances.len())
+        };
+        let before = listed(&site);
+
+        site.agent = start(site.disk.clone());
+        site.run(TICK_MS);
+        load_file(&mut site.agent);
+        site.run(TICK_MS);
+        assert_eq!(listed(&site), before);
+    }
+}
+
+#[test]
+fn a_result_at_any_moment_of_a_commit_reaches_the_catalog() {
+    for delay_ms in (0..3_000).step_by(300) {
+        let mut site = Site::new();
+        site.commit_ms = 2_500;
+        site.report(Status::Warning, "");
+        site.run(delay_ms);
+        site.report(Status::Critical, "");
+        site.run(6_000);
+        assert_eq!(site.check().status, Status::Critical, "after {delay_ms} ms");
+    }
+}
+
+#[test]
+fn each_attempt_of_a_query_has_the_rest_of_its_wait_and_outlasts_the_servers_jitter() {
+    let mut query = Forwarding::new(RequestKind::Read, 600_000, &Site::new().agent.route(), 0);
+    for now in [1_000, 200_000] {
+        assert_eq!(query.failed(false, now), Next::Attempt);
+        assert_eq!(query.wait_ms(), 600_000 - now);
+        assert!(query.deadline() > 600_000 + query.wait_ms() / 16);
+    }
+    assert_eq!(query.failed(false, 200_000), Next::Fail);
 }

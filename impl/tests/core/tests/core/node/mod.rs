@@ -23,3 +23,4 @@ mod seed;
 mod sessions;
 mod slow;
 mod timed;
+mod timers;

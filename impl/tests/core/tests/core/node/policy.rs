@@ -110,3 +110,15 @@ fn the_first_members_are_listed_from_format_2_until_they_change() {
     fleet.run(10);
     assert_eq!(listed_members(&fleet), changed.text());
 }
+
+#[test]
+fn a_setting_overrides_a_lower_default_and_an_earlier_setting() {
+    let mut fleet = Fleet::with(3, |config| config.is_new_cluster = true);
+    restart(&mut fleet, 2, |config| config.default_quota_bytes = Some(9000));
+
+    for bytes in [20_000, 30_000] {
+        fleet.inner.config.quota_bytes = Some(bytes);
+        restart(&mut fleet, 2, |_| {});
+        assert_quota(&fleet, Some(bytes));
+    }
+}
