@@ -38,7 +38,23 @@ impl Shadow {
         }
     }
 
-    pub(super) fn take(&mut self, action: Action) {
+    pub(super) fn fail_server(&mut self, server: u16) {
+        self.take(Action::Fail(server as u8, server == 0));
+    }
+
+    pub(super) fn start_agent(&mut self) {
+        self.take(Action::Start);
+    }
+
+    pub(super) fn stop_agent(&mut self) {
+        self.take(Action::Stop);
+    }
+
+    pub(super) fn report(&mut self, passes: bool) {
+        self.take(Action::Report(passes));
+    }
+
+    fn take(&mut self, action: Action) {
         self.state = Hosts::default().next_state(&self.state, action).expect("the model has no guards");
         self.actions.push(action);
     }

@@ -10,7 +10,6 @@ use quorate_core::node::{
     CatalogReply, CatalogRequest, Consistency, HostAgent, HostConfig, HostEffect, Message, Registrations,
 };
 use quorate_machine::{Connection, NodeId, Replicated};
-use quorate_model::balance::hosts::Action;
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -205,7 +204,7 @@ impl Site {
             }
             Event::Pause(server) => {
                 self.network.paused = Some(server);
-                self.shadow.take(Action::Fail(server as u8, server == 0));
+                self.shadow.fail_server(server);
             }
             Event::Isolate(server) => self.network.isolated = Some(server),
             Event::Remove(server) => {
@@ -219,7 +218,7 @@ impl Site {
             Event::Report(passes) => self.report(passes),
             Event::Die => self.is_healthy = false,
             Event::Kill => {
-                self.shadow.take(Action::Stop);
+                self.shadow.stop_agent();
                 self.agent = None;
                 self.calls.clear();
                 self.is_healthy = false;
@@ -250,7 +249,7 @@ impl Site {
         self.agent = Some(recover(&self.disk));
         self.ghost.dead_ticks = 0;
         self.unreported_ticks = 0;
-        self.shadow.take(Action::Start);
+        self.shadow.start_agent();
         self.read_files();
     }
 
@@ -283,7 +282,7 @@ impl Site {
                 agent.tick(1);
                 self.unreported_ticks += 1;
                 if self.unreported_ticks > TTL {
-                    self.shadow.take(Action::Report(false));
+                    self.shadow.report(false);
                 }
             }
             None => self.ghost.dead_ticks += 1,
@@ -306,7 +305,7 @@ impl Site {
         }
 
         self.unreported_ticks = 0;
-        self.shadow.take(Action::Report(passes));
+        self.shadow.report(passes);
         self.ghost.has_new_result |= passes;
         let status = if passes { Status::Passing } else { Status::Critical };
         self.request(CatalogRequest::Report { check: "ttl".into(), status, output: "".into() });

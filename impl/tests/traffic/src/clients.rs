@@ -37,7 +37,7 @@ impl Results {
 /// The second and the path of each request, in order.
 fn arrivals(scenario: &Scenario, random: &mut Rng) -> Vec<(f64, String)> {
     let exponential = |random: &mut Rng| -(1.0 - random.f64()).ln();
-    let mut arrivals = Vec::from_iter(scenario.long_request_ms.map(|ms| (2.0, format!("/work/{ms}"))));
+    let mut arrivals = Vec::from_iter(scenario.long_request_ms.map(|ms| (2.0, format!("/busy/{ms}"))));
     let mut now = 0.0;
     let mut end = 0.0;
 
@@ -47,7 +47,7 @@ fn arrivals(scenario: &Scenario, random: &mut Rng) -> Vec<(f64, String)> {
             now += exponential(random) / rate;
             let work_ms = scenario.work_ms * (1.0 + exponential(random)) / 2.0;
             let is_bad = random.f64() < scenario.bad_share;
-            arrivals.push((now, if is_bad { "/bad".to_owned() } else { format!("/work/{work_ms:.0}") }));
+            arrivals.push((now, if is_bad { "/bad".to_owned() } else { format!("/busy/{work_ms:.0}") }));
         }
     }
     arrivals.sort_by(|left, right| left.0.total_cmp(&right.0));

@@ -10,7 +10,7 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-/// The path `/work/N` takes a worker for N ms, `/bad` gives 500, and `/health` is the check.
+/// The path `/busy/N` takes a worker for N ms, `/bad` gives 500, and `/health` is the check.
 #[derive(Debug)]
 pub struct Host {
     fault: Fault,
@@ -61,7 +61,7 @@ impl Host {
             Fault::Slow(factor) => factor,
             _ => 1,
         };
-        let work_ms: u64 = match path.strip_prefix("/work/") {
+        let work_ms: u64 = match path.strip_prefix("/busy/") {
             Some(number) => number.parse().expect("expected milliseconds"),
             None if !is_probe => return 500,
             None if self.do_probes_wait => 0,

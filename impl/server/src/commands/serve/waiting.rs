@@ -39,7 +39,10 @@ pub(super) struct Waiting {
 impl Waiting {
     pub(super) fn start(reason: &str) -> Result<Waiting> {
         let runtime = Builder::new_current_thread().enable_all().build()?;
-        let handle = runtime.handle().clone();
+        let handle = {
+            let _entered = runtime.enter();
+            Handle::current()
+        };
         let (stop, stopped) = oneshot::channel();
         let thread = thread::Builder::new().name("waiting".to_owned()).spawn(move || {
             let _ = runtime.block_on(stopped);
