@@ -83,7 +83,8 @@ impl<'a> Workspace<'a> {
         let protocols = target.required_features.iter().map(|feature| format!("quorate-checks-{feature}"));
         for package in REBUILT.map(String::from).into_iter().chain(protocols) {
             if packages.iter().any(|member| member.name == package) {
-                let settings = ["incremental=true", "codegen-units=256"];
+                // These must differ from the settings of `cargo retest`, or it would use the patched core.
+                let settings = ["incremental=true", "codegen-units=128"];
                 cargo.args(
                     settings.map(|setting| format!("--config=profile.dev.package.{package}.{setting}")),
                 );
