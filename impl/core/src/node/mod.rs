@@ -371,6 +371,7 @@ impl Node {
         effects.set_timer(Timer::Tick);
         self.replica.handle(Input::Start, &mut self.from_log);
         self.drain_log(effects);
+        self.review_room();
 
         self.deferred.persist(Write::Started(self.proposer.id.start));
         self.deferred.barrier();

@@ -174,8 +174,10 @@ impl Node {
         let Some(own) = self.space_report(self.id()) else { return };
         let last_of_majority = self.voters().count() / 2;
 
-        let limit = self.voters_by(DiskSpace::limit).get(last_of_majority).map(|(limit, _)| *limit);
-        self.proposer.disk_limit = limit.filter(|limit| *limit < u64::MAX);
+        // While too few voters are heard, the last limit holds: they may only be busy, and writes would then pass unchecked.
+        if let Some(&(limit, _)) = self.voters_by(DiskSpace::limit).get(last_of_majority) {
+            self.proposer.disk_limit = (limit < u64::MAX).then_some(limit);
+        }
 
         let reports = self.room.reports.values().map(|(_, report)| report);
         let sources = reports.filter(|report| report.zxid > own.zxid && !report.is_full);

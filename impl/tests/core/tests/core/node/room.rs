@@ -60,3 +60,12 @@ fn a_full_node_stands_aside_only_while_the_others_are_a_majority() {
     assert_eq!(fleet.call(client, create("/d")), lock::Error::QuotaExceeded.into());
     fleet.write_all(client, [delete("/a")]);
 }
+
+#[test]
+fn the_limit_holds_while_the_other_voters_are_silent() {
+    let mut fleet = fleet_with(&[SMALL; 3]);
+    fleet.kill(1);
+    fleet.kill(2);
+    fleet.run(45);
+    assert_eq!(fleet.node(0).disk_limit(), Some(15_000));
+}
