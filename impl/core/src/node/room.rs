@@ -235,7 +235,17 @@ impl Node {
 
     /// Whether a snapshot fits. Weights overstate small records, so a doubtful state is encoded, at most once for each notable change.
     pub(super) fn has_room_for_snapshot(&mut self) -> bool {
-        let Some(DiskSpace { free, .. }) = self.config.disk_space else { return true };
+        let Some(space @ DiskSpace { free, .. }) = self.config.disk_space else { return true };
+
+        // A peer keeps some log from before its snapshot, so catching up can pass through more data than its peak.
+        // The disk has room for that log, but not for snapshots of data that the rest of it deletes.
+        let stored = self.state.stored_bytes();
+        let has_deleted = |peer: &SpaceReport| peer.zxid > self.zxid().0 && peer.peak < stored;
+        let will_shrink = !self.room.is_full && self.room.reports.values().any(|(_, peer)| has_deleted(peer));
+        if will_shrink && stored > space.ceiling() {
+            return false;
+        }
+
         let weight = self.state.weight();
         let available = free / 8 * 7;
         if weight <= available {
