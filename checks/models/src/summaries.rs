@@ -74,6 +74,7 @@ const MODELS: &[Summary] = &[
         "dispatch",
         "which host is blamed for a failure, and which request is repeated",
     ),
+    Summary::model("balance", "overload", "equal hosts under overload, and a URL that fails everywhere"),
     Summary::model("balance", "requests", "retries, and their budget"),
     Summary::model("balance", "health", "a health check's thresholds, flapping, late results and removal"),
     Summary::model("balance", "catalog", "Consul's nodes, instances, checks, sessions and keys"),
