@@ -12,8 +12,11 @@ fn main() {
     println!("| servers | simulated seconds for a CPU second | steps for a CPU second |\n|--:|--:|--:|");
     for servers in [3, 5] {
         let mut report = quorate::world::timed::Report::default();
-        let ((), cpu) =
-            clock::timed(|| deployments(servers, LENGTH).take(runs).for_each(|one| report.add(one.run())));
+        let ((), cpu) = clock::timed(|| {
+            for deployment in deployments(servers, LENGTH).take(runs) {
+                report.add(deployment.run());
+            }
+        });
 
         let speed = report.simulated.div_duration_f64(cpu);
         println!("| {servers} | {speed:.0} | {:.0} |", report.steps as f64 / cpu.as_secs_f64());

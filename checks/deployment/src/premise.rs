@@ -1,4 +1,5 @@
-//! Who is sound, and who can reach whom. This comes from the plan, never from the opinion of the code.
+//! Determines which computers are free of faults, and which can reach each other. It reads the fault plan, not the
+//! state of the code under test.
 
 use crate::computer::Computer;
 use crate::history::History;

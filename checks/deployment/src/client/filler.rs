@@ -9,7 +9,7 @@ use quorate_machine::NodeId;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Filler {
-    /// The size of the next key; 0 when there is none to write.
+    /// The size of the next write in bytes, or 0 if no write is pending.
     bytes: u64,
     must_delete: bool,
     socket: Option<Socket>,
