@@ -15,72 +15,56 @@ use {
 struct Readme;
 
 #[cfg(doctest)]
-#[doc = include_str!("async.md")]
+#[doc = include_str!("check/async.md")]
 struct Async;
 
 #[cfg(doctest)]
-#[doc = include_str!("balancing.md")]
-struct Balancing;
-
-#[cfg(doctest)]
-#[doc = include_str!("concepts.md")]
+#[doc = include_str!("check/concepts.md")]
 struct Concepts;
 
 #[cfg(doctest)]
-#[doc = include_str!("distributed.md")]
-struct Distributed;
+#[doc = include_str!("check/existing-code.md")]
+struct ExistingCode;
 
 #[cfg(doctest)]
-#[doc = include_str!("liveness.md")]
+#[doc = include_str!("check/large-searches.md")]
+struct LargeSearches;
+
+#[cfg(doctest)]
+#[doc = include_str!("check/liveness.md")]
 struct Liveness;
 
 #[cfg(doctest)]
-#[doc = include_str!("locks.md")]
-struct Locks;
-
-#[cfg(doctest)]
-#[doc = include_str!("properties.md")]
+#[doc = include_str!("check/properties.md")]
 struct Properties;
 
 #[cfg(doctest)]
-#[doc = include_str!("paxos.md")]
-struct Paxos;
+#[doc = include_str!("check/time.md")]
+struct Time;
 
 #[cfg(doctest)]
-#[doc = include_str!("scopes.md")]
-struct Scopes;
-
-#[cfg(doctest)]
-#[doc = include_str!("reductions.md")]
-struct Reductions;
-
-#[cfg(doctest)]
-#[doc = include_str!("stateright.md")]
-struct Stateright;
-
-#[cfg(doctest)]
-#[doc = include_str!("third-party.md")]
-struct ThirdParty;
-
-#[cfg(doctest)]
-#[doc = include_str!("time-and-chance.md")]
-struct TimeAndChance;
-
-#[cfg(doctest)]
-#[doc = include_str!("timed-runs.md")]
-struct TimedRuns;
-
-#[cfg(doctest)]
-#[doc = include_str!("tutorial.md")]
-struct Tutorial;
-
-#[cfg(doctest)]
-#[doc = include_str!("tutorial-part-2.md")]
+#[doc = include_str!("check/tutorial-part-2.md")]
 struct TutorialPart2;
 
 #[cfg(doctest)]
-#[doc = include_str!("validation.md")]
+#[doc = include_str!("check/tutorial.md")]
+struct Tutorial;
+
+#[cfg(doctest)]
+#[doc = include_str!("check/validation.md")]
 struct Validation;
+
+#[cfg(doctest)]
+#[doc = include_str!("libraries/balancing.md")]
+struct Balancing;
+
+#[cfg(doctest)]
+#[doc = include_str!("libraries/locks.md")]
+struct Locks;
+
+#[cfg(doctest)]
+#[doc = include_str!("libraries/paxos.md")]
+struct Paxos;
 
 #[cfg(test)]
 mod tests {
@@ -88,9 +72,12 @@ mod tests {
 
     #[test]
     fn every_page_with_a_rust_example_is_a_doc_test() {
-        for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR"))).unwrap() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+        let folders =
+            fs::read_dir(root).unwrap().filter_map(|entry| fs::read_dir(entry.unwrap().path()).ok());
+        for entry in folders.flatten() {
             let path = entry.unwrap().path();
-            let name = path.file_name().unwrap().to_string_lossy();
+            let name = path.strip_prefix(root).unwrap().to_string_lossy().replace('\\', "/");
             if name.ends_with(".md") && fs::read_to_string(&path).unwrap().contains("```rust") {
                 let line = format!("#[doc = include_str!(\"{name}\")]");
                 assert!(include_str!("lib.rs").contains(&line), "expected {line} in docs/lib.rs");
@@ -101,19 +88,19 @@ mod tests {
     /// The tests of the harness find the planted defects in these files.
     #[test]
     fn the_manual_shows_the_election_and_the_lease_that_are_tested() {
-        let page = include_str!("time-and-chance.md");
+        let page = include_str!("check/time.md");
         assert!(page.contains(include_str!("../checks/harness/snippets/election.rs")));
         assert!(page.contains(include_str!("../checks/harness/snippets/timed_lease.rs")));
     }
 
     #[test]
     fn the_manual_shows_the_example_of_validation() {
-        assert!(include_str!("validation.md").contains(include_str!("../checks/examples/lease.rs")));
+        assert!(include_str!("check/validation.md").contains(include_str!("../checks/examples/lease.rs")));
     }
 
     #[test]
     fn the_async_tutorial_shows_the_code_that_its_examples_include() {
-        let page = include_str!("async.md");
+        let page = include_str!("check/async.md");
         assert!(page.contains(include_str!("../checks/tokio/snippets/seats.rs")));
         assert!(page.contains(include_str!("../checks/tokio/snippets/glue.rs")));
     }
@@ -123,7 +110,7 @@ mod tests {
     fn the_tutorial_shows_the_server_that_its_examples_include() {
         let server = include_str!("../checks/harness/snippets/tickets.rs");
         assert!(
-            include_str!("tutorial.md").contains(server),
+            include_str!("check/tutorial.md").contains(server),
             "expected a copy of tickets.rs in the tutorial"
         );
     }

@@ -2,8 +2,8 @@
 //! compared with `tower`'s power of two choices in the same run. Also the cost of a health check and of a
 //! retryable request.
 //!
-//! `cargo bench -p quorate-benches --bench balance -- --summary` prints the tables of `docs/performance.md`.
-//! `-- --scenarios` prints the simulation of `docs/performance-overload.md`.
+//! `cargo bench -p quorate-benches --bench balance -- --summary` prints the tables of `docs/reference/performance.md`.
+//! `-- --scenarios` prints the simulation of `docs/reference/performance-http.md`.
 //! Otherwise criterion runs the benches, and `-- --test` runs each once.
 
 mod misses;

@@ -1,7 +1,7 @@
 //! The cost of the lock service. Measures writes, child listings and snapshots on trees of a thousand and a
 //! million nodes, and acquire-release cycles on one state machine and through three Paxos servers.
 //!
-//! `cargo bench -p quorate-benches --bench lock -- --summary` prints the tables of `docs/performance.md`,
+//! `cargo bench -p quorate-benches --bench lock -- --summary` prints the tables of `docs/reference/performance.md`,
 //! including memory per node. Without `--summary` criterion runs the benches, and `-- --test` runs each once.
 
 mod overview;

@@ -216,7 +216,7 @@ impl Draw {
             return;
         }
 
-        // Without a witness, an old copy may lose a write: see `docs/operations-disks.md`.
+        // Without a witness, an old copy may lose a write: see `docs/reference/storage.md`.
         let witnessed = at.saturating_sub(2 * FOUNDING)..at + down + FOUNDING;
         let servers = self.setup.server_count();
         self.plan.incidents.retain(|(span, incident)| {
@@ -250,7 +250,7 @@ impl Draw {
             at += down + self.around(&[3_000]);
         }
 
-        // Each peer must meet a clone while its original answers, and must remember that: see `docs/operations-disks.md`.
+        // Each peer must meet a clone while its original answers, and must remember that: see `docs/reference/storage.md`.
         let started = at + 2 * FOUNDING;
         let lasting = self.around(&[10_000, 60_000]);
         let servers = self.setup.server_count();

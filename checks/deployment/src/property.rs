@@ -1,4 +1,4 @@
-//! The properties of availability. `docs/availability.md` explains their terms.
+//! The properties of availability. `docs/assurance/availability.md` explains their terms.
 
 use crate::computer::Computer;
 use crate::history::{GROWTH_SECONDS, History};

@@ -25,8 +25,8 @@
 //! * A search is *cut* if a limit on states, depth, time or memory stops it before it is complete.
 //! * A result is *green* if it counts as a pass. [`verdict`] compares the types that hold results.
 //!
-//! The harness knows no protocol. In the repository, `docs/tutorial.md` shows how to check your own, and
-//! `docs/concepts.md` explains what a green result does not say.
+//! The harness knows no protocol. In the repository, `docs/check/tutorial.md` shows how to check your own, and
+//! `docs/check/concepts.md` explains what a green result does not say.
 //!
 //! # Tests
 //!

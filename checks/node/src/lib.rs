@@ -1,7 +1,7 @@
 //! Checks of [`quorate_core::node::Node`], the machine that `quorated` runs.
 //!
 //! A history executes the chosen entries, judges every reply by them, and maps each step to the actions of the node's models.
-//! `docs/assurance-node.md` lists the scopes and the properties.
+//! `docs/assurance/node.md` lists the scopes and the properties.
 //!
 //! | file | what it holds |
 //! |---|---|

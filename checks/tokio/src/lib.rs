@@ -43,7 +43,7 @@
 //! program must be deterministic, and each replay checks that it is.
 //!
 //! A result covers every order of messages, syncs, ticks and crashes within its scope, **for one seed and for tokio's one
-//! order of ready tasks**. States never repeat, so liveness claims are refused. `docs/async.md` has a tutorial.
+//! order of ready tasks**. States never repeat, so liveness claims are refused. `docs/check/async.md` has a tutorial.
 
 mod difference;
 mod history;

@@ -55,20 +55,20 @@ pub(crate) enum Command {
         #[arg(default_value = CHECK_JSON)]
         results: PathBuf,
     },
-    /// Write the figures of the last measurement into docs/performance.md.
+    /// Write the figures of the last measurement into docs/reference/performance.md.
     #[command(alias = "readme")]
     Performance {
         /// Measure first. Use an idle machine.
         #[arg(long)]
         measure: bool,
-        /// Write docs/performance-http.md instead: Consul's API and the proxy.
+        /// Write docs/reference/performance-http.md instead: Consul's API and the proxy.
         #[arg(long)]
         http: bool,
     },
-    /// Does nothing: docs/trusted-code.md has no generated part.
+    /// Does nothing: docs/assurance/gaps.md has no generated part.
     #[command(hide = true)]
     Trusted,
-    /// Measure which lines and branches of the core the checks and tests execute, and write the summary into docs/assurance.md.
+    /// Measure which lines and branches of the core the checks and tests execute, and write the summary into docs/assurance/overview.md.
     Coverage {
         /// Run only the checks of the quick tier.
         #[arg(long)]

@@ -81,7 +81,7 @@ fn run(root: &Path, command: Command) -> Result<()> {
              cargo mutants --package quorate-core --test-package quorate-core,quorate-core-tests,quorate-filter"
         ),
         Command::Trusted => {
-            job::print("nothing to generate: edit docs/trusted-code.md directly");
+            job::print("nothing to generate: edit docs/assurance/gaps.md directly");
             Ok(())
         }
     }

@@ -23,7 +23,7 @@
 //! Adapter::new(Seats).assert_properties();
 //! ```
 //!
-//! In the repository, `docs/stateright.md` says where the verdicts differ from stateright's.
+//! In the repository, `docs/check/existing-code.md` says where the verdicts differ from stateright's.
 //!
 //! | file | contents |
 //! |---|---|

@@ -21,7 +21,7 @@
 //! operations the earliest is taken first, because it can take effect wherever the later ones can. The search first
 //! examines the configuration with the most answered operations.
 //!
-//! The command `linearize` checks a history in a file against a built-in specification; see `docs/histories.md`.
+//! The command `linearize` checks a history in a file against a built-in specification; see `docs/check/histories.md`.
 //!
 //! ```
 //! use quorate::linear::{check, Linearizability, History, Sequential};

@@ -1,4 +1,4 @@
-//! Measures which lines and branches of the core the checks and the tests execute. docs/coverage.md has the method.
+//! Measures which lines and branches of the core the checks and the tests execute. docs/contributing/testing.md has the method.
 //!
 //! | module | job |
 //! |---|---|
@@ -38,7 +38,7 @@ const DIRECTORY: &str = "target/coverage";
 /// The directory of the profiles and outputs of the runs.
 const RUNS: &str = "target/coverage/runs";
 
-const PAGE: &str = "docs/assurance.md";
+const PAGE: &str = "docs/assurance/overview.md";
 const REPORT: &str = "target/quorate/coverage.md";
 
 /// What executes a line or a branch, strongest first.

@@ -39,7 +39,7 @@ pub(crate) const HTTP: Page = Page {
 
 impl Page {
     fn path(&self) -> String {
-        format!("docs/{}.md", self.name)
+        format!("docs/reference/{}.md", self.name)
     }
 
     /// The file that stores each bench's output, by section name. It is written only after all benches have succeeded.

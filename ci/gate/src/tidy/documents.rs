@@ -10,7 +10,7 @@ use std::path::Path;
 const ADVISED_PAGE_BYTES: usize = 15_000;
 
 /// The page with the table of direct dependencies.
-const CONTRIBUTING: &str = "docs/contributing.md";
+const CONTRIBUTING: &str = "docs/contributing/contributing.md";
 
 /// Directories that differ between machines.
 const MACHINE_DIRECTORIES: [&str; 4] = ["home", "root", "tmp", "work"];
@@ -84,7 +84,7 @@ fn anchors(page: &str) -> BTreeSet<String> {
     anchors
 }
 
-/// Checks that the dependency table in docs/contributing.md lists exactly the direct dependencies of the
+/// Checks that the dependency table in docs/contributing/contributing.md lists exactly the direct dependencies of the
 /// workspace and the explorer.
 pub(super) fn dependency_table(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let dependencies =

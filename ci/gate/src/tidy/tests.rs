@@ -410,10 +410,10 @@ fn the_dependency_table_matches_the_manifests() {
         &[("package.json", r#"{"dependencies": {"a": "1"}, "devDependencies": {"b": "1"}}"#)],
     );
     fixture.write(
-        "docs/contributing.md",
+        "docs/contributing/contributing.md",
         "| `b` |\n<!-- dependencies:begin -->\n| `a`, `c` | like `b` |\n<!-- dependencies:end -->",
     );
-    let prefix = "docs/contributing.md:1: the table of dependencies";
+    let prefix = "docs/contributing/contributing.md:1: the table of dependencies";
     expect(
         &fixture,
         documents::dependency_table,

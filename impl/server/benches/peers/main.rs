@@ -2,15 +2,15 @@
 //!
 //! | arguments after `cargo bench --bench peers --` | run |
 //! |---|---|
-//! | `--summary` | the tables of `docs/performance.md`, in about five minutes |
+//! | `--summary` | the tables of `docs/reference/performance.md`, in about five minutes |
 //! | `--summary data` | a large tree, listings, large values and a lock beside ZooKeeper, in about five minutes; without `--summary`, `quorated` alone |
-//! | `consul` | Consul's API beside three servers of Consul, for `docs/performance-http.md`, in two minutes |
-//! | `agents` | a host's agent beside Consul's, and 100 to 1,000 simulated agents, for `docs/agent.md`, in two minutes |
-//! | `stress` | slow syncs beside ZooKeeper, and four kinds of failover, for `docs/operations-timers.md`, in five minutes |
+//! | `consul` | Consul's API beside three servers of Consul, for `docs/reference/performance-http.md`, in two minutes |
+//! | `agents` | a host's agent beside Consul's, and 100 to 1,000 simulated agents, for `docs/server/agent.md`, in two minutes |
+//! | `stress` | slow syncs beside ZooKeeper, and four kinds of failover, for `docs/reference/limits.md`, in five minutes |
 //! | none | `quorated` alone with a smaller tree, in half a minute |
 //! | `--test` | every step with every system, too briefly to measure anything |
 //!
-//! The words `load`, `failover` and `scale` select parts. Progress goes to standard error. `docs/benchmarks.md` describes the method.
+//! The words `load`, `failover` and `scale` select parts. Progress goes to standard error. `docs/contributing/benchmarks.md` describes the method.
 //! `QUORATE_PROGRAM` names another `quorated` to measure.
 
 mod cluster;

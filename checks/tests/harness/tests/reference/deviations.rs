@@ -11,7 +11,7 @@ use std::collections::HashMap;
 /// No further level is expanded once this many states are known.
 const MAX_STATES: usize = 40;
 
-/// The place of a step in the default order of `docs/reductions.md`. The simulator lists steps with equal places in order.
+/// The place of a step in the default order of `docs/check/large-searches.md`. The simulator lists steps with equal places in order.
 fn place(step: &Step) -> [usize; 4] {
     match step.event {
         Event::Sync(_) => [0; 4],

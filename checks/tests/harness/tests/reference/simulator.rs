@@ -1,4 +1,4 @@
-//! The reference simulator: `docs/scopes.md` and the contract of a machine, without caches or reductions.
+//! The reference simulator: `docs/check/scopes.md` and the contract of a machine, without caches or reductions.
 //!
 //! It uses no code of the harness or the driver. It lists every conceivable event, and tries each on a copy of the state.
 

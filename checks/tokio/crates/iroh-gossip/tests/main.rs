@@ -1,4 +1,4 @@
-//! Searches the sans-IO core of iroh-gossip. `docs/findings.md` explains the violations that these tests expect.
+//! Searches the sans-IO core of iroh-gossip. `docs/assurance/findings.md` explains the violations that these tests expect.
 
 mod peer;
 mod swarm;
@@ -42,7 +42,7 @@ fn delivered_once(claims: &mut Claims<Replayed<Swarm>>) {
 /// A shortest run that violates the swarm's first claim.
 fn counterexample(swarm: Swarm) -> Vec<Event> {
     let report = search(&Replayed::new(swarm), &Options { stop: Stop::FirstViolation, ..Options::single() });
-    let run = report.findings[0].verdict.run().expect("the finding is gone: update docs/findings.md");
+    let run = report.findings[0].verdict.run().expect("the finding is gone: update docs/assurance/findings.md");
     run.actions().copied().collect()
 }
 
@@ -107,7 +107,7 @@ fn quitting_one_topic_disconnects_the_neighbour_in_another() {
 /// The manual's own tests cannot compile these excerpts, because they lack iroh-gossip.
 #[test]
 fn the_manual_quotes_this_code() {
-    let manual = include_str!("../../../../../docs/third-party.md");
+    let manual = include_str!("../../../../../docs/check/existing-code.md");
     let code = concat!(include_str!("peer.rs"), include_str!("swarm.rs"));
     let excerpts =
         Vec::from_iter(manual.split("```rs\n").skip(1).filter_map(|rest| rest.split("```").next()));

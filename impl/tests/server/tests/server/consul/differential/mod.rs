@@ -1,6 +1,6 @@
 //! The same random calls go to quorated and to Consul, and must get the same status, headers and body.
 //!
-//! `QUORATE_TIER=full` makes 20,000 calls instead of 2,000. [`normalize`] has every difference that is excused, and `docs/consul-api.md`
+//! `QUORATE_TIER=full` makes 20,000 calls instead of 2,000. [`normalize`] has every difference that is excused, and `docs/reference/consul-api.md`
 //! documents each.
 
 mod draw;
