@@ -1,32 +1,81 @@
-//! Ties an executable model to the production code that serves traffic.
+//! A model checker for distributed protocols, which checks production code as well as models.
 //!
-//! There are three levels, and each is useful on its own:
+//! This program checks a server that issues numbered tickets. It searches every order of two requests, their disk
+//! syncs and one crash. It needs this crate, and `serde` with the feature `derive`.
 //!
-//! 1. Write a [`quorate_machine::Machine`] and an invariant, without a model. Search and simulate it in a [`world`].
-//! 2. Write a model as a [`quorate_spec::Spec`], and check it.
-//! 3. Map the code to the model. [`refine`] checks that the model allows each step of the code, and [`lockstep`]
-//!    checks that the code can take the steps of the model.
+//! ```should_panic
+//! use quorate::prelude::*;
 //!
-//! [`validate`] checks the log of any running program against a model.
+#![doc = include_str!("../snippets/tickets.rs")]
 //!
-//! `checks/examples` has a program for each starting point: `counter.rs` checks a model, `lock.rs` checks a
-//! machine at every level, and `foreign.rs` checks third-party code. [`prelude`] exports the common names, which come
-//! from this crate, [`machine`], [`spec`] and [`stateright`]. [`adapter`] checks a stateright model as it is.
+//! // The scope bounds the search. Without `.config(Config::Hasty)`, the check passes.
+//! let scope = World::of::<Tickets>(1).config(Config::Hasty).ghost::<Issued>();
+//! let scope = scope.requests([Take, Take]).slow_disk().crashes(1);
+//!
+//! // Panics with a shortest counterexample: ticket 1, a crash before the sync, ticket 1 again.
+//! quorate::test::complete(scope.claim(|claims| {
+//!     claims.always("unique", "no ticket is issued twice", |_, world| {
+//!         property::uniqueness("ticket", &world.ghost().0)
+//!     });
+//! }));
+//! ```
+//!
+//! # Where to start
+//!
+//! [`prelude`] exports the names that most checks need. Each of these tasks is useful without the others:
+//!
+//! | to | implement | and call |
+//! |---|---|---|
+//! | check an invariant of your code, as above | [`Machine`](machine::Machine) | [`World::of`](world::World::of), then [`test::complete`] |
+//! | check a model | [`Model`](stateright::Model) and [`Spec`](spec::Spec) | [`test::complete`] |
+//! | check that a model allows each step of your code | [`Refines`](refine::Refines) | [`test::refines`] |
+//! | check the log of a running program against a model | a model, and a mapping from log events to its actions | [`test::validates`] |
+//!
+//! The crate `quorate-tokio` checks async code that is not written as a `Machine`.
+//!
+//! In the repository, `docs/check/tutorial.md` continues the example above, and `docs/check/concepts.md` explains the
+//! results. `checks/examples` has four complete programs: `counter.rs` checks a model, `lock.rs` checks a machine against
+//! a model, `foreign.rs` checks third-party code, and `lease.rs` validates the log of a tokio service.
+//!
+//! # Modules that most users need
+//!
+//! | module | purpose |
+//! |---|---|
+//! | [`prelude`] | the common names of this crate, [`machine`], [`spec`] and [`stateright`] |
+//! | [`mod@test`] | runs a check from a `#[test]` function |
+//! | [`world`] | runs machines with a simulated network, disks and faults |
+//! | [`refine`] | maps production code to a model |
+//! | [`linear`] | checks linearizability |
+//! | [`registry`], [`cli`] | collect checks into a program with a command line |
+//!
+//! # Modules for particular tasks
+//!
+//! | module | purpose |
+//! |---|---|
+//! | [`adapter`] | checks an unchanged stateright model |
+//! | [`validate`] | checks a recorded run against a model |
+//! | [`foreign`] | checks code whose state can be neither cloned nor compared |
+//! | [`replicated`] | checks a replicated state machine without its consensus protocol |
+//! | [`wrapper`] | intercepts a machine's inputs and effects, for example to plant a defect |
+//! | [`simulate`] | takes seeded random runs through a scope that is too large to search |
+//! | [`lockstep`] | checks that the code can take the steps of a model |
+//!
+//! The remaining modules are for those who build tools on the harness: [`engine`], [`verdict`], [`steps`], [`trace`],
+//! [`explorer`], [`distributed`] and [`escape`].
 //!
 //! # Terms
 //!
 //! * A *claim* is a statement about a model, such as an invariant.
 //! * A *property* is anything for which a check reports a result: a claim, or a test that the harness adds, such as
 //!   `coverage` and `no-panic`.
+//! * A *scope* is the set of bounds of a search: the numbers of nodes, requests and faults.
+//! * A *ghost* is a history that a check records beside the machines, for claims to read.
 //! * A *run* is an initial state and the steps from it.
 //! * A *finding* is a run that violates a claim, or reaches the state that a `sometimes` claim asks for. (The type
 //!   [`engine::Finding`] is wider: every claim has one.)
-//! * A *trace* is a run as data, with everything that the explorer shows.
+//! * A *trace* is a run stored as data, with everything that the explorer shows.
 //! * A search is *cut* if a limit on states, depth, time or memory stops it before it is complete.
 //! * A result is *green* if it counts as a pass. [`verdict`] compares the types that hold results.
-//!
-//! The harness knows no protocol. In the repository, `docs/check/tutorial.md` shows how to check your own, and
-//! `docs/check/concepts.md` explains what a green result does not say.
 //!
 //! # Tests
 //!

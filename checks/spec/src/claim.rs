@@ -204,6 +204,37 @@ impl<M: Model> Claim<M> {
 
 /// The claims of one model, in the order in which they are reported.
 ///
+/// ```
+/// use quorate_spec::{Claims, Kind, Spec}; // `quorate::prelude` exports all four names
+/// use stateright::Model;
+///
+/// /// A countdown from 3 to 0.
+/// struct Countdown;
+///
+/// impl Model for Countdown {
+///     type State = u8;
+///     type Action = ();
+///
+///     fn init_states(&self) -> Vec<u8> { vec![3] }
+///     fn actions(&self, _: &u8, actions: &mut Vec<()>) { actions.push(()) }
+///     fn next_state(&self, left: &u8, (): ()) -> Option<u8> { left.checked_sub(1) }
+/// }
+///
+/// impl Spec for Countdown {
+///     fn kinds(&self) -> Vec<Kind> { vec![Kind("Tick")] }
+///     fn kind(&self, (): &()) -> Kind { Kind("Tick") }
+///
+///     fn claims(&self, claims: &mut Claims<Self>) {
+///         // Each claim has an id, a sentence for reports, and a predicate. Its first argument is the model.
+///         claims.always("bounded", "the count is at most 3", |_, left| *left <= 3);
+///         claims.always_step("falls", "each step lowers the count", |_, before, _, after| after < before);
+///         claims.sometimes("one", "the count is 1", |_, left| *left == 1);
+///         claims.at_end("stops", "the count stops at 0", |_, left| *left == 0);
+///         claims.eventually("arrives", "the count reaches 0", |_, left| *left == 0);
+///     }
+/// }
+/// ```
+///
 /// Each id is unique. Adding a claim with a blank id, or with an id already in use, panics and names the model and the
 /// claims.
 pub struct Claims<M: Model> {

@@ -100,6 +100,58 @@ pub struct Remarks {
 }
 
 /// A model with its claims.
+///
+/// ```
+/// use quorate_spec::{Claims, Kind, Spec}; // `quorate::prelude` exports all four names
+/// use stateright::Model;
+///
+/// /// A lock for two clients. The state is the client that holds it.
+/// struct Lock;
+///
+/// #[derive(Clone, PartialEq, Debug)]
+/// enum Action { Acquire(u8), Release }
+///
+/// impl Model for Lock {
+///     type State = Option<u8>;
+///     type Action = Action;
+///
+///     fn init_states(&self) -> Vec<Option<u8>> { vec![None] }
+///
+///     fn actions(&self, holder: &Option<u8>, actions: &mut Vec<Action>) {
+///         match holder {
+///             None => actions.extend([Action::Acquire(0), Action::Acquire(1)]),
+///             Some(_) => actions.push(Action::Release),
+///         }
+///     }
+///
+///     fn next_state(&self, _: &Option<u8>, action: Action) -> Option<Option<u8>> {
+///         match action {
+///             Action::Acquire(client) => Some(Some(client)),
+///             Action::Release => Some(None),
+///         }
+///     }
+/// }
+///
+/// impl Spec for Lock {
+///     fn kinds(&self) -> Vec<Kind> { vec![Kind("Acquire"), Kind("Release")] }
+///
+///     fn kind(&self, action: &Action) -> Kind {
+///         match action {
+///             Action::Acquire(_) => Kind("Acquire"),
+///             Action::Release => Kind("Release"),
+///         }
+///     }
+///
+///     fn claims(&self, claims: &mut Claims<Self>) {
+///         claims.always_step("released", "the lock is free between two holders", |_, before, _, after| {
+///             before.is_none() || after.is_none()
+///         });
+///         claims.sometimes("second", "client 1 holds the lock", |_, holder| *holder == Some(1));
+///     }
+/// }
+/// ```
+///
+/// `quorate::test::complete(Lock)` checks this model. Only the three methods above are required.
 pub trait Spec: Model + Sized {
     /// Every kind of action that the configured model has. A kind that no search takes is reported.
     fn kinds(&self) -> Vec<Kind>;

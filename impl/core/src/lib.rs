@@ -1,33 +1,8 @@
-//! Sans-IO protocol cores for servers.
+//! Sans-IO protocol cores for servers: Multi-Paxos, a lock service, a service catalog and a load balancer.
 //!
-//! Every core is a [`quorate_machine::Machine`]: a plain value that takes inputs and returns effects. This crate
-//! has no runtime, clock, random number generator, sockets or files, and `clippy.toml` enforces that. State that
-//! threads share is built on `sync.rs`, so that the same files can be compiled against loom.
-//!
-//! | module | what it is |
-//! |---|---|
-//! | [`channel`] | a thread-safe request channel to any machine: submit, wait, cancel, close, read the status |
-//! | [`batch`] | a shared, immutable slice of values |
-//! | [`incarnation`] | a durable restart counter, which keeps a server's command ids unique across restarts |
-//! | [`pages`] | a copy-on-write sorted map; clones share pages |
-//! | [`paxos`] | Multi-Paxos: one replicated log |
-//! | [`lock`] | ZooKeeper-style locks and coordination on a replicated log |
-//! | [`balance`] | load balancing: which host serves the next request |
-//! | [`catalog`] | Consul's data model: nodes, services, checks, keys and sessions |
-//! | [`node`] | the machine that `quorated` runs: Paxos, ZooKeeper's data tree and a session front end on one log |
-//! | [`paxos::server`] | a replicated state machine on that log: exactly-once commands, reads, and snapshots |
-//! | [`paxos::server::clients`] | the client table, which deduplicates commands |
-//! | [`paxos::quorum`] | quorum sizes and vote counting |
-//! | [`paxos::log`] | a growing sequence of numbered slots with holes |
-//! | [`legacy`] | superseded modules, which `quorated` does not run |
-//!
-//! The three protocols depend on the first four modules, and not on each other. Only `node` joins them.
-//!
-//! # A server and its clients
-//!
-//! [`paxos::server::Server`] executes the log's commands on any [`quorate_machine::Replicated`] state machine.
-//! Clients share a [`channel::Handle`]; the thread that drives the server has the [`channel::Receiver`]. This
-//! example is a counter on a single-node cluster, so it needs no network:
+//! This program replicates a counter with [`paxos::server::Server`], which executes the commands of a Paxos log on any
+//! [`quorate_machine::Replicated`] state machine. Clients submit commands through a [`channel::Handle`], and the thread
+//! that drives the server takes them from the [`channel::Receiver`]. The cluster has one node, so it needs no network.
 //!
 //! ```
 //! use quorate_core::channel::{Receiver, Outcome, open};
@@ -122,6 +97,32 @@
 //! ```
 //!
 //! The documentation of [`paxos`] follows a command from `submit` to `wait`, step by step.
+//!
+//! # Modules
+//!
+//! Every core is a [`quorate_machine::Machine`]: a plain value that takes inputs and returns effects. This crate
+//! has no runtime, clock, random number generator, sockets or files, and `clippy.toml` enforces that. State that
+//! threads share is built on `sync.rs`, so that the same files can be compiled against loom.
+//!
+//! | module | what it is |
+//! |---|---|
+//! | [`channel`] | a thread-safe request channel to any machine: submit, wait, cancel, close, read the status |
+//! | [`batch`] | a shared, immutable slice of values |
+//! | [`incarnation`] | a durable restart counter, which keeps a server's command ids unique across restarts |
+//! | [`pages`] | a copy-on-write sorted map; clones share pages |
+//! | [`paxos`] | Multi-Paxos: one replicated log |
+//! | [`lock`] | ZooKeeper-style locks and coordination on a replicated log |
+//! | [`balance`] | load balancing: which host serves the next request |
+//! | [`catalog`] | Consul's data model: nodes, services, checks, keys and sessions |
+//! | [`node`] | the machine that `quorated` runs: Paxos, ZooKeeper's data tree and a session front end on one log |
+//! | [`paxos::server`] | a replicated state machine on that log: exactly-once commands, reads, and snapshots |
+//! | [`paxos::server::clients`] | the client table, which deduplicates commands |
+//! | [`paxos::quorum`] | quorum sizes and vote counting |
+//! | [`paxos::log`] | a growing sequence of numbered slots with holes |
+//! | [`legacy`] | superseded modules, which `quorated` does not run |
+//!
+//! Paxos, the locks and the balancer share `channel`, `batch`, `incarnation` and `pages`, and do not depend on each other.
+//! Only `node` joins them.
 //!
 //! # Tests
 //!

@@ -183,7 +183,46 @@ pub enum Input<M: Machine> {
     },
 }
 
-/// A sans-IO protocol core. See the [crate documentation](crate) for the contract.
+/// A sans-IO protocol core: a state machine that takes inputs and emits effects.
+///
+/// ```
+/// use quorate_machine::{Driver, Effects, Input, Machine, NodeId, Output, RequestId};
+///
+/// /// A server that issues numbered tickets, and never issues a number twice.
+/// struct Tickets { last: u64 }
+///
+/// impl Machine for Tickets {
+///     type Config = ();
+///     type Message = ();   // between replicas
+///     type Write = u64;    // one record on the disk
+///     type Durable = u64;  // the state that all records add up to
+///     type Request = ();   // from a client
+///     type Response = u64;
+///     type Notice = ();    // to the program that hosts the machine
+///     type TimerKind = ();
+///
+///     fn recover((): &(), _: NodeId, last: &u64) -> Self { Tickets { last: *last } }
+///     fn persist(last: &mut u64, write: &u64) { *last = *write }
+///
+///     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+///         if let Input::Request { id, request: () } = input {
+///             self.last += 1;
+///             effects.persist(self.last);
+///             effects.barrier(); // the reply waits until the write is synced
+///             effects.reply(id, self.last);
+///         }
+///     }
+/// }
+///
+/// // Restart from a disk on which the last ticket is 6.
+/// let mut out = Vec::new();
+/// let mut driver = Driver::<Tickets>::start(&(), NodeId(0), &6, &mut out);
+/// driver.request(RequestId(1), (), &mut out);
+/// driver.persisted(1, &mut out); // your program has synced one write
+/// assert!(matches!(out[..], [Output::Write(7), Output::Reply { response: 7, .. }]));
+/// ```
+///
+/// The [crate documentation](crate) states the contract between a machine and the program around it.
 pub trait Machine: Sized {
     /// The settings that are fixed for a cluster's lifetime, such as members and limits. The same for every replica.
     type Config: Clone + Debug + Send + Sync + 'static;

@@ -13,6 +13,19 @@ use std::{borrow::Cow, fmt::Debug, hash::Hash, time::Duration};
 
 /// Defines how a replicated machine refines a specification.
 ///
+/// This example has three parts: a ticket server with its ghost, the model `Rising`, and the mapping `Mapped`.
+///
+/// ```
+/// use quorate::prelude::*;
+///
+#[doc = include_str!("../../snippets/tickets.rs")]
+///
+#[doc = include_str!("../../snippets/mapping.rs")]
+///
+/// let scope = World::of::<Tickets>(1).ghost::<Issued>().requests([Take, Take]).slow_disk().crashes(1);
+/// quorate::test::refines(scope.world(), Mapped);
+/// ```
+///
 /// A mapping sees disks, history and observations, but never a machine's memory; the types enforce this.
 pub trait Refines: Sync {
     /// The production code.

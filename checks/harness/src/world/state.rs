@@ -5,6 +5,49 @@ use quorate_machine::{Driver, Machine, NodeId};
 use serde::Serialize;
 
 /// The state of a world: replicas, messages in flight, remaining budgets, and the ghost history.
+///
+/// [`World::of`] begins the scope of a search, and each claim then reads the `World` of one reachable state:
+///
+/// ```
+/// use quorate::prelude::*;
+///
+/// /// Node 0 sends the number 7 to node 1.
+/// #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+/// struct Peer { id: NodeId, received: Option<u8> }
+///
+/// impl Machine for Peer {
+///     type Message = u8;
+///     type Config = ();
+///     type Write = ();
+///     type Durable = ();
+///     type Request = ();
+///     type Response = ();
+///     type Notice = ();
+///     type TimerKind = ();
+///
+///     fn recover((): &(), id: NodeId, (): &()) -> Self { Peer { id, received: None } }
+///     fn persist((): &mut (), (): &()) {}
+///
+///     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+///         match input {
+///             Input::Start if self.id == NodeId(0) => effects.send(NodeId(1), 7),
+///             Input::Message { message, .. } => self.received = Some(message),
+///             _ => {}
+///         }
+///     }
+/// }
+///
+/// /// The number that node 1 has received, if any.
+/// fn received(world: &World<Peer>) -> Option<u8> {
+///     world.machine(NodeId(1))?.received
+/// }
+///
+/// // Two nodes, on a network that may lose one message and duplicates none.
+/// quorate::test::complete(World::of::<Peer>(2).lossy(1, 0).claim(|claims| {
+///     claims.always("intact", "only 7 arrives", |_, world| matches!(received(world), None | Some(7)));
+///     claims.sometimes("arrives", "the number arrives", |_, world| received(world).is_some());
+/// }));
+/// ```
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 #[serde(bound = "M: Serialize, G: Serialize")]
 pub struct World<M: Machine, G = ()> {

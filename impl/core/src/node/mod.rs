@@ -151,6 +151,44 @@ use transit::Transit;
 type Log = Replica<Entry, Chunk>;
 
 /// One server of a cluster.
+///
+/// This program starts a cluster of one server, opens a session, and lists the children of the root.
+///
+/// ```
+/// use quorate_core::node::{Body, ClientRequest, Config, ConnectRequest, Durable, Message, Node, Read, Timer};
+/// use quorate_core::paxos::TimerKind;
+/// use quorate_machine::{Connection, Driver, NodeId, Output};
+///
+/// /// Reports every write as synced, and returns the last message that the node has sent.
+/// /// A real program appends each `Output::Write` to a file, and runs the timers.
+/// fn last_message(driver: &mut Driver<Node>, out: &mut Vec<Output<Node>>) -> Option<Message> {
+///     while driver.unsynced() > 0 {
+///         driver.persisted(driver.unsynced(), out);
+///     }
+///     out.drain(..).rev().find_map(|output| match output {
+///         Output::Send { message, .. } => Some(message),
+///         _ => None,
+///     })
+/// }
+///
+/// let mut out = Vec::new();
+/// let mut driver = Driver::<Node>::start(&Config::new(1), NodeId(0), &Durable::default(), &mut out);
+/// driver.timer(Timer::Log(TimerKind::Election), &mut out); // the only voter elects itself
+/// last_message(&mut driver, &mut out);
+/// assert!(driver.machine().is_ready());
+///
+/// let on = Connection { client: NodeId(100), number: 0 };
+/// let password = [7; 16]; // a real program draws it at random
+/// driver.message(on.client, Message::Connect(on, ConnectRequest::new(None, password, 10_000)), &mut out);
+/// assert!(matches!(last_message(&mut driver, &mut out), Some(Message::Connected(..))));
+///
+/// let request = ClientRequest::Read { read: Read::Children, path: "/".to_owned(), watch: false };
+/// driver.message(on.client, Message::Call { on, xid: 1, request }, &mut out);
+/// let Some(Message::Reply { body: Body::Children(names, _), .. }) = last_message(&mut driver, &mut out) else {
+///     panic!("expected a list of children");
+/// };
+/// assert_eq!(names, ["zookeeper"]);
+/// ```
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Node {
     config: Config,
