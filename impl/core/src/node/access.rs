@@ -1,4 +1,5 @@
-//! Every access decision for ZooKeeper's clients: who must authenticate, and what an access list allows.
+//! Access control for ZooKeeper clients: which clients must authenticate, and what an access list (ACL)
+//! allows.
 
 use super::client::{ClientRequest, ConnectRequest, Error};
 use super::identity::{Identity, Schemes, is_digest};
@@ -7,40 +8,40 @@ use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The most identities of a connection. Each of its writes carries them all.
+/// The limit on the identities that a connection may add. Every write stores all of them in its log entry.
 const MAX_IDENTITIES: usize = 64;
 
-/// The longest identity, in bytes.
+/// The maximum length of an identity's name, in bytes.
 const MAX_IDENTITY_BYTES: usize = 1024;
 
 /// The sender of a request. Stored in the log with each write.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Caller {
     pub(super) session: SessionId,
-    /// Counts the connections of the session. A write of an earlier connection is refused.
+    /// The number of this connection within its session. Only the session's newest connection may write.
     pub(super) connection: u32,
     pub(super) identities: Arc<[Identity]>,
 }
 
 impl Caller {
-    /// The sender on a new connection, with its address and its certificate.
+    /// Creates the caller for a new connection. Its identities are the client's IP addresses and certificate.
     pub(super) fn new(session: SessionId, connection: u32, request: &ConnectRequest) -> Caller {
         let ipv6 = request.ipv6.as_deref().copied().map(Identity::Ipv6);
         let identities = request.ip.map(Identity::Ip).into_iter().chain(ipv6).collect();
         let mut caller = Caller { session, connection, identities };
         if let Some(identity) = &request.identity {
-            // A subject that is too long gives no identity.
+            // Ignore the error: a certificate whose subject is too long just adds no identity.
             let _ = caller.authenticate(Identity::clone(identity));
         }
         caller
     }
 
-    /// The server itself, to which no access list applies.
+    /// The caller for the server's own operations. It is a super user, so access lists do not apply.
     pub(super) fn server() -> Caller {
         Caller { session: SessionId(0), connection: 0, identities: [Identity::Super(String::new())].into() }
     }
 
-    /// Adds an identity, unless it is malformed or the connection has too many.
+    /// Adds an identity. Fails if the identity is malformed, or the connection already has too many.
     pub(super) fn authenticate(&mut self, identity: Identity) -> Result<(), lock::Error> {
         if self.identities.contains(&identity) {
             return Ok(());
@@ -57,7 +58,7 @@ impl Caller {
         Ok(())
     }
 
-    /// The caller without the identities that a log in this format cannot store.
+    /// Returns a copy of the caller without the identities that the log format `format` cannot store.
     pub(super) fn in_format(&self, format: u32) -> Caller {
         if self.identities.iter().all(|identity| identity.first_format() <= format) {
             return self.clone();
@@ -67,13 +68,15 @@ impl Caller {
         Caller { identities: storable.cloned().collect(), ..*self }
     }
 
-    /// Whether the caller has an identity in one of the `required` schemes, if there are any.
+    /// Whether the caller has an identity in one of the `required` schemes. Always true if `required` is
+    /// empty.
     pub(super) fn satisfies(&self, required: Schemes) -> bool {
         required == Schemes::default()
             || self.identities.iter().any(|identity| required.contains(identity.scheme()))
     }
 
-    /// The request, or its refusal if the caller must authenticate first.
+    /// Returns the request unchanged if the caller is authenticated as `required`, or the request is part of
+    /// an authentication. Otherwise returns a refusal in place of the request.
     pub(super) fn admit(&self, request: ClientRequest, required: Schemes) -> ClientRequest {
         let is_authenticating = matches!(
             request,
@@ -89,7 +92,8 @@ impl Caller {
     }
 }
 
-/// A caller under the settings of its cluster. Reads, writes, watch events and `reconfig` all ask this.
+/// A caller, together with the cluster's `skip_acl` setting. The permission checks of reads, writes, watch
+/// events and `reconfig` all use this type.
 pub(super) struct Rights<'a> {
     pub(super) caller: &'a Caller,
     pub(super) skips_acl: bool,
@@ -100,13 +104,15 @@ impl Authority for Rights<'_> {
         self.caller.session
     }
 
-    /// Succeeds if one entry grants all of `needed` to the caller, or if access lists do not apply to it.
+    /// Succeeds if a single entry of `acl` grants the caller all of `needed`. Also succeeds if the caller is
+    /// a super user, or access checks are turned off.
     fn permit(&self, acl: &Acl, needed: Permissions) -> Result<(), lock::Error> {
         let identities = &self.caller.identities;
         let is_caller = |holder: &Holder| match holder {
             Holder::Anyone => true,
             Holder::Digest(id) => identities.iter().any(|identity| identity.matches(id)),
-            // `resolve` replaces this holder, so no stored list has it.
+            // `resolve` replaces `Holder::Caller` by concrete identities, so no stored access list contains
+            // it.
             Holder::Caller => false,
         };
 

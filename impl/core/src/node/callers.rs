@@ -1,12 +1,12 @@
-//! Tells a member from its clones.
+//! Distinguishes a cluster member from its clones: processes that run on a copy of the member's disk.
 
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
 const MAX_CLONES: usize = 8;
 
-/// Decides which process may speak for one member. The program keeps one for each peer, and passes the node only the messages of
-/// admitted callers.
+/// Decides which process may send messages as one member of the cluster. The program keeps one `Callers` for
+/// each peer, and passes a message to the node only if its sender is admitted.
 ///
 /// ```
 /// use quorate_core::node::Callers;
@@ -16,13 +16,15 @@ const MAX_CLONES: usize = 8;
 /// assert!(callers.admits(Some(7)) && !callers.admits(Some(8)));
 /// ```
 ///
-/// A clone has the member's disk and its secrets, so only the address tells them apart: the process that answers there is the
-/// member. A process is named by its [`Config::audit_nonce`](super::Config::audit_nonce), or by `None` if its release shows none.
+/// A clone is a process with a copy of the member's disk and secrets. Only the address distinguishes the two:
+/// the real member is the process that answers at the member's address. A process is identified by its
+/// [`Config::audit_nonce`](super::Config::audit_nonce), or by `None` if its release sends no nonce.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Callers {
     /// The process that answers at the member's address, if one does.
     member: Option<Option<u64>>,
-    /// The latest refused processes. They must not take the member's place while it restarts.
+    /// The nonces of the most recently refused processes. They stay refused, so that a clone cannot take over
+    /// while the member restarts.
     clones: VecDeque<u64>,
 }
 
@@ -33,17 +35,19 @@ impl Callers {
         self.clones.retain(|clone| Some(*clone) != process);
     }
 
-    /// Records that nobody answers there.
+    /// Records that no process answers at the member's address.
     pub fn lost(&mut self) {
         self.member = None;
     }
 
-    /// Whether a process answers there. If none does, the program tries the address once more before it admits a caller.
+    /// Whether a process answers at the member's address. If none does, the program dials the address once
+    /// more before it admits a caller.
     pub fn is_reached(&self) -> bool {
         self.member.is_some()
     }
 
-    /// Whether this process may speak for the member. Silence at the address is no reason to refuse it.
+    /// Whether `process` may send messages as the member. While no process answers at the member's address,
+    /// every process is admitted except the known clones.
     pub fn admits(&mut self, process: Option<u64>) -> bool {
         if process.is_some_and(|nonce| self.clones.contains(&nonce)) {
             return false;

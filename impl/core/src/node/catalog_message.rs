@@ -1,5 +1,5 @@
-//! The requests for the catalog, and their replies. Each request has a [`Connection`](quorate_machine::Connection) of its own, and
-//! closing that cancels it.
+//! The requests for the catalog, and their replies. Each request has its own
+//! [`Connection`](quorate_machine::Connection), and closing the connection cancels the request.
 
 use crate::balance::health;
 use crate::catalog::{Check, Found, HostStatus, Member, Name, Outcome, Query, Refusal, Status, Transaction};
@@ -7,13 +7,16 @@ use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// A request for the catalog. It waits while the node has no quorum, so its program must cancel it in time.
+/// A request for the catalog. The node has no timeout for a request that waits for a quorum, so the program
+/// must cancel such a request itself.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum CatalogRequest {
-    /// Says how this server appears in the catalog. It must come first, and has no reply.
+    /// Starts the agent, and describes how this server appears in the catalog. This must be the first
+    /// request, and has no reply.
     Start(Arc<Member>),
-    /// Executes a transaction: through the log, or with this consistency if it only reads.
+    /// Executes a transaction. One that writes goes through the log, and a read-only one is served with the
+    /// given consistency.
     Execute(Transaction, Consistency),
     /// Answers a query.
     Read {
@@ -21,17 +24,21 @@ pub enum CatalogRequest {
         query: Query,
         /// How fresh the result must be.
         consistency: Consistency,
-        /// An index that the client got for this query from any server, or 0. The reply's is not lower, if this cluster issued it.
+        /// The index that the client last got for this query, from any server, or 0. If this cluster issued
+        /// that index, the reply's index is at least as high.
         seen: u64,
-        /// The index of a result that the program has kept, or 0. If that is current, the reply is [`CatalogReply::Unchanged`].
+        /// The index of a result that the program has cached, or 0. If the cached result is still current,
+        /// the reply is [`CatalogReply::Unchanged`].
         cached: u64,
     },
-    /// Answers a query once its index is above this one, which is from an earlier reply of this node.
+    /// Answers a query once the query's index exceeds the given index, which must come from an earlier reply
+    /// of this node.
     Watch(Query, Consistency, u64),
-    /// The status and the output of a probe. It has no reply.
+    /// Reports the status and the output of a finished probe. This request has no reply.
     Probed(Probe, Status, Name),
-    /// Reports to a TTL check of this node, like [`Operation::Report`](crate::catalog::Operation::Report). If the result is the stored
-    /// one, the TTL restarts without a log entry.
+    /// Reports a result for a TTL check of this node, like
+    /// [`Operation::Report`](crate::catalog::Operation::Report). If the result equals the stored result, the
+    /// TTL restarts without a log entry.
     Report {
         /// The id of the check.
         check: Name,
@@ -40,11 +47,12 @@ pub enum CatalogRequest {
         /// The output.
         output: Name,
     },
-    /// Says that a host's agent is alive. It never waits: a node that cannot serve hosts replies [`CatalogReply::Interrupted`].
+    /// Reports that the agent of an application host is alive. The reply is immediate: a node that cannot
+    /// serve hosts replies [`CatalogReply::Interrupted`].
     HostHeartbeat {
         /// The name of the host's node.
         node: Name,
-        /// The id of that node.
+        /// The id of the host's node.
         id: Name,
     },
 }
@@ -53,9 +61,11 @@ pub enum CatalogRequest {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Consistency {
-    /// The node answers from its own state, even without a quorum. After a restart it waits for one if it may have had a newer result.
+    /// The node answers from its own state, even without a quorum. The exception is a restarted node that may
+    /// have served a newer result before the restart: it waits for a quorum.
     Stale,
-    /// Like `Consistent`, but a leader that is ready answers at once, although it may just have been replaced.
+    /// Like `Consistent`, except that a leader in recent contact with a quorum answers at once. The result
+    /// can be stale if that leader has just been deposed.
     Default,
     /// The read sees every write that was acknowledged before it began.
     Consistent,
@@ -71,16 +81,19 @@ pub enum CatalogReply {
     Found(u64, Arc<Found>),
     /// The cached result is current.
     Unchanged,
-    /// A watch could miss changes, because the node has lost its quorum; or a transaction was executed with an unknown outcome, because
-    /// the node caught up by snapshot.
+    /// The request was interrupted. For a watch, the node has lost its quorum and could miss changes. For a
+    /// transaction, the outcome is unknown, because the node caught up by snapshot instead of executing the
+    /// entry.
     Interrupted,
-    /// The catalog is not in use yet, and this member is not known to run a release that can read its log entries.
+    /// The catalog cannot be used yet, because the given member is not known to run a release that can read
+    /// the catalog's log entries.
     Unsupported(NodeId),
-    /// What the node knows of the host whose heartbeat it has taken.
+    /// The reply to a host's heartbeat: the host's status in this node's catalog.
     Host(Result<HostStatus, Refusal>),
 }
 
-/// A probe that the program must carry out, and answer with [`CatalogRequest::Probed`] when it ends or times out.
+/// A health probe that the program must run. When the probe ends or times out, the program reports the result
+/// with [`CatalogRequest::Probed`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Probe {
     pub(super) check: Arc<Check>,

@@ -1,7 +1,9 @@
-//! An operator's requests about the membership, their replies, and the membership that a change aims at.
+//! An operator's membership requests, their replies, and the computation of the membership that results from
+//! a change.
 //!
-//! A *configuration* is one numbered membership. A member has a server `id`, which the operator chooses, and a
-//! `node` id, which is never reused. Its `disk` is the unique id of the disk with which it may vote.
+//! A *configuration* is one numbered membership. A member has a server `id`, which the operator chooses, and
+//! a `node` id, which is never reused. A member's `disk` is the unique id of the only disk with which it may
+//! vote.
 
 use super::membership::{Member, Membership, Server};
 use super::report::Progress;
@@ -11,15 +13,18 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// A request about the membership. It has a connection of its own, and closing that cancels it.
+/// A request about the membership. Each request has its own connection, and closing the connection cancels
+/// the request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum MembershipRequest {
-    /// Describes configuration 0, which is in no log. It must come first, and has no reply.
+    /// Gives the node the initial membership (configuration 0), which the log does not record. This must be
+    /// the first request, and has no reply.
     Start(Arc<Membership>),
     /// Lists the members with their progress.
     List,
-    /// Changes the membership. Once the stop entry is proposed, the reply waits for a quorum, and cancelling does not undo the change.
+    /// Changes the membership. Once the log entry for the change (the stop entry) is proposed, the reply
+    /// waits for a quorum, and cancelling the request does not undo the change.
     Change(Vec<Edit>),
 }
 
@@ -27,7 +32,8 @@ pub enum MembershipRequest {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Edit {
-    /// Adds a server. If it is a member at the same address, this at most promotes it.
+    /// Adds a server. If the server is already a member at the same peer address, this can only promote it to
+    /// a voter or update its client address.
     Add(Server),
     /// Adds a server, or changes its role and addresses.
     Put(Server),
@@ -35,18 +41,18 @@ pub enum Edit {
     Promote(u64),
     /// Removes the server with this id.
     Remove(u64),
-    /// Removes all servers but those with these ids.
+    /// Removes all servers except those with these ids.
     Retain(Vec<u64>),
-    /// Lets a server vote with its new disk.
+    /// Lets a server that has lost its disk vote again, with its new disk.
     Replace {
         /// The server's id.
         id: u64,
-        /// Its new peer address, if it has moved.
+        /// The server's new peer address, if it has moved.
         peer_addr: Option<String>,
-        /// Its new client address, if it has moved.
+        /// The server's new client address, if it has moved.
         client_addr: Option<String>,
     },
-    /// Refuses the change unless it begins at this [`Membership::version`].
+    /// Refuses the change unless the current [`Membership::version`] equals this zxid.
     Expect(Zxid),
 }
 
@@ -56,9 +62,10 @@ pub enum Edit {
 pub enum MembershipReply {
     /// This node's configuration, and the progress of the members that answered.
     Listed(Arc<Membership>, Vec<(NodeId, Progress)>),
-    /// This membership is in force. The servers that it has removed may be stopped.
+    /// The change is complete, and this is the new membership. The removed servers may now be stopped.
     Changed(Arc<Membership>),
-    /// The change was not made. A server that it has added as an observer, or moved, stays so.
+    /// The change was refused. A preparatory step is not rolled back: a server that was already added as an
+    /// observer, or given a new address, keeps that state.
     Refused(Refusal),
 }
 
@@ -81,23 +88,25 @@ pub enum Refusal {
     /// A limit of [`Membership`] is reached.
     #[error("a cluster has at most 255 members at a time, and 32,768 in its life")]
     TooMany,
-    /// The membership is not the expected one, or another change came in between. If the node has skipped several configurations by
-    /// snapshot, this change may be among them.
+    /// The membership version is not the expected one, or a concurrent change took effect first. If the node
+    /// has skipped several configurations by installing a snapshot, the requested change may still have been
+    /// one of them.
     #[error("the membership has changed meanwhile")]
     Conflict,
     /// This node is carrying out another change.
     #[error("another change is in progress")]
     InProgress,
-    /// The server's release cannot read a stop entry.
+    /// The server runs an old release, which cannot read the log entry of a membership change.
     #[error("server {0} runs a release without membership changes; upgrade it first")]
     Outdated(u64),
     /// The server that is to be replaced has not lost its disk.
     #[error("server {0} is running and votes with its data directory, so there is nothing to replace")]
     StillVotes(u64),
-    /// A server that is to vote does not answer.
+    /// A server that would become a voter does not answer.
     #[error("server {0} does not answer, and must catch up before it votes")]
     Silent(u64),
-    /// A server that is to vote lacks this many entries.
+    /// A server that would become a voter has not caught up. The fields are its id and the number of entries
+    /// that it lacks.
     #[error("server {0} is {1} entries behind, and must catch up before it votes")]
     Behind(u64, u64),
     /// This node is not in contact with a quorum of the present configuration.
@@ -111,7 +120,7 @@ pub enum Refusal {
     LosesQuorum {
         /// The voters after the change.
         voters: Vec<u64>,
-        /// Those that do not answer, lag behind, have lost their disks, or would move.
+        /// The voters that do not answer, lag behind, have lost their disks, or would change their address.
         unavailable: Vec<u64>,
     },
 }
@@ -164,7 +173,7 @@ impl Edit {
 }
 
 impl Membership {
-    /// The next configuration, with these edits. Its members keep their disks.
+    /// Returns the next configuration, with `edits` applied. The remaining members keep their disk ids.
     pub(super) fn edited(&self, edits: &[Edit]) -> Result<Membership, Refusal> {
         if edits.iter().any(|edit| matches!(edit, Edit::Expect(version) if *version != self.version)) {
             return Err(Refusal::Conflict);

@@ -8,24 +8,26 @@ use crate::lock::{self, Data, Outcome, Password, SessionId, Stat, Zxid, watches:
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 
-/// A client asks for a new session, or resumes its own.
+/// A client's request to open a new session, or to resume an existing one.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ConnectRequest {
     /// The session to resume; `None` for a new one.
     pub session: Option<SessionId>,
-    /// The password of that session. For a new one the program draws it at random.
+    /// The password of the session to resume. For a new session, the program generates a random password.
     pub password: Password,
     /// The timeout that the client asks for, in milliseconds.
     pub timeout_ms: u32,
-    /// The newest zxid that the client has seen. If this cluster never issued it, the connection is closed.
+    /// The newest zxid that the client has seen. If it is ahead of this cluster's log, the connection is
+    /// closed.
     pub seen: Zxid,
     /// The client's IPv4 address, for access lists.
     pub ip: Option<[u8; 4]>,
     /// Whether the client accepts a read-only connection.
     #[serde(default)]
     pub read_only: bool,
-    /// An identity that the program has verified with the connection: that of a client certificate.
+    /// The identity from the client's certificate, which the program verified when it accepted the
+    /// connection.
     #[serde(default)]
     pub identity: Option<Box<Identity>>,
     /// The client's IPv6 address, for access lists.
@@ -66,7 +68,8 @@ pub enum ConnectResponse {
     /// The node has no quorum, and serves only reads. The connection does not keep the session alive.
     #[non_exhaustive]
     ReadOnly {
-        /// The session that the client has named, or one that exists only for read-only connections.
+        /// The session that the client asked to resume, or else a local session that exists only for
+        /// read-only connections.
         session: SessionId,
         /// The negotiated timeout, in milliseconds.
         timeout_ms: u32,
@@ -90,9 +93,10 @@ pub enum ClientRequest {
         /// Whether to set a one-time watch.
         watch: bool,
     },
-    /// Several reads of one state, each with its path. Answered by [`Body::MultiRead`].
+    /// Several reads, each with its path, that are all served from the same state. Answered by
+    /// [`Body::MultiRead`].
     MultiRead(Vec<(Read, String)>),
-    /// Waits until this node has executed every write that was acknowledged before.
+    /// Waits until this node has executed every write that was acknowledged before this request.
     Sync,
     /// Keeps the session alive.
     Ping,
@@ -102,20 +106,25 @@ pub enum ClientRequest {
     WhoAmI,
     /// Sets a watch without reading.
     AddWatch(String, Interest),
-    /// Sets the watches of a client that has reconnected. One-time watches fire at once if their node has changed since the zxid.
+    /// Restores the watches of a client that has reconnected. A one-time watch fires at once if its node has
+    /// changed since the given zxid.
     SetWatches(Zxid, Vec<(String, Interest)>),
-    /// Fails with [`Error::NoWatcher`] unless the connection has such a watch.
+    /// Fails with [`Error::NoWatcher`] unless the connection has a watch of this kind on this path.
     CheckWatches(String, WatchKind),
-    /// Removes such watches, or fails with [`Error::NoWatcher`].
+    /// Removes the connection's watches of this kind on this path. Fails with [`Error::NoWatcher`] if there
+    /// are none.
     RemoveWatches(String, WatchKind),
-    /// Ends the session. The reply comes once its ephemeral nodes are gone, and the connection is closed after it.
+    /// Ends the session. The node replies once the session's ephemeral nodes are deleted, and then closes the
+    /// connection.
     Close,
-    /// A request that is not supported or not valid. It is answered with this error, after the requests before it. An unknown
-    /// opcode or a failed authentication then closes the connection.
+    /// Stands for an unsupported or invalid request. The node replies with this error after it has answered
+    /// the earlier requests. After an unknown opcode or a failed authentication, it also closes the
+    /// connection.
     Refuse(Error),
     /// Changes the membership. Answered by the [`Body::Data`] of `/zookeeper/config`.
     Reconfig(Vec<Edit>),
-    /// A step of an authentication that adds no identity. It only takes its turn among the replies.
+    /// An intermediate step of an authentication exchange. It changes nothing, and passes through the node
+    /// only to keep the replies in order.
     Negotiate,
 }
 
@@ -125,13 +134,13 @@ pub enum ClientRequest {
 pub enum Read {
     /// The node's stat: [`Body::Stat`].
     Exists,
-    /// Its data: [`Body::Data`].
+    /// The node's data: [`Body::Data`].
     Data,
-    /// The names of its children: [`Body::Children`].
+    /// The names of the node's children: [`Body::Children`].
     Children,
-    /// Its access list: [`Body::Acl`].
+    /// The node's access list: [`Body::Acl`].
     Acl,
-    /// The number of all nodes below it: [`Body::Count`].
+    /// The number of the node's descendants: [`Body::Count`].
     Descendants,
     /// The session's ephemeral nodes whose paths begin with the given text: [`Body::Paths`].
     Ephemerals,
@@ -141,9 +150,9 @@ pub enum Read {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum WatchKind {
-    /// A one-time watch on its children.
+    /// A one-time watch on the node's children.
     Children,
-    /// A one-time watch on its data or its creation.
+    /// A one-time watch on the node's data or on its creation.
     Data,
     /// Every watch.
     Any,
@@ -187,7 +196,7 @@ pub enum Body {
     Listing(Names, Stat),
 }
 
-/// The approximate bytes of the texts, lists and data.
+/// A body's weight is the approximate size of its strings, lists and data, in bytes.
 impl Weigh for Body {
     fn weight(&self) -> u64 {
         fn list_weight<T>(items: &[T], weight: impl Fn(&T) -> u64) -> u64 {
@@ -231,7 +240,8 @@ pub enum Error {
     /// The membership cannot be changed.
     #[error("reconfiguration is disabled")]
     ReconfigDisabled,
-    /// The client began a SASL exchange with a server that has no users. It keeps its connection, without a new identity.
+    /// The client began a SASL exchange, but the server has no SASL users. The connection stays open, and
+    /// gains no identity.
     #[error("SASL is not supported")]
     SaslUnsupported,
     /// Too few voters of the new membership are available and have caught up.
@@ -249,7 +259,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// The number under which ZooKeeper's clients know the error.
+    /// ZooKeeper's numeric code for the error.
     pub fn code(self) -> i32 {
         match self {
             Error::Tree(error) => error.code(),

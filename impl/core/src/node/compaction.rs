@@ -1,13 +1,14 @@
-//! Bounds the log that a node with a large state keeps in memory.
+//! Bounds the size of the in-memory log on a node with a large state.
 //!
-//! A snapshot is written to disk only once the log is as large as the state. By then the entries, and the old values
-//! that the previous snapshot keeps alive, would take more memory than the state itself. A snapshot in memory shares
-//! all its pages with the state and costs little, so the node takes those more often.
+//! A snapshot is written to disk only once the log is as large as the state. By then the log entries,
+//! together with the old values that the previous snapshot keeps alive, would take more memory than the state
+//! itself. So the node also compacts the log with in-memory snapshots, which are cheap because they share
+//! their pages with the state.
 
 use super::Node;
 
-/// Between two compactions the log grows by at least the state's weight divided by this. A compaction visits every
-/// page, so this keeps its cost for each entry constant.
+/// Between two compactions, the log must grow by at least `state weight / STATE_DIVISOR`. A compaction visits
+/// every page of the state, so this keeps the amortized cost per entry constant.
 const STATE_DIVISOR: u64 = 16;
 
 impl Node {
@@ -19,9 +20,11 @@ impl Node {
             return;
         }
 
-        // A capture begins with a compaction, because it would otherwise copy the pages of the previous snapshot.
+        // Also compact just before a snapshot is written to disk. That releases the previous snapshot, whose
+        // shared pages would otherwise have to be copied.
         let is_due = self.unsnapshotted >= capture_threshold.min(self.compacted_weight + interval);
-        // Entering a configuration takes a snapshot that ends at the stop entry for one whose chunks are on disk.
+        // Do not compact between a stop entry and the switch to the next configuration. `enter_configuration`
+        // would mistake the in-memory snapshot for one that is already on disk.
         let is_possible = self.capture.is_none() && !self.is_sealed() && !self.has_failed;
         if !is_due || !is_possible {
             return;

@@ -7,114 +7,133 @@ use serde::{Deserialize, Serialize};
 
 /// The settings of a node. Start from [`Config::new`], and assign to the fields that differ.
 ///
-/// A setting that affects how entries execute does so through the log. Every node of a cluster needs the same `log` and
-/// `tick_ms`.
+/// Settings that affect how entries execute take effect through the log, so that all nodes apply the same
+/// values. Every node of a cluster must have the same `log` and `tick_ms`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Config {
-    /// The settings of Paxos, with the members of configuration 0. `reads` must be above 0, since heartbeats are confirmed like reads.
+    /// The Paxos settings, including the members of the initial configuration. `reads` must be above 0,
+    /// because the leader confirms heartbeats with the same quorum round as reads.
     pub log: paxos::Config,
-    /// The limits that this node puts in force when it becomes leader.
+    /// The limits that this node sets for the whole cluster when it becomes leader.
     pub limits: Limits,
-    /// The [quota](super::State::quota) that this node puts in force when it leads; 0 for no limit. `None` leaves it as it is.
+    /// The [quota](super::State::quota) that this node sets for the cluster when it becomes leader; 0 for no
+    /// limit. `None` keeps the cluster's current quota.
     #[serde(default)]
     pub quota_bytes: Option<u64>,
-    /// The quota of a new cluster, for as long as no leader has had `quota_bytes`. A leader never lowers it.
+    /// The default quota of a new cluster. It applies until a leader sets `quota_bytes`. A later leader can
+    /// raise the default quota, but never lowers it.
     #[serde(default)]
     pub default_quota_bytes: Option<u64>,
-    /// Whether the cluster is known to have been founded by a release with format 2. No other takes the default quota.
-    /// Such a cluster begins to use that format without waiting for absent members.
+    /// Whether the cluster is known to have been created by a release that supports format 2. Only such a
+    /// cluster gets `default_quota_bytes`, and switches to format 2 without waiting for absent members.
     #[serde(default)]
     pub is_new_cluster: bool,
-    /// Whether this node, when it leads, shows the members of configuration 0 in `/zookeeper/config`.
+    /// Whether this node, as leader, writes the initial members (configuration 0) to `/zookeeper/config`.
     #[serde(default)]
     pub lists_members: bool,
-    /// Whether this node, when it leads, turns the checks of access lists off for the whole cluster. Otherwise it turns them on.
+    /// Whether this node, as leader, turns access list checks off for the whole cluster. If false, it turns
+    /// them on.
     #[serde(default)]
     pub skip_acl: bool,
-    /// Unless this is empty, a client of this node needs an identity in one of these schemes before any other request.
+    /// A client of this node must authenticate in one of these schemes before it makes any other request. If
+    /// the set is empty, no authentication is required.
     #[serde(default)]
     pub required_schemes: Schemes,
     /// The period of [`Timer::Tick`](super::Timer::Tick), in milliseconds.
     pub tick_ms: u32,
-    /// The other timers. The program runs them for the durations of [`Node::timing`](super::Node::timing).
+    /// The base durations of the Paxos timers. The program uses the adapted values from
+    /// [`Node::timing`](super::Node::timing).
     #[serde(default)]
     pub timing: Timing,
-    /// The shortest session timeout, in milliseconds. A client that asks for less gets this.
+    /// The minimum session timeout, in milliseconds. A shorter requested timeout is raised to this value.
     pub min_session_ms: u32,
-    /// The longest session timeout, in milliseconds. A client that asks for more gets this.
+    /// The maximum session timeout, in milliseconds. A longer requested timeout is lowered to this value.
     pub max_session_ms: u32,
     /// A node stops being ready this many ticks after it sent its last confirmed heartbeat, or later if round trips are slow.
     pub ready_ticks: u32,
-    /// The ticks for which a new connection waits for its session before it is closed. While a quorum answers, it waits up to the sync limit.
+    /// The number of ticks that a new connection may wait for its session before it is closed. While a quorum
+    /// is reachable, the wait is extended up to `Timing::sync_limit_ms`.
     pub connect_ticks: u32,
-    /// The ticks without progress after which unexecuted commands are forwarded again.
+    /// The number of ticks without progress after which unexecuted commands are forwarded to the leader
+    /// again.
     pub retry_ticks: u32,
-    /// The most commands that are forwarded and not yet executed.
+    /// The maximum number of commands that are forwarded to the leader and not yet executed.
     pub window: u32,
-    /// The most bytes of forwarded, unexecuted commands. A single larger command is still forwarded.
+    /// The maximum bytes of forwarded, unexecuted commands. A single larger command is still forwarded.
     pub(super) window_bytes: u32,
-    /// The most watches of one connection.
+    /// The maximum number of watches on one connection.
     pub max_watches: u32,
-    /// The most bytes of data and names in the reply to a [`ClientRequest::MultiRead`](super::ClientRequest::MultiRead). One request
-    /// can name a large node thousands of times.
+    /// The maximum bytes of data and names in the reply to a
+    /// [`ClientRequest::MultiRead`](super::ClientRequest::MultiRead). Without a limit, one small request
+    /// could read a large node thousands of times.
     pub(super) multi_read_bytes: u64,
-    /// The time for which an emptied container stays, in milliseconds.
+    /// The delay before a container node that has lost its last child is removed, in milliseconds.
     pub container_ms: u32,
-    /// The most entries that a leader proposes in one tick to expire sessions, and likewise to remove nodes.
+    /// The maximum number of session expiries that a leader proposes in one tick. The same limit applies,
+    /// separately, to removals of containers and TTL nodes.
     pub reaps_per_tick: u32,
-    /// A snapshot is taken once the entries since the last one weigh this much, and at least `snapshot_percent` of the state.
+    /// A snapshot is taken once the log has grown by this many bytes since the last snapshot, and also by at
+    /// least `snapshot_percent` of the state's size.
     pub snapshot_bytes: u64,
-    /// See `snapshot_bytes`. At 100, snapshots write about as much as the log does.
+    /// The log growth that a snapshot requires, in percent of the state's size; see `snapshot_bytes`. At 100,
+    /// snapshots write about as many bytes as the log does.
     pub snapshot_percent: u32,
-    /// The chunks of a snapshot that are written before the node waits for the disk. While the log grows fast, it
-    /// writes up to 16 times as many.
+    /// The number of snapshot chunks that the node writes before it waits for a disk sync. While the log
+    /// grows fast, it writes up to 16 times as many.
     pub capture_chunks: u32,
-    /// Between snapshots, the log in memory is compacted once its new entries weigh this much, and at least a sixteenth of the
-    /// state; 0 for never.
+    /// Between snapshots, the in-memory log is compacted once it has grown by this many bytes, and also by at
+    /// least a sixteenth of the state's size. 0 disables compaction.
     #[serde(default)]
     pub compaction_bytes: u64,
     /// Whether a single read of children is answered by [`Body::Listing`](super::Body::Listing), which is faster.
     #[serde(default)]
     pub packs_listings: bool,
-    /// Whether this node's disk was created for a running cluster. It then never votes in configuration 0. Fixed for the life of a disk.
+    /// Whether this node's disk was created to join a running cluster. Such a node never votes in the initial
+    /// configuration. The value must not change for the life of the disk.
     #[serde(default)]
     pub has_joined: bool,
-    /// Whether the node, while it has no quorum, serves reads to the clients that ask for that.
+    /// Whether the node, while it has no quorum, serves reads to clients that accept a read-only connection.
     #[serde(default)]
     pub read_only: bool,
-    /// A random number that is drawn anew for each start. It turns on the defence against disks that forget: nodes compare their disks
-    /// and histories, and record the chosen prefix at each tick. The node then ignores each peer until the program has reported it with
-    /// [`Request::PeerFormat`](super::Request::PeerFormat).
+    /// A random number, drawn anew at each start. Setting it enables the audit, which detects disks that have
+    /// lost synced writes: nodes compare their disk states and history hashes, and persist their commit
+    /// position at each tick. With the audit, the node ignores a peer until the program has announced that
+    /// peer with [`Request::PeerFormat`](super::Request::PeerFormat).
     #[serde(default)]
     pub audit_nonce: Option<u64>,
     /// Whether clients get [`Message::EventZxid`](super::Message::EventZxid).
     #[serde(default)]
     pub event_zxids: bool,
-    /// With `audit_nonce`: the most ticks after its start for which a voter waits for the other voters before it takes part in an election.
+    /// The maximum number of ticks for which a voter that has just started waits to hear from the other
+    /// voters, before it takes part in an election. Applies only if `audit_nonce` is set.
     #[serde(default)]
     pub peer_wait_ticks: u32,
-    /// With `audit_nonce`: whether a voter with a new disk is replaced without a request. Both that voter and the leader must allow it.
+    /// Whether a voter that has lost its disk gets its vote back automatically, once it has caught up on a
+    /// new disk. Both that voter and the leader must enable this. Applies only if `audit_nonce` is set.
     #[serde(default)]
     pub auto_replace: bool,
-    /// With `audit_nonce`: the space on this node's disk at its start. Nodes then tell each other about their space, and refuse growth
-    /// before their disks fill.
+    /// The space on this node's disk at startup. If it is set, nodes exchange their disk space, and refuse
+    /// writes that add data before their disks fill. Requires `audit_nonce`.
     #[serde(default)]
     pub disk_space: Option<DiskSpace>,
 }
 
-/// The settings that affect how entries execute. Stored in the log: a new limit needs a new kind of entry.
+/// The limits that affect how entries execute. They are stored in the log, so adding a field would break the
+/// format: a new limit needs a new kind of entry.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Limits {
     /// The limits of the tree.
     pub tree: lock::Limits,
-    /// The most ephemeral nodes that one entry removes. A session with more ends over several entries, so that no step takes long.
+    /// The maximum number of ephemeral nodes that one entry removes. A session with more is cleaned up over
+    /// several entries, so that no single entry takes long to execute.
     pub sweep: u32,
 }
 
 impl Default for Limits {
-    /// The size of a request is limited by its frame, so the limits on bytes lie far above any frame.
+    /// The byte limits are far above any real request, because the wire protocol's frame size already limits
+    /// requests.
     fn default() -> Limits {
         let bytes = 1 << 30;
         let count = u32::MAX;
@@ -138,10 +157,12 @@ pub struct Timing {
     pub heartbeat_ms: u32,
     /// The time after which a leader repeats an unacknowledged proposal.
     pub resend_ms: u32,
-    /// The shortest election timeout. The program draws each one between this and twice as much.
+    /// The minimum election timeout. The program draws each timeout at random between this value and twice
+    /// this value.
     pub election_ms: u32,
-    /// The upper bound of the adapted timeouts. A node without a quorum releases its clients after this time, and a leader that commits
-    /// nothing steps down. Twice `election_ms` applies if that is longer.
+    /// The upper bound on the timeouts that adapt to slow disks and links. After this time, a node without a
+    /// quorum disconnects its clients, and a leader that cannot commit steps down. The effective value is at
+    /// least twice `election_ms`.
     pub sync_limit_ms: u32,
 }
 
@@ -151,17 +172,17 @@ impl Default for Timing {
     }
 }
 
-/// A configuration that no cluster may run with.
+/// The reason why a [`Config`] is invalid.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ConfigError {
     /// The settings of Paxos are invalid.
     #[error(transparent)]
     Log(#[from] paxos::ConfigError),
-    /// This setting is 0.
+    /// The named setting is 0, but must be at least 1.
     #[error("{0} must be at least 1")]
     Zero(&'static str),
-    /// The range of session timeouts is empty, or begins too low for a lease to be renewed in time.
+    /// The minimum session timeout exceeds the maximum, or is too short for a lease to be renewed in time.
     #[error("session timeouts must satisfy {least} ms <= minimum <= maximum, got {min} ms and {max} ms")]
     #[non_exhaustive]
     SessionTimeouts {
@@ -256,8 +277,10 @@ impl Config {
         u64::from(timeout_ms.div_ceil(self.tick_ms.max(1))) + 1
     }
 
-    /// The ticks after a confirmed heartbeat was sent at which a node closes the connection: three quarters of the timeout. The last
-    /// quarter is the margin for clock drift. Clients ping after a third of the timeout, which leaves time for an election.
+    /// The length of a connection's lease, in ticks from the sending of its last confirmed heartbeat. The
+    /// node closes the connection when the lease ends. The lease is three quarters of the session timeout,
+    /// and the last quarter is a margin for clock drift. Clients ping after a third of the timeout, so the
+    /// lease leaves time for an election.
     pub(super) fn lease_ticks(&self, timeout_ms: u32) -> u64 {
         u64::from(timeout_ms / self.tick_ms.max(1)) * 3 / 4
     }

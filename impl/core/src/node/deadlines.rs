@@ -1,4 +1,4 @@
-//! Keys with deadlines, so that finding those that are due costs nothing for the others.
+//! A map from keys to deadlines that is also indexed by time, so that due keys are found without a scan.
 
 use serde::{Deserialize, Serialize};
 use std::borrow::Borrow;
@@ -45,12 +45,12 @@ impl<K: Ord + Clone> Deadlines<K> {
         }
     }
 
-    /// The keys whose deadlines are not after `time`.
+    /// The keys whose deadlines are at or before `time`.
     pub(super) fn due_by(&self, time: u64) -> impl Iterator<Item = &K> {
         self.by_time.iter().take_while(move |(deadline, _)| *deadline <= time).map(|(_, key)| key)
     }
 
-    /// The key with the earliest deadline, if that is not after `now`.
+    /// The key with the earliest deadline, if that deadline is at or before `now`.
     pub(super) fn first_due(&self, now: u64) -> Option<K> {
         let (deadline, key) = self.by_time.first()?;
         (*deadline <= now).then(|| key.clone())

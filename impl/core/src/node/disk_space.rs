@@ -1,22 +1,24 @@
-//! How much data a disk can hold. It needs room for two snapshots, the log between them, and the entries in flight.
+//! Computes how much data a disk can hold. A disk needs room for two snapshots, the log between them, and the
+//! entries in flight.
 
 use serde::{Deserialize, Serialize};
 
-/// The most that is set aside for entries in flight. A checkpoint writes them a second time.
+/// The maximum number of bytes reserved for entries in flight, which a checkpoint writes to disk a second
+/// time.
 const MAX_SLACK: u64 = 64 << 20;
 
-/// The space for a node's records, in bytes.
+/// The disk space that is available for a node's log and snapshots, in bytes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DiskSpace {
-    /// The newest complete snapshot, and the log after it.
+    /// The bytes used by the newest complete snapshot and the log after it.
     pub used: u64,
-    /// What the node may write besides. An unfinished snapshot counts as free.
+    /// The bytes that the node may still write. The space of an unfinished snapshot counts as free.
     pub free: u64,
 }
 
 impl DiskSpace {
-    /// A measurement.
+    /// Creates a measurement from the used and the free bytes.
     pub fn new(used: u64, free: u64) -> DiskSpace {
         DiskSpace { used, free }
     }
@@ -26,17 +28,19 @@ impl DiskSpace {
         total - MAX_SLACK.min(total / 8 * 3)
     }
 
-    /// The [stored bytes](super::State::stored_bytes) up to which this disk has room for growth.
+    /// The maximum [stored bytes](super::State::stored_bytes) up to which this disk has room for writes that
+    /// add data.
     pub fn limit(self) -> u64 {
         (self.usable() / 8 * 3).min(self.free / 4 * 3)
     }
 
-    /// The most stored bytes that it can follow. It lies above the limit, so that nearly equal disks fill together.
+    /// The maximum stored bytes that this disk can still replicate. The ceiling is a sixth above `limit`, so
+    /// that a disk that is only slightly smaller than the others keeps up until the cluster refuses writes.
     pub(super) fn ceiling(self) -> u64 {
         self.limit() / 6 * 7
     }
 
-    /// The length of the log at which a snapshot is due.
+    /// The size of the log, in bytes, at which this disk needs a snapshot.
     pub(super) fn log_bytes(self) -> u64 {
         (self.usable() / 8).min(self.free / 2)
     }
@@ -47,7 +51,8 @@ impl DiskSpace {
 pub(super) struct SpaceReport {
     pub(super) space: DiskSpace,
     pub(super) zxid: u64,
-    /// The most stored bytes since its last complete snapshot. A node that catches up from it must hold as much.
+    /// The peak of the node's stored bytes since its last complete snapshot. A peer that catches up from this
+    /// node needs room for that much data.
     pub(super) peak: u64,
     pub(super) is_full: bool,
 }

@@ -1,11 +1,12 @@
-//! The records of a node's disk, and the state that they fold into.
+//! The records that a node writes to disk, and the durable state that results from replaying them.
 //!
 //! [`Write`] and [`Checkpoint`] are a stored format, and their encoding is positional. Never reorder or change a variant or a field:
 //! append a new variant.
 //!
-//! A *checkpoint* completes a snapshot of the slots before `upto`, and restates the rest of the disk. A *run* is a
-//! batch of consecutive slots with one ballot. `partial` collects a snapshot's chunks, and is whole once it has
-//! `of` of them.
+//! A *checkpoint* is a record that completes a snapshot of the slots before `upto`, and repeats all other
+//! durable state, so that older records can be deleted. A *run* is a batch of consecutive slots with one
+//! ballot. `partial` collects the chunks of an unfinished snapshot, and its field `of` is the total number of
+//! chunks.
 
 use super::{entry::Entry, fault::Fault, membership::Membership, snapshot::Chunk};
 use crate::batch::Batch;
@@ -22,15 +23,17 @@ type LogDurable = paxos::Durable<Entry, Chunk>;
 pub enum Write {
     /// A record of the Paxos replica. The program writes [`paxos::Write::Epoch`] to an empty disk before the first start.
     ///
-    /// The chunks of a snapshot ([`paxos::Write::Chunk`]) matter only once their checkpoint follows: recovery ignores an unfinished
-    /// snapshot. So they can go to a file of their own, which must be durable before the checkpoint is. A first chunk begins a new snapshot.
+    /// The chunks of a snapshot ([`paxos::Write::Chunk`]) take effect only once their checkpoint is written,
+    /// because recovery ignores an unfinished snapshot. So the program may write chunks to a separate file,
+    /// which must be durable before the checkpoint is. A chunk with index 0 begins a new snapshot.
     Log(paxos::Write<Entry, Chunk>),
     /// The node has started this many times.
     Started(u32),
-    /// Completes the snapshot whose chunks were written last, and restates everything else that the disk holds. Once this record is
-    /// durable, all earlier records except those chunks may be deleted.
+    /// Completes the snapshot whose chunks were written last, and repeats all other durable state. Once this
+    /// record is durable, all earlier records except those chunks may be deleted.
     Checkpoint(Box<Checkpoint>),
-    /// The node has entered a configuration. Every promise and vote is dropped, and so is the log after the stop entry.
+    /// The node has entered a new configuration. Applying this record drops the old configuration's promise
+    /// and votes, and the log after the stop entry.
     #[non_exhaustive]
     Configured {
         /// The slot after the stop entry. Every earlier slot is chosen.
@@ -40,12 +43,13 @@ pub enum Write {
         /// The configuration.
         membership: Arc<Membership>,
     },
-    /// The node is quarantined. It is the last record of its disk.
+    /// The node is quarantined, and writes no further records to this disk.
     Quarantined(Fault),
 }
 
 impl Write {
-    /// Whether a node could have written this record. Check it before folding a record of unknown origin, whose slots could overflow.
+    /// Whether a node could have written this record. Check this before applying a record of unknown origin,
+    /// because an out-of-range slot number could overflow.
     pub fn is_plausible(&self) -> bool {
         match self {
             Write::Log(paxos::Write::Accept { first, .. } | paxos::Write::Learned { first, .. }) => {
@@ -58,7 +62,8 @@ impl Write {
     }
 }
 
-/// Everything on a disk except the chunks of its snapshot. Its configuration is that of the snapshot.
+/// All of a node's durable state except the chunks of its snapshot. The membership is not repeated here: it
+/// is read from the snapshot.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Checkpoint {
     /// The snapshot reflects every slot before this one.
@@ -70,14 +75,17 @@ pub struct Checkpoint {
     incarnation: u32,
     promised: Ballot,
     chosen: Slot,
-    /// The votes and learned values from `upto` on: runs of values, each with its first slot and its ballot.
+    /// The accepted and learned values from slot `upto` on, as runs of consecutive slots. Each run has its
+    /// first slot, its ballot and its values.
     runs: Vec<(Slot, Ballot, Batch<Value<Entry>>)>,
 }
 
 impl Checkpoint {
-    /// The checkpoint of the replica's disk `log`, whose newest snapshot was just completed. `starts` is the node's start counter.
+    /// Builds a checkpoint from the replica's durable state `log`, just after a snapshot was completed.
+    /// `starts` is the node's start counter.
     pub(super) fn of(log: &LogDurable, starts: u32) -> Checkpoint {
-        // Every field is named, so that a new one does not compile until it is restated.
+        // The pattern names every field, so that adding a field fails to compile until the checkpoint stores
+        // it too.
         let LogDurable {
             epoch,
             admitted,
@@ -111,7 +119,7 @@ impl Checkpoint {
         self.upto
     }
 
-    /// The disk that consists of this record and these chunks.
+    /// Rebuilds the durable state from this checkpoint and the chunks of its snapshot.
     fn restore(&self, chunks: Vec<Chunk>) -> Durable {
         let membership = Chunk::membership(&chunks).cloned();
         let mut log = LogDurable {
@@ -146,7 +154,7 @@ pub struct Durable {
 }
 
 impl Durable {
-    /// The part that belongs to the Paxos replica.
+    /// The durable state of the Paxos replica.
     pub fn log(&self) -> &paxos::Durable<Entry, Chunk> {
         &self.log
     }
@@ -166,15 +174,16 @@ impl Durable {
         self.fault
     }
 
-    /// The replica's part without an unfinished snapshot.
+    /// The replica's durable state, without the chunks of an unfinished snapshot.
     pub(super) fn recovered_log(&self) -> LogDurable {
         LogDurable { partial: None, ..self.log.clone() }
     }
 
-    /// Folds one record into the state.
+    /// Applies one disk record to the durable state.
     ///
-    /// A checkpoint keeps nothing of the earlier state but the chunks, so a disk without the earlier records folds to the same state.
-    /// Without its chunks it leaves an empty snapshot, which the node refuses.
+    /// A checkpoint replaces all earlier state except the snapshot's chunks, so deleting the earlier records
+    /// does not change the result. If chunks are missing, the result has an empty snapshot, which the node
+    /// reports as unreadable.
     pub(super) fn apply(&mut self, write: &Write) {
         match write {
             Write::Log(write) => self.log.apply(write),

@@ -17,7 +17,7 @@ use std::sync::Arc;
 pub struct Entry(pub(super) EntryKind);
 
 impl Entry {
-    /// For a stop entry: the configuration that it proposes.
+    /// The membership that this entry proposes, if it is a stop entry (a membership change).
     pub fn stop(&self) -> Option<&Membership> {
         let EntryKind::Client { proposal, .. } = &self.0 else { return None };
         if let Command::Stop(next) = &*proposal.command { Some(next) } else { None }
@@ -26,38 +26,45 @@ impl Entry {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) enum EntryKind {
-    /// A command of a client, with the leader's time of day.
+    /// A client's command, with the leader's wall-clock time.
     Client { proposal: Proposal, at_ms: u64 },
-    /// The first entry of a leader. It has no effect after that of a higher ballot.
+    /// The first entry of a leader's term. It is ignored if a `Lead` entry with a higher ballot was executed
+    /// earlier.
     Lead { ballot: Ballot, limits: Limits },
-    /// Ends a silent session, unless another leader has taken over or the client has reconnected since.
+    /// Expires a session that has timed out. It is ignored if another leader has taken over, or the client
+    /// has reconnected, since it was proposed.
     Expire { ballot: Ballot, session: SessionId, connection: u32 },
-    /// Removes more ephemeral nodes of a session that is ending.
+    /// Removes the next batch of ephemeral nodes of a session that has ended.
     Sweep { session: SessionId },
-    /// Removes a container or a TTL node, if it is still due at the leader's time of day.
+    /// Removes a container or a TTL node, if the node still qualifies for removal at the leader's wall-clock
+    /// time `at_ms`.
     Reap { path: String, at_ms: u64 },
-    /// Every member can read this format. The first such entry begins the running hash, which the leader's ballot seeds.
+    /// Raises the cluster's format, once every member can read `format`. The first `Upgrade` entry starts the
+    /// history hash, and its `ballot` seeds that hash.
     Upgrade { ballot: Ballot, format: u32 },
     /// Replaces a setting of the cluster. Needs format 2.
     Set(Setting),
-    /// Shows the members of configuration 0 in `/zookeeper/config`. It has no effect in any other configuration. Needs format 2.
+    /// Writes the initial members to `/zookeeper/config`. It is ignored in any configuration but 0. Needs
+    /// format 2.
     ListMembers { text: String, at_ms: u64 },
 }
 
-/// A command with its position among those of its proposer.
+/// A command, with the id of its proposer and its sequence number.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Proposal {
     pub(super) proposer: ProposerId,
-    /// Counts from 0. The command executes only directly after its predecessor, so a copy or an early arrival has no effect.
+    /// The command's number among its proposer's commands, from 0. A command executes only if it is the
+    /// proposer's next one, so a duplicate or an out-of-order command has no effect.
     pub(super) sequence: u64,
     pub(super) command: Arc<Command>,
 }
 
-/// One run of a node's process.
+/// Identifies one incarnation of a node: one run of its process, from start to exit.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct ProposerId {
     pub(super) node: NodeId,
-    /// The epoch of the node's disk. It is needed because `start` begins at 1 again on a new disk.
+    /// The epoch (unique id) of the node's disk. `start` alone is not unique, because it begins at 1 again on
+    /// a new disk.
     pub(super) disk: u64,
     pub(super) start: u32,
 }
@@ -87,11 +94,12 @@ pub(super) enum Command {
         operations: Vec<Operation>,
     },
     Catalog(Transaction),
-    /// The stop entry. It has an effect only in the configuration directly before this one.
+    /// The stop entry, which ends a configuration and names the next membership. It is ignored unless that
+    /// membership's number directly follows the current one.
     Stop(Arc<Membership>),
 }
 
-/// The weight of an entry without texts and data.
+/// The base weight of every entry, in bytes. The size of its strings and data is added to this.
 const FIXED: u64 = 128;
 
 impl Weigh for Command {

@@ -1,4 +1,4 @@
-//! Why a node is quarantined.
+//! The reasons for quarantining a node.
 
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
@@ -8,10 +8,13 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Fault {
-    /// This peer remembers a start, a promise or an entry that the disk had synced and no longer has.
+    /// The disk has lost synced writes: the given peer remembers a start, a promise or an entry that the disk
+    /// no longer has.
     Forgotten(NodeId),
-    /// The log has commands from a start that the disk has forgotten.
+    /// The disk's start counter has gone back: the log has commands from a start of this node that the disk
+    /// no longer records.
     RepeatedStart,
-    /// A majority of the voters has executed other entries. The disk may hold the only copy of an acknowledged write.
+    /// This node's history differs from that of a majority of the voters. Its disk may hold the only copy of
+    /// an acknowledged write.
     Diverged,
 }

@@ -1,6 +1,7 @@
-//! The part of a host's inventory that a full cluster still takes: removals, results, and changes that make nothing larger.
+//! Trims a host's inventory (the list of its services and checks) to the part that a cluster at its quota
+//! still accepts: removals, check results, and changes that make no record larger.
 //!
-//! A server trims an inventory before it proposes it, so these rules are no part of the stored format.
+//! A server trims an inventory before proposing it, so these rules are not part of the stored format.
 
 use super::quota::{FREE_OUTPUT_BYTES, counted_weight};
 use super::state::State;
@@ -11,26 +12,30 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 impl State {
-    /// The inventory without its growth; `None` if that would change nothing, or the catalog does not know the host.
+    /// Returns the inventory without the changes that add data. Returns `None` if the trimmed inventory would
+    /// change nothing, or the host is not in the catalog.
     pub(super) fn fit_inventory(&self, inventory: &Inventory) -> Option<Inventory> {
         let node = Record::Node(Arc::clone(&inventory.node));
         self.catalog.replaced_by(&node)?;
         let Some(Record::Node(node)) = self.fit_record(&node) else {
-            // The stored instances are at another address.
+            // The host's new node record does not fit, and has a different address or id. The stored
+            // instances belong to the old one, so remove them all.
             let is_empty = self.catalog.records_of(&inventory.node.name).is_empty();
             return (!is_empty).then(|| Inventory { records: Vec::new(), ..inventory.clone() });
         };
 
         let mut records: Vec<Record> =
             inventory.records.iter().filter_map(|record| self.fit_record(record)).collect();
-        // An instance with new tags is listed twice, and the first copy sets them.
+        // The agent lists a service instance with new tags twice in a row. Keep the first copy, which sets
+        // the tags.
         records.dedup_by_key(|record| record.target());
 
-        // A record that is listed twice would count twice.
+        // Drop any other duplicates, which would count against the quota twice.
         let mut listed = BTreeSet::new();
         records.retain(|record| listed.insert(record.target()));
 
-        // An instance without any stored check would pass for ever, so it leaves the catalog when it fails.
+        // Drop a service instance that has a critical check if none of its checks fit. Without a stored
+        // check, the instance would look healthy for ever.
         let service_of = |check: &Check| check.service.to_ascii_lowercase_smolstr();
         let checked: BTreeSet<_> = checks(&records).map(service_of).collect();
         let failed: BTreeSet<_> = checks(&inventory.records)
@@ -47,7 +52,9 @@ impl State {
         self.is_changed_by(&fitted).then_some(fitted)
     }
 
-    /// The record if it is no larger than the stored one. Otherwise the stored one, if that describes the same thing.
+    /// Returns `record` if it is no larger than the stored version. Otherwise returns the stored version, if
+    /// both describe the same node, instance or check; a check still gets its new status. Returns `None` for
+    /// a new record.
     fn fit_record(&self, record: &Record) -> Option<Record> {
         let stored = self.catalog.replaced_by(record)?;
         if counted_weight(record) <= counted_weight(stored) {
@@ -68,7 +75,8 @@ impl State {
         is_same.then(|| stored.clone())
     }
 
-    /// Whether the inventory would change a record, which includes the check of a host that has failed.
+    /// Whether applying the inventory would change any of the host's records. Marking a failed host as alive
+    /// again counts as a change.
     fn is_changed_by(&self, inventory: &Inventory) -> bool {
         let name = &inventory.node.name;
         let Ok(status) = self.catalog.host_status(name, &inventory.node.id) else { return false };

@@ -1,8 +1,8 @@
-//! Client connections: their handshakes, their leases, and their ends.
+//! The session front end: the handshakes, leases and closing of client connections.
 //!
-//! A *lease* is the tick at which a connection is closed unless it is renewed. A handshake is *held* until the node
-//! is *ready*, that is, in contact with a quorum. `owners` maps each session to its connection on this node. A
-//! client's `seen` is the newest zxid that it has seen.
+//! A connection's *lease* ends at a tick, at which the node closes the connection unless the lease was
+//! renewed. A handshake is *held* until the node is *ready*, that is, in contact with a quorum. `owners` maps
+//! each session to its connection on this node. A client's `seen` is the newest zxid that it has seen.
 
 use super::Node;
 use super::access::Caller;
@@ -20,45 +20,50 @@ use std::collections::{BTreeMap, VecDeque};
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Frontend {
     pub(super) clients: BTreeMap<Connection, Client>,
-    /// The connection of each session that has one here.
+    /// Maps each session that is connected to this node to its connection.
     pub(super) owners: BTreeMap<SessionId, Connection>,
-    /// The tick at which each connection is closed: the end of its lease, or of its wait for a session.
+    /// The tick at which each connection times out: the end of its lease or, during the handshake, the
+    /// handshake's deadline.
     pub(super) leases: Deadlines<Connection>,
     pub(super) watches: Watches,
 }
 
-/// One connection.
+/// The state of one client connection.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Client {
     pub(super) phase: Phase,
-    /// The unanswered requests that have been begun, oldest first. The first one waits for the log or for a sync.
+    /// The requests that are started but not yet answered, oldest first, each with its xid. The first one is
+    /// waiting for its log entry or for a sync.
     pub(super) begun: VecDeque<(i32, Step)>,
-    /// The requests behind those, which wait for the handshake, or behind a request that must finish first.
+    /// The requests that are not started yet. They wait for the handshake, or for a request in `begun` that
+    /// must finish first.
     pub(super) held: VecDeque<(i32, ClientRequest)>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) enum Phase {
-    /// The handshake waits until the node is ready. An isolated node proposes none, which could take the session from a later connection.
+    /// The handshake waits until the node is in contact with a quorum. If an isolated node proposed it, it
+    /// could commit much later and take the session away from the client's newer connection.
     Held(ConnectRequest),
     /// The handshake was proposed at this tick.
     Proposed(ConnectRequest, u64),
     /// The connection owns a session.
     Open(Caller),
-    /// The connection only reads. It is closed after this many ticks without a request.
+    /// The connection is read-only. It is closed after this many ticks without a request.
     ReadOnly(Caller, u64),
 }
 
-/// A request that has been begun.
+/// A request that is started but not yet answered.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) enum Step {
-    /// A write that waits for its entry.
+    /// A write that waits for its log entry to be executed.
     Write,
-    /// The end of the session, which waits for its entry and then for the last ephemeral node.
+    /// A request to close the session. It waits until its log entry is executed and all of the session's
+    /// ephemeral nodes are removed.
     Close,
-    /// A sync that waits for its index, or a change of the membership.
+    /// A sync that waits for the leader's confirmation, or a `reconfig` that waits for its membership change.
     Sync,
-    /// A request that is served from the local state when its turn comes.
+    /// A request that is served from the local state once all earlier requests are answered.
     Local(ClientRequest),
 }
 
@@ -146,7 +151,8 @@ impl Node {
         client.phase = Phase::Proposed(request.clone(), self.now);
     }
 
-    /// Tells the clients concerned what an entry did. `origin` is the connection that proposed it, if that was on this node.
+    /// Notifies the affected clients of an executed entry's result. `origin` is the connection that sent the
+    /// command, if that connection is on this node.
     pub(super) fn report_outcome(
         &mut self,
         origin: Option<Connection>,
@@ -155,7 +161,8 @@ impl Node {
     ) {
         match applied {
             Applied::Attached { session, connection: generation, timeout_ms } => {
-                // The session's previous connection may be on this node, wherever the new one is.
+                // Close the session's previous connection if it is on this node, even if the new connection
+                // is on another node.
                 self.disconnect_session(session, effects);
                 if let Some(connection) = origin {
                     self.complete_handshake(connection, session, generation, timeout_ms, effects);
@@ -182,7 +189,7 @@ impl Node {
         let Some(client) = self.frontend.clients.get(&connection) else { return };
 
         if self.is_closing(connection) {
-            // The session expired before the entry that was to close it.
+            // The close request was refused, because the session had expired before its entry was executed.
             self.reply_and_close(connection, body, effects);
         } else if let Phase::Open(_) = client.phase {
             self.reply_and_serve(connection, body, effects);
@@ -191,9 +198,10 @@ impl Node {
         }
     }
 
-    /// Completes a handshake. `generation` counts the connections of the session.
+    /// Completes a handshake. `generation` is the number of this connection within its session.
     ///
-    /// The first lease counts from the proposal: the leader extends the session later, when it executes the entry.
+    /// The first lease is measured from the tick at which the handshake was proposed. That is safe, because
+    /// the leader starts the session's timeout later, when it executes the entry.
     fn complete_handshake(
         &mut self,
         connection: Connection,
@@ -206,7 +214,8 @@ impl Node {
         let Phase::Proposed(request, proposed) = &client.phase else { return };
         let deadline = proposed + self.config.lease_ticks(timeout_ms);
 
-        // A client that has seen more than this entry comes from another cluster, and its reads would go back.
+        // Close the connection if its lease has already ended, or if the client has seen a zxid beyond this
+        // entry. Such a client comes from another cluster, and would read older data here.
         if deadline <= self.now || request.seen > self.state.zxid() {
             self.close(connection, effects);
             return;
@@ -216,7 +225,8 @@ impl Node {
         self.frontend.owners.insert(session, connection);
         self.frontend.leases.set(connection, deadline);
 
-        // The client's first ping comes a third of the timeout after this reply, which may be late in the first lease.
+        // Renew the lease with the next heartbeat. The client first pings a third of the timeout after this
+        // reply, and the first lease may be nearly over by then.
         self.heartbeats.note_activity(session);
         effects.send(
             connection.client,
@@ -225,7 +235,8 @@ impl Node {
         self.serve(connection, effects);
     }
 
-    /// Closes a connection whose handshake failed. Only an expired session is reported: at the session limit, the client tries again.
+    /// Closes a connection whose handshake failed. The client is told the reason only if its session has
+    /// expired. If the session limit was reached, it just sees the connection close, and retries.
     fn refuse_handshake(&mut self, connection: Connection, refusal: &Body, effects: &mut Effects<Node>) {
         if *refusal == Body::Refused(Error::Tree(lock::Error::SessionExpired)) {
             effects.send(connection.client, Message::Connected(connection, ConnectResponse::Expired));
@@ -233,8 +244,9 @@ impl Node {
         self.close(connection, effects);
     }
 
-    /// Closes the connection of an ended session. A client that asked for the end gets its reply first, once the session
-    /// `is_gone`: its last ephemeral node is removed.
+    /// Closes the connection of a session that has ended. If the client itself asked to close the session,
+    /// the node waits until the last ephemeral node is removed (`is_gone`), and replies before it closes the
+    /// connection.
     fn end_session(&mut self, session: SessionId, is_gone: bool, effects: &mut Effects<Node>) {
         let Some(connection) = self.frontend.owners.get(&session).copied() else { return };
         if !self.is_closing(connection) {
@@ -251,19 +263,21 @@ impl Node {
         self.close(connection, effects);
     }
 
-    /// Whether the oldest unanswered request of the connection ends its session.
+    /// Whether the connection's oldest unanswered request is a request to close the session.
     fn is_closing(&self, connection: Connection) -> bool {
         let Some(client) = self.frontend.clients.get(&connection) else { return false };
         matches!(client.begun.front(), Some((_, Step::Close)))
     }
 
-    /// Extends the lease of a session whose heartbeat, sent at the tick `sent`, the leader has confirmed.
+    /// Renews a session's lease after the leader has confirmed a heartbeat that this node sent at the tick
+    /// `sent`.
     pub(super) fn renew_lease(&mut self, id: SessionId, sent: u64) {
         self.extend_lease(id, sent, u32::MAX);
     }
 
-    /// Extends the lease of a session that had `remaining_ms` left after the tick `sent`. Its timeout caps that time, since it may have been
-    /// resumed with a shorter one meanwhile.
+    /// Extends a session's lease, given that the session had at least `remaining_ms` left at the tick `sent`.
+    /// `remaining_ms` is capped at the session's current timeout, because the client may since have resumed
+    /// the session with a shorter timeout.
     pub(super) fn extend_lease(&mut self, id: SessionId, sent: u64, remaining_ms: u32) {
         let Some(connection) = self.frontend.owners.get(&id) else { return };
         let Some(session) = self.state.session(id) else { return };
@@ -274,7 +288,8 @@ impl Node {
         }
     }
 
-    /// Closes the connection of a session that the leader has ended, unless it waits for the reply to its own close request.
+    /// Closes the connection of a session that the leader reports as ended. A connection that is waiting for
+    /// the reply to its own close request stays open.
     pub(super) fn close_ended(&mut self, session: SessionId, effects: &mut Effects<Node>) {
         let owner =
             self.frontend.owners.get(&session).and_then(|connection| self.frontend.clients.get(connection));
@@ -285,7 +300,7 @@ impl Node {
         }
     }
 
-    /// Closes the connections whose lease, or wait for a session, has run out.
+    /// Closes the connections whose lease or handshake deadline has passed.
     pub(super) fn close_overdue(&mut self, effects: &mut Effects<Node>) {
         while let Some(connection) = self.frontend.leases.first_due(self.now) {
             if self.awaits_slow_commit(connection) {
@@ -296,7 +311,9 @@ impl Node {
         }
     }
 
-    /// Whether the connection's handshake is proposed to a quorum that answers, and may still succeed. No other node would be faster.
+    /// Whether an overdue handshake should get more time: it is proposed, a quorum has answered since, and it
+    /// can still complete within its lease. The commit is then just slow, and would be no faster through
+    /// another node.
     fn awaits_slow_commit(&self, connection: Connection) -> bool {
         let Some(client) = self.frontend.clients.get(&connection) else { return false };
         let Phase::Proposed(request, proposed) = &client.phase else { return false };
@@ -305,7 +322,7 @@ impl Node {
         self.heartbeats.has_contact_after(*proposed) && self.now < proposed + limit
     }
 
-    /// Closes the connections that own sessions, so that their clients move to another node.
+    /// Closes every connection that owns a session, so that the clients fail over to another node.
     pub(super) fn release_clients(&mut self, effects: &mut Effects<Node>) {
         while let Some(connection) = self.frontend.owners.values().next().copied() {
             self.close(connection, effects);
@@ -325,13 +342,14 @@ impl Node {
         }
     }
 
-    /// Ends a connection from this side.
+    /// Closes a connection from the server's side, and removes its state.
     pub(super) fn close(&mut self, connection: Connection, effects: &mut Effects<Node>) {
         effects.send(connection.client, Message::Closed(connection));
         self.forget(connection);
     }
 
-    /// The client has ended the connection. If its last request ends the session, its requests are still carried out.
+    /// Handles a disconnect by the client. If the client's last queued request closes the session, the
+    /// connection's state is kept, so that the queued requests are still executed.
     pub(super) fn client_disconnected(&mut self, connection: Connection) {
         let last = self.frontend.clients.get(&connection).and_then(|client| client.held.back());
         if !matches!(last, Some((_, ClientRequest::Close))) {

@@ -1,18 +1,22 @@
-//! Heartbeats from a node to the leader. One message reports all sessions that were active, and its confirmation does three things:
+//! Heartbeats from a node to the leader. One heartbeat reports all sessions that were recently active on the
+//! node. The leader's confirmation of a heartbeat has three effects:
 //!
-//! * It renews their leases. The leader extended them after the heartbeat was sent, and no later leader existed then, so none of them
-//!   expires within its timeout from the sending.
-//! * It answers the syncs that were requested before the sending.
-//! * It shows that this node is in contact with a quorum, and so ready for new sessions.
+//! * It renews the leases of the reported sessions. This is safe because the leader restarted their timeouts
+//!   after the heartbeat was sent, and no newer leader existed at that time. So none of them can expire until
+//!   a full timeout after the heartbeat was sent.
+//! * It answers the sync requests that arrived before the heartbeat was sent.
+//! * It shows that this node is in contact with a quorum, and therefore *ready* for new sessions.
 //!
-//! A confirmation takes effect only once this node has executed up to the leader's index. So a node that falls behind loses its clients
-//! like one that is cut off, and no read is older than its connection's lease.
+//! A confirmation takes effect only once this node has executed the log up to the index in the confirmation.
+//! So a lagging node loses its clients just as a partitioned node does, and a read is never staler than the
+//! length of its connection's lease.
 //!
-//! A lease covers three quarters of the time that a session has left. When it is about to end, heartbeats ask the leader how much time
-//! that is by now, which does not extend the session. So a silent client stays connected until about two ticks before its timeout.
+//! A lease covers three quarters of the session's remaining time. When the lease of an idle session is about
+//! to end, the heartbeat asks the leader how much time the session has left, without extending the session.
+//! So an idle client stays connected until about two ticks before its session times out.
 //!
 //! A *round* is one numbered heartbeat. `active` maps each session to the first round that reports its latest
-//! activity. `disk` and `start` identify one run of this node.
+//! activity. `disk` and `start` identify one incarnation of this node.
 
 use super::Node;
 use super::message::{Notice, Peer, Remaining, RoundId};
@@ -23,10 +27,11 @@ use quorate_machine::{Connection, Effects};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The unfinished heartbeats of one sync limit are remembered, and at least this many. The confirmation of an older one is ignored.
+/// A node remembers one unfinished heartbeat for each tick of `Timing::sync_limit_ms`, but at least this
+/// many. It ignores the confirmation of an older heartbeat.
 const MIN_ROUNDS: usize = 32;
 
-/// The first format in which a heartbeat may ask about silent sessions.
+/// The first format in which a heartbeat may ask the leader how much time idle sessions have left.
 const QUERY_FORMAT: u32 = 2;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
@@ -37,25 +42,30 @@ pub(super) struct Heartbeats {
     is_wanted: bool,
     /// The number of the next heartbeat.
     next: u64,
-    /// The sessions whose last activity is not yet confirmed, each with the first heartbeat that reports it.
+    /// The sessions whose latest activity the leader has not confirmed yet, each with the number of the first
+    /// heartbeat that reports that activity.
     active: BTreeMap<SessionId, u64>,
     /// The heartbeats whose confirmation has not taken effect, oldest first.
     rounds: VecDeque<Round>,
     /// The tick at which the newest confirmed heartbeat was sent.
     #[serde(default)]
     last_contact: u64,
-    /// Whether the node was ready at the last tick only because its timeout has adapted.
+    /// Whether, at the last tick, `ready_ticks` had passed without a confirmed heartbeat, and the node was
+    /// still ready only because slow round trips have extended its timeout.
     #[serde(default)]
     is_overdue: bool,
-    /// The round trip of the newest confirmed heartbeat if it was slow, up to `ready_ticks`.
+    /// The round-trip time of the newest confirmed heartbeat, in ticks and capped at `ready_ticks`; 0 if that
+    /// round trip was not slow.
     #[serde(default)]
     lag: u64,
-    /// Whether the node was overdue at the last tick by more than `lag`. Its link has then stalled, and is not just slow.
+    /// Whether, at the last tick, `ready_ticks + lag` had passed without a confirmed heartbeat. The link to
+    /// the leader then counts as stalled rather than slow.
     #[serde(default)]
     is_stalled: bool,
-    /// The tick at which the node stops being ready; `None` while it is not.
+    /// The tick at which the node stops being ready; `None` while the node is not ready.
     ready_until: Option<u64>,
-    /// The connections that wait for a sync, each with the first heartbeat that was sent after its request.
+    /// The connections that wait for a sync, each with the number of the first heartbeat sent after its
+    /// request.
     pub(super) syncs: VecDeque<(u64, Connection)>,
 }
 
@@ -63,18 +73,20 @@ pub(super) struct Heartbeats {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Round {
     number: u64,
-    /// The tick at which it was sent.
+    /// The tick at which the heartbeat was sent.
     sent: u64,
     sessions: Batch<SessionId>,
-    /// Once it is confirmed: the leader's index, and the sessions that the leader did not count.
+    /// Set when the leader confirms the heartbeat: the leader's commit index, and the reported sessions that
+    /// have already ended.
     confirmed: Option<(Slot, Vec<SessionId>)>,
-    /// The leader's answers about silent sessions.
+    /// The time left for each idle session that the heartbeat asked about, according to the leader.
     #[serde(default)]
     remaining: Remaining,
 }
 
 impl Heartbeats {
-    /// Those of an agent that depends on no quorum.
+    /// A heartbeat state that is always ready. It is for the agent of an application host, which needs no
+    /// quorum.
     pub(super) fn always_ready() -> Heartbeats {
         Heartbeats { ready_until: Some(u64::MAX), ..Heartbeats::default() }
     }
@@ -84,7 +96,8 @@ impl Heartbeats {
         self.is_wanted = true;
     }
 
-    /// Ends the readiness of a node that is no longer a member.
+    /// Marks the node as not ready, and drops its heartbeats in flight. Called when the node is removed from
+    /// the cluster or quarantined.
     pub(super) fn stop(&mut self, effects: &mut Effects<Node>) {
         self.rounds.clear();
         if self.ready_until.take().is_some() {
@@ -96,7 +109,7 @@ impl Heartbeats {
         self.ready_until.is_some()
     }
 
-    /// Whether the node is ready by a heartbeat that it sent after this tick.
+    /// Whether the node is ready, and the leader has confirmed a heartbeat that was sent after `tick`.
     pub(super) fn has_contact_after(&self, tick: u64) -> bool {
         self.is_ready() && self.last_contact > tick
     }
@@ -149,7 +162,8 @@ impl Heartbeats {
         (number, sessions)
     }
 
-    /// Takes the newest confirmed round whose index is at most `applied`, and drops the rounds before it.
+    /// Removes and returns the newest confirmed round whose commit index is at most `applied`. All older
+    /// rounds are dropped.
     fn take_finished_round(&mut self, applied: Slot) -> Option<Round> {
         let is_reached = |round: &Round| round.confirmed.as_ref().is_some_and(|(index, _)| *index <= applied);
         let newest = self.rounds.iter().rposition(is_reached)?;
@@ -172,7 +186,8 @@ impl Node {
         self.heartbeats.is_stalled =
             self.is_ready() && silence >= u64::from(self.config.ready_ticks) + self.heartbeats.lag;
 
-        // This node answers pings, so its clients would not look for another one before their leases end.
+        // Disconnect the clients after a long time without a quorum. This node still answers their pings, so
+        // they would otherwise not fail over before their leases end.
         if !self.is_ready() && silence >= self.config.sync_limit_ticks() {
             self.release_clients(effects);
         }
@@ -206,7 +221,8 @@ impl Node {
         effects.send(leader, heartbeat.into());
     }
 
-    /// The sessions whose leases end soon, and that no activity renews. A client that pings in time is never among them on a fast network.
+    /// The idle sessions whose leases are about to end. On a fast network, a client that pings on schedule is
+    /// never among them.
     fn silent_sessions(&self) -> Box<[SessionId]> {
         if self.state.format() < QUERY_FORMAT {
             return Box::default();
@@ -230,7 +246,8 @@ impl Node {
         remaining: Remaining,
         effects: &mut Effects<Node>,
     ) {
-        // Heartbeat numbers begin anew at each start, so an earlier run's confirmation could match the wrong one.
+        // Ignore a confirmation for an earlier incarnation of this node. Heartbeat numbers restart at 0, so
+        // it could match an unrelated heartbeat.
         let is_this_incarnation = id.disk == self.proposer.id.disk && id.start == self.proposer.id.start;
         if !is_this_incarnation {
             return;
@@ -244,7 +261,8 @@ impl Node {
         }
     }
 
-    /// Lets the newest confirmation whose index is reached take effect. It stands for the earlier heartbeats too.
+    /// Applies the newest confirmation whose commit index this node has reached: renews leases, answers syncs
+    /// and extends readiness. That confirmation also covers all earlier heartbeats.
     pub(super) fn finish_rounds(&mut self, effects: &mut Effects<Node>) {
         let finished = self.heartbeats.take_finished_round(self.state.applied());
         let Some(Round { number, sent, sessions, confirmed: Some((_, ended)), remaining }) = finished else {
@@ -254,7 +272,8 @@ impl Node {
         // Only sessions that were active after this heartbeat need another report.
         self.heartbeats.active.retain(|_, first_round| *first_round > number);
         for session in sessions.iter() {
-            // The leader keeps the order of the heartbeat, which is sorted.
+            // `ended` is sorted, because the heartbeat's sessions are sorted and the leader keeps their
+            // order.
             match ended.binary_search(session) {
                 Ok(_) => self.close_ended(*session, effects),
                 Err(_) => self.renew_lease(*session, sent),
@@ -278,7 +297,8 @@ impl Node {
     fn answer_syncs(&mut self, confirmed: u64, effects: &mut Effects<Node>) {
         while let Some((_, connection)) = self.heartbeats.syncs.pop_front_if(|(round, _)| *round <= confirmed)
         {
-            // The connection belongs to either the front end or the agent, and the other ignores it.
+            // The connection belongs to either the session front end or the catalog's agent. Notify both,
+            // since each ignores a connection that it does not know.
             self.reply_and_serve(connection, super::Body::Done, effects);
             self.with_agent(effects, |agent, host| agent.confirm(connection, host));
         }
@@ -289,7 +309,8 @@ impl Node {
         }
     }
 
-    /// Makes the node ready for `ready_ticks` from the tick at which a confirmed heartbeat was `sent`.
+    /// Keeps the node ready until `ready_ticks` after the tick `sent`, at which a confirmed heartbeat was
+    /// sent. The period is longer if round trips are slow.
     fn extend_readiness(&mut self, sent: u64, effects: &mut Effects<Node>) {
         let until = sent + u64::from(self.latencies.adapt(self.config.ready_ticks));
         if until <= self.now {

@@ -1,7 +1,9 @@
-//! A running hash of the executed entries, by which two nodes find out that their histories differ.
+//! A running hash of the executed entries. Two nodes compare their hashes to detect that their histories have
+//! diverged.
 //!
-//! The hash is the CRC-32 of the entries' stored encoding, from the first `Upgrade` entry on. It detects accidents, not forgeries.
-//! [`History`] is a stored format, and its encoding is positional. Never reorder or change a field, or the way in which it is computed.
+//! The hash is the CRC-32 of the entries' stored encoding, from the first `Upgrade` entry on. It detects
+//! accidents, not forgeries. [`History`] is a stored format, and its encoding is positional. Never reorder or
+//! change a field, or change how the hash is computed.
 
 use super::entry::{Entry, EntryKind};
 use crate::paxos::{Slot, Value};
@@ -11,21 +13,22 @@ use serde::{Deserialize, Serialize};
 /// The newest format of entries, records and messages that this release can read. See [`State::format`](super::State::format).
 pub const FORMAT: u32 = 3;
 
-/// The most leader terms that are remembered.
+/// The maximum number of leader terms that a history remembers.
 const MAX_TERMS: usize = 256;
 
-/// The part of the replicated state that describes the log itself.
+/// The part of the replicated state that describes the log itself: its format and its running hash.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct History {
-    /// The format that every member can read. The other fields stay empty while it is 0.
+    /// The newest format that every member can read. While it is 0, no hash is computed and `terms` stays
+    /// empty.
     pub(super) format: u32,
     pub(super) hash: u32,
-    /// The first hashed entry, and the first entry of each later leader. Histories part at a change of leader, so these still show a
-    /// difference when the log is compacted.
+    /// The hashes at the first hashed entry, and at the first entry of each later leader. Histories diverge
+    /// at a leader change, so these hashes reveal a divergence even after the log is compacted.
     terms: Vec<TermStart>,
 }
 
-/// The slot of an entry, with the hashes before and after it.
+/// The slot of a leader term's first entry, with the running hash before and after that entry.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 struct TermStart {
     slot: Slot,
@@ -33,7 +36,7 @@ struct TermStart {
     after: u32,
 }
 
-/// The end of one node's history.
+/// A point in one node's history, in the form that peers compare with their own.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Position {
     /// The hash covers the slots before this one.
@@ -43,7 +46,7 @@ pub(super) struct Position {
 }
 
 impl History {
-    /// Adds the value of the next slot.
+    /// Adds the value of the next slot to the running hash.
     pub(super) fn append(&mut self, slot: Slot, value: &Value<Entry>) {
         if let Value::Command(Entry(EntryKind::Upgrade { format, .. })) = value {
             self.format = self.format.max(*format);
@@ -67,17 +70,18 @@ impl History {
         }
     }
 
-    /// The end of this history, which has the slots before `applied`.
+    /// The current position of this history, which has executed the slots before `applied`.
     pub(super) fn position(&self, applied: Slot) -> Position {
         Position { applied, hash: self.hash, term: self.terms.last().copied() }
     }
 
-    /// Whether the terms show that this history has not passed through an earlier position.
+    /// Whether the recorded leader terms prove that this history never passed through the position `earlier`.
     pub(super) fn contradicts(&self, earlier: &Position) -> bool {
         match self.terms.iter().rfind(|term| term.slot <= earlier.applied) {
             Some(term) if term.slot == earlier.applied => term.before != earlier.hash,
             Some(term) => earlier.term != Some(*term),
-            // The position lies before the first hashed entry, unless older terms were dropped.
+            // No recorded term begins at or before `earlier`. If `earlier` has a hash all the same, the
+            // histories differ, unless this history may have dropped its oldest terms.
             None => earlier.term.is_some() && self.terms.len() < MAX_TERMS,
         }
     }

@@ -1,7 +1,8 @@
 //! The identities of clients, and the entries of access lists that name them.
 //!
-//! The tree stores the holders of four schemes as [`Holder::Digest`]. They cannot be confused: apart from colons at its end, a digest
-//! id has exactly one.
+//! The tree stores the ids of four schemes in the single variant [`Holder::Digest`]. The forms are
+//! unambiguous: ignoring trailing colons, a digest id has exactly one colon, an IPv4 range has none, and the
+//! other forms have at least two.
 //!
 //! | scheme | stored as | since format |
 //! |---|---|---|
@@ -15,23 +16,24 @@ use core::net::Ipv6Addr;
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 
-/// As in ZooKeeper, every entry of the scheme `sasl` applies to the user with this name.
+/// The name of the SASL super user. As in ZooKeeper, this user matches every access list entry of the scheme
+/// `sasl`.
 const SASL_SUPER: &str = "super";
 
 /// One entry of an access list, as clients write it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AclEntry {
-    /// The rights.
+    /// The permissions that the entry grants.
     pub permissions: Permissions,
     /// `world`, `auth`, `digest`, `ip`, `sasl` or `x509`.
     pub scheme: String,
-    /// The holder, in the form of the scheme.
+    /// The user or address that gets the permissions, in the syntax of the scheme.
     pub id: String,
 }
 
 impl AclEntry {
-    /// An entry. It need not be valid.
+    /// Creates an entry, without validating it.
     pub fn new(permissions: Permissions, scheme: impl Into<String>, id: impl Into<String>) -> AclEntry {
         AclEntry { permissions, scheme: scheme.into(), id: id.into() }
     }
@@ -51,7 +53,8 @@ impl AclEntry {
         Some(Grant { to, permissions: self.permissions })
     }
 
-    /// A stored entry as clients see it. `is_masked` hides digests, from which passwords can be guessed.
+    /// Converts a stored entry to the form that clients see. If `is_masked`, a password digest is replaced by
+    /// `x`, because a digest allows the password to be guessed offline.
     pub(super) fn of(grant: &Grant, is_masked: bool) -> AclEntry {
         let (scheme, id) = match &grant.to {
             Holder::Anyone => ("world", "anyone".to_owned()),
@@ -67,13 +70,14 @@ impl AclEntry {
     }
 }
 
-/// The list as the tree stores it. A list with an invalid entry becomes empty, which the tree refuses as invalid.
+/// Converts an access list to the form that the tree stores. If any entry is invalid, the result is the empty
+/// list, which the tree rejects.
 pub(super) fn stored_acl(entries: &[AclEntry]) -> Acl {
     let grants: Option<Vec<Grant>> = entries.iter().map(AclEntry::stored).collect();
     grants.unwrap_or_default().into()
 }
 
-/// The stored id of a holder that format 0 lacks.
+/// Builds the stored id `scheme::name`, which is used for SASL users, certificates and IPv6 ranges.
 fn tagged(scheme: &str, name: &str) -> String {
     format!("{scheme}::{name}")
 }
@@ -93,7 +97,8 @@ pub(super) fn first_format(grant: &Grant) -> u32 {
     }
 }
 
-/// Whether ZooKeeper takes this as a SASL name. One with a realm has the form `name@realm` or `name/host@realm`.
+/// Whether ZooKeeper accepts `id` as a SASL principal. A principal with a realm must have the form
+/// `name@realm` or `name/host@realm`.
 fn is_principal(id: &str) -> bool {
     id.split_once('@')
         .is_none_or(|(name, realm)| name.matches('/').count() <= 1 && !realm.contains(['/', '@']))
@@ -110,7 +115,7 @@ fn parse_ip_range(id: &str) -> Option<(u32, u32)> {
     let (address, bits) = id.split_once('/').unwrap_or((id, "32"));
 
     let bits = bits.parse::<u32>().ok().filter(|bits| *bits <= 32)?;
-    // A shift by 32 overflows: the range `/0` has the empty mask.
+    // For the prefix length 0, the shift by 32 overflows, and the mask is 0.
     let mask = u32::MAX.checked_shl(32 - bits).unwrap_or(0);
 
     let octets: Vec<u8> = address.split('.').map(|octet| octet.parse().ok()).collect::<Option<_>>()?;
@@ -129,27 +134,27 @@ fn parse_ipv6_range(id: &str) -> Option<(u128, u128)> {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Identity {
-    /// The IPv4 address of its connection.
+    /// The IPv4 address of the client's connection.
     Ip([u8; 4]),
     /// A user, as `user:digest`.
     Digest(String),
     /// The super user, as `user:digest`. Access lists do not apply to it.
     Super(String),
-    /// A user who has completed a SASL exchange. The log stores it from format 2 on.
+    /// A user who has completed a SASL exchange. Storing this identity in the log needs format 2.
     Sasl {
         /// The user's name.
         user: String,
-        /// Whether access lists do not apply to it.
+        /// Whether the user is a super user, to whom access lists do not apply.
         is_super: bool,
     },
-    /// The owner of a client certificate. The log stores it from format 2 on.
+    /// The owner of a client certificate. Storing this identity in the log needs format 2.
     X509 {
         /// The certificate's subject, in the form of RFC 2253.
         subject: String,
-        /// Whether access lists do not apply to it.
+        /// Whether the certificate's owner is a super user, to whom access lists do not apply.
         is_super: bool,
     },
-    /// The IPv6 address of its connection. The log stores it from format 3 on.
+    /// The IPv6 address of the client's connection. Storing this identity in the log needs format 3.
     Ipv6([u8; 16]),
 }
 
@@ -163,7 +168,7 @@ impl Identity {
         }
     }
 
-    /// Its name within its scheme; `None` for an address, which is no credential.
+    /// The identity's name within its scheme; `None` for an IP address, which is not a credential.
     pub(super) fn name(&self) -> Option<&String> {
         match self {
             Identity::Ip(_) | Identity::Ipv6(_) => None,
@@ -174,13 +179,14 @@ impl Identity {
         }
     }
 
-    /// The id that the scheme `auth` stores for it.
+    /// The id that is stored for this identity when an `auth` entry of an access list is expanded; `None` for
+    /// an IP address.
     pub(super) fn stored_id(&self) -> Option<String> {
         let name = self.name()?;
         Some(if self.first_format() > 0 { tagged(self.scheme(), name) } else { name.clone() })
     }
 
-    /// The first format in which a log can store it.
+    /// The first log format that can store this identity.
     pub(super) fn first_format(&self) -> u32 {
         match self {
             Identity::Ip(_) | Identity::Digest(_) | Identity::Super(_) => 0,
@@ -236,7 +242,7 @@ impl Weigh for Identity {
 pub struct Schemes(u8);
 
 impl Schemes {
-    /// Adds a scheme; `None` if it is unknown.
+    /// Returns the set with `scheme` added; `None` if the scheme is unknown.
     pub fn with(self, scheme: &str) -> Option<Schemes> {
         let index = ["ip", "digest", "sasl", "x509"].iter().position(|known| *known == scheme)?;
         Some(Schemes(self.0 | (1 << index)))

@@ -1,4 +1,5 @@
-//! Read-only views of a node's private state, entries and messages, for its refinement mappings. Not a stable interface.
+//! Read-only views of a node's private state, entries and messages, for the refinement mappings of the model
+//! checks. Not a stable interface.
 
 use super::entry::{Command, EntryKind, ProposerId};
 use super::message::{Peer, PeerMessage};
@@ -9,17 +10,17 @@ use crate::paxos::{Ballot, Value};
 use quorate_machine::{Effect, NodeId, Weigh};
 use serde::{Deserialize, Serialize};
 
-/// Identifies a command by the run of the node that proposed it.
+/// Identifies a command by the node incarnation that proposed it, and by its sequence number.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CommandId {
-    /// The node.
+    /// The node that proposed the command.
     pub node: NodeId,
-    /// The epoch of its disk.
+    /// The epoch of that node's disk.
     pub disk: u64,
-    /// The number of its start from that disk.
+    /// The node's start counter on that disk.
     pub start: u32,
-    /// The number of the run's earlier commands.
+    /// The number of commands that the same incarnation proposed earlier.
     pub sequence: u64,
 }
 
@@ -29,19 +30,19 @@ impl CommandId {
     }
 }
 
-/// What the value of the next slot asks for, and what it does.
+/// The result of executing the next slot's value on a copy of the state.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Preview {
-    /// The state after it.
+    /// The state after the value is executed.
     pub state: State,
-    /// Whether it begins a term.
+    /// Whether the value begins a leader's term.
     pub begins_term: bool,
     /// The command that takes effect.
     pub command: Option<CommandId>,
     /// For a handshake: the negotiated timeout.
     pub timeout_ms: Option<u32>,
-    /// The session that its client asks to close.
+    /// For a close command: the session to close.
     pub closes: Option<SessionId>,
 }
 
@@ -69,24 +70,24 @@ pub fn preview(before: &State, value: &Value<Entry>) -> Preview {
     preview
 }
 
-/// A leader whose first entry is executed.
+/// A view of a leader whose first entry is executed.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Leadership {
-    /// Its configuration and its ballot.
+    /// The leader's configuration number and ballot.
     pub term: (u64, Ballot),
-    /// The sessions that have a deadline.
+    /// The sessions for which the leader has an expiry deadline.
     pub timed: Vec<SessionId>,
-    /// The number of heartbeats that it has counted.
+    /// The number of heartbeats that the leader has accepted in this term.
     pub heartbeats: u64,
 }
 
-/// `None` unless the node has taken up a leader's duties.
+/// A view of the node's leadership; `None` unless the node leads and its first entry is executed.
 pub fn leadership(node: &Node) -> Option<Leadership> {
     node.term.as_ref()?.leadership(node.state.configuration())
 }
 
-/// Whether a leader that has proposed so many expiries at this tick could propose another.
+/// Whether a leader that has already proposed `proposed` session expiries in this tick could propose another.
 pub fn has_room(node: &Node, proposed: usize) -> bool {
     let expiry = Entry(EntryKind::Expire { ballot: Ballot::ZERO, session: SessionId(0), connection: 0 });
     proposed < node.config.reaps_per_tick as usize && node.replica.admit(expiry.weight()).is_ok()
@@ -97,22 +98,23 @@ pub fn is_pacing(node: &Node) -> bool {
     node.term.as_ref().is_some_and(|term| term.pacing.is_slow)
 }
 
-/// Whether the node leads, and is ready only because its timeout has adapted. Its agent's clock stands still meanwhile.
+/// Whether the node leads, and is still ready only because slow round trips have extended its timeout. The
+/// clock of the catalog's agent is paused in this state.
 pub fn is_overdue_leader(node: &Node) -> bool {
     node.heartbeats.is_overdue() && leadership(node).is_some()
 }
 
-/// The period of the node's clock.
+/// The duration of one tick, in milliseconds.
 pub fn tick_ms(node: &Node) -> u32 {
     node.config.tick_ms
 }
 
-/// The commands for which the node waits.
+/// The node's own commands that are not yet executed.
 pub fn pending(node: &Node) -> Vec<CommandId> {
     node.proposer.sequences().map(|sequence| CommandId::new(node.proposer.id, sequence)).collect()
 }
 
-/// For a heartbeat: the sessions that it reports.
+/// The active sessions that a heartbeat reports; `None` for any other message.
 pub fn reported(message: &Message) -> Option<&[SessionId]> {
     match message {
         Message::Peer(PeerMessage(
@@ -122,13 +124,14 @@ pub fn reported(message: &Message) -> Option<&[SessionId]> {
     }
 }
 
-/// For a leader that has just counted a heartbeat with these effects: the milliseconds that it says each silent session has left.
+/// The leader's answer to the heartbeat that it has just received: the milliseconds that each idle session
+/// has left. `effects` are the effects of handling that heartbeat.
 pub fn remaining<'n>(node: &'n Node, effects: &'n [Effect<Node>]) -> &'n [(SessionId, u32)] {
     if let Some(remaining) = node.term.as_ref().and_then(|term| term.newest_answers()) {
         return remaining;
     }
 
-    // A sole voter confirms at once.
+    // A sole voter confirms the heartbeat at once, so its answer is already among the effects.
     for effect in effects {
         if let Effect::Send { message: Message::Peer(PeerMessage(message)), .. } = effect
             && let Peer::QueryConfirmed { remaining, .. } = message
@@ -139,7 +142,7 @@ pub fn remaining<'n>(node: &'n Node, effects: &'n [Effect<Node>]) -> &'n [(Sessi
     &[]
 }
 
-/// For a statement: the random number of the process that sent it.
+/// The sender's audit nonce, if the message is an audit statement.
 pub fn nonce_of(message: &Message) -> Option<u64> {
     let Message::Peer(PeerMessage(Peer::Statement(statement))) = message else { return None };
     Some(statement.synced.run.nonce)

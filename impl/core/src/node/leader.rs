@@ -1,12 +1,13 @@
-//! The leader's duties: it admits forwarded commands, counts heartbeats, expires sessions, and removes containers and TTL nodes.
+//! The leader's duties: proposing forwarded commands, handling heartbeats, expiring sessions, and removing
+//! containers and TTL nodes.
 //!
-//! A leader takes these duties up when its first entry is executed. From then on no `Expire` of an earlier leader has an effect, and it
-//! gives every session its whole timeout anew.
+//! A leader starts these duties when its first entry is executed. From then on, the `Expire` entries of
+//! earlier leaders are ignored, and every session's timeout starts again in full.
 //!
-//! A `Term` is the state of one leadership, and is *active* once that first entry is executed. Its `sessions` are
-//! deadlines in ticks, and its `nodes` deadlines in milliseconds. To *reap* is to remove a container or TTL node. A
-//! *sweep* removes the next batch of an ended session's ephemeral nodes. `submit` returns whether the replica took
-//! the entry.
+//! A `Term` is the state of one leader term, and is *active* once that first entry is executed. Its
+//! `sessions` are deadlines in ticks, and its `nodes` are deadlines in milliseconds. To *reap* is to remove a
+//! container or TTL node. A *sweep* removes the next batch of an ended session's ephemeral nodes. `submit`
+//! returns whether the replica accepted the entry.
 
 use super::Node;
 use super::deadlines::Deadlines;
@@ -28,21 +29,23 @@ pub(super) struct Term {
     phase: Phase,
     #[serde(default)]
     pub(super) has_proposed_policy: bool,
-    /// The tick at which each session expires. A session whose expiry is proposed has none.
+    /// The tick at which each session expires. A session is removed from here once its expiry is proposed.
     pub(super) sessions: Deadlines<SessionId>,
-    /// The time of day at which each childless container or TTL node is removed.
+    /// The wall-clock time at which each childless container or TTL node is due for removal.
     nodes: Deadlines<String>,
-    /// The ending sessions for which no `Sweep` is in flight.
+    /// The ended sessions that still have ephemeral nodes, and for which no `Sweep` entry is in flight.
     unswept: BTreeSet<SessionId>,
-    /// The heartbeats that wait for a quorum to confirm this leader, by the id of the request to the replica.
+    /// The heartbeats that wait until a quorum confirms that this node still leads, keyed by the id of the
+    /// `Confirm` request to the replica.
     heartbeats: BTreeMap<u64, (NodeId, RoundId, Vec<SessionId>)>,
-    /// For those that ask about silent sessions: the answers.
+    /// For each waiting heartbeat that asked about idle sessions: the time that those sessions have left. It
+    /// has the same keys as `heartbeats`.
     #[serde(default)]
     remaining: BTreeMap<u64, Remaining>,
     next_request: u64,
-    /// By sender: the sequence number after its last command that this leader has proposed.
+    /// For each proposer, the sequence number of the next command that this leader expects from it.
     next_commands: BTreeMap<ProposerId, u64>,
-    /// By sender: the number of its newest heartbeat that this leader has counted.
+    /// For each sender, the number of the newest heartbeat that this leader has accepted from it.
     newest_rounds: BTreeMap<ProposerId, u64>,
     #[serde(default)]
     pub(super) pacing: Pacing,
@@ -74,7 +77,7 @@ impl Term {
         }
     }
 
-    /// A view of this term, if it is active.
+    /// A view of this term for the model checks; `None` until the term's first entry is executed.
     pub(super) fn leadership(&self, configuration: u64) -> Option<Leadership> {
         (self.phase == Phase::Executed).then(|| Leadership {
             term: (configuration, self.ballot),
@@ -83,14 +86,16 @@ impl Term {
         })
     }
 
-    /// The answers for the newest heartbeat, while it waits for its quorum.
+    /// The remaining session times that the newest heartbeat asked for, while that heartbeat still waits for
+    /// a quorum's confirmation.
     pub(super) fn newest_answers(&self) -> Option<&Remaining> {
         self.remaining.get(&self.next_request.checked_sub(1)?)
     }
 }
 
 impl Node {
-    /// Begins or ends a term, as the replica's role demands, and proposes a new term's first entry.
+    /// Creates a `Term` when the replica becomes leader, and drops it when the replica stops leading. Also
+    /// proposes a new term's first entry.
     pub(super) fn follow_role(&mut self) {
         if self.replica.standing() != ReplicaRole::Leader {
             self.term = None;
@@ -115,8 +120,9 @@ impl Node {
         self.term.as_mut().filter(|term| term.phase == Phase::Executed)
     }
 
-    /// Proposes a forwarded command if it is the next one of its proposer, so that retries and gaps take no room in the log. Any other
-    /// command is dropped, and so is one for which there is no room: its proposer retries.
+    /// Proposes a forwarded command if it is its proposer's next one. Duplicates and out-of-order commands
+    /// are dropped, so that they take no space in the log. A command is also dropped if the replica's queue
+    /// is full. The proposer retries dropped commands.
     pub(super) fn admit_forwarded(&mut self, proposal: Proposal) {
         let Proposal { proposer, sequence, .. } = proposal;
         let next_to_execute = self.state.next_sequence(proposer);
@@ -133,7 +139,8 @@ impl Node {
         }
     }
 
-    /// Handles a heartbeat, which reports the active `sessions` and asks about the `silent` ones.
+    /// Handles a node's heartbeat, which reports the active `sessions`, and asks how much time the idle
+    /// (`silent`) sessions have left.
     pub(super) fn receive_heartbeat(
         &mut self,
         from: NodeId,
@@ -147,15 +154,17 @@ impl Node {
         self.with_agent(effects, |agent, host| agent.note_heartbeat(from, sessions, host));
     }
 
-    /// The time for which this leader does not expire a session. The next tick may be imminent, so it does not count.
+    /// A lower bound on the time until this leader expires the session. The current tick is excluded, because
+    /// it may be almost over.
     fn remaining_ms(&self, id: SessionId) -> Option<u32> {
         let deadline = self.term.as_ref()?.sessions.get(&id)?;
         let ticks = deadline.saturating_sub(self.now + 1);
         Some((ticks as u32).saturating_mul(self.config.tick_ms))
     }
 
-    /// Extends the sessions of a heartbeat, and asks a quorum to confirm that this node still leads. A copy is ignored, and so is a
-    /// heartbeat that a newer one has overtaken.
+    /// Restarts the timeouts of a heartbeat's sessions, and asks a quorum to confirm that this node still
+    /// leads. Ignores a duplicate heartbeat, and one that arrives after a newer heartbeat from the same
+    /// sender.
     fn count_heartbeat(
         &mut self,
         from: NodeId,
@@ -207,7 +216,7 @@ impl Node {
         }
     }
 
-    /// Gives a session its whole timeout from now.
+    /// Restarts a session's expiry timer with its full timeout.
     fn extend_session(&mut self, id: SessionId) {
         let Some(session) = self.state.session(id) else { return };
         let deadline = self.now + self.config.expiry_ticks(session.timeout_ms);
@@ -216,8 +225,8 @@ impl Node {
         }
     }
 
-    /// On a leader, updates the deadlines of sessions, containers and TTL nodes after an executed entry.
-    /// The leader's own first entry creates them all.
+    /// On a leader, updates the deadlines of sessions, containers and TTL nodes after an entry is executed.
+    /// If the entry is this leader's first, all deadlines are initialized.
     pub(super) fn update_deadlines(&mut self, applied: &Applied, changes: &[Noted]) {
         if let Applied::Led(ballot) = applied
             && self.term.as_ref().is_some_and(|term| term.ballot == *ballot)
@@ -248,13 +257,15 @@ impl Node {
         }
     }
 
-    /// Takes up the leader's duties: gives a deadline to every session, container and TTL node.
+    /// Starts the leader's duties: sets a deadline for every session, and for every container and TTL node
+    /// that is to be removed.
     fn activate_term(&mut self) {
         let Some(term) = &mut self.term else { return };
         term.phase = Phase::Executed;
         term.unswept = self.state.ending().collect();
 
-        // The loops borrow `self` mutably, and a clone shares its pages.
+        // Iterate over a clone of the tree, because the loops borrow `self` mutably. Cloning is cheap, since
+        // the pages are shared.
         let tree = self.state.tree().clone();
         for (session, _) in tree.sessions() {
             self.extend_session(session);
@@ -266,7 +277,8 @@ impl Node {
         self.propose_sweeps();
     }
 
-    /// The time of day at which a childless TTL node or an emptied container is removed; `None` for any other node.
+    /// The wall-clock time at which a childless TTL node or an emptied container is due for removal; `None`
+    /// for any other node.
     fn removal_time_ms(&self, path: &str) -> Option<u64> {
         let node = self.state.tree().node(path)?;
         if node.children > 0 {
@@ -274,7 +286,7 @@ impl Node {
         }
 
         match node.kind {
-            // A container that has never had a child stays.
+            // A container is removed only if it once had a child.
             Kind::Container if node.births > 0 => {
                 Some(self.clock_ms.saturating_add(self.config.container_ms.into()))
             }
@@ -294,7 +306,8 @@ impl Node {
         }
     }
 
-    /// Proposes the entries that are due. One for which the replica has no room stays due.
+    /// Proposes the session expiries, node removals and sweeps that are due. If the replica's queue is full,
+    /// the rest are retried at the next tick.
     pub(super) fn propose_due(&mut self) {
         self.follow_role();
 
@@ -338,7 +351,8 @@ impl Node {
         is_proposed
     }
 
-    /// Proposes a `Sweep` for each ending session that has none in flight. One at a time lets other entries get in between.
+    /// Proposes a `Sweep` entry for each ended session that still has ephemeral nodes. A session has at most
+    /// one sweep in flight, so that other entries can run between its sweeps.
     fn propose_sweeps(&mut self) {
         while let Some(session) = self.active_term().and_then(|term| term.unswept.first().copied()) {
             if !self.submit(EntryKind::Sweep { session }) {

@@ -1,4 +1,5 @@
-//! Drives the Paxos replica: executes what it chooses, takes snapshots, and passes its other effects on.
+//! Drives the Paxos replica: executes the entries that it chooses, takes snapshots, and forwards its other
+//! effects.
 //!
 //! `from_log` collects the Paxos replica's effects until the node handles them. `deferred` holds the node's effects
 //! until the end of the input. The log is *sealed* once a stop entry, which ends its configuration, is executed. A
@@ -18,14 +19,16 @@ use crate::paxos::{self, Slot, Value};
 use quorate_machine::{Effect, Effects, Input, Machine, RequestId, Weigh};
 use serde::{Deserialize, Serialize};
 
-/// The id of requests to the replica whose responses nobody waits for.
+/// The request id for requests to the replica whose responses are ignored.
 const UNANSWERED: RequestId = RequestId(u64::MAX);
 
-/// A capture aims to end before the log has grown by the state's weight divided by this, or by [`MIN_CAPTURE_GROWTH`].
+/// The node tries to finish writing a snapshot before the log has grown by
+/// `state weight / CAPTURE_GROWTH_DIVISOR`, or by [`MIN_CAPTURE_GROWTH`] if that is more.
 const CAPTURE_GROWTH_DIVISOR: u64 = 32;
 const MIN_CAPTURE_GROWTH: u64 = 1 << 20;
 
-/// The most by which a capture multiplies `capture_chunks`. The log waits for the chunks of each step.
+/// One step of a snapshot writes at most this many times `capture_chunks` chunks. The step is bounded because
+/// log writes wait until its chunks are on disk.
 const MAX_CAPTURE_SPEEDUP: u32 = 16;
 
 /// A snapshot that is being written.
@@ -37,9 +40,11 @@ pub(super) struct Capture {
 }
 
 impl Capture {
-    /// The chunks of the next step, if entries that weigh `growth` were executed since the capture began.
+    /// The number of chunks to write in the next step, given that the log has grown by `growth` bytes since
+    /// the snapshot began.
     ///
-    /// The checkpoint restates all those entries in one record, and writes wait for it. So a capture keeps pace with the log.
+    /// The faster the log grows, the larger the step. The final checkpoint repeats all new entries in one
+    /// record and blocks writes meanwhile, so the snapshot must finish before there are many.
     fn step_size(&self, growth: u64, least: u32) -> u32 {
         let allowed_growth = (self.state.weight() / CAPTURE_GROWTH_DIVISOR).max(MIN_CAPTURE_GROWTH);
         let due = u64::from(self.state.chunks()) * growth.min(allowed_growth) / allowed_growth;
@@ -54,7 +59,7 @@ impl Node {
         self.replica.handle(Input::Request { id: UNANSWERED, request }, &mut self.from_log);
     }
 
-    /// Proposes an entry. Returns false if the replica does not lead, or has no room.
+    /// Proposes an entry. Returns false if the replica is not the leader, or its queue is full.
     pub(super) fn submit(&mut self, entry: EntryKind) -> bool {
         let entry = Entry(entry);
         let is_admitted = self.replica.admit(entry.weight()).is_ok();
@@ -64,9 +69,10 @@ impl Node {
         is_admitted
     }
 
-    /// Handles the replica's effects, and those that this causes in turn.
+    /// Handles the replica's effects until none are left, including those that the handling itself produces.
     ///
-    /// Messages to clients are emitted at once, ahead of the replica's barriers. They show only chosen entries, which a quorum has on disk.
+    /// Messages to clients are emitted at once, ahead of the replica's disk barriers. That is safe because
+    /// they reveal only chosen entries, which a quorum already has on disk.
     pub(super) fn drain_log(&mut self, effects: &mut Effects<Node>) {
         while !self.from_log.as_slice().is_empty() {
             let mut taken = std::mem::take(&mut self.from_log);
@@ -80,7 +86,8 @@ impl Node {
                 // Reuse the buffer's allocation.
                 self.from_log = taken;
 
-                // The replica is replaced only once all of its effects are handled.
+                // If a stop entry was executed, switch to the next configuration's replica, now that all
+                // effects of the old replica are handled.
                 if self.is_sealed() {
                     self.enter_configuration(effects);
                 }
@@ -91,17 +98,21 @@ impl Node {
     /// Translates one effect of the replica into the node's. Messages, writes and barriers are deferred to the end of the input.
     fn handle_log_effect(&mut self, effect: Effect<Log>, effects: &mut Effects<Node>) {
         match effect {
-            // It says that nothing higher was promised, which no crash can undo. So leases and syncs do not wait for a slow disk.
+            // Send `Alive` at once, ahead of the disk barriers, so that leases and syncs do not wait for a
+            // slow disk. It only says that no higher ballot was promised, and a crash cannot make that false.
             Effect::Send { to, message: message @ paxos::Message::Alive { .. } } => {
                 effects.send(self.cluster.node_of(to), self.tag_paxos(message));
             }
-            // An observer discards entries behind a gap. So they must not count as in transit, and must not wait for a sync,
-            // where later ones could overtake them. A quorum has them on disk.
+            // Send newly chosen entries to an observer at once, which is safe because a quorum has them on
+            // disk. An observer discards entries that follow a gap. So they must not wait for a disk barrier,
+            // where later entries could overtake them, and `send_once` must not suppress their
+            // retransmission.
             Effect::Send { to, message } if self.is_push_to_observer(to, &message) => {
                 effects.send(self.cluster.node_of(to), self.tag_paxos(message));
             }
             Effect::Send { to, message } => self.send_once(to, message),
-            // Entering the snapshot's configuration writes the checkpoint.
+            // The snapshot belongs to a later configuration, so `enter_configuration` will write its
+            // checkpoint.
             Effect::Persist(paxos::Write::Snapshot { .. }) if self.has_later_snapshot() => {}
             Effect::Persist(paxos::Write::Snapshot { .. }) => {
                 let checkpoint = Checkpoint::of(self.replica.durable(), self.proposer.id.start);
@@ -126,7 +137,7 @@ impl Node {
     /// Acts on a notice of the replica, and passes it on to the program.
     fn handle_log_notice(&mut self, mut notice: paxos::Notice<Entry>, effects: &mut Effects<Node>) {
         match &mut notice {
-            // Whatever a configuration chooses after its stop entry is dropped.
+            // Drop the entries that the old configuration chose after its stop entry.
             paxos::Notice::Chosen { .. } if self.is_sealed() => return,
             paxos::Notice::Chosen { values, .. } if !self.has_failed => {
                 self.execute_chosen(values, effects);
@@ -140,7 +151,8 @@ impl Node {
         self.deferred.publish(Notice::Log(notice));
     }
 
-    /// Executes chosen values in order. If one ends the configuration, `values` is truncated after it.
+    /// Executes chosen values in order. If a stop entry ends the configuration, execution stops there, and
+    /// `values` is truncated after that entry.
     fn execute_chosen(&mut self, values: &mut Batch<Value<Entry>>, effects: &mut Effects<Node>) {
         let mut changes = Vec::new();
 
@@ -153,7 +165,8 @@ impl Node {
         }
     }
 
-    /// Executes one slot. Its client is served before the next slot executes, so a read sees none of the writes pipelined behind it.
+    /// Executes one slot, and serves the client that sent its command before the next slot executes. So a
+    /// read never sees a write that the same client pipelined after it.
     fn execute(&mut self, value: &Value<Entry>, changes: &mut Vec<Noted>, effects: &mut Effects<Node>) {
         self.keep_hash();
         let applied = self.state.execute(value, changes);
@@ -179,7 +192,8 @@ impl Node {
         self.report_outcome(origin, applied, effects);
     }
 
-    /// Takes this node's oldest command if the state has executed it, and returns its connection.
+    /// Removes this node's oldest pending command if it has been executed, and returns the connection that
+    /// sent it.
     fn settle_proposal(&mut self) -> Option<quorate_machine::Connection> {
         if self.proposer.len() == 0 || self.fault.is_some() {
             return None;
@@ -189,14 +203,16 @@ impl Node {
         self.proposer.settle(next_sequence)
     }
 
-    /// Sends the pending commands and a heartbeat to a new leader, because the previous leader may have lost them.
+    /// Resends the pending commands and a heartbeat after a leader change or a snapshot, because the earlier
+    /// copies may have been lost.
     fn resend_to_leader(&mut self) {
         self.proposer.rewind();
         self.heartbeats.send_soon();
     }
 
-    /// Replaces the state by a peer's snapshot. The results and the changes of the skipped entries are unknown, so every connection is
-    /// closed: its client reconnects, and sets its watches again.
+    /// Replaces the state by a snapshot from a peer, and closes every client connection. The replies and
+    /// watch events of the skipped entries are unknown, so the clients must reconnect and set their watches
+    /// again.
     fn install(&mut self, effects: &mut Effects<Node>) {
         self.close_all(effects);
         self.capture = None;
@@ -226,7 +242,8 @@ impl Node {
         self.resend_to_leader();
     }
 
-    /// Begins a snapshot once the log has grown in proportion to the state, so that the bytes written per entry do not grow with it.
+    /// Begins a snapshot once the log has grown in proportion to the size of the state. This keeps the
+    /// amortized snapshot cost per entry constant as the state grows.
     pub(super) fn capture_if_due(&mut self) {
         let proportional = self.state.weight() / 100 * u64::from(self.config.snapshot_percent);
         let mut threshold = self.capture_threshold(proportional.max(self.config.snapshot_bytes).max(1));
@@ -240,7 +257,8 @@ impl Node {
         }
     }
 
-    /// Begins a snapshot of the current state. A message to this node itself triggers the first chunks.
+    /// Begins a snapshot of the current state. The node sends itself a `Capture` message, which starts the
+    /// writing of the chunks.
     pub(super) fn begin_capture(&mut self) {
         self.unsnapshotted = 0;
         self.compacted_weight = 0;
@@ -265,7 +283,8 @@ impl Node {
             } else {
                 self.replica.capture(upto, index, count, capture.state.chunk(index), &mut self.from_log)
             };
-            // The replica refuses the chunk if a newer snapshot has overtaken this one, which is then abandoned.
+            // Abandon this snapshot if the replica refuses the chunk, which means that a newer snapshot has
+            // superseded it.
             if !is_stored {
                 return;
             }
@@ -274,7 +293,8 @@ impl Node {
 
         if capture.next < count {
             self.capture = Some(capture);
-            // The barrier holds the message for the next chunks back until these are on disk.
+            // Continue with the next chunks only after these are on disk: the barrier delays the `Capture`
+            // message until then.
             self.drain_log(effects);
             self.deferred.barrier();
             self.deferred.send(self.id(), Peer::Capture(upto).into());

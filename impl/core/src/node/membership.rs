@@ -13,11 +13,11 @@ use serde::{Deserialize, Serialize};
 pub struct Server {
     /// The id by which users know the server.
     pub id: u64,
-    /// Whether it is a voter. Otherwise it is an observer.
+    /// Whether the server is a voter, as opposed to an observer.
     pub is_voter: bool,
-    /// Its address for other servers, as `HOST:PORT`.
+    /// The address at which other servers reach this one, as `HOST:PORT`.
     pub peer_addr: String,
-    /// Its address for ZooKeeper's clients, if that is known.
+    /// The address at which ZooKeeper clients reach this server, if it is known.
     pub client_addr: Option<String>,
 }
 
@@ -34,9 +34,10 @@ impl Server {
 pub struct Member {
     /// The server.
     pub server: Server,
-    /// The id of its node. It never changes, and is never reused.
+    /// The member's node id, which never changes and is never reused.
     pub node: NodeId,
-    /// The epoch of the only disk with which it may vote; `None` for the disk that configuration 0 admitted.
+    /// The epoch (unique id) of the only disk with which the member may vote. If `None`, it votes with the
+    /// disk that was admitted in the initial configuration.
     pub disk: Option<u64>,
 }
 
@@ -46,31 +47,32 @@ pub struct Member {
 pub struct Membership {
     pub(super) number: u64,
     pub(super) version: Zxid,
-    /// The voters first. A member's index is the id of its Paxos replica.
+    /// The members, with the voters first. A member's index in this list is the id of its Paxos replica.
     pub(super) members: Vec<Member>,
     /// The node id of the next new member.
     pub(super) next_node: u16,
 }
 
 impl Membership {
-    /// The most members at one time.
+    /// The maximum number of members at one time.
     pub const MAX_MEMBERS: usize = 255;
-    /// The most members in the life of a cluster. Every node id is below this.
+    /// The maximum number of members over the life of a cluster. Every node id is below this value.
     pub const MAX_NODES: u16 = 0x8000;
 
-    /// Configuration 0, from the servers in the order of their node ids. The voters must come first.
+    /// Builds the initial configuration (number 0). The servers get node ids in the given order, and the
+    /// voters must come first.
     pub fn initial(servers: impl IntoIterator<Item = Server>) -> Membership {
         let member = |(node, server)| Member { server, node: NodeId(node), disk: None };
         let members: Vec<Member> = (0..Membership::MAX_NODES).zip(servers).map(member).collect();
         Membership { number: 0, version: Zxid(0), next_node: members.len() as u16, members }
     }
 
-    /// The number of changes before this configuration.
+    /// The number of this configuration, which counts the membership changes before it.
     pub fn number(&self) -> u64 {
         self.number
     }
 
-    /// The zxid of the stop entry that began this configuration; 0 for the first.
+    /// The zxid of the log entry that began this configuration; 0 for the initial configuration.
     pub fn version(&self) -> Zxid {
         self.version
     }
@@ -100,8 +102,8 @@ impl Membership {
         node.0 < self.next_node && self.by_node(node).is_none()
     }
 
-    /// The text of `/zookeeper/config`. Curator replaces its list of servers by the client addresses that it finds there, so they are
-    /// shown only if all are known.
+    /// The contents of `/zookeeper/config`. Client addresses are included only if every member's is known,
+    /// because Curator replaces its whole server list by the addresses that it finds there.
     pub fn text(&self) -> String {
         let shows_clients = self.members.iter().all(|member| member.server.client_addr.is_some());
         let mut servers: Vec<&Server> = self.members.iter().map(|member| &member.server).collect();
@@ -123,8 +125,10 @@ impl Membership {
         lines.join("\n")
     }
 
-    /// The text of configuration 0, whose addresses come from one server's settings; `None` if one is unknown. That server may list
-    /// itself under a wildcard. Clients must not follow it there, so the text then has no client addresses.
+    /// The contents of `/zookeeper/config` for the initial configuration; `None` if a peer address is not of
+    /// the form `HOST:PORT`. The addresses come from one server's settings, where that server may be listed
+    /// under a wildcard such as `0.0.0.0`. In that case all client addresses are omitted, so that no client
+    /// tries to connect to the wildcard.
     pub(super) fn initial_text(&self) -> Option<String> {
         let mut shown = self.clone();
         for Member { server, .. } in &mut shown.members {
@@ -150,7 +154,7 @@ impl Membership {
             && self.members.iter().enumerate().all(is_unique)
     }
 
-    /// The settings `log`, for these members and with majority quorums.
+    /// Returns the Paxos settings `log`, adjusted to these members and with majority quorums.
     pub(super) fn configure(&self, log: paxos::Config) -> paxos::Config {
         let replicas = self.voters().count() as u16;
         let observers = self.members.len() as u16 - replicas;

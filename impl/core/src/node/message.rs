@@ -31,7 +31,8 @@ pub enum Message {
     Connect(Connection, ConnectRequest),
     /// To a client: the answer to [`Message::Connect`].
     Connected(Connection, ConnectResponse),
-    /// From a client: a request. A node queues any number of them, so its program must limit how many it reads.
+    /// From a client: a request. The node's request queue is unbounded, so the program must limit how many
+    /// requests it reads from a connection.
     Call {
         /// The connection.
         on: Connection,
@@ -47,7 +48,7 @@ pub enum Message {
         on: Connection,
         /// The number of the request.
         xid: i32,
-        /// The last entry that the reply reflects.
+        /// The zxid of the last entry that the reply reflects.
         zxid: Zxid,
         /// The result.
         body: Body,
@@ -56,16 +57,18 @@ pub enum Message {
     Event(Connection, Change),
     /// In either direction: the connection has ended.
     Closed(Connection),
-    /// From a client of the catalog: the only request of this connection. The client's node id must be that of no member.
+    /// From a catalog client: a request, which is the only one on its connection. The client's node id must
+    /// differ from every member's.
     CatalogCall(Connection, Box<CatalogRequest>),
-    /// To that client: the reply, which ends the connection.
+    /// To a catalog client: the reply, which ends the connection.
     CatalogReply(Connection, CatalogReply),
-    /// From an operator: the only request of this connection.
+    /// From an operator: a membership request, which is the only one on its connection.
     MembershipCall(Connection, Box<MembershipRequest>),
-    /// To that operator: the reply, which ends the connection.
+    /// To an operator: the reply to a membership request, which ends the connection.
     MembershipReply(Connection, Box<MembershipReply>),
-    /// To a client, with [`Config::event_zxids`](super::Config::event_zxids): the entry that has caused the next
-    /// [`Message::Event`]. An event that the client missed while it was disconnected has none.
+    /// To a client, if [`Config::event_zxids`](super::Config::event_zxids) is set: the zxid of the entry that
+    /// caused the next [`Message::Event`]. It is not sent for an event that the client missed while it was
+    /// disconnected.
     EventZxid(Connection, Zxid),
 }
 
@@ -88,8 +91,8 @@ impl Message {
         }
     }
 
-    /// Whether the message belongs to the transfer of a snapshot. Chunks are large and may overtake or trail any other message, so they can travel on
-    /// a connection of their own.
+    /// Whether the message is part of a snapshot transfer. Snapshot chunks are large, and need no ordering
+    /// relative to other messages, so the program can send them on a separate connection.
     pub fn is_bulk(&self) -> bool {
         match self {
             Message::Peer(PeerMessage(Peer::Marker(marker))) => marker.is_bulk,
@@ -97,13 +100,14 @@ impl Message {
         }
     }
 
-    /// Whether the message reports [disk space](super::Config::disk_space). No format promises that a peer can read it, so the program
-    /// must drop it unless it knows better.
+    /// Whether the message reports [disk space](super::Config::disk_space). A peer's format does not tell
+    /// whether it can decode such a report, so the program must drop the report unless it knows that the peer
+    /// supports it.
     pub fn is_space_report(&self) -> bool {
         matches!(self, Message::Peer(PeerMessage(Peer::Space(_))))
     }
 
-    /// The sender's condition, if the message reports it.
+    /// The sender's vitals, if the message carries them.
     pub fn vitals(&self) -> Option<&Vitals> {
         if let Message::Peer(PeerMessage(Peer::Vitals(vitals))) = self { Some(vitals) } else { None }
     }
@@ -131,38 +135,45 @@ pub(super) enum Peer {
     Forward(Proposal),
     /// To the leader: the clients of these sessions are alive.
     Heartbeat { round: RoundId, sessions: Batch<SessionId> },
-    /// From the leader: it counted the heartbeat, except for the `ended` sessions, and still had a quorum afterwards. Every write that
-    /// was acknowledged before lies below `index`.
+    /// From the leader: it has extended the heartbeat's sessions, except the `ended` ones, and a quorum has
+    /// since confirmed its leadership. Every write that was acknowledged before the heartbeat is in a slot
+    /// below `index`.
     Confirmed { round: RoundId, index: Slot, ended: Vec<SessionId> },
-    /// To itself: the start counter is durable.
+    /// From a node to itself: the start counter is durable.
     Started,
-    /// To itself: the disk has taken the last chunks of the snapshot up to this slot.
+    /// From a node to itself: write the next chunks of the snapshot that ends at this slot. All earlier
+    /// chunks are on disk.
     Capture(Slot),
-    /// Between Paxos replicas, from this configuration.
+    /// A message between Paxos replicas, with the sender's configuration number.
     Paxos(u64, Box<LogMessage>),
-    /// To a node in any configuration.
+    /// A progress poll or its reply. The two nodes may be in different configurations.
     Report(Box<Report>),
-    /// To a node in any configuration that reads format 1.
+    /// An audit statement about the sender's disk and history. The receiver may be in any configuration, but
+    /// must support format 1.
     Statement(Box<Statement>),
-    /// To the leader, in format 1: the agent of the host with this name, in lower case, is alive.
+    /// To the leader: the agent of the host with this lower-case name is alive. Needs format 1.
     HostHeartbeat(crate::catalog::Name),
-    /// To the program around a node that reads format 2.
+    /// The sender's vitals, which the receiving program reads and the node ignores. The receiver must support
+    /// format 2.
     Vitals(Box<Vitals>),
-    /// To the leader, in format 2: a heartbeat that also asks how long the `silent` sessions have left.
+    /// To the leader: a heartbeat that also asks how much time the idle (`silent`) sessions have left. Needs
+    /// format 2.
     QueryHeartbeat { round: RoundId, sessions: Batch<SessionId>, silent: Box<[SessionId]> },
-    /// From the leader: the confirmation of such a heartbeat, with the answers as of its arrival.
+    /// From the leader: the confirmation of a `QueryHeartbeat`. `remaining` is the time that each idle
+    /// session had left when the heartbeat arrived.
     QueryConfirmed { round: RoundId, index: Slot, ended: Vec<SessionId>, remaining: Remaining },
-    /// To a node that reads format 2: asks for a reply once the messages before it are handled.
+    /// Asks the receiver to reply once it has handled all earlier messages. The receiver must support
+    /// format 2.
     Marker(Marker),
-    /// That reply.
+    /// The reply to a `Marker`.
     MarkerReply(Marker),
-    /// To itself: the writes before a tick are durable.
+    /// From a node to itself, to measure its disk latency: all writes issued before this message are durable.
     Synced,
     /// To any peer: the space on the sender's disk.
     Space(Box<SpaceReport>),
 }
 
-/// Sessions, each with the milliseconds for which the leader does not expire it.
+/// Sessions, each with the minimum number of milliseconds until the leader expires it.
 pub(super) type Remaining = Box<[(SessionId, u32)]>;
 
 /// A position in the stream of entries, or of snapshot chunks, to one peer.
@@ -192,46 +203,53 @@ pub(super) struct RoundId {
     pub(super) number: u64,
 }
 
-/// A request of the program around a node. None has a reply.
+/// A request from the program that hosts a node. These requests have no replies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Request {
-    /// Sets the time of day, in milliseconds since 1970. The leader stamps it on entries; sessions do not depend on it.
+    /// Sets the wall-clock time, in milliseconds since 1970. The leader uses it to timestamp entries. Session
+    /// timeouts do not depend on it.
     Clock(u64),
     /// Hands leadership to this voter, if this node leads.
     Transfer(NodeId),
-    /// Hands leadership over, and never campaigns again. [`paxos::Notice::Stopped`] says when that is done.
+    /// Hands leadership over, and stops the node from campaigning again. [`paxos::Notice::Stopped`] reports
+    /// that the hand-over is finished.
     Stop,
-    /// Says whether the release of a peer that has connected can read the catalog's log entries.
+    /// Reports whether a connected peer runs a release that can read the catalog's log entries.
     CatalogSupport(NodeId, bool),
-    /// Says whether a peer is connected with a release that has no membership changes.
+    /// Reports whether a connected peer runs an old release that does not support membership changes.
     Outdated(NodeId, bool),
-    /// Says that a peer has connected, with the [`FORMAT`](super::FORMAT) of its release, or with `None` that it has disconnected. A peer
-    /// without [`Config::audit_nonce`](super::Config::audit_nonce) counts as format 0.
+    /// Reports that a peer has connected, with the [`FORMAT`](super::FORMAT) of its release. `None` reports
+    /// that the peer has disconnected. A peer without [`Config::audit_nonce`](super::Config::audit_nonce)
+    /// counts as format 0.
     PeerFormat(NodeId, Option<u32>),
     /// Replaces [`Config::disk_space`](super::Config::disk_space) by a new measurement.
     DiskSpace(DiskSpace),
 }
 
-/// An announcement of a node to its program.
+/// An event that a node reports to the program that hosts it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Notice {
-    /// A notice of the Paxos replica. Chosen entries are already executed.
+    /// A notice of the Paxos replica. If it reports chosen entries, the node has already executed them.
     Log(paxos::Notice<Entry>),
     /// [`Node::is_ready`](super::Node::is_ready) has changed to this value.
     Ready(bool),
-    /// An executed entry has expired this session. Every node announces it, and does so again when it replays its log.
+    /// An executed entry has expired this session. Every node publishes this notice, and publishes it again
+    /// when it replays its log.
     Expired(SessionId),
-    /// A snapshot, from the disk or from a peer, is not a valid state. The node does nothing more.
+    /// A snapshot, from the disk or from a peer, is not a valid state. The node ignores all further input.
     UnreadableSnapshot,
     /// A health check is due.
     Probe(Probe),
-    /// The node has entered this configuration. It need not be a member.
+    /// The node has entered this configuration. A removed node also publishes this, so the node may not be
+    /// among the members.
     Reconfigured(Arc<Membership>),
-    /// This node votes in configuration 0, but the cluster knows it by another disk. The node does nothing more.
+    /// This node's disk votes in the initial configuration, but a peer's later configuration names a
+    /// different disk for this node. The node ignores all further input.
     Superseded,
-    /// The node neither votes nor serves with this disk any more. The program must fail the requests for the catalog that still wait.
+    /// The node is quarantined: it no longer votes or serves clients with this disk. The program must fail
+    /// the catalog requests that are still waiting.
     Quarantined(Fault),
 }
 

@@ -1,6 +1,8 @@
-//! One server of a cluster, as one [`Machine`]: Paxos, the session front end, session expiry, the reaper and the catalog's agent, on one log.
+//! One server of a cluster, as a single [`Machine`]. It combines Paxos, the session front end, session
+//! expiry, the removal of containers and TTL nodes, and the catalog's agent, which all share one log.
 //!
-//! The program around a [`Node`] owns sockets, files and clocks, authenticates clients, and validates their requests.
+//! The program that hosts a [`Node`] owns the sockets, files and clocks. It also authenticates clients and
+//! validates their requests.
 //!
 //! ```text
 //!  client ── Call ──► front end ──► proposer ── Forward ──► leader ──► Paxos
@@ -11,19 +13,24 @@
 //!
 //! # Guarantees
 //!
-//! * The requests of a connection take effect, and are answered, in the order in which they were sent. Writes are pipelined, and each
-//!   takes effect at most once, whatever messages are lost and whoever leads.
+//! * The requests of a connection take effect, and are answered, in the order in which they were sent. Writes
+//!   are pipelined, and each takes effect at most once, despite lost messages and leader changes.
 //! * A client gets a watch event before any reply that shows the change.
-//! * Reads are served from the local state. They never go back within a session, because a reconnection goes through the log. A read
-//!   after [`ClientRequest::Sync`] is linearizable; a sync writes nothing. A node that lags behind the leader for three quarters of a
-//!   session's timeout, or for the sync limit, closes its connection.
-//! * A node closes a connection before its session can expire on another node, provided that three ticks here never take longer than
-//!   four on the leader. A paused process breaks that assumption; then only fencing tokens protect a lock. If the session is resumed
-//!   with a shorter timeout, the guarantee covers only the new connection.
-//! * All of this holds across changes of the membership. A read-only connection has only the order of its reads.
-//! * A reply is the result of its own command, even if the disk has lost what it had synced.
-//! * Execution depends on the log alone: each leader writes its [`Limits`] into its first entry.
-//! * Everything on disk before a [`Write::Checkpoint`] may be deleted once that record is durable, except its snapshot.
+//! * Reads are served from the local state. They are monotonic within a session, because a reconnection goes
+//!   through the log. A read after [`ClientRequest::Sync`] is linearizable, and the sync writes no log entry.
+//!   If a node lags behind the leader for three quarters of a session's timeout, or for
+//!   [`Timing::sync_limit_ms`], it closes that session's connection.
+//! * A node closes a connection before its session can expire on another node, provided that three of this
+//!   node's ticks never take longer than four of the leader's. A paused process breaks that assumption; then
+//!   only fencing tokens protect a lock. If the session is resumed with a shorter timeout, the guarantee
+//!   covers only the new connection.
+//! * These guarantees hold across membership changes. A read-only connection is guaranteed only monotonic
+//!   reads.
+//! * A client never gets the result of another command as its reply, even if the disk has lost synced writes.
+//! * The result of executing an entry depends only on the log, not on local settings: each leader writes its
+//!   [`Limits`] into its first entry.
+//! * Once a [`Write::Checkpoint`] is durable, all earlier records may be deleted, except the chunks of that
+//!   checkpoint's snapshot.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -33,7 +40,7 @@
 //! | `policy.rs`, `settings.rs`, `quota.rs`, `fit.rs` | the settings that go through the log; the quota on stored bytes |
 //! | `disk_space.rs`, `room.rs` | how much data the disks can hold, and what a node does before they fill |
 //! | `seed.rs`, `survivor.rs` | the first state of a restored, recovered or imported cluster |
-//! | `callers.rs` | tells a member from its clones |
+//! | `callers.rs` | distinguishes a member from processes that run on a copy of its disk |
 //! | `log.rs`, `compaction.rs` | drives the Paxos replica, executes what it chooses, and takes snapshots |
 //! | `proposer.rs` | gets this node's commands into the log in order |
 //! | `frontend.rs`, `serve.rs`, `watch.rs` | connections, their request queues, and their watches |
@@ -41,8 +48,8 @@
 //! | `leader.rs` | the leader's duties: session expiry, containers and TTL nodes |
 //! | `timing.rs`, `pacing.rs`, `transit.rs` | slow disks and links: timeouts adapt, commands share syncs, and data is sent once |
 //! | `membership.rs`, `change.rs`, `report.rs`, `cluster/` | the members, and how a stop entry changes them |
-//! | `history.rs`, `statement.rs`, `fault.rs`, `audit/` | the hash of the executed entries, and how a disk that has forgotten is found out |
-//! | `lock_client/` | the other end of a connection: the lock client in the node's messages, and its lease |
+//! | `history.rs`, `statement.rs`, `fault.rs`, `audit/` | the hash of the executed entries, and the detection of disks that have lost synced writes |
+//! | `lock_client/` | the lock client, adapted to the node's messages, and its lease |
 //! | `timed/` | the durations of timers and requests, for the server and its simulation |
 //! | `monitor.rs` | views of the connections, for scheduling and for operators |
 //! | `read_only.rs` | reads without a quorum |
@@ -194,11 +201,12 @@ pub struct Node {
     config: Config,
     replica: Log,
     state: State,
-    /// Whether restoring a snapshot has failed, or the disk is superseded. The node then ignores every input.
+    /// Whether the node has stopped, because a snapshot was unreadable or the cluster has replaced this
+    /// node's disk. The node then ignores every input.
     has_failed: bool,
-    /// The ticks since the start.
+    /// The number of ticks since the node started.
     now: u64,
-    /// The time of day, in milliseconds since 1970.
+    /// The wall-clock time, in milliseconds since 1970.
     clock_ms: u64,
     proposer: Proposer,
     frontend: Frontend,
@@ -207,7 +215,7 @@ pub struct Node {
     latencies: Latencies,
     #[serde(default)]
     transit: Transit,
-    /// The leader's state, while the replica leads.
+    /// The leader's state; `None` unless the replica is the leader.
     term: Option<Term>,
     capture: Option<Capture>,
     /// `None` until [`CatalogRequest::Start`].
@@ -221,15 +229,16 @@ pub struct Node {
     /// The reason why the node is quarantined.
     #[serde(default)]
     fault: Option<Fault>,
-    /// The weight of the entries executed since the last snapshot.
+    /// The weight (approximate bytes) of the entries executed since the last on-disk snapshot began.
     unsnapshotted: u64,
-    /// The part of `unsnapshotted` that a snapshot in memory covers.
+    /// The part of `unsnapshotted` that is already covered by an in-memory snapshot.
     #[serde(default)]
     compacted_weight: u64,
-    /// The effects of the replica that are not yet handled. Empty between inputs.
+    /// The Paxos replica's effects that the node has not handled yet. Empty between inputs.
     #[serde(skip)]
     from_log: Effects<Log>,
-    /// Effects that are emitted at the end of an input, so that their barriers hold back no reply. Empty between inputs.
+    /// Effects that are emitted last, at the end of an input, so that their disk barriers do not delay
+    /// replies to clients. Empty between inputs.
     #[serde(skip)]
     deferred: Effects<Node>,
 }
@@ -244,7 +253,8 @@ impl Machine for Node {
     type Notice = Notice;
     type TimerKind = Timer;
 
-    /// Rebuilds a node from its disk. The state begins at the snapshot; `Input::Start` replays the chosen entries after it.
+    /// Rebuilds a node from its disk. The state is restored from the snapshot, and `Input::Start` later
+    /// replays the chosen entries that follow the snapshot.
     fn recover(config: &Config, id: NodeId, durable: &Durable) -> Node {
         let log = durable.recovered_log();
         let state = match &log.snapshot {
@@ -282,7 +292,8 @@ impl Machine for Node {
         }
     }
 
-    /// Dispatches the input, executes what the replica has chosen, and then sends whatever has become due.
+    /// Dispatches the input, executes the entries that the replica has chosen, and then sends the proposals
+    /// and heartbeats that have become due.
     fn handle(&mut self, input: Input<Node>, effects: &mut Effects<Node>) {
         if let Some(fault) = self.fault
             && !self.has_failed
@@ -294,7 +305,7 @@ impl Machine for Node {
 
         let is_tick = matches!(input, Input::Timer(Timer::Tick));
         match input {
-            // A node whose snapshot is unreadable reports that at the start, and ignores all other input.
+            // If the snapshot on disk is unreadable, report that on `Start` and ignore all other input.
             Input::Start if self.has_failed => effects.publish(Notice::UnreadableSnapshot),
             _ if self.has_failed => return,
             Input::Start => self.start(effects),
@@ -306,7 +317,8 @@ impl Machine for Node {
 
         self.drain_log(effects);
         if self.has_failed {
-            // A checkpoint of the unreadable snapshot would replace a sound disk.
+            // Discard the deferred writes. They may include the checkpoint of an unreadable snapshot from a
+            // peer, which would overwrite the valid state on disk.
             self.deferred = Effects::default();
             return;
         }
@@ -373,8 +385,8 @@ impl Node {
         self.state.zxid()
     }
 
-    /// Whether a leader with a quorum has recently confirmed this node's heartbeat, and this node has caught up with that
-    /// leader. Only then does it open sessions.
+    /// Whether a leader with a quorum has recently confirmed this node's heartbeat, and this node has caught
+    /// up with that leader. A node opens sessions only while it is ready.
     pub fn is_ready(&self) -> bool {
         self.heartbeats.is_ready()
     }
@@ -394,7 +406,7 @@ impl Node {
         self.proposer.len()
     }
 
-    /// Emits the deferred effects, with the audit's statements last.
+    /// Queues the audit statements that are due, and then emits all deferred effects.
     fn finish_input(&mut self, effects: &mut Effects<Node>) {
         self.advance_audit();
         for effect in self.deferred.drain() {
@@ -402,7 +414,8 @@ impl Node {
         }
     }
 
-    /// Starts the node. The start counter must be durable before a command or a heartbeat carries it, or a restart could reuse it.
+    /// Starts the node, and persists its start counter. No command or heartbeat may carry the counter before
+    /// it is durable, because a restart could otherwise reuse the same value.
     fn start(&mut self, effects: &mut Effects<Node>) {
         self.note_peak();
         self.start_audit();
@@ -416,7 +429,7 @@ impl Node {
         self.deferred.send(self.id(), Peer::Started.into());
     }
 
-    /// Handles a request of the program around the node.
+    /// Handles a request from the program that hosts the node.
     fn handle_request(&mut self, request: Request, effects: &mut Effects<Node>) {
         match request {
             Request::Clock(ms) => self.clock_ms = ms,
@@ -443,7 +456,8 @@ impl Node {
                 self.review_room();
             }
             Request::Stop => {
-                // After a restart without a quorum, the node can serve only what its disk records as chosen.
+                // Persist the commit position before stopping. A node that restarts without a quorum can
+                // serve only the entries that its disk records as chosen.
                 self.replica.record_chosen(&mut self.from_log);
                 self.request_from_replica(paxos::Request::Stop);
             }
@@ -470,13 +484,15 @@ impl Node {
         if self.is_audited() {
             self.tick_audit();
             self.replace_emptied_voter(effects);
-            // On a slow disk, the next vote would wait for the sync of this record.
+            // Persist the commit position at each tick, except on a slow disk, where syncing this record
+            // would delay the next vote.
             if !self.latencies.has_slow_disk() {
                 self.replica.record_chosen(&mut self.from_log);
             }
         }
 
-        // A new disk asks for admission when its election timer fires, which the heartbeats of a leader would put off for ever.
+        // A replica with a new disk asks to be admitted as a voter when its election timer fires. Fire the
+        // timer here, because a leader's heartbeats would keep resetting it.
         if !self.replica.is_admitted() {
             self.replica.handle(Input::Timer(paxos::TimerKind::Election), &mut self.from_log);
         }
@@ -496,7 +512,7 @@ impl Node {
                 self.client_disconnected(connection);
                 self.with_agent(effects, |agent, _| agent.cancel(connection));
             }
-            // Only clients receive these.
+            // Only clients receive these messages, so a node ignores them.
             Message::Connected(..)
             | Message::Reply { .. }
             | Message::Event(..)
@@ -521,7 +537,8 @@ impl Node {
             Peer::Started if is_from_self => self.heartbeats.start(),
             Peer::Capture(upto) if is_from_self => self.continue_capture(upto, effects),
 
-            // The remaining messages count only from members. Any other sender may have missed its own removal.
+            // The remaining messages are accepted only from members. A non-member may not know that it was
+            // removed, so poll it, which tells it the current configuration number.
             _ if !self.is_member(from) => {
                 if self.cluster.configuration() > 0 {
                     self.poll_once(from, effects);
@@ -545,7 +562,8 @@ impl Node {
             Peer::HostHeartbeat(node) => {
                 self.with_agent(effects, |agent, host| agent.note_host_heartbeat(node, host));
             }
-            // These failed the guards above: they come from the wrong sender.
+            // These messages did not match the guards above, so they come from the wrong sender and are
+            // ignored.
             Peer::Forward(_) | Peer::Started | Peer::Capture(_) | Peer::Synced => {}
         }
     }

@@ -1,19 +1,22 @@
-//! Read-only views of a node's clients, with which its program schedules reads and answers operators.
+//! Read-only views of a node's client connections. The program uses them to schedule reads and to answer
+//! operators' queries.
 
 use super::Node;
 use super::client::{ClientRequest, Read};
 use crate::lock::SessionId;
 use quorate_machine::Connection;
 
-/// The weight of a list's item, without its text.
+/// The assumed size of one list item in bytes, excluding its string.
 const ITEM_BYTES: u64 = 32;
-/// The assumed weight of an entry of an access list.
+/// The assumed size of one access list entry, in bytes.
 const GRANT_BYTES: u64 = 128;
-/// A longer list is estimated from its first item.
+/// The maximum length of a list whose items are all measured. The size of a longer list is extrapolated from
+/// its first item.
 const MEASURED_ITEMS: u32 = 512;
 
 impl Node {
-    /// Estimates the bytes that a read would copy or visit in the present state. It is 0 for other requests.
+    /// Estimates the bytes that a read would copy or visit in the current state. Returns 0 for any request
+    /// that is not a read.
     pub fn read_weight(&self, connection: Connection, request: &ClientRequest) -> u64 {
         match request {
             ClientRequest::Read { read, path, .. } => self.weight_of(connection, *read, path).unwrap_or(0),
@@ -42,7 +45,8 @@ impl Node {
                 let lengths = tree.children(path).map(|(child, _)| child.name().len());
                 list_weight(tree.node(path)?.children, lengths)
             }
-            // The size of a subtree is not known without a walk.
+            // Use the size of the whole tree as an upper bound, because the subtree's size is unknown without
+            // walking it.
             Read::Descendants => tree.node_count() as u64 * ITEM_BYTES,
             Read::Ephemerals => {
                 let session = self.frontend.clients.get(&connection)?.reader()?.session;
@@ -70,7 +74,8 @@ impl Node {
         watched
     }
 
-    /// The milliseconds after which a silent session expires. Only the leader knows them.
+    /// The milliseconds until the session expires if its client stays idle. Returns `None` on a follower,
+    /// because only the leader tracks expiry.
     pub fn expires_in_ms(&self, session: SessionId) -> Option<u64> {
         let deadline = self.term.as_ref()?.sessions.get(&session)?;
         Some(deadline.saturating_sub(self.now) * u64::from(self.config.tick_ms))
@@ -87,7 +92,7 @@ impl Node {
     }
 }
 
-/// The weight of `count` texts with these lengths.
+/// The estimated size in bytes of a list of `count` strings with the given lengths.
 fn list_weight(count: u32, lengths: impl Iterator<Item = usize>) -> u64 {
     let mut weights = lengths.map(|length| ITEM_BYTES + length as u64);
     if count <= MEASURED_ITEMS { weights.sum() } else { u64::from(count) * weights.next().unwrap_or(0) }

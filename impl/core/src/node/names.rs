@@ -1,9 +1,9 @@
-//! The names of a listing, in one buffer.
+//! A list of child names, packed into one buffer.
 
 use serde::{Deserialize, Serialize};
 use std::{fmt, iter};
 
-/// A list of names that needs no allocation for each of them.
+/// A list of names that are packed into one buffer, instead of being allocated one by one.
 ///
 /// ```
 /// use quorate_core::node::Names;
@@ -17,7 +17,8 @@ use std::{fmt, iter};
 pub struct Names(Box<[u8]>);
 
 impl Names {
-    /// The list as ZooKeeper encodes it: the count, and then each name behind its length. Numbers are big-endian `u32`s.
+    /// The list in ZooKeeper's wire encoding: the count, and then each name prefixed by its length. Numbers
+    /// are big-endian `u32`s.
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
     }
@@ -36,7 +37,7 @@ impl Names {
 
 impl<'a> FromIterator<&'a str> for Names {
     fn from_iter<I: IntoIterator<Item = &'a str>>(names: I) -> Names {
-        // With all names at hand, the buffer gets its exact size.
+        // Collect the names first, so that the buffer can be allocated with its exact size.
         let names = Vec::from_iter(names);
         let name_bytes: usize = names.iter().map(|name| size_of::<u32>() + name.len()).sum();
 

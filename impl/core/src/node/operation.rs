@@ -5,23 +5,24 @@ use crate::lock::{self, Create, Data, Lifetime, Path};
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 
-/// The node that shows the membership.
+/// The path of the znode that lists the cluster's members.
 pub(super) const CONFIG: &str = RESERVED[1];
 
-/// The nodes that ZooKeeper keeps for itself. They exist from the start, and cannot be deleted.
+/// The paths of ZooKeeper's reserved nodes. They exist from the start, and cannot be deleted.
 pub(super) const RESERVED: [&str; 3] = ["/zookeeper", "/zookeeper/config", "/zookeeper/quota"];
 
-/// One write. Arguments are validated here; an invalid operation fails when its turn comes. `None` as data is ZooKeeper's null, and
-/// `None` as a version matches every version.
+/// One write operation. Invalid arguments do not make a constructor fail: they produce an operation that
+/// fails when it is executed. `None` as data is ZooKeeper's null, and `None` as a version matches every
+/// version.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Operation {
     pub(super) inner: lock::Operation,
-    /// Whether the data of `inner` stands for null.
+    /// Whether the client sent null data. `inner` then holds empty data.
     pub(super) is_null: bool,
 }
 
 impl Operation {
-    /// Creates a node. The name of a `sequential` one ends in a counter of its parent.
+    /// Creates a node. If `sequential` is set, the parent's counter is appended to the node's name.
     pub fn create(
         path: String,
         data: Option<Data>,
@@ -70,7 +71,8 @@ impl Operation {
         Operation { inner: lock::Operation::Check { path: String::new(), expected: None }, is_null: false }
     }
 
-    /// Makes its access list invalid if that has a scheme which a log in this format cannot store.
+    /// Makes the operation fail if its access list has an entry that the log format `format` cannot store.
+    /// The list is replaced by the empty list, which the tree rejects.
     pub(super) fn in_format(mut self, format: u32) -> Operation {
         if let lock::Operation::Create(Create { acl, .. }) | lock::Operation::SetAcl { acl, .. } =
             &mut self.inner
@@ -81,7 +83,7 @@ impl Operation {
         self
     }
 
-    /// The operation on the tree.
+    /// The underlying tree operation.
     pub(super) fn on_tree(&self) -> &lock::Operation {
         &self.inner
     }
@@ -96,9 +98,11 @@ impl Operation {
     }
 }
 
-/// The path under which the tree looks for the parent of a node that is created or deleted; `None` if it is refused before that.
+/// Prepares the path of a create or delete for the tree. Returns `None` if ZooKeeper would reject the path
+/// before looking up its parent.
 ///
-/// ZooKeeper validates the rest of a path only once it has found the parent, so a relative path such as `a/b` has a missing parent.
+/// ZooKeeper validates the rest of a path only after it has found the parent. So a relative path such as
+/// `a/b` must fail because its parent is missing, not because it is malformed.
 fn child_path(path: String) -> Option<String> {
     if path.contains('\0') {
         return None;
@@ -106,7 +110,7 @@ fn child_path(path: String) -> Option<String> {
 
     match path.find('/') {
         Some(0) => Some(path),
-        // No node has a path that begins with two slashes.
+        // Prefix a relative path with `//`, so that the lookup of its parent fails: no node has such a path.
         Some(_) => Some(format!("//{path}")),
         None => None,
     }

@@ -1,8 +1,9 @@
-//! A leader times its commits, and groups commands while they are slow.
+//! Group commit: the leader measures its commit latency, and batches commands while commits are slow.
 //!
-//! A client sends its next write just after a commit. If the next sync has already begun by then, each write waits for two. So a slow
-//! leader holds commands back until the answered clients have sent their next ones, and proposes them together.
-//! The proposers' windows bound their number.
+//! A client sends its next write just after its previous write commits. If the next disk sync has already
+//! begun by then, the write waits for two syncs. So while commits are slow, the leader holds commands back
+//! until the clients that it has just answered have sent their next writes, and proposes them all together.
+//! The proposers' flow-control windows bound the number of held commands.
 
 use super::Node;
 use super::entry::{Entry, EntryKind, Proposal};
@@ -14,24 +15,27 @@ use std::collections::VecDeque;
 /// A held command waits for at most this many commits, even if the log never becomes idle.
 const MAX_MISSED_COMMITS: u32 = 2;
 
-/// After a slow commit, the leader waits for further commands for at most this fraction of its duration.
+/// After a slow commit, the leader waits for further commands for at most `commit latency / LINGER_DIVISOR`.
 const LINGER_DIVISOR: u64 = 4;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Pacing {
-    /// The first slot in flight at the last tick, and the ticks for which it had been the first.
+    /// The oldest uncommitted slot at the last tick, and the number of ticks for which it had been the
+    /// oldest.
     oldest: Option<(Slot, u64)>,
-    /// Whether the last commit was slow, and the log has not come to rest since.
+    /// Whether the last commit was slow, and the log has not been idle since.
     pub(super) is_slow: bool,
     held: VecDeque<Proposal>,
     missed_commits: u32,
-    /// The commands that were in flight or held during a slow commit, and the ticks left to wait for as many again.
+    /// The number of commands that were in flight or held during the last slow commit. The leader waits up to
+    /// `linger_ticks` more ticks to collect that many for the next group.
     expected: usize,
     linger_ticks: u64,
 }
 
 impl Node {
-    /// Proposes a command, or holds it for the next group. Returns false if there is no room for it.
+    /// Proposes a command, or holds it for the next group while commits are slow. Returns false if the
+    /// replica's queue is full.
     pub(super) fn submit_paced(&mut self, proposal: Proposal) -> bool {
         if let Some(term) = &mut self.term
             && (term.pacing.is_slow || !term.pacing.held.is_empty())
@@ -43,7 +47,8 @@ impl Node {
         self.submit(EntryKind::Client { proposal, at_ms: self.clock_ms })
     }
 
-    /// Times the commit in flight, or else begins the next one.
+    /// Runs at each tick. Measures how long the oldest slot in flight has waited and, once that slot is
+    /// committed, starts the next group of commands.
     pub(super) fn tick_pacing(&mut self) {
         let in_flight = self.slots_in_flight();
         let chosen = self.replica.chosen();
@@ -57,7 +62,8 @@ impl Node {
                     pacing.expected = in_flight + pacing.held.len();
                 }
 
-                // Probes are answered without a sync, so only this shows that no quorum has working disks.
+                // Resign if nothing has committed for the whole sync limit. The ordinary quorum check cannot
+                // detect a quorum with hung disks, because followers answer its probes without a disk sync.
                 if ticks + 1 >= self.config.sync_limit_ticks() && self.config.log.quorum_check {
                     self.replica.resign(&mut self.from_log);
                 }
@@ -78,7 +84,8 @@ impl Node {
         }
     }
 
-    /// Proposes the held commands, unless they can still wait for a slow commit in flight. Then starts timing.
+    /// Proposes the held commands, unless a slow commit is still in flight and they have not yet waited for
+    /// `MAX_MISSED_COMMITS` commits. Then starts timing the oldest slot in flight.
     fn begin_group(&mut self) {
         let Some(term) = &mut self.term else { return };
         let Pacing { is_slow, mut held, mut missed_commits, .. } = std::mem::take(&mut term.pacing);
@@ -102,7 +109,8 @@ impl Node {
         self.replica.proposed().map_or(0, |(_, next)| next.since(self.replica.chosen()) as usize)
     }
 
-    /// Takes the commands for which the replica has room, and proposes them in as few messages as possible.
+    /// Proposes as many of the `held` commands as the replica's queue can take, in as few messages as
+    /// possible. The rest stay in `held`.
     fn propose_together(&mut self, held: &mut VecDeque<Proposal>) {
         while let Some(proposal) = held.front().cloned() {
             let entry = Entry(EntryKind::Client { proposal, at_ms: self.clock_ms });

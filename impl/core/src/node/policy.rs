@@ -1,4 +1,5 @@
-//! Settings that affect how entries execute, and so must change at the same slot on every node. They need format 2.
+//! Cluster-wide settings that affect how entries execute. They go through the log, so that they change at the
+//! same slot on every node. They need format 2.
 //!
 //! [`Setting`] is a stored format, and its encoding is positional: append new variants.
 
@@ -10,15 +11,17 @@ use std::mem::discriminant;
 pub(super) enum Setting {
     Quota(Quota),
     SkipAcl(bool),
-    /// Releases with format 2 have founded the cluster. A backup carries this to the cluster that continues it.
+    /// The cluster was created by releases that support format 2. A cluster that is restored from a backup
+    /// inherits this property.
     NewCluster,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Quota {
-    /// 0 stands for no limit.
+    /// The limit on stored bytes; 0 for no limit.
     pub(super) bytes: u64,
-    /// Whether no operator has chosen it. Each leader then raises it to its own default.
+    /// Whether this is a default quota, rather than one that an operator chose. Each new leader raises a
+    /// default quota to its own default, if that is higher.
     pub(super) is_default: bool,
 }
 

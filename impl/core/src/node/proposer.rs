@@ -1,11 +1,12 @@
-//! Gets this node's commands into the log: in order, each once, whoever leads.
+//! Gets this node's commands executed in order and exactly once, across leader changes.
 //!
-//! Commands are numbered, and the state executes one only directly after its predecessor. So the proposer may forward everything that is
-//! not yet executed again at any time. It does so for each new leader, and when nothing has been executed for a while. The node learns each
-//! result by executing the entry itself, so no reply is stored or sent.
+//! Commands have sequence numbers, and the state executes a command only if it is the proposer's next one. So
+//! the proposer can safely resend all unexecuted commands at any time. It does so for each new leader, and
+//! when none has been executed for a while. The node learns each result by executing the entry itself, so no
+//! reply is stored or sent.
 //!
 //! `pending` has the commands not yet executed, and `first` is the sequence number of the oldest. The first
-//! `forwarded` of them were sent to the leader; `rewind` makes them count as unsent. `stalled` counts the ticks
+//! `forwarded` of them were sent to the leader; `rewind` marks them as unsent. `stalled` counts the ticks
 //! without progress.
 
 use super::entry::{Command, Entry, EntryKind, Proposal, ProposerId};
@@ -26,10 +27,12 @@ pub(super) struct Proposer {
     first: u64,
     /// The commands that are not yet executed, each with the connection that waits for it.
     pending: VecDeque<(Connection, Arc<Command>)>,
-    /// How many of them were forwarded since the last retry, and their weight.
+    /// The number of pending commands that were sent to the leader since the last retry. `forwarded_bytes` is
+    /// their total weight.
     forwarded: usize,
     forwarded_bytes: u64,
-    /// The ticks since the last progress or retry, and the retries since the last progress.
+    /// The number of ticks since a command was last executed or resent. `retries` counts the resends since a
+    /// command was last executed.
     stalled: u32,
     retries: u32,
     /// The weight of the pending commands.
@@ -67,7 +70,8 @@ impl Proposer {
         })
     }
 
-    /// Takes the oldest command of an agent that has no log, and proposes only transactions.
+    /// Removes and returns the oldest pending transaction. This is for the agent of an application host,
+    /// which has no log and executes its transactions itself.
     pub(super) fn take_transaction(&mut self) -> Option<(Connection, Transaction)> {
         let (connection, command) = self.pending.pop_front()?;
         self.pending_bytes -= command.weight();
@@ -85,7 +89,7 @@ impl Proposer {
         self.pending.push_back((connection, Arc::new(command)));
     }
 
-    /// Forwards the commands that fit into the window.
+    /// Sends unsent commands to the leader, as many as the flow-control window allows.
     pub(super) fn forward(&mut self, leader: Option<NodeId>, config: &Config, effects: &mut Effects<Node>) {
         let Some(leader) = leader else { return };
 
@@ -105,8 +109,9 @@ impl Proposer {
         }
     }
 
-    /// Whether this run explains that the state expects the sequence number `next` from it after executing `value`. Otherwise the disk has
-    /// forgotten a start, and the log has the commands of another run under this run's id or a later one.
+    /// Whether this incarnation's own commands explain `next`, the sequence number that the state expects
+    /// from this proposer after executing `value`. If they do not, the disk has lost its start counter: the
+    /// log has commands from an earlier incarnation that used the same start number or a higher one.
     pub(super) fn accounts_for(&self, value: &Value<Entry>, next: Option<u64>) -> bool {
         if next == Some(self.first) {
             return true;
@@ -117,12 +122,14 @@ impl Proposer {
         is_oldest && next == Some(self.first + 1)
     }
 
-    /// Like [`Proposer::accounts_for`], for a snapshot or a peer's log, of which only the number of commands is known.
+    /// Whether this incarnation has proposed at least `next` commands. This is the weaker form of
+    /// [`Proposer::accounts_for`] for a snapshot or a peer's log, where only the number of commands is known.
     pub(super) fn has_proposed(&self, next: Option<u64>) -> bool {
         next.is_some_and(|next| next <= self.first + self.pending.len() as u64)
     }
 
-    /// Takes the oldest command if its sequence number is below `next`, which means that it was executed. Returns its connection.
+    /// Removes the oldest pending command if it was executed, that is, if its sequence number is below
+    /// `next`. Returns the connection that sent the command.
     pub(super) fn settle(&mut self, next: u64) -> Option<Connection> {
         if self.first >= next {
             return None;
@@ -130,7 +137,7 @@ impl Proposer {
 
         let (connection, command) = self.pending.pop_front()?;
         self.first += 1;
-        // After a `rewind`, the command may not count as forwarded.
+        // `forwarded` can be 0 here, because `rewind` resets it while commands are still in flight.
         if self.forwarded > 0 {
             self.forwarded -= 1;
             self.forwarded_bytes -= command.weight();
@@ -149,7 +156,8 @@ impl Proposer {
         self.stalled = 0;
     }
 
-    /// Retries if nothing was executed for long. Copies would keep a slow log slow, so the interval grows.
+    /// Schedules a resend of the pending commands if none has been executed for `retry_ticks`. The interval
+    /// backs off exponentially, because duplicates would add load to a log that is already slow.
     pub(super) fn tick(&mut self, retry_ticks: u32) {
         if self.pending.is_empty() {
             return;

@@ -1,6 +1,8 @@
-//! The quota on stored bytes. A command that does not fit is refused if any of its operations adds data.
+//! The quota on stored bytes. A command that would exceed the quota is refused if any of its operations adds
+//! data.
 //!
-//! These rules decide how entries execute. So they are part of the stored format, and so are the weights of the state and of commands.
+//! These rules decide how entries execute, so they are part of the stored format and must not change. The
+//! same holds for the functions that compute the weights of the state and of commands.
 
 use super::client::Body;
 use super::entry::Command;
@@ -10,12 +12,15 @@ use crate::lock::{self, Create, acl_weight};
 use quorate_machine::Weigh;
 use std::sync::Arc;
 
-/// A check's output of up to this length can always be stored, so that health stays current.
+/// A check's output is exempt from the quota up to this length, so that a full cluster still records health
+/// results.
 pub(super) const FREE_OUTPUT_BYTES: usize = 8192;
 
-/// A session, or the value that a lock is released with, can always be stored up to this weight.
+/// Creating a catalog session or releasing a lock is exempt from the quota, if the operation weighs at most
+/// this many bytes.
 const FREE_RECORD_BYTES: u64 = 2048;
-/// A known host reports its health by sending its whole inventory, which can always grow to this weight.
+/// A registered host's inventory may grow to this many bytes even at the quota, because a host reports its
+/// health by sending its whole inventory.
 const FREE_INVENTORY_BYTES: u64 = 64 << 10;
 
 impl State {
@@ -29,7 +34,7 @@ impl State {
         self.policy.quota().map(|quota| quota.bytes).filter(|bytes| *bytes > 0)
     }
 
-    /// The reply to a command that the quota refuses.
+    /// The error reply for a command that the quota refuses; `None` if the command may execute.
     pub(super) fn quota_refusal(&self, command: &Command) -> Option<Applied> {
         let quota = self.quota()?;
         if self.stored_bytes() + command.weight() <= quota {
@@ -38,12 +43,14 @@ impl State {
         self.refuse_growth(command, quota)
     }
 
-    /// The reply to a command that does not fit into `quota`; `None` if it adds no data.
+    /// The error reply for a command that does not fit into `quota`. Returns `None` if the command adds no
+    /// data, and so may execute anyway.
     pub(super) fn refuse_growth(&self, command: &Command, quota: u64) -> Option<Applied> {
         let error = lock::Error::QuotaExceeded;
         match command {
             Command::Write { caller, operation } => {
-                // The loss of its session matters more to a client.
+                // If the session has expired or moved, let the write fail with that error, which matters more
+                // to the client than the quota.
                 self.check_connection(caller.session, caller.connection).ok()?;
                 self.grows_tree(&operation.inner).then(|| Applied::Answered(error.into()))
             }
@@ -61,7 +68,7 @@ impl State {
         }
     }
 
-    /// Whether the operation adds a node, or makes one larger than it is before the command.
+    /// Whether the operation adds a node, or makes a node larger than it is in the current state.
     fn grows_tree(&self, operation: &lock::Operation) -> bool {
         let grows_data =
             |path, data: &lock::Data| self.tree.node(path).is_some_and(|old| data.len() > old.data.len());
@@ -69,7 +76,8 @@ impl State {
             |path, acl| self.tree.node(path).is_some_and(|old| acl_weight(acl) > acl_weight(&old.acl));
 
         match operation {
-            // Recipes create their parents blindly, and rely on the error that says that they exist.
+            // Creating a node that already exists does not count as growth. Client recipes create parent
+            // nodes without checking first, and rely on getting `NodeExists`.
             lock::Operation::Create(Create { path, data, acl, sequential, .. }) => {
                 *sequential
                     || self.tree.node(path).is_none()
@@ -82,7 +90,8 @@ impl State {
         }
     }
 
-    /// Like [`State::grows_tree`]. Servers and the results of checks do not count.
+    /// Like [`State::grows_tree`], for the catalog. A server's join and a check's result never count as
+    /// growth.
     fn grows_catalog(&self, operation: &catalog::Operation) -> bool {
         let record = match operation {
             catalog::Operation::Put(Record::Session(_), _) | catalog::Operation::Release(..)
@@ -113,7 +122,8 @@ impl State {
     }
 }
 
-/// The weight of a record without its lock holder and its check's output.
+/// The weight of a record for the growth test. It excludes a key's lock holder, and the first
+/// `FREE_OUTPUT_BYTES` of a check's output.
 pub(super) fn counted_weight(record: &Record) -> u64 {
     let free_bytes = match record {
         Record::Check(check) => check.output.len().min(FREE_OUTPUT_BYTES),

@@ -8,7 +8,8 @@ use crate::lock::{self, Authority, Error, Permissions};
 use quorate_machine::Weigh;
 
 impl Body {
-    /// This body, with a string for each name of a listing.
+    /// Converts a packed `Listing` into `Children`, which has one `String` for each name. Any other body is
+    /// returned unchanged.
     pub(super) fn unpacked(self) -> Body {
         match self {
             Body::Listing(names, stat) => Body::Children(names.into(), stat),
@@ -34,7 +35,7 @@ impl State {
         }
     }
 
-    /// Answers several reads, or none if their results weigh more than `limit`.
+    /// Answers a multi-read. The whole request fails if the results together exceed `limit` bytes.
     pub(super) fn read_all(&self, caller: &Caller, reads: &[(Read, String)], limit: u64) -> Body {
         let mut results = Vec::new();
         let mut weight = 0;
@@ -70,7 +71,8 @@ impl State {
         Ok(Body::Listing(names, node.stat()))
     }
 
-    /// Needs the right to administer or to read the node. Only an administrator sees digests.
+    /// Reads a node's access list, which needs the `ADMIN` or the `READ` permission. Password digests are
+    /// masked unless the caller has `ADMIN`.
     fn read_acl(&self, caller: &Caller, path: &str) -> Result<Body, Error> {
         let node = self.tree.node(path).ok_or(Error::NoNode)?;
         let is_admin = self.rights(caller).permit(&node.acl, Permissions::ADMIN).is_ok();

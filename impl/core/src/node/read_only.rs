@@ -1,6 +1,8 @@
-//! ZooKeeper's read-only mode: a node without a quorum serves its own state, however old, to the clients that ask for that.
+//! ZooKeeper's read-only mode: a node without a quorum serves reads from its local state, however stale, to
+//! clients that accept a read-only connection.
 //!
-//! A read-only connection neither owns nor renews a session, so it holds no lock. It is closed when the node is ready again.
+//! A read-only connection neither owns nor renews a session, so it holds no lock. It is closed when the node
+//! regains a quorum.
 //!
 //! A *held* handshake is one that waits for a quorum. Its `seen` is the newest zxid that the client has seen.
 
@@ -12,17 +14,20 @@ use super::message::Message;
 use crate::lock::{Password, SessionId};
 use quorate_machine::{Connection, Effects};
 
-/// The id of a session that no log knows. It lies above every zxid, and any node can verify it.
+/// Derives the id of a local session, which is not in the log, from its password. The id is above every zxid,
+/// so it cannot collide with a real session, and any node can verify it against the password.
 fn local_session(password: &Password) -> SessionId {
     let mut id = [0; 8];
-    // The highest first byte that leaves the id positive for clients, which read it as signed.
+    // 0x7f is the highest first byte that keeps the id positive for clients, which read it as a signed
+    // number.
     id[0] = 0x7f;
     id[1..].copy_from_slice(&password[..7]);
     SessionId(u64::from_be_bytes(id))
 }
 
 impl ClientRequest {
-    /// The request as a read-only connection serves it.
+    /// Replaces a request that needs a quorum by the refusal `NotReadOnly`. Other requests are returned
+    /// unchanged.
     pub(super) fn without_quorum(self) -> ClientRequest {
         match self {
             ClientRequest::Write(_)
@@ -35,8 +40,10 @@ impl ClientRequest {
 }
 
 impl Node {
-    /// Whether this node opens read-only connections. One that has just started, has no data, is no member, or is quarantined does not.
-    /// Neither does one that may have shown newer data before a crash.
+    /// Whether this node currently accepts read-only connections. It does so if read-only mode is enabled and
+    /// it has no quorum. The exceptions are a node that has just started, has no data, is not a member, is
+    /// catching up with a later configuration or is quarantined, and one that may have served newer data
+    /// before a crash.
     pub fn is_read_only(&self) -> bool {
         self.config.read_only
             && !self.is_ready()
@@ -48,7 +55,8 @@ impl Node {
             && self.fault.is_none()
     }
 
-    /// In read-only mode, makes the executed state survive a restart, and completes the held handshakes.
+    /// In read-only mode, completes the waiting handshakes as read-only connections. Also persists the commit
+    /// position, so that a restart does not lose state that clients have read.
     pub(super) fn tick_read_only(&mut self, effects: &mut Effects<Node>) {
         if self.is_read_only() {
             self.replica.record_chosen(&mut self.from_log);
@@ -69,7 +77,9 @@ impl Node {
         wanted.map(|(connection, _)| *connection).collect()
     }
 
-    /// Completes a held handshake, unless the client's reads would go back. Only a quorum can say that an unknown session has expired.
+    /// Completes a waiting handshake as a read-only connection, unless the client has seen a newer zxid than
+    /// this node. A handshake for an unknown session also keeps waiting, because only a quorum can tell that
+    /// the session has expired.
     fn open_read_only(&mut self, connection: Connection, effects: &mut Effects<Node>) {
         let Some(client) = self.frontend.clients.get_mut(&connection) else { return };
         let Phase::Held(request) = &client.phase else { return };
@@ -77,11 +87,13 @@ impl Node {
             return;
         };
 
-        // A client without a session gets one that is derived from its password, and may resume that later.
+        // A client without a session gets a local session, whose id is derived from its password. It may
+        // resume that session later.
         let local = local_session(&password);
         let session = session.unwrap_or(local);
         let is_known = self.state.session(session).is_some_and(|known| known.password == password);
-        // The handshake stays held, until the node is ready or the wait times out.
+        // If the client is ahead of this node or its session is unknown, the handshake keeps waiting until
+        // the node has a quorum or the wait times out.
         if seen > self.state.zxid() || !(is_known || session == local) {
             return;
         }

@@ -1,4 +1,4 @@
-//! What nodes tell each other about their progress, whatever configurations they are in.
+//! The progress reports that nodes exchange, even when they are in different configurations.
 
 use super::fault::Fault;
 use crate::lock::Zxid;
@@ -8,56 +8,59 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Progress {
-    /// The number of its configuration.
+    /// The number of the node's configuration.
     pub configuration: u64,
-    /// Whether it has executed an entry of a leader of that configuration. A quorum of the voters then has all earlier entries on disk.
+    /// Whether the node has executed an entry from a leader of its current configuration. If so, a quorum of
+    /// that configuration's voters has all earlier entries on disk.
     pub is_established: bool,
-    /// The zxid of its last executed entry.
+    /// The zxid of the node's last executed entry.
     pub zxid: Zxid,
-    /// The epoch of its disk.
+    /// The epoch (unique id) of the node's disk.
     pub disk: u64,
-    /// Whether it votes with that disk.
+    /// Whether the node votes with its current disk.
     pub votes: bool,
 }
 
 impl Progress {
-    /// Whether this shows that a configuration no longer needs the members of earlier ones.
+    /// Whether this progress proves that `configuration` is established, so that the members removed before
+    /// it are no longer needed.
     pub(super) fn establishes(&self, configuration: u64) -> bool {
         self.configuration > configuration || (self.configuration == configuration && self.is_established)
     }
 }
 
-/// A poll, or the reply to one.
+/// A poll, which asks a peer for its progress, or the reply to a poll. Both carry the sender's progress.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Report {
     pub(super) progress: Progress,
-    /// The receiver's disk, according to the sender's configuration.
+    /// The epoch of the disk that the sender's configuration names for the receiver.
     pub(super) expected_disk: Option<u64>,
-    /// The tick of the polling node at which it sent the poll.
+    /// The tick at which the poll was sent, on the polling node's clock. A reply echoes it.
     pub(super) polled: u64,
     pub(super) is_reply: bool,
 }
 
-/// What a server tells its peers about its own condition, for their operators. Nodes neither send nor use it.
+/// The health data that a server sends to its peers, which show it to operators. The program sends and reads
+/// it; the node itself does neither.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Vitals {
-    /// The number of its configuration.
+    /// The number of the server's configuration.
     pub configuration: u64,
-    /// The zxid of its last executed entry.
+    /// The zxid of the server's last executed entry.
     pub zxid: u64,
-    /// Whether its data directory has a vote.
+    /// Whether the server may vote with its current data directory.
     pub votes: bool,
-    /// Whether it opens sessions.
+    /// Whether the server is ready to open sessions.
     pub is_ready: bool,
-    /// Whether it was asked to stop.
+    /// Whether the server was asked to stop.
     pub is_stopping: bool,
-    /// Whether a snapshot is on its way to it.
+    /// Whether the server is receiving a snapshot.
     pub is_receiving: bool,
-    /// The reason why it is quarantined.
+    /// The reason why the server is quarantined, if it is.
     pub fault: Option<Fault>,
-    /// The recent duration of one sync of its disk.
+    /// The recent duration of one disk sync, in milliseconds.
     pub sync_ms: u64,
-    /// The age of its unfinished sync; 0 without one.
+    /// How long the disk sync in progress has been running, in milliseconds; 0 if there is none.
     pub pending_sync_ms: u64,
 }

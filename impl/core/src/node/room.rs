@@ -1,11 +1,14 @@
-//! Keeps disks from filling. [`Config::disk_space`](super::Config::disk_space) turns it on.
+//! Keeps the nodes' disks from filling up. Setting [`Config::disk_space`](super::Config::disk_space) enables
+//! this.
 //!
-//! Free space differs between nodes, so it never changes how an entry executes.
+//! Free space differs between nodes, so it must never affect how an entry executes. The rules are:
 //!
-//! * A node refuses growth before it proposes it, unless a majority of the voters has room.
-//! * A node that cannot hold the data is *full* while the others have such a majority. It then ignores Paxos, as if it were cut off,
-//!   and so keeps the space that it needs to catch up later.
-//! * A snapshot comes early on a small disk, and waits while it would not fit.
+//! * A node refuses a write that adds data, before proposing it, unless a majority of the voters has room for
+//!   it.
+//! * A node whose disk cannot hold the data becomes *full*, provided that a majority of the voters has room.
+//!   A full node ignores Paxos messages as if it were partitioned, which preserves the space that it needs to
+//!   catch up later.
+//! * On a small disk, snapshots are taken earlier than usual. A snapshot that would not fit is postponed.
 
 use super::Node;
 use super::client::{Body, ClientRequest};
@@ -28,25 +31,28 @@ pub(super) struct Room {
     reports: BTreeMap<NodeId, (u64, SpaceReport)>,
     /// See [`SpaceReport::peak`].
     pub(super) peak: u64,
-    /// The peak before the snapshot that is being written. Until that is complete, peers get the previous one.
+    /// The value of `peak` when the snapshot in progress began. It still counts, because peers catch up from
+    /// the previous snapshot until the new one is complete.
     pub(super) previous_peak: u64,
     is_full: bool,
-    /// The tick at which this node began to hand leadership over, in order to count as full.
+    /// The tick at which this node began to transfer its leadership because its disk is too small. It becomes
+    /// full after the transfer.
     yielding_since: Option<u64>,
-    /// The weight of the last state that was found too large for a snapshot, and the free bytes at that time.
+    /// The state's weight and the disk's free bytes when a snapshot was last found not to fit.
     too_large: Option<(u64, u64)>,
 }
 
-/// What becomes of a connection's next request.
+/// The result of checking a connection's next request against the disk limit.
 pub(super) enum Admission {
     Begin,
-    /// It is judged again once an earlier request is answered.
+    /// The request waits, and is checked again once an earlier request is answered.
     Hold,
     Refuse(Body),
 }
 
 impl Proposer {
-    /// The reply to a command for which the disks have no room.
+    /// The error reply for a command that adds data beyond the disk limit; `None` if the command may be
+    /// proposed.
     pub(super) fn disk_refusal(&self, state: &State, command: &Command) -> Option<Applied> {
         let limit = self.disk_limit?;
         let fits = state.stored_bytes() + self.pending_bytes + command.weight() <= limit;
@@ -55,7 +61,9 @@ impl Proposer {
 }
 
 impl Client {
-    /// Judges the next held request against the disks' limit. Each of the `servers` may have as much in flight as this one.
+    /// Checks the connection's next queued request against the disk limit. If the request can wait for an
+    /// earlier one, the check assumes that each of the `servers` voters has as many bytes in flight as this
+    /// node.
     pub(super) fn admission(
         &self,
         state: &State,
@@ -94,17 +102,19 @@ impl Client {
 }
 
 impl Node {
-    /// The [stored bytes](State::stored_bytes) for which a majority of the voters has room. This node refuses growth beyond them.
+    /// The maximum [stored bytes](State::stored_bytes) for which a majority of the voters has disk space.
+    /// This node refuses writes that add data beyond this limit.
     pub fn disk_limit(&self) -> Option<u64> {
         self.proposer.disk_limit
     }
 
-    /// The space of this node, or of a connected peer.
+    /// The disk space of `node`, which is this node or a connected peer.
     pub fn disk_space(&self, node: NodeId) -> Option<DiskSpace> {
         self.space_report(node).map(|report| report.space)
     }
 
-    /// Whether this node, or a connected peer, takes no entries because its disk cannot hold the data.
+    /// Whether `node`, which is this node or a connected peer, has stopped accepting entries because its disk
+    /// cannot hold the data.
     pub fn is_disk_full(&self, node: NodeId) -> bool {
         self.space_report(node).is_some_and(|report| report.is_full)
     }
@@ -133,11 +143,13 @@ impl Node {
         self.review_room();
     }
 
-    /// Reports to the peers, and takes a snapshot that has been waiting for space.
+    /// Periodically reports this node's disk space to its peers, and begins a postponed snapshot if it now
+    /// fits.
     pub(super) fn tick_room(&mut self, effects: &mut Effects<Node>) {
         let Some(report) = self.space_report(self.id()) else { return };
 
-        // A peer that returns may be of a release that sends no reports.
+        // Drop the reports of disconnected peers. A peer may reconnect with an older release that sends no
+        // reports, and its last report would then never be replaced.
         let peers = self.connected_peers();
         self.room.reports.retain(|peer, _| peers.contains(peer));
         if self.now.is_multiple_of(self.config.retry_ticks.into()) {
@@ -150,7 +162,8 @@ impl Node {
         self.capture_if_due();
     }
 
-    /// The voters on which a quorum can count, each with the `bound` of its disk, greatest first.
+    /// The available voters, each with the result of `bound` for its disk, in descending order. A voter that
+    /// has reported no disk space counts as unlimited.
     fn voters_by(&self, bound: fn(DiskSpace) -> u64) -> Vec<(u64, NodeId)> {
         let is_available = |voter: &NodeId| {
             if *voter == self.id() {
@@ -169,12 +182,13 @@ impl Node {
         voters
     }
 
-    /// Derives the limit on growth, and whether this node is full.
+    /// Recomputes the cluster's disk limit, and whether this node is full.
     pub(super) fn review_room(&mut self) {
         let Some(own) = self.space_report(self.id()) else { return };
         let last_of_majority = self.voters().count() / 2;
 
-        // While too few voters are heard, the last limit holds: they may only be busy, and writes would then pass unchecked.
+        // If fewer than a majority of the voters are available, keep the previous limit. The others may only
+        // be busy, and clearing the limit would let writes pass unchecked.
         if let Some(&(limit, _)) = self.voters_by(DiskSpace::limit).get(last_of_majority) {
             self.proposer.disk_limit = (limit < u64::MAX).then_some(limit);
         }
@@ -186,7 +200,8 @@ impl Node {
         let voters = self.voters_by(DiskSpace::ceiling);
         let has_majority_room = voters.get(last_of_majority).is_some_and(|(ceiling, _)| needed <= *ceiling);
 
-        // Even a quorum that needs this node gains nothing if the missing entries and a snapshot would fill its disk.
+        // Even if the quorum needs this node, it becomes full when the missing entries and a snapshot would
+        // overflow its disk, because it could not help the quorum anyway.
         let missing = needed.saturating_sub(own.peak);
         let would_overflow = missing > own.space.free / 8 && needed + missing > own.space.free / 4 * 3;
 
@@ -198,7 +213,8 @@ impl Node {
         }
     }
 
-    /// Becomes full. A leader first gives its successor some time to take over.
+    /// Marks this node as full, so that it stops accepting entries. A leader first gives `successor` up to
+    /// `retry_ticks` to take over.
     fn withdraw(&mut self, successor: NodeId) {
         let leads = self.replica.standing() == ReplicaRole::Leader;
         match self.room.yielding_since {
@@ -221,24 +237,30 @@ impl Node {
         }
     }
 
-    /// The weight of the log at which a snapshot is due, given the `usual` one.
+    /// The log size at which the next snapshot is due: the `usual` threshold, or less if disk space is short.
     pub(super) fn capture_threshold(&mut self, usual: u64) -> u64 {
         let Some(space) = self.config.disk_space else { return usual };
         let stored = self.state.stored_bytes();
         self.note_peak();
 
-        // Deleted data takes space until the next snapshot, also on a peer that catches up from here.
+        // Take a snapshot at once if deletions have made the data fit a disk that its earlier peak would not.
+        // Deleted data occupies space until the next snapshot, both here and on a peer that catches up from
+        // this node.
         let mut disks = self.room.reports.values().map(|(_, report)| report.space).chain([space]);
         let has_shrunk = disks.any(|disk| stored <= disk.limit() && self.room.peak > disk.ceiling());
         if has_shrunk { 1 } else { usual.min(space.log_bytes()).max(1) }
     }
 
-    /// Whether a snapshot fits. Weights overstate small records, so a doubtful state is encoded, at most once for each notable change.
+    /// Whether a snapshot of the current state fits on the disk. The state's weight overestimates small
+    /// records, so if the weight does not fit, the exact encoded size is computed. After a negative result,
+    /// that costly step is repeated only once the weight or the free space has changed by a sixteenth.
     pub(super) fn has_room_for_snapshot(&mut self) -> bool {
         let Some(space @ DiskSpace { free, .. }) = self.config.disk_space else { return true };
 
-        // A peer keeps some log from before its snapshot, so catching up can pass through more data than its peak.
-        // The disk has room for that log, but not for snapshots of data that the rest of it deletes.
+        // Postpone the snapshot if this node is catching up through an oversized state that later entries
+        // will shrink. This happens because a peer retains some log from before its own snapshot, so the
+        // replayed state can exceed the peak that the peer reports. The disk has room for that log, but not
+        // for a snapshot of the oversized state.
         let stored = self.state.stored_bytes();
         let has_deleted = |peer: &SpaceReport| peer.zxid > self.zxid().0 && peer.peak < stored;
         let will_shrink = !self.room.is_full && self.room.reports.values().any(|(_, peer)| has_deleted(peer));

@@ -1,4 +1,4 @@
-//! The first state of a cluster that continues a backup, or the tree of another system.
+//! The initial state of a cluster that is restored from a backup, or imports the tree of another system.
 
 use super::durable::{Checkpoint, Write};
 use super::identity::{AclEntry, stored_acl};
@@ -10,10 +10,12 @@ use crate::pages::Pages;
 use crate::paxos::{self, Snapshot};
 use quorate_machine::Replicated;
 
-/// Clients read zxids as signed numbers, and the log needs room above its first.
+/// The highest zxid at which a seeded cluster may start. Clients read zxids as signed 64-bit numbers, so this
+/// leaves room for the log to grow.
 const MAX_ZXID: u64 = 1 << 62;
 
-/// The first state of a new cluster. It has the data of its source, and nothing of its sessions, leaders and members.
+/// The initial state of a new cluster. It keeps the data of its source, but not the source's sessions,
+/// leaders or members.
 ///
 /// ```
 /// use quorate_core::node::{Seed, State};
@@ -23,8 +25,9 @@ const MAX_ZXID: u64 = 1 << 62;
 /// assert_eq!(seed.state().zxid().0, 1000);
 /// ```
 ///
-/// Paxos takes the seed for the result of slot 0, and does not compare it. The program must keep nodes with different seeds, or with
-/// none, from voting together. Equal arguments give equal chunks.
+/// Paxos treats the seed as the result of slot 0, and never compares the seeds of different nodes. So the
+/// program must ensure that nodes vote together only if they all have the same seed. The same arguments
+/// always produce the same snapshot chunks.
 #[derive(Clone, Debug)]
 pub struct Seed(State);
 
@@ -32,13 +35,13 @@ pub struct Seed(State);
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum SeedError {
-    /// The jump is 0, or leads too far.
+    /// The zxid jump is 0, or would raise the zxid above 2^62.
     #[error("the zxid jump must be at least 1, and lead to a zxid of at most 2^62")]
     Jump,
     /// The parent of this node is missing or ephemeral.
     #[error("the node {0:?} has no parent")]
     Orphan(Path),
-    /// This node has a zxid after the last one.
+    /// This node was changed at a zxid later than the source's last zxid.
     #[error("the node {0:?} was changed after the last transaction, so transactions are missing")]
     Ahead(Path),
     /// The root is not persistent, or a counter is out of range.
@@ -47,7 +50,8 @@ pub enum SeedError {
 }
 
 impl Seed {
-    /// Continues a state at a zxid that is greater by `jump`. All sessions end at that zxid, and all servers leave the catalog.
+    /// Builds a seed from the state `old` of a backup, with a zxid that is `jump` higher. All sessions end at
+    /// the new zxid, and all servers are removed from the catalog.
     ///
     /// # Errors
     /// If the jump is out of range.
@@ -59,13 +63,14 @@ impl Seed {
         Ok(Seed(state))
     }
 
-    /// Continues a tree whose last zxid is `last`. Each node comes with whether its data is null, and its children are counted here.
-    /// The new cluster's zxids begin `jump` above `last`.
+    /// Builds a seed from the nodes of a tree whose last zxid is `last`. The flag beside each node says
+    /// whether its data is null. Child counts are recomputed. The new cluster's zxids begin at `last + jump`.
     ///
-    /// Ephemeral nodes are deleted. `/zookeeper/config` is emptied, because clients would follow it to the old servers.
+    /// Ephemeral nodes are deleted. `/zookeeper/config` is emptied, because clients would otherwise connect
+    /// to the old servers that it lists.
     ///
     /// # Errors
-    /// If the jump is out of range, or the nodes are no tree as of `last`.
+    /// If the jump is out of range, or the nodes do not form a valid tree as of the zxid `last`.
     pub fn imported(all: Vec<(Path, lock::Node, bool)>, last: Zxid, jump: u64) -> Result<Seed, SeedError> {
         let zxid = match last.0.checked_add(jump) {
             Some(zxid) if jump > 0 && zxid <= MAX_ZXID => Zxid(zxid),
@@ -77,7 +82,8 @@ impl Seed {
         let reserved = state.tree.nodes().map(|(path, node)| (path.clone(), node.clone(), false));
         let mut all: Vec<_> = all.into_iter().chain(reserved).collect();
 
-        // Parents sort before their children. The sort is stable, so an imported node replaces the initial one of its path.
+        // Sorting puts parents before their children. The sort is stable, so if a path occurs twice,
+        // deduplication keeps the imported node and drops the initial one.
         all.sort_by(|(path, ..), (other, ..)| path.cmp(other));
         all.dedup_by(|(path, ..), (other, ..)| path == other);
 
@@ -97,7 +103,7 @@ impl Seed {
                 }
             };
             if path.as_str() != "/" {
-                // The first closure finds the parent by comparing paths with its path.
+                // Look up the parent's entry by its path, and update it.
                 let updated = nodes.update_at(|other: &Path| other.order(path.parent()), update_parent);
                 if updated.is_none() {
                     return Err(SeedError::Orphan(path));
@@ -111,7 +117,7 @@ impl Seed {
             }
 
             if is_kept {
-                // The count is rebuilt as the node's children follow.
+                // The child count starts at 0, and is incremented as the loop reaches each child.
                 nodes.insert(path, lock::Node { children: 0, ..node });
             }
         }
@@ -124,12 +130,13 @@ impl Seed {
         Ok(Seed(state))
     }
 
-    /// The state.
+    /// The state with which the new cluster starts.
     pub fn state(&self) -> &State {
         &self.0
     }
 
-    /// The records of a new disk with this epoch: the chunks of a snapshot, and then its checkpoint.
+    /// The records that initialize a new disk with this seed and the given epoch: the chunks of a snapshot,
+    /// and the checkpoint to write after them.
     ///
     /// # Panics
     /// If `epoch` is 0.
@@ -154,7 +161,7 @@ impl Seed {
 }
 
 impl State {
-    /// The state as chunks, which share its memory.
+    /// Returns a snapshot of the state. Its chunks share memory with the state.
     pub fn to_snapshot(&self) -> Snapshot<Chunk> {
         let chunks = (0..self.chunks()).map(|index| self.chunk(index)).collect();
         Snapshot { upto: self.applied(), chunks }
@@ -167,7 +174,8 @@ impl State {
 }
 
 impl AclEntry {
-    /// The entry as a node of the tree holds it; `None` unless it is valid in the scheme `world`, `digest`, `ip`, `sasl` or `x509`.
+    /// Converts the entry to the form that the tree stores; `None` unless it is a valid entry of the scheme
+    /// `world`, `digest`, `ip`, `sasl` or `x509`.
     pub fn to_grant(&self) -> Option<Grant> {
         let grants = stored_acl(std::slice::from_ref(self));
         grants.iter().find(|grant| grant.to != Holder::Caller).cloned()

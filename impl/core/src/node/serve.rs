@@ -1,10 +1,11 @@
-//! The requests of one connection, in order.
+//! Serves the requests of one connection in order.
 //!
-//! A write is proposed as soon as it arrives, even behind unanswered requests. A read waits until the requests before it are answered, and
-//! is served before the next entry executes. Nothing is begun behind a sync, an authentication, a refusal or a close until that is answered.
+//! A write is proposed as soon as it arrives, even if earlier requests are unanswered. A read waits until all
+//! earlier requests are answered, and is then served before the next entry executes. A sync, an
+//! authentication, a refused request, a `reconfig` or a close blocks all later requests until it is answered.
 //!
-//! A request is first `held`, and then `begun` until it is answered. Its `xid` is the client's number for it, which
-//! the reply repeats.
+//! A request waits in the queue `held` until it is started, and then in the queue `begun` until it is
+//! answered. Its `xid` is the client's number for it, which the reply repeats.
 
 use super::Node;
 use super::client::{Body, ClientRequest};
@@ -17,7 +18,7 @@ use crate::lock;
 use quorate_machine::{Connection, Effects};
 
 impl Step {
-    /// Whether this request must be answered before a later one is begun.
+    /// Whether this request must be answered before any later request is started.
     fn blocks_later_requests(&self) -> bool {
         match self {
             Step::Write => false,
@@ -31,11 +32,12 @@ impl Step {
 }
 
 impl Client {
-    /// Whether the next held request may be begun.
+    /// Whether the next request in `held` may be started.
     fn may_begin(&self) -> bool {
         let Some((_, newest)) = self.begun.back() else { return true };
 
-        // Its confirmation answers the oldest request, so a sync is begun only when it is the oldest.
+        // A sync starts only when all earlier requests are answered, because the leader's confirmation always
+        // answers the connection's oldest request.
         let is_sync = matches!(self.held.front(), Some((_, ClientRequest::Sync)));
         !is_sync && !newest.blocks_later_requests()
     }
@@ -68,7 +70,8 @@ impl Node {
 
         if let Some(caller) = client.caller() {
             self.heartbeats.note_activity(caller.session);
-            // A write may wait for an election, and the client must not take this node for dead meanwhile.
+            // Answer a ping at once, ahead of queued requests. A queued write may be waiting for an election,
+            // and the client must not conclude meanwhile that this node is dead.
             if request == ClientRequest::Ping && caller.satisfies(self.config.required_schemes) {
                 self.reply(connection, xid, Body::Done, effects);
                 return;
@@ -83,7 +86,7 @@ impl Node {
         self.serve(connection, effects);
     }
 
-    /// Answers and begins as many requests as the order allows.
+    /// Answers and starts as many of the connection's queued requests as the ordering rules allow.
     pub(super) fn serve(&mut self, connection: Connection, effects: &mut Effects<Node>) {
         let required = self.config.required_schemes;
         let format = self.state.format();
@@ -207,7 +210,7 @@ impl Node {
                     Err(error) => Body::Refused(error),
                 }
             }
-            // Only a read-only connection closes without the log.
+            // Only a read-only connection gets here. On any other connection, a close goes through the log.
             ClientRequest::Close => {
                 self.reply(connection, xid, Body::Done, effects);
                 self.close(connection, effects);
@@ -225,7 +228,8 @@ impl Node {
         }
     }
 
-    /// Puts a request back at the head of the queue, where it waits for its membership change like a sync.
+    /// Puts a `reconfig` request back at the head of the queue, where it blocks later requests until the
+    /// membership change ends.
     fn await_reconfig(&mut self, connection: Connection, xid: i32) {
         if let Some(client) = self.frontend.clients.get_mut(&connection) {
             client.begun.push_front((xid, Step::Sync));

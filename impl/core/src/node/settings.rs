@@ -1,4 +1,4 @@
-//! A leader proposes those of its own settings that differ from the cluster's policy.
+//! A leader proposes each of its own settings that differs from the cluster's replicated value.
 
 use super::Node;
 use super::entry::EntryKind;
@@ -7,7 +7,8 @@ use super::policy::{Quota, Setting};
 use quorate_machine::Effects;
 
 impl Node {
-    /// On a leader, proposes its settings and the text of `/zookeeper/config`, once in each term.
+    /// On a leader, proposes its cluster-wide settings and the contents of `/zookeeper/config` where they
+    /// differ from the replicated state. Runs once in each term.
     pub(super) fn propose_policy(&mut self, effects: &mut Effects<Node>) {
         if self.state.format() < 2 || self.active_term().is_none_or(|term| term.has_proposed_policy) {
             return;
@@ -31,7 +32,7 @@ impl Node {
 
         for entry in entries {
             if !self.submit(entry) {
-                // The log is full. The next input tries again, and a repeated entry does no harm.
+                // The replica's queue is full. The next input tries again, and a duplicate entry is harmless.
                 self.drain_log(effects);
                 return;
             }
@@ -43,7 +44,7 @@ impl Node {
         self.drain_log(effects);
     }
 
-    /// The quota that this node's settings ask for; `None` leaves the cluster's as it is.
+    /// The quota that this node's settings ask for; `None` if the cluster's quota should stay unchanged.
     fn wanted_quota(&self) -> Option<Quota> {
         if let Some(bytes) = self.config.quota_bytes {
             return Some(Quota { bytes, is_default: false });
@@ -53,12 +54,14 @@ impl Node {
             Some(quota) => quota.is_default,
             None => self.config.is_new_cluster,
         };
-        // An election must not refuse a write that the previous leader would have taken.
+        // Never lower a default quota, so that a new leader does not refuse writes that the previous leader
+        // would have accepted.
         let bytes = self.config.default_quota_bytes?.max(self.state.quota().unwrap_or(0));
         takes_default.then_some(Quota { bytes, is_default: true })
     }
 
-    /// The text for the members of configuration 0, unless the tree already shows it. A stop entry writes that of any later one.
+    /// The contents to write to `/zookeeper/config` for the initial configuration; `None` if no write is
+    /// needed. For later configurations, the stop entry writes that node.
     fn unlisted_members(&self) -> Option<String> {
         if !self.config.lists_members || self.state.configuration() > 0 {
             return None;

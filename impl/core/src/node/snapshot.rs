@@ -1,4 +1,4 @@
-//! The state as chunks.
+//! Splits the replicated state into snapshot chunks, and restores it from them.
 //!
 //! [`Chunk`] is a stored format, and its encoding is positional. Never reorder or change a variant or a field: append a new variant.
 //!
@@ -17,7 +17,7 @@ use quorate_machine::Replicated;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// A part of a snapshot. It shares its memory with the state.
+/// One chunk of a snapshot. It shares its memory with the state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Chunk(ChunkKind);
@@ -28,14 +28,14 @@ enum ChunkKind {
     Tree(lock::Chunk),
     NullData(Page<Path, ()>),
     Catalog(catalog::Chunk),
-    /// The last chunk, in every configuration but 0.
+    /// The last chunk of a snapshot. It is absent in configuration 0.
     Membership(Arc<Membership>),
     History(Arc<History>),
     Policy(Arc<Policy>),
 }
 
 impl Chunk {
-    /// The configuration of a snapshot; `None` for configuration 0.
+    /// The membership stored in a snapshot's chunks; `None` for configuration 0.
     pub(super) fn membership(chunks: &[Chunk]) -> Option<&Arc<Membership>> {
         match chunks.last() {
             Some(Chunk(ChunkKind::Membership(membership))) if membership.is_valid() => Some(membership),
@@ -53,12 +53,13 @@ impl State {
         self.chunks_before_policy() + u32::from(!self.policy.is_empty())
     }
 
-    /// Format 0 has no chunk for the history.
+    /// The number of chunks before the policy chunk. The history has a chunk only from format 1 on.
     fn chunks_before_policy(&self) -> u32 {
         self.chunks_before_history() + u32::from(self.format() > 0)
     }
 
-    /// An unused catalog has no chunks, so that releases without a catalog can read the snapshot.
+    /// The number of chunks before the history chunk. An unused catalog has no chunks, so that releases
+    /// without a catalog can read the snapshot.
     fn chunks_before_history(&self) -> u32 {
         let catalog_chunks = if self.catalog.is_used() { Catalog::chunks(&self.catalog) } else { 0 };
         self.chunks_before_catalog() + catalog_chunks
@@ -72,7 +73,7 @@ impl State {
         1 + Tree::chunks(&self.tree)
     }
 
-    /// The chunk at this index, which is below [`State::chunks`].
+    /// The chunk at `index`, which must be less than [`State::chunks`].
     pub(super) fn chunk(&self, index: u32) -> Chunk {
         let null_data_start = self.chunks_before_null_data();
         let catalog_start = self.chunks_before_catalog();
@@ -114,7 +115,7 @@ impl State {
                 ChunkKind::Catalog(chunk) => catalog.push(chunk.clone()),
                 ChunkKind::History(stored) => history = History::clone(stored),
                 ChunkKind::Policy(stored) => policy = Policy::clone(stored),
-                // Read below, from the last chunk.
+                // `Chunk::membership` reads the membership below.
                 ChunkKind::Membership(_) => {}
             }
         }

@@ -1,9 +1,9 @@
 //! The replicated state, and how each entry changes it.
 //!
-//! A *proposer* is one run of a node, identified by node, disk and start count. A `connection` here numbers the
-//! connections of one session. An *ending* session has ended, but still has ephemeral nodes. A *sweep* removes the
-//! next batch of an ended session's ephemeral nodes. A *stop entry* changes the membership. `changes` collects the
-//! changes of nodes, which fire watches.
+//! A *proposer* is one incarnation of a node, identified by node, disk and start count. A `connection` here
+//! is the number of a connection within its session. An *ending* session has ended, but still has ephemeral
+//! nodes. A *sweep* removes the next batch of an ended session's ephemeral nodes. A *stop entry* changes the
+//! membership. `changes` collects the changes to the tree's nodes, which fire watches.
 
 use super::access::{Caller, Rights};
 use super::client::Body;
@@ -26,7 +26,8 @@ use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The replicated state: a function of the log alone. A clone shares the pages of the tree.
+/// The replicated state, which depends only on the log. Cloning is cheap, because clones share the tree's
+/// pages.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct State {
     pub(super) head: Head,
@@ -48,30 +49,34 @@ pub struct State {
 pub(super) struct Head {
     /// Every slot before this one is executed.
     applied: Slot,
-    /// The number of the cluster's membership.
+    /// The number of the current configuration, which each membership change increments.
     configuration: u64,
-    /// Added to a slot to give its zxid, so that zxids can continue those of another log. No entry changes it yet.
+    /// The offset that is added to a slot number to give its zxid. It lets a restored or imported cluster
+    /// continue the zxids of its source. No log entry changes it.
     zxid_offset: u64,
     /// The ballot of the newest leader whose first entry is executed.
     ballot: Ballot,
     /// See [`Limits::sweep`].
     sweep: u32,
-    /// By node and disk: the newest start that has proposed, and the sequence number of its next command.
+    /// For each node and disk: the highest start number among its executed commands, and the sequence number
+    /// of the next command expected from that start.
     proposers: BTreeMap<(NodeId, u64), (u32, u64)>,
     /// Sessions that have ended, and whose ephemeral nodes are not all removed yet.
     ending: BTreeSet<SessionId>,
 }
 
-/// What an entry did, apart from its changes of nodes.
+/// The result of executing an entry, apart from its changes to the tree's nodes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Applied {
-    /// Nothing that concerns a client: the entry was a no-op, a copy, out of order or outdated, or removed a node.
+    /// No client needs a reply. The entry was a no-op, a duplicate, out of order or obsolete, or was an
+    /// internal entry such as the removal of a TTL node.
     Nothing,
     /// A leader has begun its term.
     Led(Ballot),
-    /// A connection owns the session from now on.
+    /// The session was opened or resumed, and now belongs to the connection with this number.
     Attached { session: SessionId, connection: u32, timeout_ms: u32 },
-    /// The session takes no more requests. Unless it `is_gone`, some of its ephemeral nodes are left.
+    /// The session has ended, and accepts no more requests. `is_gone` says whether all of its ephemeral nodes
+    /// are removed.
     Ended { session: SessionId, is_gone: bool, has_expired: bool },
     /// The result of a write, or the refusal of any command.
     Answered(Body),
@@ -89,7 +94,7 @@ impl Default for State {
         let read_only = vec![Grant { to: Holder::Anyone, permissions: Permissions::READ }];
         let [zookeeper, config, quota] = RESERVED;
         tree.preinstall(zookeeper, Grant::open(), 0);
-        // This version of the access list is what ZooKeeper shows.
+        // The ACL version -1 matches what ZooKeeper reports for `/zookeeper/config`.
         tree.preinstall(config, read_only.into(), -1);
         tree.preinstall(quota, Grant::open(), 0);
 
@@ -115,7 +120,8 @@ impl Default for State {
 }
 
 impl State {
-    /// The initial state after one slot, which has this zxid. A node with an empty log lags behind it, and so receives it as a snapshot.
+    /// The initial state of a seeded cluster: slot 0 counts as executed, and has the given zxid. A node with
+    /// an empty log is therefore behind, and receives this state as a snapshot.
     pub(super) fn after_first_slot(zxid: Zxid) -> State {
         let mut state = State::default();
         state.head.applied = Slot(1);
@@ -138,18 +144,19 @@ impl State {
         self.head.applied
     }
 
-    /// The zxid of the last executed slot. Each slot has its own.
+    /// The zxid of the last executed slot. Every slot has a distinct zxid.
     pub fn zxid(&self) -> Zxid {
         Zxid(self.head.applied.0.saturating_add(self.head.zxid_offset))
     }
 
-    /// The number of the cluster's membership.
+    /// The number of the current configuration, which each membership change increments.
     pub fn configuration(&self) -> u64 {
         self.head.configuration
     }
 
-    /// The format that every member is known to read: 0 until the log raises it, to at most [`FORMAT`](super::FORMAT). No node stores
-    /// anything in a newer one, so an upgrade can be rolled back until then.
+    /// The newest format that every member is known to read. It is 0 until a log entry raises it, and is at
+    /// most [`FORMAT`](super::FORMAT). No node stores data in a newer format, so a software upgrade can be
+    /// rolled back until this value rises.
     pub fn format(&self) -> u32 {
         self.history.format
     }
@@ -173,7 +180,7 @@ impl State {
         self.head.ballot
     }
 
-    /// The members; `None` in configuration 0, whose members are in no log.
+    /// The current membership; `None` in the initial configuration, whose members the log does not record.
     pub fn membership(&self) -> Option<&Arc<Membership>> {
         self.membership.as_ref()
     }
@@ -202,7 +209,7 @@ impl State {
         self.tree.session(id).filter(|_| !self.head.ending.contains(&id))
     }
 
-    /// Executes the value of the next slot, and returns its changes of nodes.
+    /// Executes the value of the next slot, and returns the resulting changes to the tree's nodes.
     pub fn apply(&mut self, value: &Value<Entry>) -> Vec<Change> {
         let mut changes = Vec::new();
         self.execute(value, &mut changes);
@@ -214,16 +221,19 @@ impl State {
         self.head.ending.iter().copied()
     }
 
-    /// The newest start of this proposer's node and disk that has executed a command; 0 if none has.
+    /// The highest start number among the executed commands from the node and disk of `id`; 0 if there are
+    /// none.
     pub(super) fn newest_start_of(&self, id: ProposerId) -> u32 {
         self.head.proposers.get(&(id.node, id.disk)).map_or(0, |(start, _)| *start)
     }
 
-    /// The sequence number of the only command of this proposer that would execute now.
+    /// The sequence number of the next command that the state accepts from this proposer; `None` if a later
+    /// incarnation has superseded the proposer.
     pub(super) fn next_sequence(&self, id: ProposerId) -> Option<u64> {
         let (start, next) = self.head.proposers.get(&(id.node, id.disk)).copied().unwrap_or_default();
         match id.start.cmp(&start) {
-            // The node has restarted since, and has proposed again.
+            // A command from a later start of the node was executed, so this incarnation's commands are
+            // obsolete.
             Ordering::Less => None,
             Ordering::Equal => Some(next),
             // Each start numbers its commands from 0.
@@ -271,14 +281,15 @@ impl State {
                 }
                 Applied::Nothing
             }
-            // It concerns only the history.
+            // `History::append` has already applied the new format.
             EntryKind::Upgrade { .. } => Applied::Nothing,
             // Later events have made the entry obsolete.
             EntryKind::Lead { .. } | EntryKind::Expire { .. } | EntryKind::Sweep { .. } => Applied::Nothing,
         }
     }
 
-    /// Executes a proposal if it is the next one of its proposer. A duplicate, or one behind a gap, has no effect.
+    /// Executes a proposal if it is its proposer's next one. A duplicate or an out-of-order proposal has no
+    /// effect.
     fn execute_in_order(&mut self, proposal: &Proposal, at_ms: u64, changes: &mut Vec<Noted>) -> Applied {
         let Proposal { proposer, sequence, command } = proposal;
         if self.next_sequence(*proposer) != Some(*sequence) {
@@ -332,7 +343,8 @@ impl State {
         }
     }
 
-    /// Opens a session whose id is `zxid`, owned by its connection number 0. The only failure is the limit on sessions.
+    /// Opens a session whose id is `zxid`. Its first connection has the number 0. Fails only if the session
+    /// limit is reached.
     fn open_session(
         &mut self,
         zxid: Zxid,
@@ -364,9 +376,11 @@ impl State {
         Ok(Applied::Attached { session, connection, timeout_ms })
     }
 
-    /// Executes a stop entry: shows the new members in the tree, and takes the removed ones out of the catalog.
+    /// Executes a stop entry, which changes the membership. Writes the new members to `/zookeeper/config`,
+    /// and removes the departed servers from the catalog.
     fn reconfigure(&mut self, proposed: &Membership, now: Moment, changes: &mut Vec<Noted>) -> Applied {
-        // Of competing stop entries, only the first takes effect.
+        // Ignore a stop entry that does not directly follow the current configuration. So if several compete,
+        // only the first takes effect.
         let is_successor = proposed.number.checked_sub(1) == Some(self.head.configuration);
         if !is_successor || !proposed.is_valid() {
             return Applied::Nothing;
@@ -398,7 +412,7 @@ impl State {
         }
     }
 
-    /// Fails unless the session is open, and this is its newest connection.
+    /// Fails unless the session is open, and `connection` is the number of its newest connection.
     pub(super) fn check_connection(&self, session: SessionId, connection: u32) -> Result<(), lock::Error> {
         let session = self.session(session).ok_or(lock::Error::SessionExpired)?;
         if session.connection == connection { Ok(()) } else { Err(lock::Error::SessionMoved) }
@@ -428,7 +442,8 @@ impl State {
         }
     }
 
-    /// Ends a session, and removes as many of its ephemeral nodes as one entry may.
+    /// Ends a session, and removes up to `Limits::sweep` of its ephemeral nodes. Later `Sweep` entries remove
+    /// the rest.
     fn end_session(&mut self, session: SessionId, has_expired: bool, changes: &mut Vec<Noted>) -> Applied {
         let zxid = self.zxid();
         let limit = self.head.sweep.max(1) as usize;

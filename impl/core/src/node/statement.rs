@@ -1,4 +1,4 @@
-//! What nodes tell each other about their disks and histories.
+//! The messages of the audit, in which nodes describe their disks and histories to each other.
 
 use super::fault::Fault;
 use super::history::Position;
@@ -17,15 +17,17 @@ pub struct PeerHealth {
     pub fault: Option<Fault>,
 }
 
-/// A node's description of itself. It is sent once all that it describes is durable.
+/// A node's description of its own disk and history, for the audit. It is sent only after all the state that
+/// it describes is durable.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Statement {
     pub(super) synced: Synced,
     pub(super) position: Position,
     pub(super) tail: Tail,
-    /// Whether its configuration gives this disk a vote.
+    /// Whether the sender may vote with its current disk in its configuration.
     pub(super) has_vote: bool,
-    /// Whether it is a voter with a new disk, has caught up, and may be replaced without a command.
+    /// Whether the sender is a voter that has caught up on a new disk, and asks the leader to restore its
+    /// vote automatically.
     pub(super) wants_vote: bool,
     pub(super) fault: Option<Fault>,
     /// In a reply: the sender's review of the receiver's statement.
@@ -33,18 +35,21 @@ pub(super) struct Statement {
     pub(super) wants_reply: bool,
 }
 
-/// The result of comparing a peer's statement with the local history, and all that is remembered of that peer's disk.
+/// A node's answer to a peer's audit statement. It says whether their histories differ, and what the node
+/// remembers about the peer's disk.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Review {
-    /// The run that made the statement.
+    /// The incarnation that sent the reviewed statement.
     pub(super) run: Run,
     pub(super) differs: bool,
     pub(super) remembered: Option<Synced>,
-    /// The number of commands under that run's id in the reviewer's log; `None` if the log has one from a later start.
+    /// The number of commands from the reviewed incarnation in the reviewer's log; `None` if that log has a
+    /// command from a later start on the same disk.
     pub(super) commands: Option<u64>,
 }
 
-/// One run of a node's process. The nonce tells apart two runs that began from the same state of the disk.
+/// One incarnation of a node's process. The nonce distinguishes two incarnations that started from the same
+/// disk state, and so have the same start number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Run {
     pub(super) disk: u64,
@@ -52,18 +57,19 @@ pub(super) struct Run {
     pub(super) nonce: u64,
 }
 
-/// The facts about a disk that only grow.
+/// What a node has synced to its disk. On a correct disk these values never go back, so a regression proves
+/// that writes were lost.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Synced {
     pub(super) run: Run,
     pub(super) configuration: u64,
-    /// The promise and the end of the log. Entering a configuration resets both.
+    /// The promised ballot. Entering a new configuration resets both this and `end`, the end of the log.
     pub(super) promised: Ballot,
     pub(super) end: Slot,
 }
 
 impl Synced {
-    /// Whether a disk that keeps what it syncs can have got here from `earlier`.
+    /// Whether a disk that never loses synced writes could have reached this state from the state `earlier`.
     pub(super) fn follows(&self, earlier: &Synced) -> bool {
         let has_start = self.run == earlier.run || self.run.start > earlier.run.start;
         let has_votes = if self.configuration == earlier.configuration {
@@ -75,7 +81,8 @@ impl Synced {
     }
 }
 
-/// The end of a log before its first gap, with its newest ballot. A greater tail is more up to date.
+/// The end of a log's gap-free prefix, with the newest ballot in that prefix. A log with a greater `Tail` is
+/// more up to date.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Tail {
     pub(super) configuration: u64,

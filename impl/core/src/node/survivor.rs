@@ -1,4 +1,5 @@
-//! The newest state that the remaining disks of a cluster can give, once no majority is sound.
+//! Disaster recovery: reconstructs the newest possible state from the surviving disks, after a cluster has
+//! lost a majority of its disks.
 
 use super::entry::Entry;
 use super::history::History;
@@ -9,9 +10,11 @@ use crate::paxos::{self, Slot};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// What one node knows beside its state: the history that led there, and the entries that it has stored but not executed.
+/// The recovery data of one surviving node: the hash of its executed history, and the entries that it has
+/// stored but not executed.
 ///
-/// Such an entry may have been acknowledged. If several nodes have one for a slot, that of the highest ballot counts, as in an election.
+/// An unexecuted entry may already have been acknowledged to a client. If several nodes have an entry for the
+/// same slot, the one with the highest ballot wins, as in a Paxos election.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Survivor {
     zxid: Zxid,
@@ -22,7 +25,8 @@ pub struct Survivor {
 }
 
 impl Survivor {
-    /// Describes a node whose `state` has every entry that its `log` records as chosen. The log belongs to this `configuration`.
+    /// Collects a node's recovery data. `state` must reflect every entry that `log` records as chosen, and
+    /// `configuration` is the number of the configuration that `log` belongs to.
     pub fn new(state: &State, log: &paxos::Durable<Entry, Chunk>, configuration: u64) -> Survivor {
         let slots = (state.applied().0..log.end().0).map(Slot);
         Survivor {
@@ -34,12 +38,12 @@ impl Survivor {
         }
     }
 
-    /// The zxid of its state.
+    /// The zxid of the node's last executed entry.
     pub fn zxid(&self) -> Zxid {
         self.zxid
     }
 
-    /// The number of its entries that are not known to be chosen.
+    /// The number of stored entries that are not known to be chosen.
     pub fn unconfirmed(&self) -> usize {
         self.votes.len()
     }
@@ -54,7 +58,8 @@ impl Survivor {
         later.history.contradicts(&earlier.history.position(earlier.applied))
     }
 
-    /// Adds the entries of another node of the cluster that continue this history.
+    /// Merges the unexecuted entries of another node into this one's, keeping the highest ballot for each
+    /// slot. Does nothing if the two nodes have different configurations or histories.
     pub fn merge(&mut self, other: &Survivor) {
         if self.configuration != other.configuration || self.differs_from(other) {
             return;
@@ -67,10 +72,12 @@ impl Survivor {
         }
     }
 
-    /// Executes the entries on this node's state, up to the first gap. Returns the number of entries behind that gap: without their
-    /// predecessors they would give a state that no client has seen.
+    /// Executes the unexecuted entries on `state`, up to the first missing slot. Returns the number of
+    /// entries after that gap. They are skipped, because executing them without their predecessors would
+    /// produce a state that never existed.
     pub fn complete(&self, state: &mut State) -> usize {
-        // A stop entry ends its configuration, whose later entries never execute.
+        // Stop after a stop entry: it ends the configuration, and the configuration's later entries must
+        // never execute.
         while state.configuration() <= self.configuration {
             let Some(vote) = self.votes.get(&state.applied()) else {
                 return self.votes.range(state.applied()..).count();

@@ -1,7 +1,8 @@
 //! How the timers adapt to slow disks and links.
 //!
-//! A node measures three latencies in ticks. A timeout is three times the recent peak of the latencies that it waits for, at least its
-//! setting, and at most the sync limit. The tick never adapts, so sessions and leases keep their durations.
+//! A node measures three latencies, in ticks. Each timeout is three times the recent peak of the latencies
+//! that it depends on (see the table), but at least its configured value and at most `Timing::sync_limit_ms`.
+//! The tick length never adapts, so sessions and leases keep their durations.
 //!
 //! | timeout | round trip of a heartbeat | own sync | commit by a quorum |
 //! |---|---|---|---|
@@ -9,14 +10,15 @@
 //! | an election in progress | yes | yes | |
 //! | a leader's quorum check | yes | | yes |
 //!
-//! A leader's own disk does not count, so a leader whose disk hangs yields as quickly as the other disks allow.
+//! A leader's timeouts ignore the latency of its own disk. So if that disk hangs, the time until the leader
+//! steps down depends only on the other voters' disks.
 
 use super::message::Peer;
 use super::{Config, Node, Timing};
 use crate::paxos::ReplicaRole;
 use serde::{Deserialize, Serialize};
 
-/// A timeout is this multiple of a latency.
+/// An adapted timeout is this many times the measured latency.
 const MARGIN: u64 = 3;
 
 impl Config {
@@ -28,24 +30,25 @@ impl Config {
         u64::from(self.sync_limit_ms() / self.tick_ms.max(1))
     }
 
-    /// Whether a latency of this many ticks is too long for the configured election timeout. A single tick is no evidence, since the
-    /// shortest wait may span one.
+    /// Whether a latency of `ticks` exceeds a third of the configured election timeout. A latency of one tick
+    /// never counts as slow, because even a very short wait can cross a tick boundary.
     pub(super) fn is_slow(&self, ticks: u64) -> bool {
         ticks > 1 && MARGIN * ticks * u64::from(self.tick_ms) > u64::from(self.timing.election_ms)
     }
 
-    /// The timeout that a latency calls for, in ticks; 0 unless it is slow.
+    /// The adapted timeout for a measured latency, in ticks; 0 if the latency is not slow.
     fn timeout_for(&self, ticks: u64) -> u64 {
         if self.is_slow(ticks) { self.sync_limit_ticks().min(MARGIN * ticks) } else { 0 }
     }
 }
 
-/// The timeout that the slowest recent sample calls for. A sample stays recent for as long as that timeout.
+/// Tracks the adapted timeout for the slowest recent latency sample. A sample expires after as many ticks as
+/// its own timeout.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Peak {
     timeout: u64,
     ticks_left: u64,
-    /// The timeout of the newest sample after it, which applies next.
+    /// The timeout for the newest sample since the peak. It takes over when the peak expires.
     successor: u64,
 }
 
@@ -71,13 +74,14 @@ impl Peak {
     }
 }
 
-/// What a node has measured. The peaks stay empty while nothing is slow.
+/// The latencies that a node has measured. Each peak stays 0 while no sample is slow.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Latencies {
     pub(super) round_trip: Peak,
     pub(super) commit: Peak,
     sync: Peak,
-    /// The tick at which the node sent itself a `Synced` that still waits for the disk.
+    /// The tick at which the current measurement of a disk sync began; `None` once its `Synced` message has
+    /// arrived.
     syncing_since: Option<u64>,
 }
 
@@ -90,14 +94,16 @@ impl Latencies {
         self.syncing_since = None;
     }
 
-    /// A setting in ticks, or the timeout that the round trips call for if that is longer.
+    /// Returns the configured timeout `ticks`, or the adapted timeout for heartbeat round trips if that is
+    /// longer.
     pub(super) fn adapt(&self, ticks: u32) -> u32 {
         ticks.max(self.round_trip.timeout as u32)
     }
 }
 
 impl Node {
-    /// [`Config::timing`], adapted to the measured latencies. A change applies to the timers that are already running.
+    /// [`Config::timing`], adapted to the measured latencies. When the result changes, the program must also
+    /// apply it to a running election timer.
     pub fn timing(&self) -> Timing {
         let Latencies { round_trip, commit, sync, .. } = &self.latencies;
         let disk_ticks = if self.replica.standing() == ReplicaRole::Leader {
@@ -116,13 +122,15 @@ impl Node {
         Timing {
             heartbeat_ms: settings.heartbeat_ms,
             resend_ms: settings.resend_ms.max(network_ms),
-            // The program may double it.
+            // Cap the election timeout at half the sync limit, because the program multiplies it by a random
+            // factor of up to 2.
             election_ms: slowest_ms.clamp(settings.election_ms, settings.election_ms.max(sync_limit_ms / 2)),
             sync_limit_ms,
         }
     }
 
-    /// Ages the samples. An unfinished sync counts with its age, so that the first slow one already prolongs an election.
+    /// Ages the latency samples by one tick. A disk sync in progress is sampled with its duration so far, so
+    /// that even the first slow sync extends the election timeout.
     pub(super) fn tick_latencies(&mut self) {
         let Latencies { round_trip, commit, sync, syncing_since } = &mut self.latencies;
         round_trip.tick();
@@ -134,7 +142,8 @@ impl Node {
         }
     }
 
-    /// Begins to time the writes so far, unless earlier ones are being timed. Runs last in a tick, so that its barrier delays nothing.
+    /// Starts to measure how long the disk takes to sync the writes issued so far, unless a measurement is in
+    /// progress. Runs last in a tick, so that its barrier delays no other effect.
     pub(super) fn measure_sync(&mut self) {
         if self.latencies.syncing_since.is_none() {
             self.latencies.syncing_since = Some(self.now);

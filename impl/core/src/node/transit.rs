@@ -1,10 +1,13 @@
-//! Keeps Paxos from repeating entries and snapshot chunks that are still in transit.
+//! Suppresses Paxos retransmissions of entries and snapshot chunks that are still in transit.
 //!
-//! Paxos repeats whatever is not acknowledged in time, which multiplies the traffic on a slow link. So a node remembers what it has sent
-//! to each peer, and drops a repetition. In its place it sends a *marker* behind the data, which the peer answers behind its
-//! acknowledgements. Whatever is repeated after that answer was really lost, and is sent again. No timeout is involved.
+//! Paxos retransmits any data that is not acknowledged in time, which multiplies the traffic on a slow link.
+//! So a node remembers what it has sent to each peer, and drops retransmissions of that data. Instead it
+//! sends a small *marker* message, which follows the data on the same link. The peer replies to the marker
+//! after it has acknowledged the data. If Paxos still retransmits after that reply, the data was really lost,
+//! and is sent again. No timeout is involved.
 //!
-//! To Paxos, a dropped repetition is a lost message. If a link reorders messages, some data is sent twice.
+//! Paxos sees a suppressed retransmission as a lost message, so safety is unaffected. If a link reorders
+//! messages, some data is sent twice.
 
 use super::Node;
 use super::message::{LogMessage, Marker, Peer};
@@ -14,42 +17,45 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
-/// The first format that has markers.
+/// The first format that supports marker messages.
 const MARKER_FORMAT: u32 = 2;
 
-/// The most ranges that a lane remembers. Older ones may be sent twice.
+/// The maximum number of in-transit ranges that a lane remembers. Data in older ranges may be sent twice.
 const MAX_RANGES: usize = 256;
 
-/// The data in transit to each connected peer that answers markers.
+/// The data in transit to each connected peer that supports marker messages.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Transit {
     peers: BTreeMap<NodeId, Lanes>,
 }
 
-/// Entries and chunks may travel on different connections, so each kind has its own markers.
+/// The data in transit to one peer. Entries and snapshot chunks may travel on different connections, so each
+/// kind has its own lane with its own markers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 struct Lanes {
-    /// The slots that were sent in the configuration and under the promise of `term`.
+    /// The log slots in transit. They are valid only for `term`: the configuration and the promised ballot
+    /// under which they were sent.
     entries: Lane,
     term: (u64, Ballot),
-    /// The end of the proposals that were sent in that term.
+    /// The slot after the last proposal that was sent in `term`.
     proposed: Slot,
-    /// The indices of the chunks that were sent of `snapshot`.
+    /// The indices of the chunks in transit. They belong to the snapshot that ends at the slot `snapshot`.
     chunks: Lane,
     snapshot: Slot,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 struct Lane {
-    /// The ranges in transit, oldest first, each with the number of the last marker before it.
+    /// The ranges in transit, oldest first, each with the number of the last marker sent before that range.
     ranges: VecDeque<(Range<u64>, u64)>,
     last_marker: u64,
-    /// Whether a repetition was dropped since the last tick.
+    /// Whether to send a marker at the next tick, because a retransmission was suppressed.
     is_marker_due: bool,
 }
 
 impl Lane {
-    /// The first part of `wanted` that is not in transit. If there is none, a marker becomes due.
+    /// Returns the first subrange of `wanted` that is not in transit. If all of `wanted` is in transit,
+    /// schedules a marker and returns `None`.
     fn first_unsent(&mut self, mut wanted: Range<u64>) -> Option<Range<u64>> {
         while let Some((sent, _)) = self.ranges.iter().find(|(sent, _)| sent.contains(&wanted.start)) {
             wanted.start = sent.end;
@@ -82,7 +88,8 @@ impl Lane {
         self.ranges.push_back((sent, self.last_marker));
     }
 
-    /// Records a range as sent, unless all of it is in transit. Returns whether to send it.
+    /// Returns whether `range` should be sent, which is the case unless all of it is already in transit. If
+    /// so, records it as sent.
     fn admit(&mut self, range: Range<u64>) -> bool {
         let is_new = self.first_unsent(range.clone()).is_some();
         if is_new {
@@ -91,7 +98,8 @@ impl Lane {
         is_new
     }
 
-    /// The number of the marker to send, if one is due. Without new data the number stays, so a stalled peer queues only one answer.
+    /// Returns the number of the marker to send, if one is due. The number advances only after new data was
+    /// sent, so that a stalled peer queues just one distinct reply.
     fn take_marker(&mut self) -> Option<u64> {
         if !std::mem::take(&mut self.is_marker_due) {
             return None;
@@ -104,13 +112,16 @@ impl Lane {
 }
 
 impl Lanes {
-    /// Whether to send the message. A `Learn` is cut to entries that are not in transit.
+    /// Whether to send the message. A `Learn` message is trimmed to the entries that are not already in
+    /// transit.
     fn admit(&mut self, message: &mut LogMessage) -> bool {
         match message {
             Message::Accept { first, values, chosen, .. } => {
                 let end = first.after(values.len());
 
-                // After a loss, Paxos repeats every later proposal too. One is enough, since the peer asks for chosen entries that it lacks.
+                // Suppress the retransmission of a chosen proposal while other entries are in transit. After
+                // a loss, Paxos retransmits all later proposals too, but one is enough: the peer then
+                // requests the chosen entries that it lacks.
                 if end <= self.proposed.min(*chosen) && !self.entries.ranges.is_empty() {
                     self.entries.is_marker_due = true;
                     return false;
@@ -123,7 +134,8 @@ impl Lanes {
                 let slots = first.0..first.after(entries.len()).0;
                 let Some(unsent) = self.entries.first_unsent(slots) else { return false };
 
-                // The peer can use the rest only if the entries in transit arrive.
+                // If leading entries are trimmed, send a marker to find out whether they arrived. The peer
+                // cannot use the remaining entries without them.
                 self.entries.is_marker_due |= unsent.start > first.0;
                 *entries = entries.part((unsent.start - first.0) as usize..(unsent.end - first.0) as usize);
                 *first = Slot(unsent.start);
@@ -145,7 +157,8 @@ impl Lanes {
 }
 
 impl Transit {
-    /// A peer has connected or disconnected, so whatever was in transit is lost.
+    /// Forgets the data in transit to a peer that has just connected or disconnected, because that data is
+    /// lost. `format` is the peer's format, or `None` after a disconnect.
     pub(super) fn reset(&mut self, peer: NodeId, format: Option<u32>) {
         if format >= Some(MARKER_FORMAT) {
             self.peers.insert(peer, Lanes::default());
@@ -164,7 +177,7 @@ impl Transit {
         }
     }
 
-    /// Forgets the data that was sent before an answered marker.
+    /// Handles the reply to a marker: the data that was sent before that marker is no longer in transit.
     pub(super) fn settle(&mut self, peer: NodeId, answered: Marker) {
         if let Some(lanes) = self.peers.get_mut(&peer) {
             let lane = if answered.is_bulk { &mut lanes.chunks } else { &mut lanes.entries };
@@ -178,7 +191,9 @@ impl Node {
     pub(super) fn send_once(&mut self, replica: NodeId, mut message: LogMessage) {
         let peer = self.cluster.node_of(replica);
 
-        // A disk without a vote ignores proposals, and asks for the chosen ones. It may get its vote in time for the others.
+        // A peer without a vote ignores proposals, and fetches entries once they are chosen. So drop the
+        // proposals that are already chosen. Send the others, without tracking them, because the peer may get
+        // its vote in time to accept them.
         if let Message::Accept { first, values, chosen, .. } = &message
             && self.peer_health(peer).is_some_and(|health| !health.votes)
         {
@@ -188,7 +203,8 @@ impl Node {
             return;
         }
 
-        // Before the audit's first exchange, a peer ignores what it gets.
+        // Track data only for a trusted peer. Until the audit's first exchange is complete, the peer discards
+        // what it receives, so retransmissions must get through.
         if self.trusts(peer)
             && let Some(lanes) = self.transit.peers.get_mut(&peer)
         {
@@ -207,7 +223,8 @@ impl Node {
         self.send_paxos(replica, message);
     }
 
-    /// Whether the message gives an observer the newest chosen entries. The last message of its catch-up counts too.
+    /// Whether the message sends an observer entries up to the end of the chosen prefix. That is true for
+    /// newly chosen entries, and also for the last message of a catch-up.
     pub(super) fn is_push_to_observer(&self, replica: NodeId, message: &LogMessage) -> bool {
         let Message::Learn { first, entries, chosen } = message else { return false };
 
@@ -215,7 +232,9 @@ impl Node {
         is_observer && first.after(entries.len()) == *chosen
     }
 
-    /// If a peer asks for entries and none are in transit, its proposals resume at the gap. It could not acknowledge later ones.
+    /// If a peer requests catch-up while no entries are in transit to it, makes the leader resend proposals
+    /// from the peer's first unacknowledged slot. The peer cannot acknowledge later proposals until that gap
+    /// is filled.
     pub(super) fn resume_at_gap(&mut self, peer: NodeId, message: &LogMessage) {
         if let Message::CatchUp { .. } = message
             && self.transit.peers.get(&peer).is_some_and(|lanes| lanes.entries.ranges.is_empty())

@@ -1,4 +1,5 @@
-//! What an entry does to the tree, for a recording of a server's run. Not a stable interface.
+//! Classifies what each entry does to the tree, so that a server's run can be recorded as a trace. Not a
+//! stable interface.
 
 use super::client::Body;
 use super::entry::{Command, Entry, EntryKind};
@@ -7,29 +8,30 @@ use super::state::{Applied, State};
 use crate::lock::{self, Change, SessionId};
 use crate::paxos::Value;
 
-/// The role of an executed entry.
+/// What an executed entry did to the tree.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum TreeStep<'a> {
-    /// It has opened a session.
+    /// The entry opened a session.
     Open,
-    /// It has removed this session.
+    /// The entry removed this session, because of a close request or as its last sweep.
     Close(SessionId),
-    /// The same, because the session has expired.
+    /// The entry removed this session, because the session expired.
     Expire(SessionId),
-    /// It has begun a leader's term.
+    /// The entry began a leader's term.
     Lead,
-    /// It has removed this container.
+    /// The entry removed the container at this path.
     Reap(&'a str),
-    /// It is a write of this session, and has this result.
+    /// The entry is a write: its session, its operations and its result.
     Write(SessionId, &'a [Operation], Body),
-    /// It is another command with a result for a client.
+    /// The entry is any other command that produced a reply for a client.
     Answer,
-    /// Anything else.
+    /// Any other entry.
     Other,
 }
 
-/// Executes the value of the next slot. Returns its role, and its changes of nodes.
+/// Executes the value of the next slot. Returns the entry's classification, and its changes to the tree's
+/// nodes.
 pub fn execute<'a>(state: &mut State, value: &'a Value<Entry>) -> (TreeStep<'a>, Vec<Change>) {
     let mut command = None;
     let mut container = None;
@@ -61,7 +63,7 @@ pub fn execute<'a>(state: &mut State, value: &'a Value<Entry>) -> (TreeStep<'a>,
     (step, changes.into_iter().map(|(change, _)| change).collect())
 }
 
-/// The operation on the tree.
+/// The underlying tree operation.
 pub fn on_tree(operation: &Operation) -> &lock::Operation {
     operation.on_tree()
 }

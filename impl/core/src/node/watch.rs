@@ -12,7 +12,7 @@ use crate::lock::{self, Acl, Authority, Change, Permissions, Zxid};
 use quorate_machine::{Connection, Effects};
 
 impl WatchKind {
-    /// The kinds of stored watch that this selector covers.
+    /// The kinds of stored watch that this `WatchKind` matches.
     fn interests(self) -> &'static [Interest] {
         use Interest::{Below, Birth, Children, Data, Lasting};
 
@@ -27,7 +27,8 @@ impl WatchKind {
 }
 
 impl Node {
-    /// Sets the watch that belongs to a read, in the same step, so that no change falls between the two. Returns the reply.
+    /// Sets the watch that a read asked for, and returns the read's reply. This runs in the same step as the
+    /// read, so no change can occur between the two.
     pub(super) fn watch_read(
         &mut self,
         connection: Connection,
@@ -115,7 +116,8 @@ impl Node {
         if is_found { Body::Done } else { Body::Refused(Error::NoWatcher) }
     }
 
-    /// Sends a change to those of its watchers that `acl`, the changed node's access list, allows to read.
+    /// Fires the watches for a change. A watcher gets the event only if `acl`, the changed node's access
+    /// list, gives it read permission.
     pub(super) fn fire_watches(&mut self, change: &Change, acl: &Acl, effects: &mut Effects<Node>) {
         for connection in self.frontend.watches.fire(change) {
             if self.may_read(connection, acl) {

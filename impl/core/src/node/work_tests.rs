@@ -1,4 +1,4 @@
-//! Costs that must not grow with the number of waiters, watchers or nodes.
+//! Tests that the cost of an operation does not grow with the number of waiters, watchers or nodes.
 
 use crate::lock::watches::{Interest, Watches};
 use crate::lock::{
@@ -17,7 +17,8 @@ fn steps(work: impl FnOnce()) -> u64 {
     STEPS.get() - before
 }
 
-/// The steps in which this many sessions ask for a lock twice, and then leave it in a scattered order and in every way.
+/// Counts the work steps when each of `sessions` sessions requests a lock twice, and then all leave in a
+/// scattered order by releasing, cancelling or ending the session.
 fn join_and_leave(sessions: u64, capacity: u32) -> u64 {
     let (mut locks, settled) = (Locks::default(), &mut Vec::new());
     let acquire =
@@ -75,7 +76,8 @@ fn a_tick_looks_at_no_ttl_node_that_is_not_due() {
         cluster.deliver((on.client, NodeId(0), message));
         cluster.deliver_where(|_| true);
     }
-    // The invariants are checked after every input, and look at every node.
+    // Drive a clone of the node directly. `Cluster` checks the invariants after every input, which visits
+    // every node of the tree and would distort the count.
     let (mut node, mut effects) = (cluster.machine(0).clone(), Default::default());
     assert_eq!(steps(|| assert_eq!(node.state().tree().due(u64::MAX).count(), 2000)), 2000);
     assert_eq!(steps(|| node.handle(quorate_machine::Input::Timer(Timer::Tick), &mut effects)), 0);

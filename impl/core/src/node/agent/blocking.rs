@@ -1,12 +1,14 @@
-//! The loop of a blocking query: which requests it makes, when it returns, and with which index.
+//! The state machine of a blocking query: which requests it makes, when it returns, and with which index.
 
 use crate::catalog::Query;
 use crate::node::catalog_message::{CatalogRequest, Consistency};
 
-/// A client's read, which waits for a change if the client already has the result.
+/// A client's blocking read, which waits for a change if the client already has the current result.
 ///
-/// The program sends [`request`](Self::request) to its node, renders the result as a response `R`, and passes that to
-/// [`receive`](Self::receive), until the read returns. A change that the rendering filters out does not end the wait.
+/// The program runs a loop: it sends [`request`](Self::request) to its node, renders the result as a response
+/// `R`, and passes the response to [`receive`](Self::receive). The loop ends when `receive` returns a value.
+/// A change that leaves the rendered response the same, for example because of a filter, does not end the
+/// wait.
 ///
 /// ```
 /// use quorate_core::catalog::Query;
@@ -21,7 +23,7 @@ use crate::node::catalog_message::{CatalogRequest, Consistency};
 pub struct BlockingRead<R> {
     query: Query,
     consistency: Consistency,
-    /// The client's index at first, and then that of the newest result.
+    /// The index of the newest result. Before the first result, it is the index that the client supplied.
     index: u64,
     /// The response that the client already has; `None` before the first result.
     known: Option<R>,
@@ -29,12 +31,14 @@ pub struct BlockingRead<R> {
 }
 
 impl<R: PartialEq> BlockingRead<R> {
-    /// A read by a client that has the result with the index `seen`. With 0, the first result is returned.
+    /// Creates a read for a client that already has the result with the index `seen`. If `seen` is 0, the
+    /// read returns its first result without blocking.
     pub fn new(query: Query, consistency: Consistency, seen: u64) -> BlockingRead<R> {
         BlockingRead { query, consistency, index: seen, known: None, is_watching: false }
     }
 
-    /// The next request. `cached` is the index of a response that the program has kept, or 0.
+    /// The next request to send to the node. `cached` is the index of a response that the program has cached,
+    /// or 0.
     pub fn request(&self, cached: u64) -> CatalogRequest {
         let query = self.query.clone();
         if self.is_watching {
@@ -44,12 +48,14 @@ impl<R: PartialEq> BlockingRead<R> {
         }
     }
 
-    /// Whether that request waits for a change. Otherwise it waits at most for a quorum.
+    /// Whether the next request is a watch, which waits for a change. Otherwise it is a plain read, which
+    /// waits at most for a quorum.
     pub fn is_watching(&self) -> bool {
         self.is_watching
     }
 
-    /// Takes the result of the request. Returns the index and the response for the client, unless the read goes on.
+    /// Handles the result of the last request. Returns the index and the response to send to the client, or
+    /// `None` if the read must keep waiting.
     pub fn receive(&mut self, index: u64, response: R) -> Option<(u64, R)> {
         let is_new = match &self.known {
             Some(known) => *known != response,
@@ -59,19 +65,22 @@ impl<R: PartialEq> BlockingRead<R> {
             return Some((index, response));
         }
 
-        // This also replaces an index that the cluster never issued.
+        // Watch from the node's index. This also corrects a client's index that is higher than any that the
+        // cluster has issued.
         self.index = index;
         self.known = Some(response);
         self.is_watching = true;
         None
     }
 
-    /// Records that the node has interrupted the watch. A plain read then decides.
+    /// Records that the node has interrupted the watch. The next request is a plain read, which finds out
+    /// whether the result has changed.
     pub fn interrupt(&mut self) {
         self.is_watching = false;
     }
 
-    /// Ends the read at its deadline, and returns the unchanged response; `None` if the node could not confirm it.
+    /// Ends the read at its deadline, and returns the unchanged response. Returns `None` if no watch was
+    /// active, because the response may then be out of date.
     pub fn time_out(self) -> Option<(u64, R)> {
         if !self.is_watching {
             return None;

@@ -1,4 +1,4 @@
-//! The parts of a node that its agent works with.
+//! The agent's view of the node that it runs in.
 
 use super::term::Leadership;
 use crate::catalog::{Catalog, Operation};
@@ -9,10 +9,10 @@ use crate::node::proposer::Proposer;
 use crate::node::{Config, Message, Node, State};
 use quorate_machine::{Connection, Effects};
 
-/// The number of the connection on which an agent proposes its join.
+/// The pseudo connection number under which an agent proposes its own `Join` operation.
 pub(super) const JOIN: u32 = 1;
 
-/// The number of the connection for an agent's other proposals, whose outcomes it ignores.
+/// The pseudo connection number for an agent's other proposals, whose outcomes it ignores.
 pub(super) const UNANSWERED: u32 = 0;
 
 /// The parts of a node that its agent borrows for one step.
@@ -22,13 +22,15 @@ pub(in crate::node) struct Host<'h> {
     pub(super) catalog: &'h Catalog,
     /// The index of the last executed entry.
     pub(super) index: u64,
-    /// The index of the first slot. Lower ones are from before a restore.
+    /// The catalog index of this cluster's first log slot. Lower indexes come from the backup from which the
+    /// cluster was restored.
     pub(super) first_index: u64,
     /// Whether the node leads, and has executed all entries of earlier leaders.
     pub(super) leads: bool,
-    /// Tells its terms apart while it leads.
+    /// The configuration number and the ballot, which identify the leader's term while this node leads.
     pub(super) leadership: Leadership,
-    /// Whether the membership has changed. Every release that can follow such a change has the catalog.
+    /// Whether the cluster has ever changed its membership. If so, all members support the catalog, because
+    /// every release with membership changes does.
     pub(super) is_reconfigured: bool,
     pub(super) proposer: &'h mut Proposer,
     pub(super) heartbeats: &'h mut Heartbeats,
@@ -40,7 +42,7 @@ impl Host<'_> {
         self.effects.send(connection.client, Message::CatalogReply(connection, reply));
     }
 
-    /// Proposes a transaction of the agent itself.
+    /// Proposes a transaction on the agent's own behalf, under the pseudo connection `number`.
     pub(super) fn propose(&mut self, number: u32, operations: Vec<Operation>) {
         let connection = Connection { client: self.proposer.id.node, number };
         self.proposer.propose(connection, Command::Catalog(operations.into()));

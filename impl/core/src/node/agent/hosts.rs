@@ -1,5 +1,5 @@
-//! What a server does for the agents of application hosts. Any ready server takes a heartbeat, and passes it to the leader, which keeps
-//! the host's deadline in memory.
+//! The server's side of the protocol with the agents on application hosts. Any ready server accepts a host's
+//! heartbeat and relays it to the leader, which keeps the host's deadline in memory.
 
 use super::Agent;
 use super::host::Host;
@@ -11,9 +11,11 @@ use crate::node::state::Applied;
 use quorate_machine::Connection;
 use smol_str::StrExt;
 
-/// Whether the request comes from a host's agent, and must go to another server or wait for an upgrade.
+/// Whether this server must reject a request from a host's agent, because the cluster is still in format 0 or
+/// this server's messages no longer reach the leader.
 ///
-/// Readiness is not enough: its timeout adapts, and can grow as long as the host's.
+/// Checking `is_ready` would not be enough. The readiness timeout adapts to slow links, and can become as
+/// long as the host's own timeout.
 pub(super) fn must_turn_away(request: &CatalogRequest, host: &Host) -> bool {
     let is_from_host = match request {
         CatalogRequest::HostHeartbeat { .. } => true,
@@ -25,9 +27,11 @@ pub(super) fn must_turn_away(request: &CatalogRequest, host: &Host) -> bool {
     is_from_host && (host.state.format() == 0 || !host.heartbeats.reaches_leader())
 }
 
-/// Passes a live host's heartbeat to the leader, and returns what this server knows of the host.
+/// Relays a host's heartbeat to the leader if the catalog lists the host as alive. Returns the host's status
+/// according to this server.
 pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogReply {
-    // Without a stamp, the agent sends no inventory.
+    // Refuse a host whose id belongs to a live host with another name. The refusal carries no stamp
+    // (version), so the agent cannot send an inventory, which would remove that other host.
     if let Some(twin) = host.catalog.live_twin(node, id) {
         return CatalogReply::Host(Err(Refusal::Reserved(twin.clone())));
     }
@@ -42,8 +46,9 @@ pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogR
 }
 
 impl Agent {
-    /// Refuses an inventory that exceeds the quota, and proposes the part of it that fits. Also refuses any command for which the
-    /// disks have no room. Returns whether it has refused.
+    /// Refuses a host's inventory that exceeds the quota or the disk limit, but still proposes the part of it
+    /// that fits. Refuses any other transaction that exceeds the disk limit. Returns whether the command was
+    /// refused.
     pub(super) fn refuse_growth(
         &mut self,
         connection: Connection,
@@ -60,7 +65,8 @@ impl Agent {
         let refusal = host.state.quota_refusal(command).or(disk_refusal);
         let Some(Applied::Catalog(refused, _)) = refusal else { return false };
 
-        // Under another stamp, the records that this server has are not the ones to keep.
+        // Trimming uses this server's copy of the host's records, so that copy must have the same stamp
+        // (version) as the request. Otherwise make the host's agent retry.
         let status = host.catalog.host_status(&inventory.node.name, &inventory.node.id);
         if !status.is_ok_and(|status| status.stamp == *stamp) {
             host.reply(connection, CatalogReply::Interrupted);
@@ -74,7 +80,7 @@ impl Agent {
         true
     }
 
-    /// Restarts the timer of a host whose heartbeat has arrived, unless it is already due.
+    /// Restarts a host's failure timer when its heartbeat arrives, unless the timer has already elapsed.
     pub(in crate::node) fn note_host_heartbeat(&mut self, node: Name, host: &Host) {
         let timer = Timer::Host(node);
         if self.is_waiting_for(&timer) {

@@ -1,4 +1,4 @@
-//! What the checks read of the agent and of its entries.
+//! Read-only views of the agent and of its log entries, for the model checks.
 
 use super::timers::STALLED;
 use crate::catalog::{Name, Status, Timer, Transaction};
@@ -8,23 +8,23 @@ use crate::paxos::Value;
 use quorate_machine::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The work of an agent, between two inputs.
+/// The state of an agent's timers and health monitors, between two inputs.
 #[doc(hidden)]
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 #[non_exhaustive]
 pub struct AgentStatus {
-    /// The number of the term in which it waits for the leader's timers.
+    /// The number of the agent's leader term, while it runs the leader's timers.
     pub term: Option<u32>,
-    /// The timers for which it waits, and which are not due.
+    /// The timers that the agent is running, and that have not elapsed yet.
     pub timers: BTreeSet<Timer>,
-    /// The status that the probes give each running check.
+    /// The status of each running check, according to its probes.
     pub monitors: BTreeMap<Name, Status>,
-    /// The running checks for which it has proposed a report.
+    /// The running checks for which the agent has proposed a result.
     pub reported: BTreeSet<Name>,
 }
 
 impl Node {
-    /// The work of the agent; none before its start.
+    /// The state of the agent's timers and health monitors. It is empty until the agent is started.
     #[doc(hidden)]
     pub fn agent_status(&self) -> AgentStatus {
         let mut status = AgentStatus::default();
@@ -48,7 +48,8 @@ impl Node {
 }
 
 impl State {
-    /// The transaction that this value would execute in the next slot, with the node that proposed it.
+    /// The catalog transaction that `value` would execute in the next slot, with the node that proposed it.
+    /// Returns `None` for any other entry, and for a duplicate or out-of-order command.
     #[doc(hidden)]
     pub fn transaction_of<'v>(&self, value: &'v Value<Entry>) -> Option<(NodeId, &'v Transaction)> {
         let Value::Command(Entry(EntryKind::Client { proposal, .. })) = value else { return None };
@@ -60,7 +61,8 @@ impl State {
 }
 
 impl Message {
-    /// Whether this is a heartbeat which says that its sender runs its checks.
+    /// Whether this is a heartbeat that keeps its sender alive in the catalog, that is, a heartbeat without
+    /// the `STALLED` mark.
     #[doc(hidden)]
     pub fn is_sign_of_life(&self) -> bool {
         crate::node::inspect::reported(self).is_some_and(|sessions| !sessions.contains(&STALLED))

@@ -1,23 +1,26 @@
-//! The node's service for Consul's clients. Each server is one node of the [catalog](crate::catalog), and that node's agent.
+//! The node's service for Consul clients. Each server appears as one node in the [catalog](crate::catalog),
+//! and acts as that node's Consul agent.
 //!
-//! * The catalog stays unused until its first request, and until every voter is known to read its entries. So a rolling upgrade works,
-//!   and a cluster with only ZooKeeper's clients never writes such an entry. From then on every server joins the catalog.
-//! * The agent's clock counts only the ticks at which the node is ready. Clients can renew nothing without a quorum, so such time must
-//!   not expire their sessions and checks. Nobody runs the checks meanwhile, so the node's heartbeats do not keep it alive in the
-//!   catalog.
+//! * No catalog entry is written to the log until the first catalog request arrives, and every voter is known
+//!   to support such entries. So rolling upgrades work, and a cluster with only ZooKeeper clients never
+//!   writes a catalog entry. Once the catalog is in use, every server registers itself there by proposing a
+//!   *join*.
+//! * The agent's clock advances only while the node is ready. Clients cannot renew sessions or TTL checks
+//!   without a quorum, so time without a quorum must not expire them. The node's health checks are also
+//!   paused during that time, so its heartbeats then do not keep it alive in the catalog.
 //!
 //! `Host` is the agent's view of its node. The node is *ready* while it is in contact with a quorum. A request is
 //! *held* until the node is ready and has joined the catalog. A *monitor* runs the probes of one check.
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `host.rs` | what the agent exchanges with its node |
+//! | `host.rs` | the agent's view of its node |
 //! | `requests.rs`, `watches.rs`, `blocking.rs` | reads and writes; watches; the loop of a blocking query |
-//! | `timers.rs`, `probes.rs` | waits for the catalog's timers; runs this node's checks |
-//! | `results.rs` | renews and voids the results of checks |
-//! | `standalone/`, `hosts.rs` | this agent on an application host; what a server does for it |
-//! | `term.rs` | voids the expiries of a deposed leader |
-//! | `inspect.rs` | what the checks read |
+//! | `timers.rs`, `probes.rs` | runs the catalog's timers; runs this node's checks |
+//! | `results.rs` | renews and invalidates the results of checks |
+//! | `standalone/`, `hosts.rs` | the agent on an application host; the server's side of its protocol |
+//! | `term.rs` | fences off the timer expiries of a deposed leader |
+//! | `inspect.rs` | read-only views for the model checks |
 
 pub(super) mod blocking;
 mod host;
@@ -52,25 +55,28 @@ pub(super) struct Agent {
     member: Arc<Member>,
     /// Whether each peer that has connected can read the catalog's entries.
     pub(super) support: BTreeMap<NodeId, bool>,
-    /// Whether a join must be proposed, and whether one is not yet executed.
+    /// Whether the agent must still propose a `Join`, which registers this server in the catalog.
+    /// `is_joining` is true while a proposed `Join` is not yet executed.
     must_join: bool,
     is_joining: bool,
-    /// The requests that wait until the node is ready and has joined.
+    /// The requests that wait until the node is ready and has joined the catalog.
     held: BTreeMap<Connection, CatalogRequest>,
     /// The reads that wait for the leader's confirmation.
     confirming: BTreeMap<Connection, CatalogRequest>,
-    /// The transactions that wait for their entries.
+    /// The connections whose transactions are proposed but not yet executed.
     proposed: BTreeSet<Connection>,
-    /// The inventories of which only a part was proposed, each with the outcome that its host gets after that entry.
+    /// The connections whose host inventory was trimmed to fit the quota. Each has the refusal to send to the
+    /// host once the trimmed inventory is executed.
     #[serde(default)]
     trimmed: BTreeMap<Connection, Outcome>,
-    /// From a restart until the node is ready: the catalog after the entries on its disk that are not known to be chosen. The node
-    /// may have served them before.
+    /// The catalog as it would be if all entries on disk were chosen. It is kept from a restart until the
+    /// node is ready, because the node may have served those entries before the restart, although it no
+    /// longer knows that they are chosen.
     #[serde(default)]
     unconfirmed: Option<Catalog>,
     watches: Watches,
     clock: u64,
-    /// Whether `timers` has those of a leader.
+    /// Whether the agent is running the leader's timers, in addition to those of its own checks.
     leads: bool,
     #[serde(default)]
     term: Option<Term>,
@@ -96,7 +102,8 @@ impl Node {
         }
     }
 
-    /// Lets the agent do what has become due, and proposes the entries of its term. Runs at the end of each input.
+    /// Runs the agent's pending work and, on a leader, proposes its queued timer expiries. Called at the end
+    /// of each input.
     pub(super) fn advance_agent(&mut self, effects: &mut Effects<Node>) {
         self.with_agent(effects, Agent::advance);
 
@@ -108,7 +115,8 @@ impl Node {
         self.drain_log(effects);
     }
 
-    /// The sessions of a heartbeat, behind [`STALLED`] if the agent's clock stands still.
+    /// Prepends [`STALLED`] to a heartbeat's sessions if the agent is paused because the node is not ready.
+    /// The leader then does not count this server as alive in the catalog.
     pub(super) fn mark_if_stalled(&self, sessions: Batch<SessionId>) -> Batch<SessionId> {
         if self.agent.is_none() || self.is_ready() {
             return sessions;
@@ -116,7 +124,8 @@ impl Node {
         std::iter::once(STALLED).chain(sessions.iter().copied()).collect()
     }
 
-    /// The catalog if every entry that this node holds were chosen; `None` if it holds none that it has not executed.
+    /// The catalog as it would be if every entry stored on this node were chosen; `None` if there are no
+    /// unexecuted entries to apply.
     fn unconfirmed_catalog(&self) -> Option<Catalog> {
         let mut state = self.state.clone();
         let slots = self.replica.durable().log.iter_from(state.applied().0);
@@ -126,7 +135,7 @@ impl Node {
         (state.applied() > self.state.applied()).then_some(state.catalog)
     }
 
-    /// Runs `step` if the agent was started.
+    /// Calls `step` with the agent and its view of the node. Does nothing if the agent was not started.
     pub(super) fn with_agent(
         &mut self,
         effects: &mut Effects<Node>,
@@ -175,8 +184,9 @@ impl Agent {
         }
     }
 
-    /// Rebuilds the timers and monitors from the whole catalog, and answers the watches whose results may have changed.
-    /// Used when the single changes are unknown: at the start, and after a snapshot.
+    /// Rebuilds the timers and monitors from the whole catalog, and answers the watches whose results may
+    /// have changed. Used when the individual changes are unknown: at startup, and after installing a
+    /// snapshot.
     pub(super) fn reload(&mut self, host: &mut Host) {
         self.rejoin_unless_alive(host);
 
@@ -189,14 +199,16 @@ impl Agent {
         self.watches.wake_changed(host);
     }
 
-    /// Wakes the watches, and updates the timers and monitors, that the changes of one entry affect.
+    /// Applies the catalog changes of one executed entry: wakes the affected watches, and updates the
+    /// affected timers and monitors.
     pub(super) fn follow(&mut self, changes: &[Change], host: &mut Host) {
         for change in changes {
             match change {
                 Change::Topic(topic) => self.watches.wake(topic, host),
                 Change::Timer(timer) => self.schedule(timer, host),
                 Change::Check(node, id) if self.is_own_node(node) => {
-                    // The changed check may be the one by which the leader reports this server as failed.
+                    // The changed check may be this server's liveness check, which the leader sets to
+                    // critical when it considers the server failed.
                     self.rejoin_unless_alive(host);
                     self.update_monitor(id, host);
                 }
@@ -223,7 +235,8 @@ impl Agent {
         }
     }
 
-    /// Joins the catalog if that is due, or else begins the held requests.
+    /// While the node is ready, proposes this server's join if one is needed. Once the server has joined,
+    /// starts the requests that were waiting.
     fn advance(&mut self, host: &mut Host) {
         self.follow_role(host);
         if !host.heartbeats.is_ready() {
@@ -247,21 +260,26 @@ impl Agent {
         }
     }
 
-    /// The first join puts the catalog in use, so it waits for a request, and until every member can read it.
+    /// Whether this server may propose its join. The cluster's first join writes the first catalog entry to
+    /// the log, so it waits until a client needs the catalog and every member supports it.
     fn may_join(&self, host: &Host) -> bool {
         host.catalog.is_used() || (!self.held.is_empty() && self.unsupported_member(host).is_none())
     }
 
-    /// Advances the agent's clock and fires its timers. Without a quorum, it interrupts the watches that need one instead.
+    /// Advances the agent's clock and fires its timers. Without a quorum, the clock is paused, and all
+    /// watches except the stale ones are interrupted.
     pub(super) fn tick(&mut self, host: &mut Host) {
         if !host.heartbeats.is_ready() {
             self.watches.interrupt(host);
-            // The leader may be about to report this server. A join voids that report, or follows it, before any new session opens.
+            // Rejoin once the quorum is back, because the leader may be about to mark this server as failed.
+            // The join either cancels that failure report or is ordered after it, so the report cannot end a
+            // session that is opened later.
             self.must_join |= self.member.timeout_ms > 0;
             return;
         }
 
-        // This leader may be isolated, and must not take the others' silence for their failure.
+        // Pause the clock on a leader whose heartbeats are overdue. It may be partitioned, and must not mark
+        // the other servers as failed just because it cannot hear them.
         if host.leads && host.heartbeats.is_overdue() {
             return;
         }
@@ -270,7 +288,8 @@ impl Agent {
         self.propose_elapsed(host);
         self.run_monitors(host);
 
-        // The first join waits for that member's upgrade, so refuse the requests that wait for the join.
+        // If a member does not support the catalog, the first join must wait for that member's upgrade.
+        // Refuse the waiting requests instead of holding them that long.
         if !host.catalog.is_used()
             && let Some(member) = self.unsupported_member(host)
         {
@@ -280,7 +299,8 @@ impl Agent {
         }
     }
 
-    /// A member that may be unable to read the catalog's entries. An observer that has never connected does not count: no quorum needs it.
+    /// Returns a member that may be unable to read the catalog's entries. An observer that has never
+    /// connected is ignored, because no quorum depends on it.
     fn unsupported_member(&self, host: &Host) -> Option<NodeId> {
         // Every release that can change the membership also has the catalog.
         if host.is_reconfigured {

@@ -1,8 +1,9 @@
-//! Runs the HTTP, TCP and gRPC checks of this node. A [`Health`] machine for each decides its status, and only changes reach the log.
+//! Runs the HTTP, TCP and gRPC checks of this node. Each check has a [`Health`] machine that decides its
+//! status, and only changed results are written to the log.
 //!
-//! A *monitor* is that machine with its check. Its `awaited` is the probe in flight, and `reported` has the status
-//! and tick of its last proposed report. `Timer::Next` starts a probe, and `Timer::Calm` ends flap damping. `Host`
-//! is the agent's view of its node.
+//! A *monitor* is a check together with its `Health` machine. Its `awaited` is the probe in flight, and
+//! `reported` has the status and tick of its last proposed report. `Timer::Next` starts a probe, and
+//! `Timer::Calm` ends flap damping. `Host` is the agent's view of its node.
 
 use super::Agent;
 use super::host::{Host, UNANSWERED};
@@ -19,7 +20,8 @@ use std::collections::BTreeMap;
 use std::hash::BuildHasher;
 use std::sync::Arc;
 
-/// A new output with an unchanged status is stored at most this often, since many services put the time into it.
+/// If only a check's output changes and its status stays the same, the output is stored at most once in this
+/// interval. Many services include a timestamp, so their output changes with every probe.
 pub(super) const OUTPUT_INTERVAL_MS: u64 = 300_000;
 
 /// The running checks, by their ids in lower case.
@@ -31,7 +33,7 @@ pub(super) struct Monitors {
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Monitor {
-    /// The check as the catalog has it.
+    /// The check, as currently stored in the catalog.
     check: Arc<Check>,
     health: Health,
     /// The probe that is in flight.
@@ -41,14 +43,15 @@ struct Monitor {
 }
 
 impl Monitors {
-    /// Makes the check's monitor start again from the next status that is stored.
+    /// Forgets the monitor's last report, so that `update_monitor` restarts the monitor when the check's
+    /// stored status next changes.
     pub(super) fn forget_report(&mut self, id: &str) {
         if let Some(monitor) = self.running.get_mut(&id.to_ascii_lowercase_smolstr()) {
             monitor.reported = None;
         }
     }
 
-    /// For each running check: its id, the status that its probes give it, and whether a report was proposed.
+    /// For each running check: its id, its status according to its probes, and whether a report was proposed.
     pub(super) fn statuses(&self) -> impl Iterator<Item = (&Name, Status, bool)> {
         let running = self.running.iter();
         running.filter_map(|(id, monitor)| Some((id, monitor.health.status()?, monitor.reported.is_some())))
@@ -82,15 +85,16 @@ impl Agent {
         }
     }
 
-    /// Starts, restarts or stops the probes of a check, as the catalog demands.
+    /// Starts, restarts or stops a check's monitor, to match the check's definition in the catalog.
     pub(super) fn update_monitor(&mut self, id: &str, host: &mut Host) {
         let id = id.to_ascii_lowercase_smolstr();
         let check = host.catalog.check(&self.member.node.name, &id);
-        // Only a check that a server runs (`defined`), and that has an interval, is probed.
+        // Probe only a check that this agent runs (`defined` is set) and that has an interval.
         let check = check.filter(|check| check.defined.is_some() && check.definition.interval_ms > 0);
 
-        // Keep a running monitor if the check's definition is the same. The exception is a status change before the monitor's
-        // first report: that comes from before a restart of the server, and the thresholds must count from it.
+        // Keep the running monitor if the check's definition is unchanged. But restart it if the stored
+        // status changed before the monitor's first report. Such a change was proposed before the server
+        // restarted, and the success and failure thresholds must count from the new status.
         if let Some(check) = check
             && let Some(monitor) = self.monitors.running.get_mut(&id)
             && check.defined == monitor.check.defined
@@ -118,10 +122,12 @@ impl Agent {
         let monitor = Monitor { check: Arc::clone(check), health, awaited: None, reported: None };
         self.monitors.running.insert(id.clone(), monitor);
 
-        // Probe ids start above the clock, so that a late result for an earlier monitor of this check matches none of them.
-        // That monitor sent at most one probe in each tick.
+        // Start the probe ids at the current clock value, so that a late result for an earlier monitor of
+        // this check cannot match a new probe. The earlier monitor sent at most one probe per tick, so its
+        // ids are lower.
         let request = HealthRequest::Registered {
-            // Each machine sees only one registration, which must be above its initial incarnation 0.
+            // Each health machine gets exactly one registration, whose incarnation must be above the initial
+            // value 0.
             incarnation: Incarnation(1),
             status: check.status,
             probe: self.clock,
@@ -129,7 +135,8 @@ impl Agent {
         // A registration has no reply, so its request id does not matter.
         self.step_monitor(id, Input::Request { id: RequestId(0), request }, host);
 
-        // An instance that is hidden only for lack of a result does not wait for its interval.
+        // If the check is critical only because its last result was invalidated, probe at the next tick
+        // instead of waiting for the interval.
         if check.output == VOIDED {
             self.monitors.timers.set((id.clone(), Timer::Next), self.clock + 1);
         }
@@ -167,7 +174,8 @@ impl Agent {
 
         let status = health.status().unwrap_or(check.status);
         let has_changed = status != check.status || reported.is_some_and(|(last, _)| last != status);
-        // While the thresholds hold the status back, the probe's output would contradict it.
+        // Store a probe's output only if the probe's result matches the check's status. Until a threshold is
+        // reached the two can differ, and the output would then contradict the status.
         let has_new_output = status == result && output != check.output;
         let is_output_due =
             reported.is_none_or(|(_, tick)| tick + host.ticks(OUTPUT_INTERVAL_MS) <= self.clock);
@@ -182,7 +190,8 @@ impl Agent {
 
     /// Passes an input to a check's health machine, and carries out its effects.
     ///
-    /// The program times probes out, and the catalog deregisters instances, so the machine's timers for those are not used.
+    /// The machine's timers for probe timeouts and for deregistration are ignored: the program enforces probe
+    /// timeouts, and the catalog deregisters instances.
     fn step_monitor(&mut self, id: &Name, input: Input<Health>, host: &mut Host) {
         let Some(Monitor { check, health, awaited, .. }) = self.monitors.running.get_mut(id) else { return };
         let mut effects = Effects::default();
@@ -198,7 +207,8 @@ impl Agent {
                     host.effects.publish(Notice::Probe(Probe { check: Arc::clone(check), number }));
                 }
                 Effect::SetTimer(timer @ (Timer::Next | Timer::Calm)) => {
-                    // Probes keep their exact interval, except for the first one and those of a check that backs off.
+                    // Probes run at their exact interval. The health machine computes the other delays:
+                    // before the first probe, for a check that backs off, and for flap damping.
                     let is_steady = timer == Timer::Next && !is_registration && !check.definition.backs_off;
                     let ms =
                         if is_steady { check.definition.interval_ms } else { health.delay_ms(timer, random) };

@@ -1,4 +1,5 @@
-//! Reads and writes. A write goes through the log. A read that must be fresh waits for a confirmed heartbeat, like ZooKeeper's sync.
+//! The agent's reads and writes. A write goes through the log. A read that must be fresh waits until the
+//! leader confirms a heartbeat, as a ZooKeeper sync does.
 //!
 //! `Host` is the agent's view of its node. `host.index` is the index of the local state, `seen` the newest index
 //! that the client has seen, and `cached` the index of a result that the caller already has.
@@ -15,7 +16,7 @@ use quorate_machine::{Connection, Replicated};
 fn is_local(request: &CatalogRequest, host: &Host) -> bool {
     let (consistency, seen) = match request {
         CatalogRequest::Read { consistency, seen, .. } => (*consistency, *seen),
-        // A transaction names no index that its client has seen.
+        // A transaction does not carry the client's last seen index, so use 0.
         CatalogRequest::Execute(transaction, consistency) if transaction.is_read_only() => (*consistency, 0),
         _ => return false,
     };
@@ -26,15 +27,17 @@ fn is_local(request: &CatalogRequest, host: &Host) -> bool {
         Consistency::Consistent => false,
     };
 
-    // A client that has seen more comes from a node that is ahead, or from another cluster. Only the leader can tell.
+    // If the client has seen a higher index than this node has, either this node lags or the index is from
+    // another cluster. Such a read must wait for the leader's confirmation.
     is_fresh_enough && seen <= host.index
 }
 
-/// The index of a query, for a client that has seen the index `seen`.
+/// The index to return for a query, to a client whose last seen index is `seen`.
 fn index_for(query: &Query, seen: u64, host: &Host) -> u64 {
     let index = host.catalog.index(query);
 
-    // A restored key keeps its index. For a client that has seen a later one, the restore is the key's last change.
+    // A key restored from a backup keeps its old index. If the client saw a higher index before the restore,
+    // return the index of the restore, so that the client notices the change.
     let is_undone = index < seen && seen <= host.first_index;
     if is_undone { host.first_index } else { index }
 }
@@ -47,7 +50,8 @@ fn answer(connection: Connection, request: &CatalogRequest, host: &mut Host) {
             index => CatalogReply::Found(index, host.catalog.query(query).into()),
         },
         CatalogRequest::Execute(reads, _) => {
-            // `apply` needs a mutable catalog, and a clone shares its pages.
+            // Apply the reads to a clone, because `apply` needs a mutable catalog. Cloning is cheap, since
+            // the pages are shared.
             CatalogReply::Executed(host.catalog.clone().apply(host.index, reads))
         }
         // The callers pass only reads.
@@ -82,14 +86,16 @@ impl Agent {
             {
                 answer(connection, &request, host)
             }
-            // An isolated node proposes nothing, since that could take effect long after the client has given up.
+            // Hold the request until the node has a quorum. If an isolated node proposed a write, the write
+            // could take effect long after the client has given up.
             _ => {
                 self.held.insert(connection, request);
             }
         }
     }
 
-    /// Whether the node may have had a newer result for this read before its restart.
+    /// Whether the node may have served a newer result for this read before it restarted. Answering from the
+    /// local state could then go back in time.
     fn may_have_forgotten(&self, request: &CatalogRequest, host: &Host) -> bool {
         let Some(unconfirmed) = &self.unconfirmed else { return false };
 
@@ -102,7 +108,8 @@ impl Agent {
         }
     }
 
-    /// Proposes a held write, or asks the leader to confirm that this node is fresh enough for a held read.
+    /// Starts a request that was waiting. A write is proposed, and a read waits for the leader to confirm
+    /// that this node is up to date.
     pub(super) fn begin(&mut self, connection: Connection, request: CatalogRequest, host: &mut Host) {
         match request {
             CatalogRequest::Execute(transaction, _) if !transaction.is_read_only() => {

@@ -1,4 +1,5 @@
-//! How long a check's result counts: a repeated report renews it in memory, and the failure of its node voids it.
+//! The lifetime of check results. Repeating the same result restarts a TTL without a log entry, and results
+//! are invalidated when their node is marked as failed.
 
 use super::Agent;
 use super::host::{Host, UNANSWERED};
@@ -7,11 +8,12 @@ use crate::node::catalog_message::{CatalogReply, CatalogRequest, Consistency};
 use quorate_machine::{Connection, Replicated};
 use smol_str::StrExt;
 
-/// The output of a check whose result is void.
+/// The output that is stored for a check whose result was invalidated.
 pub(super) const VOIDED: &str = "No result since the agent was reported as failed";
 
 impl Agent {
-    /// Takes a client's report for a TTL check of this node. Only one that changes something is proposed.
+    /// Handles a client's result for a TTL check of this node. A result that equals the stored one normally
+    /// just restarts the TTL in memory. Any other result is proposed to the log.
     pub(super) fn report(
         &mut self,
         connection: Connection,
@@ -35,16 +37,19 @@ impl Agent {
         self.call(connection, CatalogRequest::Execute(vec![report].into(), Consistency::Default), host);
     }
 
-    /// Whether the stored result of this check is the last one that the agent has taken.
+    /// Whether the check's stored result is certain to be the latest: the agent is serving, and no newer
+    /// report can be queued or in flight.
     fn is_settled(&self, id: &str, host: &Host) -> bool {
         let is_report = |operation: &Operation| matches!(operation, Operation::Report { check, .. } if check.eq_ignore_ascii_case(id));
         let is_serving = host.heartbeats.is_ready() && !self.must_join && !self.is_joining;
         is_serving && self.held.is_empty() && !host.proposer.catalog_operations().any(is_report)
     }
 
-    /// Precedes a server's join. If the server was reported as failed, nobody has run its checks for an unknown time.
+    /// Invalidates this server's check results if the catalog lists the server as failed, because its checks
+    /// have then not run for an unknown time. Called before the server rejoins the catalog.
     ///
-    /// In format 0 a cluster behaves like its oldest release, so that the restarts of a rolling upgrade change no check.
+    /// Does nothing in format 0. There the cluster must behave like its oldest release, so that the restarts
+    /// of a rolling upgrade change no check.
     pub(super) fn void_results_if_failed(&mut self, host: &mut Host) {
         let own = host.catalog.check(&self.member.node.name, SERVER_CHECK);
         if host.state.format() >= 1 && own.is_some_and(|check| check.status == Status::Critical) {
@@ -52,7 +57,8 @@ impl Agent {
         }
     }
 
-    /// Makes the checks that this agent runs critical until their next results, if `is_stale` selects them.
+    /// Invalidates the results of this agent's checks that `is_stale` selects. Each of them is critical until
+    /// its next result.
     pub(super) fn void_results(&mut self, is_stale: impl Fn(&Check) -> bool, host: &mut Host) {
         for (_, check) in host.catalog.query(&Query::NodeChecks(self.member.node.name.clone())).checks {
             if check.defined.is_none() || check.status == Status::Critical || !is_stale(&check) {
@@ -67,7 +73,8 @@ impl Agent {
                 status: Status::Critical,
                 output: VOIDED.into(),
             };
-            // One transaction for each, since the report for a check that is removed meanwhile is refused.
+            // Propose each report in its own transaction. The report for a check that was removed meanwhile
+            // is refused, and must not abort the others.
             host.propose(UNANSWERED, vec![report]);
         }
     }

@@ -1,9 +1,12 @@
-//! Binds the expiries of the leader's timers to its term. A deposed leader's expiry must have no effect: its successor may have heard
-//! from the server that it reports.
+//! Fences the expiries of the leader's catalog timers by leader term. An expiry that a deposed leader
+//! proposed must have no effect, because the new leader may have heard from the server that the expiry would
+//! mark as failed.
 //!
-//! [`Operation::Elapse`] carries no ballot. But every release ignores a command once a later start of its proposer has executed one. So all
-//! leaders share one proposer, and each term is a start of it. A leader opens its term with an empty transaction, and waits for timers
-//! only once that is executed. Every later leader then picks a higher number.
+//! [`Operation::Elapse`] carries no ballot, so the fence reuses command deduplication: every release ignores
+//! a command once a command with a higher start number from the same proposer has been executed. All leaders
+//! share one proposer id, and use their term number as its start number. A leader opens its term with an
+//! empty transaction, and runs timers only after that transaction is executed. Every later leader then picks
+//! a higher term number.
 
 use crate::catalog::Operation;
 use crate::node::State;
@@ -13,7 +16,8 @@ use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// The shared proposer, before its first term. No member has this id. Stored in the log.
+/// The proposer id that all leaders share for timer expiries, with `start` replaced by the term number. No
+/// member has this node id. The value is stored in the log, and must not change.
 const PROPOSER: ProposerId = ProposerId { node: NodeId(u16::MAX), disk: 0, start: 0 };
 
 /// A leader's configuration and ballot.
@@ -24,17 +28,18 @@ pub(super) struct Term {
     pub(super) leadership: Leadership,
     pub(super) number: u32,
     next_sequence: u64,
-    /// The proposals that the replica has yet to take. They are never forwarded to another leader.
+    /// The proposals that the local replica has not accepted yet. They are dropped when the term ends, and
+    /// never forwarded to another leader.
     queue: VecDeque<Proposal>,
 }
 
 impl Term {
-    /// The term after the newest one in `state`.
+    /// Creates a term whose number is one above the newest term recorded in `state`.
     pub(super) fn new(leadership: Leadership, state: &State) -> Term {
         Term { leadership, number: state.timer_term() + 1, next_sequence: 0, queue: VecDeque::new() }
     }
 
-    /// Proposes the term's first entry, unless that is done.
+    /// Proposes the empty transaction that opens the term, unless it was already proposed.
     pub(super) fn open(&mut self) {
         if self.next_sequence == 0 {
             self.propose(Vec::new());
@@ -61,7 +66,8 @@ impl Term {
 }
 
 impl State {
-    /// The number of the newest term of the leader's timers; 0 before the first.
+    /// The number of the newest leader term that has been opened for the catalog's timers; 0 if there is
+    /// none.
     #[doc(hidden)]
     pub fn timer_term(&self) -> u32 {
         self.newest_start_of(PROPOSER)

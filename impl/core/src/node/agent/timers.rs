@@ -1,9 +1,11 @@
-//! Waits for the catalog's timers: each agent for those of its own checks, and the leader's for sessions, lock-delays and servers.
+//! Runs the catalog's timers. Each agent runs the timers of its own checks. The leader's agent also runs
+//! those for sessions, lock-delays, and the liveness of servers and hosts.
 //!
-//! A wait begins when the agent executes the timer's start, or takes the timer over. So a timer may elapse late, but never early.
+//! An agent starts a timer with its full duration when it executes the entry that starts the timer, or when
+//! it becomes responsible for the timer. So a timer may elapse late, but never early.
 //!
-//! A *countdown* is the catalog's record of a running timer. A timer's *owner* is the node whose agent waits for
-//! it; one without an owner is the leader's. `Host` is the agent's view of its node.
+//! A *countdown* is the catalog's record of a running timer. A timer's *owner* is the node whose agent runs
+//! it, and the leader runs the timers that have no owner. `Host` is the agent's view of its node.
 
 use super::Agent;
 use super::host::{Host, UNANSWERED};
@@ -12,10 +14,11 @@ use crate::catalog::{Name, Operation, Timer};
 use crate::lock::SessionId;
 use quorate_machine::NodeId;
 
-/// As the first session of a heartbeat, says that the sender runs no checks. No session has this id, so every release accepts it.
+/// A pseudo session id. A node puts it first in a heartbeat to say that its health checks are paused. No real
+/// session has this id, so older releases accept it without harm.
 pub(super) const STALLED: SessionId = SessionId(0);
 
-/// The node whose agent waits for the timer; `None` for the leader's.
+/// The name of the node whose agent runs the timer; `None` if the leader runs it.
 fn owner(timer: &Timer) -> Option<&Name> {
     match timer {
         Timer::Ttl(node, _) | Timer::Critical(node, _) => Some(node),
@@ -25,9 +28,11 @@ fn owner(timer: &Timer) -> Option<&Name> {
 }
 
 impl Agent {
-    /// Waits for the timer's whole duration from now, if it runs and is this agent's.
+    /// Restarts the timer with its full duration, if the catalog lists it as running and this agent is
+    /// responsible for it. Otherwise cancels the timer.
     pub(super) fn schedule(&mut self, timer: &Timer, host: &Host) {
-        // A term needs its entry only once a timer of the leader runs.
+        // Open the leader's term lazily: its opening entry is needed only once there is a timer for the
+        // leader to run.
         if let Some(term) = &mut self.term
             && owner(timer).is_none()
         {
@@ -45,21 +50,24 @@ impl Agent {
         };
 
         let mut ticks = host.ticks(countdown.ms);
-        // An isolated leader hears nobody. Its clock must stop before it reports the others, since the next leader may choose its proposals.
+        // Make a server's failure timer longer than `ready_ticks`. A partitioned leader then pauses its clock
+        // before it can propose that the other servers have failed. Such proposals would be harmful, because
+        // the next leader could still commit them.
         if let Timer::Server(_) = timer {
             ticks = ticks.max(u64::from(host.config.ready_ticks) + 1);
         }
 
-        // The next tick may be imminent, so it does not count.
+        // Add one tick, because the current tick may be almost over and a timer must never elapse early.
         self.timers.set(timer.clone(), ticks.saturating_add(self.clock + 1));
     }
 
-    /// Whether the agent waits for the timer, and it is not due.
+    /// Whether this agent is running the timer, and the timer has not elapsed yet.
     pub(super) fn is_waiting_for(&self, timer: &Timer) -> bool {
         self.timers.get(timer).is_some_and(|deadline| deadline > self.clock)
     }
 
-    /// Starts the leader's timers when the first entry of its term is executed, and stops them when that term ends.
+    /// Starts the leader's timers once the opening entry of this node's term is executed, and stops them when
+    /// the term ends.
     pub(super) fn follow_role(&mut self, host: &Host) {
         let leadership = host.leads.then_some(host.leadership);
         if self.term.as_ref().map(|term| term.leadership) != leadership {
@@ -79,7 +87,8 @@ impl Agent {
         }
     }
 
-    /// Restarts the timer of a server whose heartbeat has arrived, unless that server is stalled or the timer is already due.
+    /// Restarts a server's failure timer when its heartbeat arrives, unless the heartbeat is marked `STALLED`
+    /// or the timer has already elapsed.
     pub(in crate::node) fn note_heartbeat(&mut self, server: NodeId, sessions: &[SessionId], host: &Host) {
         let timer = Timer::Server(server);
         if sessions.first() != Some(&STALLED) && self.is_waiting_for(&timer) {

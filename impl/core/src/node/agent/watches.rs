@@ -1,4 +1,5 @@
-//! Blocking queries. They are grouped by topic, so a change costs nothing for other watchers, and a result is computed once for a group.
+//! The watches of blocking queries. Watches are grouped by topic, so that a change touches only the watchers
+//! of its topic, and the result is computed once for each group.
 //!
 //! A *topic* names the part of the catalog that a query reads. `seen` is the index of the result that the client
 //! already has. `Host` is the agent's view of its node.
@@ -19,7 +20,8 @@ pub(super) struct Watches {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Group {
     query: Query,
-    /// The query's index when the last watcher began to wait. It can rise without a change, when tombstones are dropped.
+    /// The query's index when the newest watcher was added. The catalog's index for a query can rise even
+    /// though the result is unchanged, when tombstones are dropped.
     index: u64,
     watchers: BTreeSet<Connection>,
 }
@@ -73,13 +75,15 @@ impl Watches {
         }
     }
 
-    /// Answers the watchers of a topic that has changed, and for a key also those of its prefixes.
+    /// Answers the watchers of a topic that has changed. If the topic is a key, also answers the watchers of
+    /// every prefix of that key.
     pub(super) fn wake(&mut self, topic: &Key, host: &mut Host) {
         self.answer(topic, host);
         let Some(mut key) = Topic::Entry.text_of(topic) else { return };
 
-        // Walk the watched prefixes backwards from the key. One that matches is answered, which removes it. One that does not match
-        // shows that an earlier match can be no longer than the part that it shares with the key.
+        // Visit the watched prefixes in descending order, starting at the key. A prefix that matches the key
+        // is answered, which removes its group. If a prefix does not match, truncate the key to the part that
+        // the two have in common, because no remaining match can be longer than that.
         while let Some((last, _)) = self.groups.range(..=Topic::Prefix.verbatim(key)).next_back()
             && let Some(prefix) = Topic::Prefix.text_of(last)
         {
@@ -90,7 +94,7 @@ impl Watches {
         }
     }
 
-    /// Answers the watchers whose indexes have changed.
+    /// Answers every group of watchers whose query has a different index than when they began to wait.
     pub(super) fn wake_changed(&mut self, host: &mut Host) {
         let changed = self.groups.iter().filter(|(_, group)| host.catalog.index(&group.query) != group.index);
         let topics: Vec<Key> = changed.map(|(topic, _)| topic.clone()).collect();
@@ -99,7 +103,8 @@ impl Watches {
         }
     }
 
-    /// Ends the watches that need a quorum.
+    /// Ends all watches except those with `Consistency::Stale`, and replies `Interrupted`. Called while the
+    /// node has no quorum.
     pub(super) fn interrupt(&mut self, host: &mut Host) {
         let fresh = self.watchers.iter().filter(|(_, (_, consistency))| *consistency != Consistency::Stale);
         let connections: Vec<Connection> = fresh.map(|(connection, _)| *connection).collect();

@@ -1,8 +1,10 @@
-//! The wait for all peers after a start.
+//! Delays elections after a restart, until the node has heard from all other voters.
 //!
-//! A voter that has forgotten an entry, and one that never had it, would elect a leader without it. So a voter that has just started
-//! takes part in no election until every other voter has reviewed it, and then only if the quorum will include the newest log. The wait
-//! ends when the node is ready, or after [`Config::peer_wait_ticks`](crate::node::Config::peer_wait_ticks).
+//! A voter whose disk has lost an entry could form a quorum with a voter that never had the entry, and elect
+//! a leader that lacks it. So a voter that has just started takes part in no election until every other voter
+//! has reviewed its audit statement. Even then, it supports a candidate only if one of the two has the most
+//! up-to-date log. These restrictions end when the node is ready, or after
+//! [`Config::peer_wait_ticks`](crate::node::Config::peer_wait_ticks).
 
 use crate::node::Node;
 use crate::node::message::LogMessage;
@@ -15,7 +17,9 @@ impl Node {
         self.audit.recovered_end.is_some() && self.now < self.config.peer_wait_ticks.into()
     }
 
-    /// Whether this node may help to elect a candidate, which may be itself.
+    /// Whether this node may vote for `candidate`, which may be the node itself. Just after a start, every
+    /// other voter must have reviewed this node, and either this node or the candidate must have the most
+    /// up-to-date log.
     pub(in crate::node) fn may_elect(&self, candidate: NodeId) -> bool {
         if !self.is_waiting_for_peers() {
             return true;
@@ -41,8 +45,9 @@ impl Node {
         in_quorum == newest
     }
 
-    /// Whether this node may vote for a sitting leader. It may have forgotten a promise to another one, so it waits for each voter that is
-    /// not known to be disconnected.
+    /// Whether this node may accept proposals from an existing leader. Its disk may have lost a promise to a
+    /// newer leader. So just after a start, it waits until every other voter has either reviewed it or is
+    /// known to be disconnected.
     fn may_follow(&self) -> bool {
         let is_settled = |voter: NodeId| {
             let contact = self.audit.peers.get(&voter);
@@ -52,7 +57,8 @@ impl Node {
         !self.is_waiting_for_peers() || self.voters().all(is_settled)
     }
 
-    /// Whether a message asks for a vote that this node does not give yet.
+    /// Whether this node must ignore a Paxos message: either its disk is full, or it has just started and the
+    /// message asks for a vote that it may not give yet.
     pub(in crate::node) fn abstains_from(&self, sender: NodeId, message: &LogMessage) -> bool {
         match message {
             _ if self.is_full() => true,
@@ -63,7 +69,8 @@ impl Node {
         }
     }
 
-    /// Passes a timer to the replica, unless it would begin a campaign too early.
+    /// Passes a timer to the replica. An election timeout starts no campaign while this node's disk is full,
+    /// or while it must still wait for its peers after a start.
     pub(in crate::node) fn fire_log_timer(&mut self, kind: TimerKind) {
         let would_campaign =
             kind == TimerKind::Election && self.has_vote() && self.replica.standing() != ReplicaRole::Leader;
@@ -75,7 +82,8 @@ impl Node {
         }
     }
 
-    /// The executed entries, and the votes that follow them without a gap or an older ballot.
+    /// How up to date this node's log is. The tail covers the executed entries and the accepted entries after
+    /// them, up to the first gap or the first decrease in ballot.
     pub(super) fn tail(&self) -> Tail {
         let mut ballot = self.state.ballot();
         let mut end = self.state.applied();

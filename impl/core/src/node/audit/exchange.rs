@@ -1,7 +1,9 @@
-//! Statements and reviews. A statement without a review is answered with one, and that answer may ask for a review in turn.
+//! The audit's message exchange. A node sends a *statement* about its disk and history, and the peer replies
+//! with a *review* of that statement. The reply may ask for a review of the peer in turn.
 //!
-//! Only the node that is ahead can compare two histories. A reply has its sender's result and its sender's position, so after one round
-//! trip the first node knows the result either way.
+//! Of two nodes, only the one that has executed more entries can compare their histories. A reply carries
+//! both the peer's verdict and the peer's own position. So after one round trip, the first node knows whether
+//! the histories differ, whichever node is ahead.
 
 use super::Contact;
 use crate::node::Node;
@@ -24,7 +26,8 @@ impl Contact {
         }
         self.statement = Some(statement);
 
-        // A quarantined node does not record its starts.
+        // Do not remember the disk state of a quarantined peer. Such a peer does not persist its start
+        // counter, so the state that it reports is not durable.
         if statement.fault.is_none() {
             let remembered = self.remembered.entry(synced.run.disk).or_insert(synced);
             if synced.follows(remembered) {
@@ -33,7 +36,8 @@ impl Contact {
         }
     }
 
-    /// Records that the peer has synced a promise, and a log up to `end`. Only one of its disks votes in a configuration.
+    /// Records that the peer has synced the promise `promised` and a log up to `end`. This is credited to the
+    /// peer's voting disk, since only one of its disks can vote in a configuration.
     fn witness(&mut self, configuration: u64, promised: Ballot, end: Slot) {
         if let Some(Statement { synced, has_vote: true, .. }) = &self.statement
             && synced.configuration == configuration
@@ -47,7 +51,7 @@ impl Contact {
 }
 
 impl Node {
-    /// A statement that asks for a review.
+    /// Builds a statement about this node's disk and history, which asks the receiver for a review.
     pub(super) fn statement(&self) -> Statement {
         Statement {
             synced: self.synced(),
@@ -61,7 +65,7 @@ impl Node {
         }
     }
 
-    /// This node's disk, once every write so far is durable.
+    /// The state that this node's disk will have once all writes issued so far are durable.
     fn synced(&self) -> Synced {
         let id = self.proposer.id;
         let disk = self.replica.durable();
@@ -78,7 +82,7 @@ impl Node {
         self.deferred.send(to, Peer::Statement(Box::new(statement)).into());
     }
 
-    /// Remembers what a promise or a vote reveals about its sender's disk.
+    /// Records what a Paxos `Promise` or `Accepted` message proves that its sender has synced to disk.
     pub(in crate::node) fn witness(&mut self, from: NodeId, message: &LogMessage) {
         let (promised, end) = match message {
             paxos::Message::Promise { ballot, .. } => (*ballot, Slot(0)),
@@ -90,7 +94,9 @@ impl Node {
         }
     }
 
-    /// Records a peer's statement, judges this node by the review in it, and replies if the peer asks for that.
+    /// Records a peer's statement, and replies if the peer asks for a review. Quarantines this node if the
+    /// peer's review shows that this node's disk has lost writes, or if a majority now has a different
+    /// history.
     pub(in crate::node) fn receive_statement(
         &mut self,
         from: NodeId,
@@ -110,7 +116,8 @@ impl Node {
         contact.has_reviewed |= review.is_some();
         contact.differs |= differs;
 
-        // A ballot is synced before it is used, and this node's promise outlasts its own restarts.
+        // If this node has promised one of the peer's ballots, the peer must have synced that ballot before
+        // using it. The promise is on this node's disk, so this evidence survives a restart of this node.
         if self.cluster.node_of(own.promised.node) == from {
             contact.witness(own.configuration, own.promised, Slot(0));
         }
@@ -129,11 +136,13 @@ impl Node {
         }
     }
 
-    /// The review of a run whose statement was just recorded.
+    /// Builds the review of the peer's incarnation `run`, whose statement was just recorded.
     fn review(&self, peer: NodeId, run: Run) -> Review {
         let Contact { differs, remembered, .. } = &self.audit.peers[&peer];
 
-        // Another history is no evidence against a disk, and the majority's history needs all of its voters.
+        // Report no evidence about the peer's disk if the histories differ, or if this node has diverged.
+        // Facts from another history prove nothing about that disk, and could wrongly quarantine a voter that
+        // the majority needs.
         if *differs || self.fault == Some(Fault::Diverged) {
             return Review { run, differs: *differs, remembered: None, commands: Some(0) };
         }
@@ -142,7 +151,8 @@ impl Node {
         Review { run, differs: false, remembered: remembered.get(&run.disk).copied(), commands }
     }
 
-    /// See [`Review::commands`]. Unexecuted entries count, or their proposer would find them only after it has voted.
+    /// Counts the commands of the proposer `id` in this node's log, for [`Review::commands`]. Unexecuted
+    /// entries are included, so that a peer with a rolled-back disk learns of them before it votes.
     fn commands_of(&self, id: ProposerId) -> Option<u64> {
         let mut count = self.state.next_sequence(id)?;
 
@@ -161,13 +171,14 @@ impl Node {
         Some(count)
     }
 
-    /// Whether a peer knows of something that this node's disk no longer records.
+    /// Whether a peer's review proves that this node's disk has lost synced writes.
     fn has_forgotten(&self, review: &Review) -> bool {
         let has_shrunk = review.remembered.is_some_and(|earlier| !self.synced().follows(&earlier));
         has_shrunk || !self.proposer.has_proposed(review.commands)
     }
 
-    /// Whether this node has executed other entries than a peer that is not ahead of it.
+    /// Whether this node's history differs from a peer's at the position `theirs`. Returns false if the peer
+    /// is ahead, because this node then cannot compare them.
     fn contradicts(&self, theirs: &Position) -> bool {
         let history = &self.state.history;
         let own_hash = match self.state.applied().0.checked_sub(theirs.applied.0) {
@@ -182,7 +193,8 @@ impl Node {
         }
     }
 
-    /// Quarantines this node if most voters have another history. A new disk does not count: it has only copied a history.
+    /// Quarantines this node if a majority of the voters has a different history. A voter with a new disk is
+    /// not counted, because it has only copied its history from another node.
     fn yield_to_majority(&mut self, effects: &mut Effects<Node>) {
         let contacts = self.voters().filter_map(|voter| self.audit.peers.get(&voter));
         let opposed = contacts.filter(|contact| contact.differs && contact.has_vote()).count();

@@ -1,20 +1,25 @@
-//! The defence against disks that forget what they have synced. [`Config::audit_nonce`](super::Config::audit_nonce) turns it on.
+//! The audit, which detects disks that have lost synced writes. Setting
+//! [`Config::audit_nonce`](super::Config::audit_nonce) enables it.
 //!
-//! An old copy of a disk is consistent in itself, so only other nodes can tell. Each node sends its peers a *statement* of its disk and
-//! its history, and each peer replies with a *review*. A node takes part in the protocol with a peer only after that exchange.
+//! A disk that was rolled back to an old copy is internally consistent, so only other nodes can detect the
+//! loss. Each node sends its peers a *statement* about its disk and its history, and each peer replies with a
+//! *review*. A node exchanges protocol messages with a peer only after that peer has reviewed it.
 //!
-//! * A node whose disk has less than a peer remembers is *quarantined*. Peers remember only synced facts that never shrink, and the node
-//!   compares them with its present disk. So no delay, loss or ordinary crash makes a sound disk look forgetful.
-//! * Two nodes whose histories differ ignore each other. One that differs from a majority of the voters is quarantined.
-//! * Apart from its log and its promise, a peer's memory ends with its process.
-//!   So a voter that has just started also prefers the candidate with the newest log.
+//! * A node is *quarantined* if its disk lacks something that a peer remembers. Peers remember only synced
+//!   values that never decrease, and the node compares them with its current disk. So message delay, message
+//!   loss and ordinary crashes never cause a false alarm.
+//! * Two nodes whose histories differ ignore each other. A node whose history differs from that of a majority
+//!   of the voters is quarantined.
+//! * A peer that restarts forgets what it knew about other disks, apart from what its own log and promise
+//!   show. As a second defence, a voter that has just started prefers the candidate with the most up-to-date
+//!   log.
 //!
 //! | file | what it holds |
 //! |---|---|
 //! | `exchange.rs` | statements and reviews |
 //! | `election.rs` | the wait for all peers after a start |
-//! | `quarantine.rs` | what a node still does once it is found out |
-//! | `upkeep.rs` | the leader's duties: it raises the format, and replaces emptied voters |
+//! | `quarantine.rs` | the behaviour of a quarantined node |
+//! | `upkeep.rs` | the leader's duties: raising the format, and restoring the votes of voters with new disks |
 
 mod election;
 mod exchange;
@@ -29,20 +34,24 @@ use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The number of slots for which the hash is kept. A peer that lags further is compared by its leader term.
+/// The number of recent slots whose history hashes are kept. A peer that lags further behind is compared only
+/// by the hashes at the starts of leader terms.
 const RECENT_HASHES: usize = 1 << 16;
 
 /// The state of the audit. It stays empty while the audit is off.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Audit {
     peers: BTreeMap<NodeId, Contact>,
-    /// The hash before each of the last executed slots, newest first.
+    /// The history hash before each of the most recently executed slots, newest first.
     recent: VecDeque<u32>,
-    /// The end of the log at the start, until the node is ready for the first time.
+    /// The end of the log that was recovered from disk at startup. It is cleared when the node first becomes
+    /// ready.
     recovered_end: Option<Slot>,
-    /// The configuration, the vote and the fault in this node's last statements. A change is announced at once.
+    /// The configuration number, voting status and fault that this node last announced. If any of them
+    /// changes, new statements are sent at once.
     announced: (u64, bool, Option<Fault>),
-    /// The configuration and the ballot in which this node has proposed an `Upgrade`.
+    /// The configuration number, ballot and format of the last `Upgrade` entry that this node proposed. It
+    /// prevents duplicate proposals.
     upgrade: Option<(u64, Ballot, u32)>,
 }
 
@@ -51,16 +60,18 @@ pub(super) struct Audit {
 struct Contact {
     /// The newest format that the peer can read; `None` while it is not connected.
     format: Option<u32>,
-    /// Its latest statement, and the tick of the first one from that run.
+    /// The peer's latest statement. `since` is the tick at which the first statement of the peer's current
+    /// incarnation arrived.
     statement: Option<Statement>,
     since: u64,
-    /// Whether that run has reviewed this node's. A release without the audit counts as having done so.
+    /// Whether the peer's current incarnation has reviewed this node's. A peer whose release has no audit
+    /// counts as having done so.
     has_reviewed: bool,
-    /// Whether that run has another history.
+    /// Whether the peer's current incarnation has a different history from this node.
     differs: bool,
-    /// By epoch: the most that each of the peer's disks is known to have synced.
+    /// For each of the peer's disks, keyed by epoch: the newest state that the disk is known to have synced.
     remembered: BTreeMap<u64, Synced>,
-    /// Whether to ask for a review at the end of this input.
+    /// Whether to send the peer a statement, which asks for a review, at the end of this input.
     is_due: bool,
 }
 
@@ -99,14 +110,16 @@ impl Node {
         self.config.audit_nonce.is_some()
     }
 
-    /// Whether this node takes part in the protocol with a peer.
+    /// Whether this node exchanges protocol messages with `peer`. With the audit on, the peer must have
+    /// reviewed this node, have the same history, and not be quarantined.
     pub(super) fn trusts(&self, peer: NodeId) -> bool {
         !self.is_audited()
             || peer == self.id()
             || self.audit.peers.get(&peer).is_some_and(Contact::is_trusted)
     }
 
-    /// Whether an earlier run may have executed entries that this one holds, but does not know to be chosen.
+    /// Whether this node may have executed more entries before it restarted than it has now. That is possible
+    /// while the recovered log has entries that are not yet known to be chosen.
     pub(super) fn may_have_known_more(&self) -> bool {
         self.audit.recovered_end.is_some_and(|end| end > self.state.applied())
     }
@@ -117,7 +130,8 @@ impl Node {
         }
     }
 
-    /// Records that a peer has connected with this format, or with `None` that it has disconnected.
+    /// Records that a peer has connected and supports `format`. `None` records that the peer has
+    /// disconnected.
     pub(super) fn note_format(&mut self, peer: NodeId, format: Option<u32>) {
         if !self.is_audited() || peer == self.id() {
             return;
@@ -132,7 +146,8 @@ impl Node {
         }
     }
 
-    /// Keeps the hash of the present state, before the next slot executes.
+    /// Saves the current history hash for comparisons with lagging peers. Called before each slot is
+    /// executed.
     pub(super) fn keep_hash(&mut self) {
         if self.is_audited() {
             self.audit.recent.truncate(RECENT_HASHES - 1);
@@ -140,18 +155,19 @@ impl Node {
         }
     }
 
-    /// Drops the kept hashes, because a snapshot has skipped slots.
+    /// Drops the saved history hashes. Called after installing a snapshot, which skips slots.
     pub(super) fn forget_hashes(&mut self) {
         self.audit.recent.clear();
     }
 
-    /// Schedules the statements of this tick.
+    /// Decides which peers get an audit statement at this tick.
     pub(super) fn tick_audit(&mut self) {
         let is_periodic = self.now.is_multiple_of(self.config.retry_ticks.into());
         let is_waiting = self.is_waiting_for_peers();
 
         for contact in self.audit.peers.values_mut() {
-            // A peer may return with another history. Waiting for the tick lets its last messages through.
+            // Require a new review from a disconnected peer, because it may return with a different history.
+            // This happens at the tick, not at the disconnect, so that its last messages are still accepted.
             if contact.format.is_none() {
                 contact.has_reviewed = false;
             }
@@ -159,7 +175,8 @@ impl Node {
         }
     }
 
-    /// Sends the statements that are due. Runs at the end of each input, so that their barrier holds nothing else back.
+    /// Sends the audit statements that are due. Runs at the end of each input, so that their disk barrier
+    /// delays no other effect.
     pub(super) fn advance_audit(&mut self) {
         if !self.is_audited() {
             return;

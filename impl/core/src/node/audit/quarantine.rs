@@ -1,5 +1,5 @@
-//! A quarantined node neither votes nor serves, and learns nothing more, so its state can be saved. It still answers statements and lists
-//! the members.
+//! The behaviour of a quarantined node. It does not vote, serve clients or learn new entries, so its state is
+//! preserved for an operator to save. It still answers audit statements and requests to list the members.
 
 use crate::node::message::{Peer, PeerMessage};
 use crate::node::{CatalogReply, Fault, Message, Node, Notice, Request, Timer, Write};
@@ -12,7 +12,8 @@ impl Node {
         self.fault
     }
 
-    /// Ends this node's service. The first fault stands.
+    /// Quarantines this node, and closes its client connections. If the node is already quarantined, the
+    /// first fault is kept.
     pub(in crate::node) fn quarantine(&mut self, fault: Fault, effects: &mut Effects<Node>) {
         if self.fault.is_some() {
             return;
@@ -24,7 +25,8 @@ impl Node {
         effects.publish(Notice::Quarantined(fault));
     }
 
-    /// Writes the last records of the disk, so that a restart neither ends the quarantine nor loses executed entries.
+    /// Steps down, and persists the commit position and the fault, so that a restart neither loses executed
+    /// entries nor ends the quarantine. Format 0 has no record for the fault.
     pub(in crate::node) fn record_fault(&mut self, fault: Fault, effects: &mut Effects<Node>) {
         self.replica.step_down(None, &mut self.from_log);
         self.replica.record_chosen(&mut self.from_log);
@@ -43,7 +45,8 @@ impl Node {
     ) {
         match input {
             Input::Start => {
-                // The log is replayed, and the disk stays as it is.
+                // Replay the log to rebuild the state, but discard the resulting writes, so that the disk
+                // stays unchanged.
                 self.replica.handle(Input::Start, &mut self.from_log);
                 self.drain_log(effects);
                 self.deferred = Effects::default();
@@ -74,7 +77,8 @@ impl Node {
             Message::Peer(PeerMessage(Peer::Statement(statement))) => {
                 self.receive_statement(from, *statement, effects)
             }
-            // Polls get no answer, so no change of the membership counts on this disk.
+            // Accept replies to this node's own polls, but answer no polls, so that no membership change
+            // counts this node as available.
             Message::Peer(PeerMessage(Peer::Report(report))) if report.is_reply => {
                 self.record_reply(from, &report)
             }

@@ -1,4 +1,5 @@
-//! The leader raises the format once every member can read it, and gives an emptied voter its vote back.
+//! The leader's audit duties. It raises the cluster's format once every member supports the new one, and
+//! restores the vote of a voter that has lost its disk and caught up on a new one.
 
 use super::Contact;
 use crate::node::Node;
@@ -6,11 +7,15 @@ use crate::node::entry::EntryKind;
 use crate::node::history::FORMAT;
 use quorate_machine::{Effects, NodeId};
 
-/// A new disk must be its server's only voice for this many periods of statements. An old disk that is connected speaks in each.
+/// A voter's new disk gets the vote only after it has been the sole sender of that voter's statements for
+/// this many statement periods. If a process with the old disk were still connected, it would send a
+/// statement in every period.
 const UNDISPUTED_PERIODS: u64 = 2;
 
 impl Node {
-    /// Proposes an `Upgrade` once all members are connected with releases that read it. Until then, any of them can be rolled back.
+    /// On a leader, proposes an `Upgrade` entry for the newest format that all members support. Except in a
+    /// new cluster, every member must be connected, so that its format is known. Until the upgrade, any
+    /// member can be rolled back to its previous release.
     pub(in crate::node) fn propose_upgrade(&mut self, effects: &mut Effects<Node>) {
         if self.state.format() >= FORMAT || !self.is_audited() || self.active_term().is_none() {
             return;
@@ -32,13 +37,15 @@ impl Node {
         let members = (0..log.replicas + log.observers).map(|replica| self.cluster.node_of(NodeId(replica)));
         let mut peers = members.filter(|member| *member != self.id());
 
-        // No member of a new cluster has an older release to go back to.
+        // In a new cluster, assume that an absent member supports format 2, because no member has ever run an
+        // older release.
         let if_absent = if self.config.is_new_cluster { 2 } else { 0 };
         let format_of = |peer| self.audit.peers.get(&peer).and_then(|contact| contact.format);
         peers.all(|peer| format_of(peer).unwrap_or(if_absent) >= format)
     }
 
-    /// Whether this node is a voter that has caught up on a new disk, and may be replaced without a command.
+    /// Whether this node is a voter that has caught up on a new disk, and should ask the leader to restore
+    /// its vote automatically.
     pub(super) fn wants_vote(&self) -> bool {
         let has_new_disk = !self.has_vote() && (self.replica.is_refused() || self.replica.is_observer());
         has_new_disk
@@ -47,7 +54,8 @@ impl Node {
             && self.voters().any(|voter| voter == self.id())
     }
 
-    /// On a leader, begins to replace a voter that asks for it. The change itself checks that a majority is healthy.
+    /// On a leader, starts the membership change that restores the vote of a voter with a new disk, if that
+    /// voter asks for it. The membership change itself checks that a majority is healthy.
     pub(in crate::node) fn replace_emptied_voter(&mut self, effects: &mut Effects<Node>) {
         if !self.config.auto_replace || self.state.format() == 0 || self.active_term().is_none() {
             return;

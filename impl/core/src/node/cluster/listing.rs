@@ -1,16 +1,20 @@
-//! The replacement of a disk stores the members' addresses. While they are still the first members, each keeps its client address as
-//! its own settings give it.
+//! Keeps a member's stored client address in line with its own settings. Replacing a disk writes all members'
+//! addresses to the log, as one server knows them. As long as the cluster still has its initial members, each
+//! member corrects its own client address.
 
 use crate::node::Node;
 use crate::node::change::Edit;
 use crate::node::membership::Server;
 use quorate_machine::{Connection, Effects};
 
-/// Hosts by which a server may call itself, and which mean something else to a client.
+/// Wildcard and loopback hosts. A server may use one in its own settings, but a remote client cannot reach
+/// the server through it.
 const LOCAL_HOSTS: [&str; 5] = ["0.0.0.0", "[::]", "127.0.0.1", "[::1]", "localhost"];
 
 impl Node {
-    /// Corrects this node's stored client address. That ends once the two have agreed, so an operator's later change stands.
+    /// Starts a membership change if this node's stored client address differs from its settings. Once the
+    /// two have matched, the check stops until the next restart, so that it does not undo an operator's later
+    /// change.
     pub(super) fn update_client_address(&mut self, effects: &mut Effects<Node>) {
         let is_idle = self.is_ready() && self.cluster.change.is_none();
         if !self.config.lists_members || self.cluster.is_listed || !is_idle {

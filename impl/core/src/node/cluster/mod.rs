@@ -1,10 +1,15 @@
-//! Membership change. Each configuration runs its own instance of Paxos. A *stop entry* ends it, and names the members of the next one,
-//! whose log continues at the next slot. So zxids go on rising, and sessions, connections and pending commands are not disturbed.
+//! Membership change. Each configuration runs its own instance of Paxos. A *stop entry* in the log ends the
+//! configuration, and names the members of the next one, whose log continues at the next slot. So zxids keep
+//! rising, and sessions, connections and pending commands are not disturbed.
 //!
-//! * A node enters a configuration only once it has executed the stop entry, so it has caught up before it votes.
-//! * Whatever the old instance has accepted or chosen after its stop entry is dropped, and its proposers send it again.
-//! * A Paxos message counts only in the configuration that sent it. The exception is catch-up from a later configuration.
-//! * The stop entry names each voter's disk. A configuration has no votes at its start, so that may be a new disk.
+//! * A node enters a configuration only once it has executed the stop entry, so it has caught up before it
+//!   votes.
+//! * Commands that the old instance accepted or chose after its stop entry are dropped, and their proposers
+//!   resend them.
+//! * A Paxos message is accepted only in the configuration in which it was sent. The exception is catch-up
+//!   from a later configuration.
+//! * The stop entry names the disk with which each voter may vote. It can safely name a new, empty disk,
+//!   because a new Paxos instance starts without promises or votes.
 //!
 //! Source: Lamport, Malkhi & Zhou, *Reconfiguring a State Machine* (2010).
 //!
@@ -31,7 +36,8 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Marks the replica id of a node that has no place in the configuration. Such a replica only learns, and serves catch-up requests.
+/// The bit that marks the replica id of a node that is not a member of the configuration, or has the wrong
+/// disk. Such a replica never votes: it only learns entries and serves catch-up requests.
 const OUTSIDE: u16 = Membership::MAX_NODES;
 
 /// A node's knowledge of its cluster.
@@ -39,21 +45,24 @@ const OUTSIDE: u16 = Membership::MAX_NODES;
 pub(super) struct Cluster {
     /// The configuration of the replica; `None` for configuration 0.
     membership: Option<Arc<Membership>>,
-    /// Configuration 0, as the program has described it.
+    /// The initial membership (configuration 0), as given by `MembershipRequest::Start`.
     initial: Option<Arc<Membership>>,
-    /// The connected peers whose release has no membership changes.
+    /// The connected peers that run an old release without support for membership changes.
     pub(super) outdated: BTreeSet<NodeId>,
-    /// The peers that were polled since the last tick because they are in another configuration.
+    /// The peers that `poll_once` has polled since the last tick. This limits such polls to one per peer and
+    /// tick.
     alerted: BTreeSet<NodeId>,
     source: Option<poll::Source>,
-    /// While requests wait: each peer's latest reply, with the tick of its poll.
+    /// Each peer's latest reply to a poll, with the tick at which the poll was sent. Replies are kept only
+    /// while a membership request needs them.
     replies: BTreeMap<NodeId, (u64, Progress)>,
     /// The requests for the list of members, each with the tick at which it arrived.
     lists: BTreeMap<Connection, u64>,
     change: Option<Box<requests::Change>>,
-    /// Whether this node was removed, and the cluster no longer needs it.
+    /// Whether this node was removed, and the new configuration is established without it.
     is_released: bool,
-    /// Whether its stored client address has agreed with its settings since the start.
+    /// Whether this node's stored client address has matched its settings at some time since the node
+    /// started.
     #[serde(default)]
     is_listed: bool,
 }
@@ -93,7 +102,8 @@ impl Cluster {
         NodeId(replica.0 & !OUTSIDE)
     }
 
-    /// The id of a node's own replica. With any disk but the one that the configuration names, it gets a non-member's id, and so no vote.
+    /// The replica id for this node itself. If its disk is not the one that the configuration names, the node
+    /// gets a non-member's id, and so cannot vote.
     pub(super) fn own_replica(
         &self,
         config: &Config,
@@ -103,10 +113,11 @@ impl Cluster {
         let has_expected_disk = match &self.membership {
             Some(membership) => match membership.by_node(node).and_then(|member| member.disk) {
                 Some(epoch) => epoch == disk.epoch,
-                // The configuration names no disk, so the admission of configuration 0 decides.
+                // The configuration names no disk for this node, so the disk counts only if it was admitted
+                // in configuration 0.
                 None => disk.may_vote(),
             },
-            // In configuration 0, a disk that was created for a running cluster never votes.
+            // A disk that was created to join a running cluster never votes in configuration 0.
             None => !config.has_joined,
         };
 
@@ -115,17 +126,18 @@ impl Cluster {
 }
 
 impl Node {
-    /// The id of this node. Unlike that of its replica, it is the same in every configuration.
+    /// The id of this node. It is the same in every configuration, whereas its Paxos replica id can change.
     pub fn id(&self) -> NodeId {
         self.proposer.id.node
     }
 
-    /// The node that this node's replica follows.
+    /// The node id of the leader, according to this node's Paxos replica.
     pub fn leader(&self) -> Option<NodeId> {
         self.replica.leader().map(|replica| self.cluster.node_of(replica))
     }
 
-    /// Whether this node was removed, and the cluster no longer needs it.
+    /// Whether this node was removed, and the new configuration is established without it. The node may then
+    /// be stopped.
     pub fn is_released(&self) -> bool {
         self.cluster.is_released
     }
@@ -138,7 +150,8 @@ impl Node {
         self.cluster.membership.as_ref().is_some_and(|membership| membership.has_removed(self.id()))
     }
 
-    /// Whether the state has passed the stop entry of the replica's configuration. Never true between inputs.
+    /// Whether a stop entry has been executed, but the replica still belongs to the old configuration. Never
+    /// true between inputs.
     pub(super) fn is_sealed(&self) -> bool {
         self.state.configuration() > self.cluster.configuration()
     }
@@ -157,7 +170,9 @@ impl Node {
         let admitted = log_config.members().votes(replica_id);
         let disk = old_disk.successor(upto, admitted);
 
-        // A snapshot of the new configuration must never be on the disk together with votes of the old one.
+        // If a snapshot ends at the stop entry, write a checkpoint, which switches the snapshot and the
+        // configuration atomically. The disk must never hold a snapshot of the new configuration together
+        // with votes of the old one.
         let record = if disk.snapshot_upto() == upto {
             Write::Checkpoint(Box::new(Checkpoint::of(&disk, self.proposer.id.start)))
         } else {
@@ -174,7 +189,8 @@ impl Node {
         }
         self.term = None;
 
-        // A checkpoint takes its configuration from its snapshot, so an unfinished snapshot starts again.
+        // Restart any snapshot in progress. Recovery reads the configuration from the snapshot, so a snapshot
+        // from before the stop entry would restore the old configuration.
         if self.capture.take().is_some() {
             self.begin_capture();
         }
@@ -183,10 +199,12 @@ impl Node {
         effects.publish(Notice::Reconfigured(membership));
     }
 
-    /// The node that campaigns as soon as it enters `next`, so that writes do not wait for an election timeout: the leader if it still
-    /// votes, or else the first voter.
+    /// The node that campaigns as soon as it enters the configuration `next`, so that writes need not wait
+    /// for an election timeout. It is the current leader if that node is still a voter, and otherwise the
+    /// first voter.
     fn first_candidate(&self, next: &Membership) -> Option<NodeId> {
-        // A node that is catching up with a still later configuration only passes through `next`.
+        // Do not campaign if this node is catching up with an even later configuration, because `next` is
+        // then already over.
         if self.is_behind() {
             return None;
         }
@@ -238,7 +256,8 @@ impl Node {
         if is_catch_up {
             self.replica.receive_across(from, message, &mut self.from_log);
         } else {
-            // Drop the message. The poll lets whichever node is behind find that out.
+            // Drop the message, and poll its sender. The poll tells whichever node is in the older
+            // configuration to catch up.
             self.poll_once(sender, effects);
         }
     }

@@ -1,6 +1,7 @@
-//! Decides the next step of a change from the members' progress.
+//! Decides the next step of a membership change, based on the progress that the members report.
 //!
-//! Agreement depends on none of these rules. They keep the cluster available: a configuration without a quorum cannot be left.
+//! These rules protect availability, not safety. A configuration without a working quorum could never be
+//! changed again, so the cluster must not enter one.
 //!
 //! `current` is the membership in effect, and a *stop entry* is the log entry that replaces it. A `disk` is the
 //! unique id of a member's disk. `Step::Prepare` is an interim configuration, and `Step::Complete` the requested
@@ -14,25 +15,25 @@ use quorate_machine::NodeId;
 
 /// The next step of a change.
 pub(super) enum Step {
-    /// The membership is already as wanted.
+    /// The membership already matches the request.
     Nothing,
-    /// This configuration lets the new voters catch up.
+    /// An interim configuration, in which the future voters can catch up before they vote.
     Prepare(Membership),
     /// This configuration completes the change.
     Complete(Membership),
 }
 
-/// What is known of the members.
+/// The current membership and the members' reported progress, from which the next step is decided.
 pub(super) struct Survey<'s> {
     pub(super) current: &'s Membership,
     /// The members that have recently answered.
     pub(super) replies: &'s [(NodeId, Progress)],
-    /// A member has caught up once it has executed this entry.
+    /// A member counts as caught up once it has executed the entry with this zxid.
     pub(super) goal: Zxid,
 }
 
 impl Survey<'_> {
-    /// The next configuration on the way to the edited membership, or the reason why none is safe yet.
+    /// The next step towards the membership that `edits` describe, or the reason why no step is safe yet.
     pub(super) fn next_step(&self, edits: &[Edit]) -> Result<Step, Refusal> {
         let mut next = self.current.edited(edits)?;
         let is_replaced = |member: &Member| edits.iter().any(|edit| edit.replaces(member.server.id));
@@ -48,7 +49,8 @@ impl Survey<'_> {
         }
         self.check_quorum(self.current).map_err(|_| Refusal::NoQuorum)?;
 
-        // A future voter that is new or has moved must first be reachable, so that it can catch up. It gains no vote in this step.
+        // A future voter that is new, or has a new address, must catch up before it votes. So first add it at
+        // its new address in an interim configuration, in which it gains no vote.
         let mut arrivals = Vec::new();
         for member in &next.members {
             if begins_voting(member) && !self.keeps_address(member) {
@@ -73,7 +75,8 @@ impl Survey<'_> {
         }
     }
 
-    /// Names the disks of the voters that have answered, and fails unless they are a quorum.
+    /// Records in `next` the disk of each voter that has answered and has no disk recorded yet. Fails unless
+    /// a majority of the voters in `next` is available.
     fn finalize(&self, mut next: Membership) -> Result<Membership, Refusal> {
         for member in &mut next.members {
             if member.disk.is_none() {
@@ -121,7 +124,8 @@ impl Survey<'_> {
         progress.votes.then_some(progress.disk)
     }
 
-    /// Whether the server is a member at the same address. Nothing shows that it can be reached at another.
+    /// Whether the server is already a member at the same peer address. A reply from the old address does not
+    /// prove that a new address is reachable.
     fn keeps_address(&self, member: &Member) -> bool {
         self.current.by_node(member.node).is_some_and(|old| old.server.peer_addr == member.server.peer_addr)
     }
@@ -130,7 +134,8 @@ impl Survey<'_> {
         self.replies.iter().find(|(node, _)| *node == member.node).map(|(_, progress)| progress)
     }
 
-    /// The member's progress, if it has reached the goal.
+    /// Returns the member's progress if it has caught up to `goal`. Fails if the member has not answered, or
+    /// is behind.
     fn caught_up(&self, member: &Member) -> Result<&Progress, Refusal> {
         let progress = self.progress(member).ok_or(Refusal::Silent(member.server.id))?;
         match self.goal.0.saturating_sub(progress.zxid.0) {

@@ -1,7 +1,7 @@
-//! Polls. A node that finds a peer in a later configuration catches up from it.
+//! Progress polls between nodes. A node that finds a peer in a later configuration catches up from that peer.
 //!
-//! A node polls the members until its configuration is established, even if it was removed: it may be the only one to know that the stop
-//! entry is chosen.
+//! After a membership change, a node keeps polling the members until the new configuration has a leader. A
+//! removed node does so too, because it may be the only node that knows that the stop entry was chosen.
 //!
 //! A *poll* sends this node's progress to a peer, and asks for the peer's. The *source* is the peer from which this
 //! node is catching up. `from_log` collects the Paxos replica's effects until the node handles them.
@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 pub(super) struct Source {
     node: NodeId,
     configuration: u64,
-    /// The ticks since it last sent entries or chunks.
+    /// The number of ticks since the source last sent entries or snapshot chunks.
     silence: u32,
 }
 
@@ -51,11 +51,12 @@ impl Node {
         }
     }
 
-    /// Counts a tick of the source's silence, and gives the source up after too many.
+    /// Counts one more tick without data from the catch-up source, and abandons the source once it times out.
     fn expire_silent_source(&mut self) {
         let Some(source) = &mut self.cluster.source else { return };
 
-        // A chunk takes longer than entries do, and another source would have to begin its snapshot anew.
+        // Allow more time during a snapshot transfer. A chunk takes longer to send than entries do, and
+        // another source would have to restart the transfer.
         let has_chunks = self.replica.durable().partial.is_some();
         let timeout_ticks = if has_chunks { self.config.ready_ticks } else { self.config.retry_ticks };
 
@@ -65,7 +66,8 @@ impl Node {
         }
     }
 
-    /// Asks the source for more, until this node has reached the source's configuration or was removed.
+    /// Requests the next missing entries from the catch-up source. Ends the catch-up once this node has
+    /// reached the source's configuration, or was removed.
     pub(super) fn continue_catch_up(&mut self) {
         let Some(source) = self.cluster.source else { return };
 
@@ -77,7 +79,8 @@ impl Node {
         }
     }
 
-    /// Notes that this peer has sent entries or chunks. Returns whether it is the source.
+    /// Returns whether `peer`, which has just sent entries or chunks, is the catch-up source. If so, resets
+    /// the source's timeout.
     pub(super) fn note_catch_up_from(&mut self, peer: NodeId) -> bool {
         match &mut self.cluster.source {
             Some(source) if source.node == peer => {
@@ -106,7 +109,8 @@ impl Node {
         }
     }
 
-    /// Sends this node's progress: as the reply to a poll that was sent at the tick `polled`, or with `None` as a new poll.
+    /// Sends this node's progress to `to`. If `polled` is `None`, the message is a new poll. Otherwise it is
+    /// the reply to the poll that was sent at the tick `polled`.
     fn report(&self, to: NodeId, polled: Option<u64>, effects: &mut Effects<Node>) {
         let receiver = self.cluster.membership.as_ref().and_then(|membership| membership.by_node(to));
         let report = Report {
@@ -118,8 +122,9 @@ impl Node {
         effects.send(to, Peer::Report(Box::new(report)).into());
     }
 
-    /// Answers a poll or records a reply. Then begins to catch up if the peer is in a later configuration, or releases this node
-    /// if it was removed and the peer shows that the cluster runs without it.
+    /// Answers a poll, or records a reply. If the peer is in a later configuration, starts to catch up from
+    /// it. If this node was removed, releases it once the peer shows that the new configuration is
+    /// established.
     pub(in crate::node) fn receive_report(
         &mut self,
         from: NodeId,
@@ -129,7 +134,9 @@ impl Node {
         let local = self.progress();
         let Report { progress, expected_disk, polled, is_reply } = report;
 
-        // Empty disks can admit each other to a second configuration 0, whose log must not be continued with this cluster's.
+        // Stop this node if it votes in configuration 0, but the peer's configuration names another disk for
+        // it. Nodes with wiped disks can form a second cluster in configuration 0, and that cluster's log
+        // must never be continued with the original cluster's entries.
         if local.configuration == 0 && local.votes && expected_disk.is_some_and(|disk| disk != local.disk) {
             self.has_failed = true;
             effects.publish(Notice::Superseded);
@@ -153,14 +160,15 @@ impl Node {
         }
     }
 
-    /// Keeps the reply to a poll, if a request waits for it.
+    /// Stores the reply to a poll, if a membership request is waiting for replies.
     pub(in crate::node) fn record_reply(&mut self, from: NodeId, reply: &Report) {
         if self.cluster.is_polling() && reply.polled <= self.now {
             self.cluster.replies.insert(from, (reply.polled, reply.progress));
         }
     }
 
-    /// Sends the clients of a removed node to other servers, after answering the one that asked for the removal.
+    /// Ends the service of a removed node. It first answers any pending membership request, and then closes
+    /// all client connections, so that the clients fail over to other servers.
     fn release(&mut self, effects: &mut Effects<Node>) {
         self.cluster.is_released = true;
         self.advance_requests(effects);

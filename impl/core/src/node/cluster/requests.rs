@@ -1,5 +1,6 @@
-//! Carries out an operator's requests, on any node. A change polls the members, proposes a stop entry like any other command, and waits
-//! until the new configuration is established. It does so twice if new voters must first catch up as observers.
+//! Carries out an operator's membership requests, on any node. For a change, the node polls the members,
+//! proposes a stop entry like any other command, and waits until the new configuration is established. If new
+//! voters must first catch up as observers, these steps run twice.
 //!
 //! A *poll* asks a member for its progress. A *stop entry* ends the current configuration, and names the members of
 //! the next. `since` and `polled` are ticks of this node's clock.
@@ -19,7 +20,8 @@ use quorate_machine::{Connection, Effects, NodeId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// A new voter has this many times `Config::ready_ticks` to catch up. The caller may then ask again.
+/// A new voter gets `CATCH_UP_PERIODS * Config::ready_ticks` ticks to catch up. After that the change is
+/// refused, and the operator may retry.
 const CATCH_UP_PERIODS: u64 = 4;
 
 /// A change in progress.
@@ -33,11 +35,14 @@ pub(super) struct Change {
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Phase {
-    /// The members are polled since this tick, at which this was the node's zxid.
+    /// The node has been polling the members since the tick `since`. `goal` is the node's zxid at that tick,
+    /// which a member must reach to count as caught up.
     Polling { since: u64, goal: Zxid },
-    /// The stop entry for this configuration is proposed.
+    /// The stop entry for the configuration `next` is proposed. `is_last` is false if `next` is only an
+    /// interim configuration.
     Proposed { next: Arc<Membership>, is_last: bool },
-    /// That configuration has begun, with this version. Others may follow before this node finds one established.
+    /// The proposed configuration has begun at the zxid `version`, and the node waits until it is
+    /// established. If other changes follow meanwhile, the node waits for the newest configuration instead.
     Entered { version: Zxid, is_last: bool },
 }
 
@@ -63,7 +68,8 @@ impl Cluster {
 }
 
 impl Node {
-    /// Handles an operator's request. Only one change runs at a time; [`Node::advance_requests`] sends the replies that need polls.
+    /// Handles an operator's membership request. Only one change runs at a time. A reply that depends on
+    /// polls is sent later, by [`Node::advance_requests`].
     pub(in crate::node) fn call_cluster(
         &mut self,
         connection: Connection,
@@ -83,7 +89,8 @@ impl Node {
         }
     }
 
-    /// Begins the change that a ZooKeeper client asks for. It needs the right to write `/zookeeper/config`.
+    /// Begins the membership change of a ZooKeeper client's `reconfig` request. The client needs write
+    /// permission on `/zookeeper/config`.
     pub(in crate::node) fn reconfig(
         &mut self,
         connection: Connection,
@@ -105,7 +112,8 @@ impl Node {
         Ok(())
     }
 
-    /// Begins to give a voter's new disk its vote, unless another change is in progress. This node stands in for the operator.
+    /// Begins the membership change that lets `voter` vote with its new disk, unless another change is in
+    /// progress. The node starts this change itself, so no operator gets a reply.
     pub(in crate::node) fn begin_replacement(&mut self, voter: NodeId, effects: &mut Effects<Node>) {
         if self.cluster.change.is_none()
             && let Some(member) = self.cluster.current_membership().and_then(|current| current.by_node(voter))
@@ -115,7 +123,8 @@ impl Node {
         }
     }
 
-    /// Whether an operator's change is in progress. A replacement that this node has begun by itself gives way to one.
+    /// Whether a change that an operator or a client requested is in progress. A change that this node
+    /// started by itself does not count, and a new request replaces it.
     fn has_requested_change(&self) -> bool {
         self.cluster.change.as_ref().is_some_and(|change| change.connection.client != self.id())
     }
@@ -192,7 +201,8 @@ impl Node {
                     Some(Step::Complete(next)) => (Arc::new(next), true),
                 };
 
-                // No client waits for the entry's result: the new configuration shows it.
+                // Propose the stop entry on a pseudo connection, since no client needs its result. The node
+                // detects the outcome by watching the configuration number.
                 let internal = Connection { client: self.id(), number: 0 };
                 self.proposer.propose(internal, Command::Stop(Arc::clone(&next)));
                 change.phase = Phase::Proposed { next, is_last };
@@ -206,11 +216,13 @@ impl Node {
                 return self.advance_change(change, current, effects);
             }
 
-            // Wait until it is established.
+            // Wait until the new configuration is established, that is, until its first leader has committed
+            // an entry.
             Phase::Entered { .. } if !self.progress().is_established => {}
             Phase::Entered { is_last: true, .. } => return Ok(true),
             Phase::Entered { version, .. } => {
-                // The preparing step has changed the version, which must not count as a conflict.
+                // The interim configuration has changed the membership version. Update the expected version,
+                // so that the final step does not report a conflict.
                 for edit in change.edits.iter_mut().filter(|edit| matches!(edit, Edit::Expect(_))) {
                     *edit = Edit::Expect(*version);
                 }
@@ -221,8 +233,9 @@ impl Node {
         Ok(false)
     }
 
-    /// The next step of a change whose polls began at the tick `since`; `None` while more replies may change the verdict.
-    /// A member has caught up once it has executed the entry `goal`, and the stop entry that began `current`.
+    /// Decides the next step of a change whose polls began at the tick `since`. Returns `None` while further
+    /// replies could still change the decision. A member counts as caught up once it has executed both the
+    /// entry `goal` and the stop entry that began `current`.
     fn decide(
         &self,
         edits: &[Edit],
@@ -248,7 +261,8 @@ impl Node {
             edits.iter().any(|edit| matches!(edit, Edit::Replace { peer_addr: Some(_), .. }));
 
         match verdict {
-            // The server gets time to say that it still votes at its old address.
+            // Before moving a replaced server to a new address, wait for a reply from its old address. If the
+            // server still votes there, the replacement is refused.
             Ok(Step::Prepare(_)) if replaces_at_new_address && waited < self.config.retry_ticks.into() => {
                 Ok(None)
             }
@@ -259,7 +273,8 @@ impl Node {
         }
     }
 
-    /// Sends the reply to an operator, or its ZooKeeper form to a client that has called `reconfig`.
+    /// Sends the reply to a membership request. A ZooKeeper client that called `reconfig` gets the reply in
+    /// ZooKeeper's form.
     fn answer(&mut self, connection: Connection, reply: MembershipReply, effects: &mut Effects<Node>) {
         if connection.client == self.id() {
             return;

@@ -1,8 +1,10 @@
-//! How long a holder may rely on its lock.
+//! The client-side lease, which determines how long a holder may rely on its lock.
 //!
-//! A node answers a ping by itself, so a ping shows little. It answers a sync only after a leader with a quorum has extended the
-//! session. The session then lasts for its whole timeout from the moment at which the sync was *sent*, whatever happens to the
-//! connection. A *renewal* is such a sync, followed by a read of the holder's node, which another client may have deleted.
+//! A ping does not prove that the session is alive, because a node answers pings without asking the leader. A
+//! sync does: a node answers it only after a leader with a quorum has extended the session. The session then
+//! lasts for its whole timeout from the moment at which the sync was *sent*, even if the connection breaks. A
+//! *renewal* of the lease is a sync followed by a read of the holder's lock node. The read detects whether
+//! another client has deleted that node.
 
 use crate::lock::client::{Client, Request, Response, SessionState};
 use crate::lock::protocol::Body;
@@ -11,10 +13,11 @@ use crate::lock::{Answer, Query};
 /// The age at which a lease is renewed, in percent of the session timeout.
 const RENEW_PERCENT: u64 = 10;
 
-/// The age at which a lease is [`LeaseState::Ending`].
+/// The age at which a lease becomes [`LeaseState::Ending`], in percent of the session timeout.
 const ENDING_PERCENT: u64 = 60;
 
-/// The age at which a lease is [`LeaseState::Over`]. The leader's clock may run a third faster, which leaves 75.
+/// The age at which a lease becomes [`LeaseState::Over`], in percent of the session timeout. It must stay
+/// below 75, because the leader's clock may run up to a third faster than the client's.
 const OVER_PERCENT: u64 = 70;
 
 /// The lease on one grant of a lock to a [`LockClient`](super::LockClient).
@@ -37,22 +40,23 @@ enum Renewal {
     Reading,
 }
 
-/// What a holder may do.
+/// Whether the holder of a lock may still rely on it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
 pub enum LeaseState {
-    /// The holder may work.
+    /// The holder may keep working under the lock.
     Valid,
-    /// The holder must stop within a tenth of the session timeout.
+    /// The lease is about to end. The holder must stop its work within a tenth of the session timeout.
     Ending,
-    /// The holder must not work, because no recent renewal has succeeded.
+    /// The holder must not work under the lock, because no recent renewal has succeeded.
     Over,
-    /// The client's node is deleted, or its session has ended.
+    /// The lock is lost: the client's lock node was deleted, or its session has ended.
     Revoked,
 }
 
 impl LockLease {
-    /// The request to pass to the client now. Its response belongs to [`LockLease::on_response`].
+    /// Returns the next request of a renewal, if one is due. Pass the request to the client, and its response
+    /// to [`LockLease::on_response`].
     pub fn next_request<M>(&mut self, client: &Client<M>, now_ms: u64) -> Option<Request> {
         let path = client.held_path()?;
         if self.is_revoked || client.standing() != SessionState::Connected {
@@ -84,7 +88,7 @@ impl LockLease {
         }
     }
 
-    /// What the holder may do now.
+    /// The state of the lease at the time `now_ms`.
     pub fn state<M>(&self, client: &Client<M>, now_ms: u64) -> LeaseState {
         if self.is_revoked || client.held_path().is_none() {
             return LeaseState::Revoked;
@@ -97,7 +101,7 @@ impl LockLease {
         }
     }
 
-    /// When the unanswered sync of a renewal was sent.
+    /// The time at which the current renewal sent its sync; `None` unless that sync is still unanswered.
     pub(in crate::node) fn renewing_since(&self) -> Option<u64> {
         self.renewal.filter(|(step, _)| *step == Renewal::Syncing).map(|(_, began_ms)| began_ms)
     }

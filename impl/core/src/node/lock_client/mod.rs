@@ -1,8 +1,8 @@
-//! The lock client, speaking the messages of a node.
+//! Adapts the lock client to the messages of a node.
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `translate.rs` | the client's requests in the node's terms, and the node's replies in the client's |
+//! | `translate.rs` | translates requests and replies between the client and a node |
 //! | `lease.rs` | how long a holder may rely on its lock |
 
 pub(super) mod lease;
@@ -16,7 +16,8 @@ use quorate_machine::{Connection, Effect, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// A [`Client`] whose servers are [`Node`](super::Node)s. `quorated lock` runs it, and so do the checks of the node.
+/// A [`Client`] whose servers are [`Node`](super::Node)s. Both `quorated lock` and the node's model checks
+/// run it.
 ///
 /// ```
 /// use quorate_core::lock::client::{Config, Lock, Request};
@@ -32,12 +33,14 @@ use std::collections::BTreeSet;
 /// assert!(outputs.iter().any(|output| matches!(output, Output::Send { message: Message::Connect(..), .. })));
 /// ```
 ///
-/// A node has no native locks, so acquiring any lock but a [`Lock::Queue`] gives [`Notice::Failed`].
+/// A node supports only the queue recipe, not native locks. Acquiring any lock other than a [`Lock::Queue`]
+/// gives [`Notice::Failed`].
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct LockClient {
     client: Client<()>,
     is_native: bool,
-    /// The unanswered writes, by connection and xid. The client expects their refusals in another form than those of reads.
+    /// The unanswered writes, by connection and xid. They are tracked because the client expects an error
+    /// reply in a different form for a write than for a read.
     writes: BTreeSet<(Connection, i32)>,
 }
 
@@ -91,12 +94,12 @@ impl Machine for LockClient {
 }
 
 impl LockClient {
-    /// The client, which knows the state of its session and of its lock.
+    /// The wrapped lock client, which has the state of the session and of the lock.
     pub fn client(&self) -> &Client<()> {
         &self.client
     }
 
-    /// A message of the client, for a node.
+    /// Translates a message from the lock client into a message for a node.
     fn outgoing(&mut self, message: FrontendMessage<()>) -> Message {
         match message {
             FrontendMessage::Hello(connection, hello) => {
@@ -117,7 +120,8 @@ impl LockClient {
         }
     }
 
-    /// A message of a node, for the client; `None` if it answers nothing that this client can ask.
+    /// Translates a message from a node into a message for the lock client; `None` if the lock client has no
+    /// equivalent.
     fn incoming(&mut self, message: Message) -> Option<FrontendMessage<()>> {
         Some(match message {
             Message::Connected(connection, ConnectResponse::Open { session, timeout_ms }) => {

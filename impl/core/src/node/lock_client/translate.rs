@@ -1,5 +1,5 @@
-//! Translates requests and replies between the lock client and a node. A program that carries them over a network also needs the
-//! constructors at the end.
+//! Translates requests and replies between the lock client and a node. The file ends with `Message`
+//! constructors, for a program that decodes a node's replies from the network.
 
 use crate::lock::{self, Answer, Operations, Output, Query, ServiceOutput, SessionId, Zxid, protocol};
 use crate::node::client::{Body, ClientRequest, ConnectResponse, Error, Read};
@@ -20,7 +20,8 @@ pub(super) fn request(request: protocol::ClientRequest) -> ClientRequest {
                 Query::Data(path) => (Read::Data, path),
                 Query::Children(path) => (Read::Children, path),
                 Query::Acl(path) => (Read::Acl, path),
-                // A node lists only those of the caller's own session.
+                // Drop the session id, because a node lists only the ephemeral nodes of the caller's own
+                // session.
                 Query::Ephemerals(_, prefix) => (Read::Ephemerals, prefix),
             };
             ClientRequest::Read { read, path, watch }
@@ -29,12 +30,12 @@ pub(super) fn request(request: protocol::ClientRequest) -> ClientRequest {
         protocol::ClientRequest::Sync => ClientRequest::Sync,
         protocol::ClientRequest::Ping => ClientRequest::Ping,
         protocol::ClientRequest::Close => ClientRequest::Close,
-        // The client's other requests are for native locks.
+        // The client's other requests are for native locks, which a node does not support.
         _ => ClientRequest::Refuse(lock::Error::BadArguments.into()),
     }
 }
 
-/// The operation, validated like that of any other client.
+/// Converts a tree operation into the node's `Operation`, with the same validation as for any other client.
 fn operation(operation: lock::Operation) -> Operation {
     let entries = |acl: &lock::Acl| acl.iter().map(|grant| AclEntry::of(grant, false)).collect::<Vec<_>>();
 
@@ -49,7 +50,8 @@ fn operation(operation: lock::Operation) -> Operation {
     }
 }
 
-/// `None` for a reply to a request that the client never makes.
+/// Converts a node's reply into the lock client's form; `None` for a reply to a request that the lock client
+/// never makes.
 pub(super) fn body(body: Body, is_write: bool) -> Option<protocol::Body> {
     let output = |output| protocol::Body::Said(ServiceOutput::Tree(output));
     let answer = protocol::Body::Answer;
@@ -83,7 +85,7 @@ impl Message {
     }
 }
 
-/// The operation on the tree, in which null data is empty.
+/// Gives the underlying tree operation, in which null data appears as empty data.
 impl AsRef<lock::Operation> for Operation {
     fn as_ref(&self) -> &lock::Operation {
         self.on_tree()

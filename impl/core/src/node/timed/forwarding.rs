@@ -1,15 +1,16 @@
-//! Where a host's agent sends a client's request, and how long it waits.
+//! Decides to which server a host's agent forwards a client's request, and how long it waits for the reply.
 
 use crate::node::agent::standalone::{RESPONSE_TIMEOUT_MS, Route};
 
-/// After this long, a server's error goes to the client instead of another server being tried.
+/// For this long after a request's blocking time ends, a server's error reply makes the agent try the next
+/// server. A later error is returned to the client.
 const RETRY_PERIOD_MS: u64 = 5_000;
 
 /// What an agent must know about a request to forward it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
 pub enum RequestKind {
-    /// It must not take effect twice.
+    /// A write, which must not take effect twice.
     Write,
     /// A read that needs a quorum.
     Read,
@@ -29,16 +30,18 @@ pub enum Next {
     Fail,
 }
 
-/// One request, which tries the servers in turn from the preferred one on. A write is sent at most once.
+/// The forwarding state of one request. It tries the servers in round-robin order, starting with the
+/// preferred server. A write is sent at most once.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Forwarding {
     kind: RequestKind,
     route: Route,
     started_at: u64,
-    /// When the request stops blocking.
+    /// The time at which a blocking query's wait ends.
     blocks_until: u64,
     server: usize,
-    /// When the current attempt began, and when it had a connection.
+    /// The time at which the current attempt began. `sent_at` is the time at which that attempt got a
+    /// connection.
     attempted_at: u64,
     sent_at: Option<u64>,
     failures: usize,
@@ -69,23 +72,25 @@ impl Forwarding {
         self.blocks_until.saturating_sub(self.attempted_at)
     }
 
-    /// Records that the attempt has a connection, so the server may get the request.
+    /// Records that the current attempt has a connection. From now on, the server may have received the
+    /// request.
     pub fn sent(&mut self, now: u64) {
         self.sent_at = Some(now);
     }
 
-    /// Whether the request is a write that a server may have got.
+    /// Whether the request is a write that a server may have received.
     pub fn may_take_effect(&self) -> bool {
         self.kind == RequestKind::Write && self.sent_at.is_some()
     }
 
-    /// When the current attempt ends, unless the route changes.
+    /// The time at which the current attempt times out, unless the route changes first.
     pub fn deadline(&self) -> u64 {
         self.attempt_deadline().min(self.lapse_deadline())
     }
 
-    /// A lock holder watches its key with a read, which must fail before the host loses its sessions. A new read waits for one more
-    /// heartbeat, since the servers may just have returned.
+    /// The deadline for a read once the agent has been without server contact for so long that the host's
+    /// sessions may expire. A lock holder watches its key with such a read, so the read must fail before the
+    /// lock is lost. A new read still gets one heartbeat period, in case the servers have just come back.
     fn lapse_deadline(&self) -> u64 {
         if self.kind == RequestKind::Read && self.route.has_lapsed {
             self.started_at + self.route.period_ms
@@ -95,7 +100,8 @@ impl Forwarding {
     }
 
     fn attempt_deadline(&self) -> u64 {
-        // The server may just have returned, so it gets as long as for a heartbeat.
+        // This server did not answer the agent's last call. It may have come back since, so give it the short
+        // timeout of a heartbeat.
         if self.route.silent.contains(&self.server) {
             return self.attempted_at + RESPONSE_TIMEOUT_MS.min(2 * self.route.period_ms);
         }
@@ -105,7 +111,8 @@ impl Forwarding {
         self.sent_at.unwrap_or(self.attempted_at) + wait_ms + RESPONSE_TIMEOUT_MS
     }
 
-    /// Must be called when the route changes, and at the deadline.
+    /// Decides whether to keep waiting, try another server or fail. Call it whenever the route changes, and
+    /// at the deadline.
     pub fn poll(&mut self, route: &Route, now: u64) -> Next {
         let has_moved = route.preferred != self.route.preferred;
         self.route.clone_from(route);
@@ -124,7 +131,8 @@ impl Forwarding {
         }
     }
 
-    /// Ends an attempt whose connection has failed, or whose server `has_replied` that it has no quorum.
+    /// Ends a failed attempt, and decides whether to try the next server. `has_replied` is true if the server
+    /// replied that it has no quorum, and false if the connection failed or timed out.
     pub fn failed(&mut self, has_replied: bool, now: u64) -> Next {
         self.failures += 1;
 

@@ -6,10 +6,10 @@ use crate::node::{Body, Error, LeaseState, LockClient, LockLease, Message};
 use quorate_machine::{Connection, Driver, NodeId, Output, RequestId};
 use std::collections::BTreeMap;
 
-/// The id of the lease's requests.
+/// The request id for the requests that renew the lease.
 const RENEWAL: RequestId = RequestId(1);
 
-/// The id of requests whose responses nobody waits for.
+/// The request id for requests whose responses are ignored.
 const UNANSWERED: RequestId = RequestId(0);
 
 /// The pause before the next server is tried.
@@ -19,13 +19,14 @@ const RETRY_MS: u64 = 100;
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
 pub enum LockFailure {
-    /// No server has opened a session within its timeout.
+    /// No server opened a session within the session timeout.
     NoSession,
     /// The cluster has refused a request.
     Refused(lock::Error),
 }
 
-/// A session that acquires one lock. After each call, the program sends [`LockSession::take_messages`].
+/// A session that acquires one lock. After each method call, the program must send the messages from
+/// [`LockSession::take_messages`].
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct LockSession {
     driver: Driver<LockClient>,
@@ -38,11 +39,12 @@ pub struct LockSession {
     link: Option<(NodeId, Connection)>,
     started_at: u64,
     has_connected: bool,
-    /// The notice with which the client has stopped trying.
+    /// The notice (`Free`, `Lost` or `Failed`) with which the client stopped holding or acquiring the lock.
     ending: Option<Notice>,
-    /// Whether this connection has asked for the creation of the folder.
+    /// Whether the client has already tried to create the lock's parent node on the current connection.
     has_created_folder: bool,
-    /// The last refusal that is no part of the normal course.
+    /// The last unexpected error from a server. `NoNode` and `NodeExists` are normal in the lock recipe, and
+    /// are not recorded.
     refusal: Option<lock::Error>,
 }
 
@@ -67,12 +69,12 @@ impl LockSession {
         session
     }
 
-    /// The client, which knows the state of its session and of its lock.
+    /// The wrapped lock client, which has the state of the session and of the lock.
     pub fn client(&self) -> &Client<()> {
         self.driver.machine().client()
     }
 
-    /// What the holder may do now.
+    /// The state of the lock's lease at the time `now`.
     pub fn lease(&self, now: u64) -> LeaseState {
         self.lease.state(self.client(), now)
     }
@@ -82,7 +84,7 @@ impl LockSession {
         self.client().standing() == SessionState::Connected
     }
 
-    /// Whether it ever had them.
+    /// Whether the client has ever had a session and a connection.
     pub fn has_connected(&self) -> bool {
         self.has_connected
     }
@@ -112,12 +114,14 @@ impl LockSession {
         self.drive(now, |driver, outputs| driver.message(from, message, outputs));
     }
 
-    /// The longest time between two calls of [`LockSession::poll`].
+    /// The maximum interval that the program may leave between two calls of [`LockSession::poll`], in
+    /// milliseconds.
     pub fn poll_ms(&self) -> u64 {
         (self.timeout_ms() / 40).clamp(1, RETRY_MS)
     }
 
-    /// Fires a timer that is due, and renews the lease. Must also follow each message.
+    /// Fires a timer that is due, and renews the lease. Call it periodically, and also after each received
+    /// message.
     pub fn poll(&mut self, now: u64) {
         if let Some((&timer, _)) = self.timers.iter().find(|(_, due)| **due <= now) {
             self.timers.remove(&timer);
@@ -130,10 +134,11 @@ impl LockSession {
         }
     }
 
-    /// Makes a client that has stopped trying queue again.
+    /// Restarts the acquisition if the client has stopped trying. If the attempt failed, first creates the
+    /// lock's parent nodes.
     ///
     /// # Errors
-    /// If that cannot help.
+    /// If no session was opened in time, or the cluster refused a request in a way that a retry cannot fix.
     pub fn keep_trying(&mut self, now: u64) -> Result<(), LockFailure> {
         if !self.has_connected && self.elapsed_ms(now) >= self.timeout_ms() {
             return Err(LockFailure::NoSession);
@@ -152,14 +157,17 @@ impl LockSession {
         Ok(())
     }
 
-    /// Begins to release the lock. Returns how long to wait for [`LockSession::has_ended`], before leaving the lock to expire.
+    /// Begins to release the lock. Returns the number of milliseconds to wait for [`LockSession::has_ended`].
+    /// After that, the caller should give up and let the session expire.
     pub fn release(&mut self, now: u64) -> u64 {
         self.ending = None;
         self.request(UNANSWERED, Request::Release, now);
         self.timeout_ms() / 3
     }
 
-    /// A server without a quorum still answers pings, but no renewal. The holder then tries another, if there is one.
+    /// Disconnects from a server that has left a lease renewal unanswered for too long, so that the client
+    /// tries another server. The client's own timeout would not fire, because a server without a quorum still
+    /// answers pings.
     fn leave_stalled_server(&mut self, now: u64) {
         let limit_ms = self.duration_ms(Timer::Welcome);
         let is_stalled = self.lease.renewing_since().is_some_and(|since| now - since >= limit_ms);
@@ -177,7 +185,8 @@ impl LockSession {
         self.client().timeout_ms().into()
     }
 
-    /// Asks for the folder and each of its ancestors. These writes take effect before any later one.
+    /// Sends a create request for the lock's parent node and for each of its ancestors. There is no need to
+    /// wait for the replies, because a session's writes execute in order.
     fn create_folder(&mut self, now: u64) {
         self.has_created_folder = self.is_connected();
         let Lock::Queue { folder, .. } = self.config.lock.clone() else { return };
@@ -227,7 +236,8 @@ impl LockSession {
         }
     }
 
-    /// A silent server is left within a fifth of the session timeout, so that another can renew the lease in time.
+    /// The duration of each client timer. The client leaves an unresponsive server after a fifth of the
+    /// session timeout, so that it can still renew the lease through another server.
     fn duration_ms(&self, timer: Timer) -> u64 {
         match timer {
             Timer::Connect => RETRY_MS,

@@ -1,4 +1,4 @@
-//! The decisions about time, which `quorated` shares with its simulation. This module is not a stable interface.
+//! The timing logic that `quorated` and its simulation share. This module is not a stable interface.
 //!
 //! Callers pass the time, in milliseconds on a monotonic clock of their own.
 //!
@@ -24,7 +24,7 @@ use super::Config;
 /// How long a request for the catalog waits for a quorum, as in Consul.
 pub const QUORUM_TIMEOUT_MS: u64 = 7_000;
 
-/// The default silence after which the catalog reports a server as failed.
+/// The default time without a heartbeat after which the catalog marks a server as failed.
 pub const SERVER_TIMEOUT_MS: u32 = 10_000;
 
 /// The default session timeout of `quorated lock`.

@@ -1,8 +1,9 @@
 //! The durations of the node's timers.
 //!
-//! The election timer is long while a leader is heard, so that a slow disk or a long step causes no election. It is short once there is
-//! reason to think that nobody leads. That cannot depose a healthy leader: a campaign needs the pre-votes of a quorum, and a voter grants
-//! one only if its own timer has fired since it last heard the leader.
+//! The election timeout is long while the node hears from a leader, so that a slow disk or a long step causes
+//! no election. It becomes short once the node suspects that there is no leader. The short timeout cannot
+//! depose a healthy leader: a campaign needs pre-votes from a quorum, and a voter grants a pre-vote only if
+//! its own election timer has fired since it last heard from the leader.
 
 use crate::node::{Config, Node, Notice, Timer, Timing};
 use crate::paxos::{self, ReplicaRole, TimerKind};
@@ -11,17 +12,19 @@ use std::hash::BuildHasher;
 use std::ops::Range;
 
 const QUICK_ELECTION_MS: Range<u64> = 20..100;
-/// The quick timeout doubles after this many attempts, and at most `MAX_DOUBLINGS` times.
+/// The short election timeout doubles after every this many attempts, at most `MAX_DOUBLINGS` times.
 const ATTEMPTS_PER_DOUBLING: u32 = 5;
 const MAX_DOUBLINGS: u32 = 3;
-/// A timer that is this late shows that the process has stalled.
+/// If a timer is overdue by at least this many milliseconds, the process is considered to have stalled.
 const STALL_MS: u64 = 250;
-/// After a stall, the time in which the leader, or a leader's quorum, can make itself heard.
+/// After a stall, the election timer is postponed by this many milliseconds, so that messages from the leader
+/// (or, on a leader, from its followers) can arrive first.
 const GRACE_MS: u64 = 500;
 
 const ELECTION: Timer = Timer::Log(TimerKind::Election);
 
-/// The timers of one [`Node`]. The program also reports the events that bear on elections.
+/// The timers of one [`Node`]. The program also reports connection events and notices here, because they can
+/// shorten the election timeout.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Timers {
     /// The armed timers with their deadlines.
@@ -30,13 +33,14 @@ pub struct Timers {
     timing: Timing,
     seed: u64,
     draws: u64,
-    /// While the election timer runs for its long timeout: when it was armed, and its random factor.
+    /// The time at which the election timer was armed, and its random factor in thousandths. `None` once the
+    /// timer has been shortened.
     election: Option<(u64, u64)>,
     /// The deadline of the last tick that was armed.
     last_tick: u64,
-    /// The quick election timeouts since a leader was last heard, or a peer came up.
+    /// The number of short election timeouts since the node last heard from a leader, or a peer connected.
     attempts: u32,
-    /// Whether timers were put off for a stall, and no tick has fired since.
+    /// Whether the timers were postponed after a stall, and no tick has fired since.
     is_recovering: bool,
     /// Whether the node is hearing from a leader or a candidate. An election timeout or a lost connection to the leader clears it.
     hears_leader: bool,
@@ -66,7 +70,8 @@ impl Timers {
     pub fn set(&mut self, timer: Timer, now: u64) {
         let deadline = match timer {
             Timer::Tick => {
-                // Ticks keep their schedule, but those that were missed are not made up for: a burst would expire sessions early.
+                // Ticks follow a fixed schedule, but missed ticks are skipped. Firing them in a burst would
+                // expire sessions early.
                 let scheduled = self.last_tick + self.tick_ms;
                 self.last_tick = if scheduled > now { scheduled } else { now + self.tick_ms };
                 self.last_tick
@@ -84,7 +89,8 @@ impl Timers {
         self.armed.push((timer, deadline));
     }
 
-    /// Adopts the node's adapted durations. A running election timer follows them, unless it was hastened.
+    /// Adopts the node's adapted timer durations. A running election timer is rescheduled to the new
+    /// duration, unless it was shortened because the leader is suspected.
     pub fn adapt(&mut self, timing: Timing, now: u64) {
         let previous = std::mem::replace(&mut self.timing, timing);
 
@@ -92,7 +98,8 @@ impl Timers {
             && let Some((armed_at, factor)) = self.election
             && let Some((_, deadline)) = self.armed.iter_mut().find(|(timer, _)| *timer == ELECTION)
         {
-            // A deadline in the past would look like a stall, and one that was put off for a stall must stay so.
+            // Do not move the deadline earlier than `GRACE_MS` from now. A deadline in the past would look
+            // like a stall, and a deadline that was postponed after a stall must stay postponed.
             let earliest = (now + GRACE_MS).min(*deadline);
             *deadline = earliest.max(armed_at + election_ms(timing, factor));
         }
@@ -108,8 +115,10 @@ impl Timers {
         self.armed.iter().map(|(_, deadline)| *deadline).min()
     }
 
-    /// After a stall, puts off the timers that judge silence, so that the input that piled up in the sockets is read first. Returns the
-    /// length of the stall. A tick fires between two calls that do so, or an overloaded server would never tick.
+    /// Detects a stall of the process, and returns its length. After a stall, the tick and the election timer
+    /// are postponed, so that the input that piled up in the sockets is read before any peer or session is
+    /// timed out. They are not postponed again until a tick has fired, or an overloaded server would never
+    /// tick.
     pub fn absorb_stall(&mut self, now: u64) -> Option<u64> {
         let late = now.saturating_sub(self.next_deadline()?);
         if late < STALL_MS || self.is_recovering {
@@ -138,8 +147,8 @@ impl Timers {
         Some(timer)
     }
 
-    /// Starts every timer anew once the node has replayed its log, which is no stall. No leader is known yet, so the first election
-    /// does not wait for the long timeout.
+    /// Restarts every timer after the node has replayed its log, so that the replay time does not count as a
+    /// stall. Also shortens the first election timeout, because no leader is known yet.
     pub fn started(&mut self, node: &Node, now: u64) {
         self.last_tick = now;
         for (timer, _) in std::mem::take(&mut self.armed) {
@@ -153,12 +162,13 @@ impl Timers {
         self.hears_leader
     }
 
-    /// Precedes the delivery of a peer's messages.
+    /// Call this before delivering a peer's messages to the node.
     pub fn before_messages(&mut self) {
         self.has_armed_election = false;
     }
 
-    /// Follows that delivery. If the node has restarted its election timer, the messages came from a leader or a candidate.
+    /// Call this after delivering a peer's messages to the node. If they made the node restart its election
+    /// timer, they came from a leader or a candidate.
     pub fn after_messages(&mut self) {
         if self.has_armed_election {
             self.hears_leader = true;
@@ -166,19 +176,21 @@ impl Timers {
         }
     }
 
-    /// Follows the node's handling of a timer. An election timeout shortens the next one.
+    /// Call this after the node has handled a timer. After an election timeout, a follower's next election
+    /// timeout is short.
     pub fn fired(&mut self, timer: Timer, node: &Node, now: u64) {
         if timer == ELECTION {
             self.suspect_leader(node, now);
         }
     }
 
-    /// Follows a new connection to a peer.
+    /// Call this when a peer has connected. If the node hears no leader, it soon tries an election.
     pub fn peer_connected(&mut self, node: &Node, now: u64) {
         self.retry_election(node, now);
     }
 
-    /// Follows the loss of a connection. Returns whether the peer was the leader that this node heard.
+    /// Call this when the connection to a peer is lost. If the peer was the current leader, shortens the
+    /// election timeout and returns true.
     pub fn peer_lost(&mut self, peer: NodeId, node: &Node, now: u64) -> bool {
         let was_leader = self.hears_leader && node.leader() == Some(peer);
         if was_leader {
@@ -187,7 +199,8 @@ impl Timers {
         was_leader
     }
 
-    /// Follows a notice of the node.
+    /// Call this for each notice that the node publishes. Admission as a voter and a membership change both
+    /// trigger an early election, unless the node hears a leader.
     pub fn noticed(&mut self, notice: &Notice, node: &Node, now: u64) {
         match notice {
             Notice::Log(paxos::Notice::Admitted) => self.retry_election(node, now),
@@ -199,7 +212,8 @@ impl Timers {
         }
     }
 
-    /// Campaigns again soon, unless a leader is heard.
+    /// Resets the election backoff and shortens the election timeout, unless the node is hearing from a
+    /// leader.
     fn retry_election(&mut self, node: &Node, now: u64) {
         if !self.hears_leader {
             self.attempts = 0;
@@ -207,7 +221,8 @@ impl Timers {
         }
     }
 
-    /// Shortens a follower's wait for a leader. A candidate and a leader wait for disks, and keep the long timeout.
+    /// Shortens a follower's election timeout. A candidate or a leader keeps the long timeout, because it has
+    /// to wait for disk syncs.
     fn suspect_leader(&mut self, node: &Node, now: u64) {
         let replica = node.replica();
         if replica.standing() != ReplicaRole::Follower {
@@ -223,7 +238,8 @@ impl Timers {
         }
     }
 
-    /// Brings the election timer forward, until the node arms it again.
+    /// Moves the election deadline to a short random delay from now. The long timeout applies again when the
+    /// node next arms the timer.
     fn hasten_election(&mut self, now: u64) {
         let doublings = (self.attempts / ATTEMPTS_PER_DOUBLING).min(MAX_DOUBLINGS);
         self.attempts = self.attempts.saturating_add(1);
@@ -262,7 +278,8 @@ mod tests {
         timers
     }
 
-    /// Does what the engine does in a batch, and returns the timers that fire.
+    /// Handles the timers as the server's event loop does when it wakes at `now`. Returns the timers that
+    /// fire.
     fn wake(timers: &mut Timers, now: u64) -> Vec<Timer> {
         timers.absorb_stall(now);
         let fire = || timers.pop_due(now).inspect(|timer| timers.set(*timer, now));

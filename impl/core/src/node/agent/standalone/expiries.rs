@@ -1,11 +1,13 @@
-//! When the TTLs of a host's checks end, so that a restart does not prolong them. Times are milliseconds since 1970.
+//! Saves and restores the expiry times of a host's TTL checks, so that restarting the agent does not extend
+//! them. Times are milliseconds since 1970.
 
 use super::HostAgent;
 use crate::catalog::{Name, Timer};
 use std::collections::BTreeMap;
 
 impl HostAgent {
-    /// The end of each running TTL by its check, if any may have restarted since the last call. The program stores them.
+    /// Returns the expiry time of each running TTL, by check id, for the program to store. Returns `None` if
+    /// no TTL can have restarted since the last call.
     #[doc(hidden)]
     pub fn take_expiries(&mut self, now_ms: u64) -> Option<BTreeMap<Name, u64>> {
         if !std::mem::take(&mut self.has_new_expiries) {
@@ -25,8 +27,9 @@ impl HostAgent {
         Some(expiries)
     }
 
-    /// Shortens each TTL to its stored end; with `None`, which stands for a damaged record, all have ended. It follows the first
-    /// [`HostAgent::declare`], which restarts TTLs.
+    /// Shortens each running TTL to its `stored` expiry time. `None` means that the stored record is damaged,
+    /// and expires all TTLs. Call this after the first [`HostAgent::declare`], because `declare` restarts the
+    /// TTLs.
     #[doc(hidden)]
     pub fn restore_expiries(&mut self, stored: Option<&BTreeMap<Name, u64>>, now_ms: u64) {
         self.local.run(|agent, host| {

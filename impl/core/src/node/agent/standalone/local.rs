@@ -1,4 +1,5 @@
-//! A server's [`Agent`] without the server: its catalog holds one node, and its proposals are executed at once.
+//! Runs a server's [`Agent`] on an application host, without a log. The local catalog holds only this host,
+//! and the agent's proposals are executed at once.
 
 use crate::catalog::{
     self, Catalog, Check, Member, Name, Operation, Outcome, Record, Refusal, SERVER_CHECK, Service, Status,
@@ -16,7 +17,8 @@ use smol_str::StrExt;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The most instances and checks of a host, and the size at which it takes no more. Its inventory is one entry of the log.
+/// The maximum number of service instances and checks on one host. `MAX_WEIGHT` limits their total size in
+/// bytes. Both limits exist because a host's whole inventory must fit into one log entry.
 const MAX_RECORDS: usize = 4096;
 const MAX_WEIGHT: u64 = 8 << 20;
 
@@ -24,17 +26,18 @@ const MAX_WEIGHT: u64 = 8 << 20;
 pub(super) struct Local {
     agent: Agent,
     config: Config,
-    /// Only its catalog is used.
+    /// Holds the local catalog. The rest of the state is unused.
     state: State,
     index: u64,
     proposer: Proposer,
     heartbeats: Heartbeats,
     /// The instances and checks whose last registration came from a file.
     pub(super) declared: BTreeSet<Target>,
-    /// The instances with `tag_override` whose own tags have yet to replace the cluster's, by their ids in lower case. Each has the
-    /// index of its registration.
+    /// The service instances with `tag_override` whose locally registered tags must still overwrite the tags
+    /// in the cluster. Maps each lower-case id to the local index of the registration.
     pub(super) retagged: BTreeMap<Name, u64>,
-    /// The index of the last such registration, which counts as a change even if the local catalog stays the same.
+    /// The local index at which an instance was last added to `retagged`. That counts as a change to send to
+    /// the cluster, even if the local catalog stayed the same.
     pub(super) last_retagged: u64,
     /// The replies and probes that the program has yet to take.
     pub(super) effects: Effects<Node>,
@@ -58,7 +61,8 @@ impl Local {
         };
 
         let alive = Check::new(&node.name, SERVER_CHECK, "", Status::Passing);
-        // Only a node without a name is refused, and so is each of its registrations.
+        // Ignore the error. It occurs only for a node without a name, and every later registration then fails
+        // too.
         let _ = local.execute(&vec![Operation::put(node.clone()), Operation::put(alive)].into());
         local
     }
@@ -71,7 +75,7 @@ impl Local {
         &self.agent.member.node
     }
 
-    /// Lets the agent take a step, and executes what it proposes.
+    /// Calls `step` with the agent, and then executes the agent's proposals on the local catalog.
     pub(super) fn run(&mut self, step: impl FnOnce(&mut Agent, &mut Host)) {
         self.with_host(step);
         self.with_host(Agent::advance);
@@ -95,7 +99,8 @@ impl Local {
         }
     }
 
-    /// Executes a transaction, unless it registers more than a host may have.
+    /// Executes a transaction on the local catalog. Refuses a registration that would exceed `MAX_RECORDS` or
+    /// `MAX_WEIGHT`.
     pub(super) fn execute(&mut self, transaction: &Transaction) -> Outcome {
         let registers =
             |operation: &Operation| matches!(operation, Operation::Put(..) | Operation::Define(_));
@@ -143,7 +148,7 @@ pub(super) fn overridable(operations: &[Operation]) -> impl Iterator<Item = &Arc
     })
 }
 
-/// What these operations register.
+/// The keys of the records that these operations register.
 pub(super) fn targets(operations: &[Operation]) -> impl Iterator<Item = Target> {
     operations.iter().filter_map(|operation| match operation {
         Operation::Put(record, _) => Some(record.target()),

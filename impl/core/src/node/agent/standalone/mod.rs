@@ -1,5 +1,6 @@
-//! The agent of an application host. It is the servers' agent on a catalog of its own (`local.rs`), and copies that catalog to the
-//! cluster through any server (`uplink.rs`). So its checks run, and its clients register, whichever servers are up.
+//! The agent of an application host. It runs the same agent code as a server, on a local catalog
+//! (`local.rs`), and copies that catalog to the cluster through any server (`uplink.rs`). So health checks
+//! and registrations keep working on the host even while servers are down.
 
 mod expiries;
 mod local;
@@ -27,15 +28,17 @@ use uplink::Uplink;
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
 pub struct HostConfig {
-    /// The host. It needs a name, and an id that stays the same across restarts.
+    /// The host's node in the catalog. It needs a name, and an id that stays the same across restarts.
     pub node: Node,
     /// The number of servers. The agent begins with server 0.
     pub servers: usize,
-    /// The length of a tick.
+    /// The duration of one tick, in milliseconds.
     pub tick_ms: u32,
-    /// The silence after which the cluster reports the host as failed. It must exceed the servers' `ready_ticks`.
+    /// The time without a heartbeat after which the cluster marks the host as failed. It must be longer than
+    /// the servers' `ready_ticks`.
     pub timeout_ms: u64,
-    /// The indexes of local results begin above this. With the time of day, a restart does not repeat them.
+    /// The local catalog's indexes begin above this value. Pass the wall-clock time, so that a restarted
+    /// agent does not reuse indexes.
     pub first_index: u64,
 }
 
@@ -51,9 +54,9 @@ impl HostConfig {
 pub struct Registrations {
     /// The instances, and then the checks with their last results.
     records: Vec<Record>,
-    /// Those that come from [`HostAgent::declare`].
+    /// The records that came from definition files, through [`HostAgent::declare`].
     declared: BTreeSet<Target>,
-    /// The instances whose tags have yet to replace those in the cluster.
+    /// The service instances whose locally registered tags must still overwrite the tags in the cluster.
     #[serde(default)]
     retagged: BTreeSet<Name>,
 }
@@ -64,7 +67,7 @@ impl Registrations {
         &self.records
     }
 
-    /// Moves them to a node with this name.
+    /// Reassigns all registrations to the node with the name `node`.
     pub fn rename(&mut self, node: &str) {
         for record in &mut self.records {
             match record {
@@ -83,19 +86,21 @@ impl Registrations {
     }
 }
 
-/// What the program around a [`HostAgent`] must do, in order.
+/// An action that the program hosting a [`HostAgent`] must carry out. Effects must be handled in order.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum HostEffect {
-    /// Makes these durable, before any later effect. A program that goes on without its disk may later start from
-    /// outdated results; see [`HostAgent::void_old_results`].
+    /// Makes these registrations durable, before any later effect is carried out. If the program continues
+    /// after a failed write, it may later restart with outdated check results; see
+    /// [`HostAgent::void_old_results`].
     Store(Registrations),
     /// Replies to a local client.
     Reply(Connection, CatalogReply),
     /// Carries out a probe.
     Probe(Probe),
-    /// Sends a request to a server, for [`HostAgent::receive`]. Any earlier call may be abandoned. But a heartbeat
-    /// should leave an earlier transaction running, or a commit that takes longer than a heartbeat period is repeated.
+    /// Sends a request to a server. The program passes the reply to [`HostAgent::receive`]. It may abandon
+    /// any earlier call, with one exception: a heartbeat should not cancel a transaction in flight, or a
+    /// commit that takes longer than one heartbeat period would be retried needlessly.
     Call {
         /// The number of the call.
         number: u64,
@@ -110,11 +115,11 @@ pub enum HostEffect {
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum SyncStatus {
-    /// It has them.
+    /// The cluster has the current registrations.
     Current,
-    /// They are on their way.
+    /// The registrations have not reached the cluster yet.
     Pending,
-    /// No server is ready.
+    /// The last call to every server has failed.
     CutOff,
     /// The cluster does not accept the host's name, or has no room for all of its registrations.
     Refused(Refusal),
@@ -141,25 +146,29 @@ pub struct HostAgent {
     local: Local,
     uplink: Uplink,
     timeout_ms: u64,
-    /// The checks whose results are from before a restart or a pause, by their ids in lower case.
+    /// The lower-case ids of the checks that have had no new result since the agent restarted or was paused.
     unconfirmed: BTreeSet<Name>,
-    /// The host's stamp in the cluster; `None` until a heartbeat has brought it.
+    /// The host's stamp: the version of its records in the cluster, which the next inventory must match.
+    /// `None` until a server has reported it.
     stamp: Option<u64>,
-    /// The versions of the local catalog that are on disk, and in the last inventory.
+    /// The version of the local catalog that was last stored on disk. `sent` is the version in the last
+    /// inventory that was sent to the cluster.
     stored: Option<u64>,
     sent: u64,
-    /// The version that the cluster has, with the stamp that it got.
+    /// The version of the local catalog that the cluster has accepted, and the stamp that the cluster
+    /// assigned to it.
     synced: Option<(u64, u64)>,
     refusal: Option<Refusal>,
     is_leaving: bool,
-    /// The time until a refused inventory is offered again.
+    /// The milliseconds left until a refused inventory is sent again.
     backoff_ms: u64,
-    /// Whether a TTL may have restarted since the program took the expiries.
+    /// Whether a TTL may have restarted since the last call of `take_expiries`.
     has_new_expiries: bool,
     deferred: Option<Deferred>,
 }
 
-/// A range of versions of the local catalog that differ only in the outputs of checks. The cluster gets them later.
+/// A range of local catalog versions that differ only in the outputs of checks. Sending such changes to the
+/// cluster is delayed by up to `OUTPUT_INTERVAL_MS`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 struct Deferred {
     first: u64,
@@ -168,10 +177,10 @@ struct Deferred {
 }
 
 impl HostAgent {
-    /// An agent with the registrations from its disk.
+    /// Creates an agent from the registrations that were stored on its disk.
     ///
     /// # Errors
-    /// If they belong to a node with another name.
+    /// If the stored registrations belong to a node with another name.
     pub fn new(config: &HostConfig, stored: Registrations) -> Result<HostAgent, Refusal> {
         let restore = |record| match record {
             Record::Check(check) if check.defined.is_some() => Operation::Define(check),
@@ -202,9 +211,10 @@ impl HostAgent {
         Ok(agent)
     }
 
-    /// Takes a local client's request about this host's instances and checks, or a probe's result.
+    /// Handles a local client's request about this host's service instances and checks, or the result of a
+    /// probe.
     pub fn call(&mut self, connection: Connection, mut request: CatalogRequest) {
-        // The local catalog is the original, so no read needs a leader's confirmation.
+        // The local catalog is the source of truth for this host, so no read needs a leader's confirmation.
         if let CatalogRequest::Read { consistency, .. } | CatalogRequest::Execute(_, consistency) =
             &mut request
         {
@@ -213,7 +223,8 @@ impl HostAgent {
 
         let confirmed = match &request {
             CatalogRequest::Report { check, .. } => Some(check),
-            // Below its threshold, a failure leaves the old status in place.
+            // A failed probe does not count as a new result, because the check keeps its old status until the
+            // failure threshold is reached.
             CatalogRequest::Probed(probe, status, _) if *status != Status::Critical => Some(&probe.check.id),
             _ => None,
         };
@@ -238,7 +249,8 @@ impl HostAgent {
         }
     }
 
-    /// Whether a request adds an instance, or a check that the agent runs.
+    /// Whether the request registers a service instance, or a check for this agent to run, that is not
+    /// registered yet.
     pub fn is_new_registration(&self, request: &CatalogRequest) -> bool {
         let CatalogRequest::Execute(transaction, _) = request else { return false };
         let catalog = self.local.catalog();
@@ -249,7 +261,7 @@ impl HostAgent {
         })
     }
 
-    /// What [`HostEffect::Store`] would hold now.
+    /// The current registrations, in the form that [`HostEffect::Store`] carries.
     pub fn registrations(&self) -> Registrations {
         Registrations {
             records: self.records(),
@@ -258,19 +270,22 @@ impl HostAgent {
         }
     }
 
-    /// Makes the checks critical that have had no result since the start, or since the last pause.
+    /// Sets to critical every check that has had no new result since the agent started, or since the process
+    /// was last paused.
     pub fn void_old_results(&mut self) {
         let stale = std::mem::take(&mut self.unconfirmed);
         let is_stale = |check: &Check| stale.contains(&check.id.to_ascii_lowercase_smolstr());
         self.local.run(|agent, host| agent.void_results(is_stale, host));
     }
 
-    /// Removes the host from the cluster, and ends in [`SyncStatus::Left`]. Its registrations stay on disk, without their results.
+    /// Begins to remove the host from the cluster. The status is [`SyncStatus::Left`] once that is done. The
+    /// host's registrations stay on disk, but their check results are invalidated.
     pub fn leave(&mut self) {
         if !std::mem::replace(&mut self.is_leaving, true) {
             self.local.run(|agent, host| agent.void_results(|_| true, host));
             self.synced = None;
-            // The reply to an inventory in flight must not count as the departure.
+            // Reset `sent`, so that the reply to an earlier inventory that is still in flight is not mistaken
+            // for the confirmation that the host has left.
             self.sent = 0;
         }
     }
@@ -280,14 +295,16 @@ impl HostAgent {
         self.local.run(|agent, _| agent.cancel(connection));
     }
 
-    /// Executes the registrations of the host's definition files, and removes what only earlier files had.
+    /// Applies the registrations from the host's definition files, and removes those that came from files
+    /// earlier but are no longer listed.
     ///
     /// # Errors
-    /// If any is refused. Nothing has changed then.
+    /// If any registration is refused. In that case nothing is changed.
     pub fn declare(&mut self, registrations: Vec<Operation>) -> Result<(), Refusal> {
         let declared: BTreeSet<Target> = targets(&registrations).collect();
 
-        // A file that is only read again must not undo a change of the tags in the cluster.
+        // Overwrite an instance's tags in the cluster only if the file's tags have changed. Reloading an
+        // unchanged file must not undo a tag change that was made in the cluster.
         let has_new_tags = |new: &&Arc<Service>| {
             self.local.catalog().service(&new.node, &new.id).is_none_or(|old| old.tags != new.tags)
         };
@@ -306,7 +323,8 @@ impl HostAgent {
         Ok(())
     }
 
-    /// Advances the clock by one tick. `elapsed_ms` is the time since the last, which is long if the process was paused.
+    /// Advances the clock by one tick. `elapsed_ms` is the real time since the previous tick, from which the
+    /// agent detects that the process was paused.
     pub fn tick(&mut self, elapsed_ms: u64) {
         if elapsed_ms >= self.timeout_ms / 2 {
             self.distrust_results();
@@ -324,20 +342,21 @@ impl HostAgent {
         }
     }
 
-    /// Whether the reply to this call still counts.
+    /// Whether the agent is still waiting for the reply to the call with this number.
     #[doc(hidden)]
     pub fn awaits(&self, number: u64) -> bool {
         self.uplink.awaits(number)
     }
 
-    /// Takes the reply to a [`HostEffect::Call`]; `None` if the server could not be reached.
+    /// Handles the reply to a [`HostEffect::Call`]. `reply` is `None` if the server could not be reached.
     pub fn receive(&mut self, number: u64, reply: Option<CatalogReply>) {
         if !self.uplink.awaits(number) {
             return;
         }
 
         match reply {
-            // This status may be from before or after the inventory in flight.
+            // Ignore a heartbeat's status while an inventory is in flight, because it is unknown whether the
+            // status already reflects that inventory.
             Some(CatalogReply::Host(Ok(_))) if self.uplink.inventory().is_some() => {}
             Some(CatalogReply::Host(Ok(status))) => self.learn(status),
             Some(CatalogReply::Host(Err(refusal))) => {
@@ -353,7 +372,7 @@ impl HostAgent {
                 self.refusal = None;
                 self.backoff_ms = 0;
             }
-            // Every server has the same quota.
+            // Back off instead of trying another server, because the quota is the same on every server.
             Some(CatalogReply::Executed(Err(refusals)))
                 if matches!(refusals[..], [(_, Refusal::Quota(_))]) =>
             {
@@ -361,7 +380,8 @@ impl HostAgent {
                 self.refusal = Some(first_refusal(refusals));
                 self.backoff_ms = self.timeout_ms / 2;
             }
-            // The stamp may have changed, or this server lags.
+            // After any other failure, fetch the stamp again and try the next server. The host's stamp may
+            // have changed, or this server may be lagging.
             failure => {
                 self.stamp = None;
                 self.uplink.fail(failure.is_some());
@@ -371,7 +391,9 @@ impl HostAgent {
         self.uplink.succeed(number);
     }
 
-    /// Takes a server's refusal to serve a call at all, such as for the agent's token. That server may still serve the agent's clients.
+    /// Handles a server's outright rejection of a call, for example because the agent's token is invalid.
+    /// This still counts as contact with the cluster, because the server may accept the requests of the
+    /// agent's clients.
     #[doc(hidden)]
     pub fn receive_rejection(&mut self, number: u64) {
         if self.uplink.inventory() == Some(number) {
@@ -381,7 +403,7 @@ impl HostAgent {
         self.receive(number, Some(CatalogReply::Interrupted));
     }
 
-    /// Takes what has become due.
+    /// Returns the effects that the program must now carry out, in order.
     pub fn effects(&mut self) -> Vec<HostEffect> {
         let mut effects = Vec::new();
         let version = self.version();
@@ -412,7 +434,7 @@ impl HostAgent {
         self.uplink.route.preferred
     }
 
-    /// What the forwarding of those requests depends on.
+    /// The agent's current view of the servers, which decides how client requests are forwarded.
     #[doc(hidden)]
     pub fn route(&self) -> Route {
         self.uplink.route.clone()
@@ -429,7 +451,8 @@ impl HostAgent {
         }
     }
 
-    /// Begins the call that is due. A change does not wait for the next heartbeat.
+    /// Starts the next call to a server, if one is due. A changed inventory is sent at once, without waiting
+    /// for the next heartbeat.
     fn next_call(&mut self) -> Option<(u64, CatalogRequest)> {
         let is_backing_off = self.backoff_ms > 0 && self.sent == self.due_version();
         if let Some(stamp) = self.stamp
@@ -450,7 +473,9 @@ impl HostAgent {
         self.stamp = Some(status.stamp);
         self.synced = self.synced.filter(|(_, stamp)| status.is_intact && *stamp == status.stamp);
 
-        // Old results survive a short interruption, which no client has seen. They must not bring a hidden instance back.
+        // If the cluster has marked the host as failed, invalidate the check results from before the restart
+        // or pause, so that they cannot make an instance look healthy again. After a shorter interruption
+        // they stay valid.
         if !status.is_alive {
             self.void_old_results();
         }
@@ -473,7 +498,8 @@ impl HostAgent {
             Operation::SyncHost(Inventory::new(Arc::clone(node), records, timeout_ms).into(), stamp)
         };
         let operations = if self.is_leaving {
-            // The empty inventory shows that the node is still this agent's, and outdates all earlier ones.
+            // Send an empty inventory before deleting the node. It verifies that the node still belongs to
+            // this agent, and changes the stamp, so that no delayed inventory can register the host again.
             vec![sync(Vec::new(), 0), Operation::Delete(Target::Node(node.name.clone()), None)]
         } else {
             vec![sync(self.published_records(), self.timeout_ms)]
@@ -485,9 +511,11 @@ impl HostAgent {
         let mut records = Vec::new();
         for mut record in self.records() {
             match &mut record {
-                // Only this agent runs the checks, and their headers may hold secrets.
+                // Strip the check's definition. Only this agent runs the check, and its HTTP headers may
+                // contain secrets.
                 Record::Check(check) => Arc::make_mut(check).definition = Arc::default(),
-                // A first copy without the flag sets the tags, and the second keeps them.
+                // Send a retagged instance twice. The first copy has `tag_override` off, so it overwrites the
+                // tags in the cluster. The second copy turns the flag back on, and keeps those tags.
                 Record::Service(service)
                     if self.local.retagged.contains_key(&service.id.to_ascii_lowercase_smolstr()) =>
                 {
@@ -500,7 +528,8 @@ impl HostAgent {
         records
     }
 
-    /// An agent whose name or id is taken has nothing in the cluster.
+    /// Whether the host has finished leaving. If another node holds this agent's name or id, the agent has
+    /// nothing to remove from the cluster, and counts as having left at once.
     fn has_left(&self) -> bool {
         self.is_leaving
             && (matches!(self.refusal, Some(Refusal::Reserved(_)))
@@ -520,12 +549,14 @@ impl HostAgent {
             .is_some_and(|check| check.status == *status)
     }
 
-    /// The deferred versions, unless another change has followed them.
+    /// The range of output-only changes whose sync is being delayed; `None` if another kind of change has
+    /// followed them.
     fn deferral(&self) -> Option<Deferred> {
         self.deferred.filter(|deferred| deferred.last == self.version())
     }
 
-    /// The version that the cluster should have by now.
+    /// The version of the local catalog that the cluster should have by now: the newest version, excluding
+    /// delayed output-only changes.
     fn due_version(&self) -> u64 {
         self.deferral().map_or_else(|| self.version(), |deferred| deferred.first)
     }

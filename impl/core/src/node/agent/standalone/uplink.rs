@@ -1,31 +1,36 @@
 //! Which server a host's agent calls, and when.
 //!
-//! A heartbeat waits for no disk, so it shows whether a server works. Any other request may take long, while its server answers heartbeats.
+//! The agent judges whether a server is alive by its replies to heartbeats, which never wait for a disk. An
+//! inventory may take much longer, and the agent keeps waiting for it as long as the server answers
+//! heartbeats.
 
 use std::collections::BTreeSet;
 
-/// An agent sends this many heartbeats within its timeout.
+/// The number of heartbeats that an agent sends in one `HostConfig::timeout_ms`.
 const HEARTBEATS: u64 = 10;
 
-/// After this many periods without a successful call, the host's sessions may be about to end. The rest of the timeout is a margin: a
-/// server acknowledges heartbeats for a short time after it is cut off.
+/// After this many heartbeat periods without a successful call, the agent assumes that the host's sessions
+/// may be about to expire. The rest of the timeout is a safety margin, because a server still acknowledges
+/// heartbeats for a short time after it is partitioned from the leader.
 const LAPSE_PERIODS: u64 = 6;
 
 /// A server answers within 7 s even without a quorum. A request that takes this long is considered lost.
 pub(in crate::node) const RESPONSE_TIMEOUT_MS: u64 = 10_000;
 
-/// What an agent's own calls have shown about the servers.
+/// A host agent's view of the servers, based on the results of its own calls.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
 pub struct Route {
     pub(in crate::node) servers: usize,
-    /// The server for the requests of clients: the last that was ready, or while that is silent, any that replies.
+    /// The index of the server to which client requests are forwarded. It is the last server that handled a
+    /// call successfully or, if that server has stopped answering, any server that replies.
     pub preferred: usize,
     /// The time between two heartbeats.
     pub(in crate::node) period_ms: u64,
     /// The servers that have not answered their last call.
     pub(in crate::node) silent: BTreeSet<usize>,
-    /// Whether the cluster may be about to report the host as failed, with no server able to say so.
+    /// Whether the agent has been without server contact for so long that the cluster may mark the host as
+    /// failed, while the agent has no way to find out.
     pub(in crate::node) has_lapsed: bool,
 }
 
@@ -46,13 +51,14 @@ impl Route {
 pub(super) struct Uplink {
     pub(super) route: Route,
     tick_ms: u64,
-    /// The ticks between two heartbeats. A server has twice as long for its reply.
+    /// The number of ticks between two heartbeats. A server that does not reply within two periods counts as
+    /// failed.
     period: u64,
     /// The server of the calls in flight, or of the next one.
     pub(super) target: usize,
-    /// The calls that have failed in a row.
+    /// The number of consecutive failed calls.
     failures: usize,
-    /// The number of the last call.
+    /// The sequence number of the most recent call.
     number: u64,
     /// The number of the heartbeat in flight.
     heartbeat: Option<u64>,
@@ -60,9 +66,10 @@ pub(super) struct Uplink {
     inventory: Option<(u64, u64)>,
     /// The ticks until the next heartbeat is due.
     pause: u64,
-    /// The ticks since the first call after the server's last reply.
+    /// The number of ticks for which the agent has been waiting for any reply from the server; `None` if it
+    /// is not waiting.
     silence: Option<u64>,
-    /// The ticks until the route lapses; `None` before the first contact.
+    /// The number of ticks until `Route::has_lapsed` is set; `None` before the first contact with a server.
     lease: Option<u64>,
 }
 
@@ -90,7 +97,7 @@ impl Uplink {
         self.failures >= self.route.servers
     }
 
-    /// Returns the number of a call whose time is up.
+    /// Advances the timers by one tick. Returns the number of a call that has timed out, if there is one.
     pub(super) fn tick(&mut self) -> Option<u64> {
         self.lease = self.lease.map(|ticks| ticks.saturating_sub(1));
         self.route.has_lapsed = self.lease == Some(0);
@@ -141,7 +148,8 @@ impl Uplink {
         [self.heartbeat, self.inventory()].contains(&Some(number))
     }
 
-    /// Ends a call. An inventory also ends the heartbeat beside it, whose reply could have the old stamp.
+    /// Records that a call has succeeded. A successful inventory also abandons a concurrent heartbeat, whose
+    /// reply could carry the host's old stamp.
     pub(super) fn succeed(&mut self, number: u64) {
         self.inventory.take_if(|(awaited, _)| *awaited == number);
         self.heartbeat = None;
@@ -154,13 +162,15 @@ impl Uplink {
         self.route.silent.remove(&self.target);
     }
 
-    /// Records that a server can tell the agent's clients what becomes of their sessions.
+    /// Records contact with a server, and restarts the countdown to `Route::has_lapsed`. While a server is
+    /// reachable, the agent's clients can learn from it whether their sessions have ended.
     pub(super) fn note_contact(&mut self) {
         self.lease = Some(LAPSE_PERIODS * self.period);
         self.route.has_lapsed = false;
     }
 
-    /// Moves on to the next server: at once, or after a pause if all have had their turn.
+    /// Records a failed call, and switches to the next server. The next call starts at once, or after one
+    /// heartbeat period if every server has just been tried.
     pub(super) fn fail(&mut self, has_replied: bool) {
         let route = &mut self.route;
         if has_replied {
