@@ -19,10 +19,6 @@ struct Readme;
 struct Async;
 
 #[cfg(doctest)]
-#[doc = include_str!("check/concepts.md")]
-struct Concepts;
-
-#[cfg(doctest)]
 #[doc = include_str!("check/existing-code.md")]
 struct ExistingCode;
 
