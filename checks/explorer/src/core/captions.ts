@@ -1,14 +1,14 @@
 // The sentence beside each step of the vertical diagram, and its line breaks.
 
-import type { Message, Trace } from "./itf.ts";
+import { unexplained, type Message, type Trace } from "./itf.ts";
 import { isLiveness, postponed } from "./lasso.ts";
 import { changeLines } from "./variables.ts";
-import { actorName, clockTime, message, stepWords, verdictStep } from "./words.ts";
+import { actionKinds, actorName, clockTime, message, modelAction, stepWords, verdictStep } from "./words.ts";
 
 /** A part of a caption in one style. */
 export interface Phrase {
   text: string;
-  style: "actor" | "plain" | "note" | "span" | "op" | "fails" | "goal";
+  style: "actor" | "plain" | "note" | "span" | "op" | "model" | "fails" | "goal";
 }
 
 /** Whether a message leaves a lane other than that of its step, as one in flight in the initial state does. */
@@ -20,7 +20,7 @@ export function caption(trace: Trace, i: number, vars: readonly string[]): Phras
   // The arrow shows the sender.
   const words = stepWords(trace, i).replace(` (from ${actorName(trace, message(trace, step?.recv)?.src)})`, "");
   const name = step?.actor === undefined ? 0 : actorName(trace, step.actor).length;
-  const notes = trace.foreign ? phrases("note", few(i === 0 ? [] : changeLines(trace, i, vars))) : [...sends(trace, i, words), ...bars(trace, i, words), ...verdicts(trace, i)];
+  const notes = trace.foreign ? phrases("note", [...few(i === 0 ? [] : changeLines(trace, i, vars)), ...(step?.src === undefined ? [] : [step.src])]) : [...sends(trace, i, words), ...bars(trace, i, words), ...model(trace, i), ...verdicts(trace, i)];
   const time = clockTime(trace, i);
   return [...phrases("note", time === undefined ? [] : [`${time} · `]), { text: words.slice(0, name), style: "actor" }, { text: words.slice(name), style: "plain" }, ...[...notes, ...looping(trace, i)].flatMap((note): Phrase[] => [{ text: " · ", style: "note" }, note])];
 }
@@ -48,6 +48,16 @@ function bars(trace: Trace, i: number, words: string): Phrase[] {
   const said = new Set(words.match(/[\p{L}\d]+/gu));
   const isNew = (note: string): boolean => note.match(/[\p{L}\d]+/gu)?.some((word) => !said.has(word)) ?? true;
   return [...phrases("span", spans.filter(isNew)), ...phrases("op", [...returns, ...calls].filter(isNew))];
+}
+
+/** Longer actions of the model are named by their kinds, and the inspector has their sentences. */
+const MAX_ACTION_LENGTH = 80;
+
+function model(trace: Trace, i: number): Phrase[] {
+  if (unexplained(trace, i)) return phrases("fails", ["model:\u00a0no matching step"]);
+  const action = modelAction(trace, i);
+  if (action === undefined) return [];
+  return phrases("model", [`model:\u00a0${action.length > MAX_ACTION_LENGTH ? actionKinds(action) : action}`]);
 }
 
 function verdicts(trace: Trace, i: number): Phrase[] {

@@ -138,9 +138,10 @@ function matches(a: Value[], b: Value[], start: number, m: number, n: number): (
   return out;
 }
 
-// Whether `b` looks like a modified `a`: both are records, and more than half of the fields are unchanged.
+// Whether `b` looks like a modified `a`: a pair with the same key, or a record with more than half of its fields unchanged.
 function alike(a: Value, b: Value): boolean {
   const [x, y] = [shape(a), shape(b)];
+  if (x.is === "tuple" && y.is === "tuple") return x.items.length === 2 && same(x.items[0], y.items[0]);
   if (x.is !== "record" || y.is !== "record") return false;
   const later = new Map(y.fields);
   return x.fields.filter(([k, v]) => later.has(k) && same(v, later.get(k))).length * 2 > x.fields.length;

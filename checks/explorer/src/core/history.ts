@@ -10,6 +10,7 @@ export interface Interval {
 export interface TimedOperation extends Interval {
   id: string;
   process: string;
+  /** The call and its result, followed by the error that the client recorded, if any. */
   label: string;
   /** `ok`, `failed` or `unknown`. */
   outcome: string;
@@ -119,10 +120,11 @@ function readOperation(value: unknown): TimedOperation {
   const json = obj(value);
   const start = num(json["start"]) ?? 0;
   const end = num(json["end"]);
+  const error = str(json["error"]);
   return {
     id: str(json["id"]),
     process: str(json["process"]),
-    label: str(json["label"]),
+    label: str(json["label"]) + (error === "" ? "" : ` (${error})`),
     outcome: str(json["outcome"]),
     start,
     end: end ?? start,

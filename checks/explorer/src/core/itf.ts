@@ -4,10 +4,10 @@
 import { decodeLasso } from "./apalache.ts";
 import { plain } from "./debug.ts";
 import { parseJson } from "./json.ts";
-import { buildStates, type StateStore } from "./states.ts";
+import { buildStates } from "./states.ts";
 import { consoleOutputError, fromTlc, isTrace, TLC } from "./tlc.ts";
 import type { Actor, Alternative, Check, Evidence, Expected, Fate, Message, Operation, Property, Span, Step, Trace } from "./trace.ts";
-import { same, setNotation, show, type Value } from "./value.ts";
+import { asRecord, same, setNotation, show, type Notation, type Value } from "./value.ts";
 
 export type * from "./trace.ts";
 
@@ -50,21 +50,28 @@ export function fromJson(json: unknown, id = ""): Trace {
   const meta = obj(top["#meta"]);
   const known = schemaKnown(top["harness"]);
   const harness = known.ok ? obj(top["harness"]) : {};
-  const notation = str(meta["description"]).startsWith(TLC) ? "tlc" : str(meta["source"]).endsWith(".tla") ? "tla" : "itf";
-  if (notation !== "itf") setNotation(top["states"], notation);
-  const states = buildStates(top["states"] as Json[], harness);
-  const all = variables(top, states, Object.keys(harness).length === 0);
+  const foreign = Object.keys(harness).length === 0;
+  const stored = top["states"].map(obj);
+  const names = variables(top, stored, foreign);
+  const notation = notationOf(meta, names);
+  if (notation !== "itf") setNotation(stored, notation);
+
+  const prefix = foreign ? sharedPrefix(names) : "";
+  const shorten = (name: string): string => (name.startsWith(prefix) ? name.slice(prefix.length) : name);
+  const renamed = prefix === "" ? stored : stored.map((state) => Object.fromEntries(Object.entries(state).map(([name, value]) => [shorten(name), value])));
+  const states = buildStates(renamed.map(asRecord), harness);
   const check = readCheck(obj(harness["check"]), meta);
   const trace: Trace = {
     id,
     title: check.text || check.property || str(meta["description"]) || str(meta["source"]) || "trace",
     source: str(meta["source"]),
     description: str(meta["description"]),
-    vars: all.filter((v) => !v.startsWith("mbt::")),
+    vars: names.map(shorten),
+    prefix,
     length: states.length,
     states,
     ...opt("loop", num(top["loop"])),
-    foreign: Object.keys(harness).length === 0,
+    foreign,
     notation,
     check,
     actors: arr(harness["actors"]).map(readActor),
@@ -82,6 +89,9 @@ export function fromJson(json: unknown, id = ""): Trace {
     notices: [...known.notices, ...arr(harness["notices"]).map((n) => str(n))],
     fairness: arr(harness["fairness"]).map((n) => str(n)),
     waits: arr(harness["waits"]).map((n) => str(n)),
+    ...opt("faults", Array.isArray(harness["faults"]) ? harness["faults"].map(String) : undefined),
+    sources: arr(harness["sources"]).map((s) => ({ title: str(obj(s)["title"]), place: str(obj(s)["place"]) })),
+    ...optStr("liveCommand", harness["live_command"]),
     raw: top,
   };
   trace.steps = readSteps(trace, arr(harness["steps"]));
@@ -92,11 +102,31 @@ export function fromJson(json: unknown, id = ""): Trace {
  * The variables that the file declares, followed by any undeclared ones: other tools may add constants, or
  * variables that appear in later states.
  */
-function variables(top: Json, states: StateStore, isForeign: boolean): string[] {
+function variables(top: Json, states: Json[], isForeign: boolean): string[] {
   const all = new Set([...arr(top["vars"]), ...arr(top["params"])].map((v) => str(v)));
-  if (isForeign || all.size === 0) for (let i = 0; i < states.length; i++) for (const name in states.get(i)) all.add(name);
+  if (isForeign || all.size === 0) for (const state of states) for (const name in state) all.add(name);
   all.delete("#meta");
-  return [...all];
+  return [...all].filter((name) => !name.startsWith("mbt::"));
+}
+
+// Apalache's files name no source. When it checks a Quint specification, the variables may have Quint's module paths.
+function notationOf(meta: Json, names: string[]): Notation {
+  const description = str(meta["description"]);
+  const source = str(meta["source"]);
+  if (description.startsWith(TLC)) return "tlc";
+
+  const isOfApalache = source === "" && description.startsWith("Created by Apalache") && !names.some((name) => name.includes("::"));
+  return isOfApalache || source.endsWith(".tla") ? "tla" : "itf";
+}
+
+/** The longest module path with which all names begin. */
+function sharedPrefix(names: string[]): string {
+  let prefix = "";
+  for (const module of (names[0] ?? "").split("::").slice(0, -1)) {
+    if (!names.every((name) => name.startsWith(`${prefix}${module}::`))) break;
+    prefix += `${module}::`;
+  }
+  return prefix;
 }
 
 function schemaKnown(harness: unknown): { ok: boolean; notices: string[] } {

@@ -14,10 +14,12 @@ export const LINES = 3;
 
 /** A short label for a step. It omits the actor, which the lane shows, and "receives", which the arrow shows. */
 export function stepShort(trace: Trace, step: Step): string {
-  const own = withoutActor(step.label, actorName(trace, step.actor));
+  // What the step achieves follows a semicolon, and is left to the inspector.
+  const [label = ""] = step.label.split("; ");
+  const own = withoutActor(label, actorName(trace, step.actor));
   const got = message(trace, step.recv);
   if (got === undefined) return own;
-  if (own === step.label) return got.label;
+  if (own === label) return got.label;
   const said = own.replace(/^receives /, "");
   return said.startsWith(`${got.label} and `) ? `${got.label}, ${said.slice(got.label.length + 5)}` : said;
 }

@@ -1,6 +1,6 @@
 // Infinite runs: the loop of a lasso, and the actors that are starved in it.
 
-import type { Trace } from "./itf.ts";
+import type { Alternative, Trace } from "./itf.ts";
 import { offerWords } from "./words.ts";
 
 export interface Lasso {
@@ -34,7 +34,12 @@ export interface Postponed {
   states: number[];
 }
 
-/** What never happens in the loop of a lasso although it could: timers first, and faults last. */
+/** How labels word a fault. Older traces do not mark the faults among their alternatives. */
+const FAULT = /\b(crash(es)?|loses|is (lost|dropped|duplicated)|duplicates|drops|receives a copy|partitions|no longer receives|breaks$)\b/;
+
+const isFault = (trace: Trace, { token, label }: Alternative): boolean => trace.faults?.includes(token) ?? FAULT.test(label);
+
+/** What never happens in the loop of a lasso although it could, timers first. Faults are left out: no run needs one. */
 export function postponed(trace: Trace): Postponed[] {
   if (trace.loop === undefined) return [];
 
@@ -47,13 +52,13 @@ export function postponed(trace: Trace): Postponed[] {
     for (const action of trace.alternatives[state] ?? []) {
       const label = offerWords(trace, action);
       const happens = taken.some((step) => step.token === action.token || offerWords(trace, step) === label);
-      if (happens || !action.effect || action.outside) continue;
+      if (happens || !action.effect || action.outside || isFault(trace, action)) continue;
 
       found.set(label, { label, states: [...new Set(found.get(label)?.states).add(state)] });
     }
   }
 
-  const rank = ({ label }: Postponed): number => (/\b(crash|restart|los[et]|duplicat)/.test(label) ? 2 : label.includes("timer") ? 0 : 1);
+  const rank = ({ label }: Postponed): number => (label.includes("timer") ? 0 : 1);
   return [...found.values()].sort((one, other) => rank(one) - rank(other));
 }
 

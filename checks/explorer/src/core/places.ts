@@ -9,6 +9,8 @@ export function ownerOf(trace: Trace, names: readonly string[]): { actor: Actor;
   const [first = "", second = ""] = names;
   const declared = trace.actors.find((a) => a.state !== undefined && `${names.join(".")}.`.startsWith(`${a.state}.`));
   if (declared?.state !== undefined) return { actor: declared, rest: names.slice(splitPath(declared.state).length) };
+  const named = first === "computers" ? trace.actors.find((a) => a.name === second) : undefined;
+  if (named !== undefined) return { actor: named, rest: names.slice(2) };
   if (!/^\d+$/.test(second)) return undefined;
   // Otherwise the path may index a list that has one element for each node, or for each actor of one role.
   const actor = first === "nodes" ? trace.actors[Number(second)] : trace.actors.find((a) => [`${a.role}s`, `${initials(a.role)}s`].includes(first) && a.name === `${a.role} ${second}`);

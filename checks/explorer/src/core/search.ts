@@ -9,7 +9,7 @@
 
 import { diff, flat } from "./diff.ts";
 import type { Trace } from "./itf.ts";
-import { at, joinPath, show } from "./value.ts";
+import { asRecord, at, joinPath, show } from "./value.ts";
 
 export type Query =
   | { is: "word"; text: string }
@@ -210,10 +210,10 @@ export function changed(trace: Trace, i: number): ReturnType<typeof flat> {
   return flat(diff(modelPart(trace, i - 1), modelPart(trace, i)));
 }
 
-/** The model's variables in a state, without ITF metadata. */
-export function modelPart(trace: Trace, i: number): Record<string, unknown> {
+/** The variables `vars` of a state, without ITF metadata. */
+export function modelPart(trace: Trace, i: number, vars: readonly string[] = trace.vars): Record<string, unknown> {
   const state = trace.states.get(i);
-  return Object.fromEntries(trace.vars.filter((v) => v in state).map((v) => [v, state[v]]));
+  return asRecord(Object.fromEntries(vars.filter((v) => v in state).map((v) => [v, state[v]])));
 }
 
 function compare(value: unknown, op: string, wanted: string): boolean {

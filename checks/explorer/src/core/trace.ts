@@ -147,6 +147,8 @@ export interface Trace {
   source: string;
   description: string;
   vars: string[];
+  /** The module path that was removed from the name of every variable, such as `bank::`. */
+  prefix: string;
   /** Number of states; step i leads to state i, step 0 is the initial state. */
   length: number;
   states: StateStore;
@@ -172,6 +174,12 @@ export interface Trace {
   fairness: string[];
   /** What each node waits for where the run stops, one sentence each. */
   waits: string[];
+  /** The tokens of the alternatives in the loop that are faults; absent in older traces. */
+  faults?: string[];
+  /** The code that a violation of `refines` is about: the model's action, and the mapping. */
+  sources: { title: string; place: string }[];
+  /** The shell command that opens this run in an explorer that has its model. */
+  liveCommand?: string;
   /** The JSON as it was read, for downloads. */
   raw: Record<string, unknown>;
 }

@@ -33,10 +33,18 @@ export function setNotation(v: Value, notation: Notation): void {
 /** The name of position `i` of a list or tuple. */
 export const indexName = (items: Value[], i: number): string => String((notations.get(items) ?? "itf") === "itf" ? i : i + 1);
 
+const records = new WeakSet<object>();
+
+/** Marks a state as a record of variables, even if these are called `tag` and `value`. */
+export function asRecord<T extends object>(state: T): T {
+  records.add(state);
+  return state;
+}
+
 // A record of `tag` and `value` is a variant only if its tag is a capitalised name or its value is the unit.
 function isVariant(v: Record<string, Value>, tag: string): boolean {
   const inner = isObject(v["value"]) ? v["value"]["#tup"] : undefined;
-  return "value" in v && notations.get(v) !== "tlc" && (/^\p{Lu}[^ ]*$/u.test(tag) || (Array.isArray(inner) && inner.length === 0));
+  return "value" in v && !records.has(v) && notations.get(v) !== "tlc" && (/^\p{Lu}[^ ]*$/u.test(tag) || (Array.isArray(inner) && inner.length === 0));
 }
 
 /** Classifies a value. An object with an unknown `#` key is treated as a record. */

@@ -130,6 +130,18 @@ function received(trace: Trace, step: Step, got: Message): string {
   return `${step.label} (from ${from})`;
 }
 
+/** The model's actions that step `i` of a refinement maps to; `undefined` if it stutters. */
+export function modelAction(trace: Trace, i: number): string | undefined {
+  const action = trace.steps[i]?.refines ?? trace.expected[i]?.action;
+  return i === 0 || action === "stutter" ? undefined : action;
+}
+
+/** Splits a text such as `Promise: replica 1 promises; Accept: replica 1 votes` into its actions. */
+export const splitActions = (text: string): string[] => text.split(/; (?=[A-Z]\w*(?:[:;]| \(|$))/);
+
+/** The same actions without their sentences: `Promise, Accept`. */
+export const actionKinds = (text: string): string => splitActions(text).map((action) => action.split(": ")[0]).join(", ");
+
 /** The earliest violation of any other property before the checked property fails. It often marks the root cause. */
 export function firstSign(trace: Trace): { property: Property; at: number; again: number[] } | undefined {
   const signs = trace.properties.filter((p) => p.kind !== "sometimes" && p.name !== trace.check.property).map((property) => ({ property, at: property.values.indexOf("F"), again: again(property, verdictStep(trace)) }));

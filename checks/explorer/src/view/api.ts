@@ -119,8 +119,16 @@ export const overview = (): Promise<Overview> => get("/api/overview");
 /** The name by which the server knows a check and its model; empty for a trace without a model. */
 export const checkName = (check: Check): string => (check.model === "" ? "" : [check.protocol, check.kind, check.model, check.scope].join("/"));
 
+export interface Source {
+  file: string;
+  line: number;
+  text: string;
+}
+
 /** The file that defines a property. */
-export const source = (check: string, property: string): Promise<{ file: string; line: number; text: string }> => get(`/api/source/${part(check)}/${part(property)}`);
+export const source = (check: string, property: string): Promise<Source> => get(`/api/source/${part(check)}/${part(property)}`);
+/** The file of one of a trace's `sources`. */
+export const traceSource = (id: string, index: string): Promise<Source> => get(`/api/t/${part(id)}/source/${part(index)}`);
 
 /**
  * A cache of recently read traces; an id always maps to the same text. It lets an overwritten trace be

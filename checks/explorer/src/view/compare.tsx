@@ -8,6 +8,7 @@ import type { Trace } from "../core/itf.ts";
 import { modelPart } from "../core/search.ts";
 import { claimWords, count, stepWords, verdict, type Verdict } from "../core/words.ts";
 import * as api from "./api.ts";
+import { hasModel, needsModel } from "./model.tsx";
 import { VerdictMark } from "./glyph.tsx";
 import { go, live, other, say, toast, trace, view } from "./store.ts";
 import { Still } from "./still.tsx";
@@ -20,7 +21,7 @@ const chosen = signal<number | null>(null);
 export async function compareNearest(): Promise<void> {
   const t = trace.value;
   if (t === null || live.value) return;
-  if (!api.served || t.id === "") return say("Comparing needs the model. Run the `explore` command of the program that has your checks.");
+  if (hasModel.value === false || t.id === "") return say(needsModel(t));
   say("looking for the nearest passing run …");
   try {
     const found = await api.remake(t.id, "nearest");

@@ -6,6 +6,7 @@ import type { Alternative, Trace } from "../core/itf.ts";
 import { count, offerWords } from "../core/words.ts";
 import { Ahead } from "./ahead.tsx";
 import * as api from "./api.ts";
+import { hasModel } from "./model.tsx";
 import { go, live, say, select, step, view } from "./store.ts";
 
 /**
@@ -28,16 +29,23 @@ export function ordered(list: Alternative[]): Alternative[] {
 
 /** The alternatives panel. */
 export function Elsewhere({ t, i }: { t: Trace; i: number }) {
+  return (
+    <section class="elsewhere" aria-labelledby="h-else" tabIndex={0}>
+      <div class="panel-head">
+        <h2 id="h-else">{live.value ? "What can happen next" : "What else could happen"}</h2>
+        <Continue t={t} />
+      </div>
+      <Offers t={t} i={i} />
+      {live.value && <Ahead t={t} leave={() => rememberBranch(view.value.path ?? [])} />}
+    </section>
+  );
+}
+
+function Offers({ t, i }: { t: Trace; i: number }) {
   const { at, list } = offers(t, i);
-  const model = api.checkName(t.check);
   if (list.length === 0) {
     const end = live.value && i === t.length - 1;
-    return (
-      <>
-        <p class="muted">{end ? "No action is enabled in this state." : t.alternatives.length === 0 ? "This trace does not record alternative actions." : "No alternatives were recorded for this state."}</p>
-        <Continue t={t} model={model} />
-      </>
-    );
+    return <p class="muted">{end ? "No action is enabled in this state." : t.alternatives.length === 0 ? "This trace does not record alternative actions." : "No alternatives were recorded for this state."}</p>;
   }
   const all = ordered(list);
   const sorted = all.filter((a) => a.effect || a.taken);
@@ -78,7 +86,6 @@ export function Elsewhere({ t, i }: { t: Trace; i: number }) {
           </ol>
         </details>
       )}
-      <Continue t={t} model={model} />
     </>
   );
 }
@@ -125,7 +132,7 @@ function Offer({ a, n, at, t }: { a: Alternative; n: number; at: number; t: Trac
   );
   return (
     <li class={a.taken ? "taken" : a.breaks.length > 0 ? "breaks" : a.effect ? "" : "idle"}>
-      {live.value || (api.served && api.checkName(t.check) !== "" && !a.taken) ? (
+      {live.value || (hasModel.value && !a.taken) ? (
         <button class="offer" onClick={() => take(t, at, a)}>
           {words}
         </button>
@@ -194,24 +201,14 @@ export function BranchStrip() {
   );
 }
 
-function Continue({ t, model }: { t: Trace; model: string }) {
-  if (!api.served || model === "") return null;
-  if (!live.value) {
-    return (
-      <button class="wide" onClick={() => go({ page: "model", id: model, path: t.steps.slice(0, step.value + 1).map((s) => s.token), step: undefined as never })}>
-        continue live from step {step.value}
-      </button>
-    );
-  }
+function Continue({ t }: { t: Trace }) {
+  if (!hasModel.value || (live.value && step.value === 0)) return null;
+
+  const goLive = (): void => go({ page: "model", id: api.checkName(t.check), path: t.steps.slice(0, step.value + 1).map((s) => s.token), step: undefined as never });
   return (
-    <>
-      {step.value > 0 && (
-        <button class="tab" onClick={takeBack}>
-          undo a step
-        </button>
-      )}
-      <Ahead t={t} leave={() => rememberBranch(view.value.path ?? [])} />
-    </>
+    <button class="tab" onClick={live.value ? takeBack : goLive}>
+      {live.value ? "undo a step" : `continue live from step ${step.value}`}
+    </button>
   );
 }
 

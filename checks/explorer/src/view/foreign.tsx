@@ -76,7 +76,11 @@ function Row({ t, k, columns, named, found }: { t: Trace; k: number; columns: st
         </button>
         {k === t.loop && " ↺"}
       </th>
-      {named && <td title={t.steps[k]?.src}>{t.steps[k]?.label}</td>}
+      {named && (
+        <td>
+          {t.steps[k]?.label} <span class="muted">{t.steps[k]?.src}</span>
+        </td>
+      )}
       {columns.map((path, column) => {
         const value = at(state, path);
         const name = shownVars.value[column];

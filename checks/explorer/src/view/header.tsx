@@ -17,8 +17,9 @@ import { checkName, served } from "./api.ts";
 import { postponed } from "../core/lasso.ts";
 import { boundsText } from "../core/overview.ts";
 import { overview } from "./library.ts";
+import { LiveCommand, needsCommand } from "./model.tsx";
 import { Link, ThemeButton } from "./navigation.tsx";
-import { placeOf, PropertyId } from "./source.tsx";
+import { placeOf, PropertyId, SourceLinks } from "./source.tsx";
 
 /** The verdict, its explanation and the toolbar. */
 export function Header() {
@@ -52,6 +53,11 @@ export function Header() {
       <Title t={t} />
       <Badge loud />
       {t.foreign ? loop.value !== null && <p class="reason">{loop.value.sentence}</p> : <Sentence t={t} />}
+      {t.prefix !== "" && (
+        <p class="muted sentence">
+          Variables are shown without their prefix <code>{t.prefix}</code>
+        </p>
+      )}
       {t.foreign && t.actors.length > 0 && (
         <p class="tabs sentence">
           Lanes by {t.actors[0]?.role}
@@ -79,7 +85,7 @@ function Title({ t }: { t: Trace }) {
     <h1>
       {t.check.verdict !== "" && <VerdictMark verdict={verdict(t.check.verdict)} />}{" "}
       <span class="claim">{claimWords(t)}</span>
-      {id !== "" && id !== claimWords(t) && <PropertyId check={checkName(t.check)} id={id} />}
+      {id !== "" && id !== claimWords(t) && (t.sources.length > 0 ? <span class="id">{id}</span> : <PropertyId check={checkName(t.check)} id={id} />)}
     </h1>
   );
 }
@@ -140,6 +146,7 @@ function Sentence({ t }: { t: Trace }) {
           {point(t)}
         </Fact>
         <Origin t={t} />
+        {needsCommand(t) && <Fact name="Continue" kind="live-command"><LiveCommand t={t} /></Fact>}
       </dl>
     </div>
   );
@@ -171,14 +178,15 @@ function Never({ t }: { t: Trace }) {
 /** The check behind a run: the source of its property, its state space and its bounds. */
 function Origin({ t }: { t: Trace }) {
   const check = checkName(t.check);
-  const place = placeOf(check, t.check.property);
+  const place = t.sources.length === 0 && placeOf(check, t.check.property);
   const isExplorable = overview.value?.explorable.includes(check);
   const bounds = boundsText(t.check.config ?? {});
-  if (!place && !isExplorable && !bounds) return null;
+  if (!place && !isExplorable && !bounds && t.sources.length === 0) return null;
 
   return (
     <Fact name="Check" kind="links">
       {place && <Link page="source" id={check} settings={{ other: t.check.property }}>{place}</Link>}
+      <SourceLinks t={t} />
       {isExplorable && <Link page="space" id={check}>state space</Link>}
       {bounds && (
         <details class="inline">

@@ -2,6 +2,7 @@
 
 import { message, shell } from "../core/words.ts";
 import { offers, ordered, switchBranch, take } from "./elsewhere.tsx";
+import { hasModel, needsModel } from "./model.tsx";
 import { necessary } from "./panels.tsx";
 import { nextHit } from "./searchbox.tsx";
 import { copyLink, copyMarkdown } from "./share.tsx";
@@ -89,7 +90,8 @@ function upOneLevel(): void {
 
 function takeDigit(e: KeyboardEvent): void {
   const t = trace.value;
-  if (t === null || !live.value) return say("Taking an alternative needs a live model. Choose “continue live” first.");
+  if (t === null) return;
+  if (!live.value) return say(hasModel.value ? "Choose “continue live” first, or click an action." : needsModel(t));
   const { at, list } = offers(t, step.value);
   const wanted = ordered(list)[Number(e.key) - 1];
   if (wanted) take(t, at, wanted);

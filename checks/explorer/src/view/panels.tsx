@@ -1,51 +1,45 @@
 // The panels for the selected step: what changed, why it happened, and what else could have happened.
 
 import { cone, relation } from "../core/causal.ts";
-import { diff, flat } from "../core/diff.ts";
-import { unexplained, type Trace } from "../core/itf.ts";
-import { modelPart } from "../core/search.ts";
-import { at as valueAt, show } from "../core/value.ts";
+import type { Trace } from "../core/itf.ts";
 import { actorName, count, duration, flipsAt, message, stepWords, truth, verdictStep } from "../core/words.ts";
 import { briefly, isGuessed } from "../core/places.ts";
 import * as api from "./api.ts";
 import { compareNearest } from "./compare.tsx";
 import { Elsewhere } from "./elsewhere.tsx";
+import { canReplay, hasModel, needsModel } from "./model.tsx";
+import { hasBothSides } from "./refinement.tsx";
 import { everyProperty } from "./scene.ts";
 import { PropertyId } from "./source.tsx";
 import { Changed, changedTitle, Modes, Variables } from "./state.tsx";
-import { Difference, Whole } from "./tree.tsx";
 import { causes, clear, go, inspecting, live, say, second, select, step, trace, verdictCone, view } from "./store.ts";
 
-/** The inspector. For a live model it begins with the actions to take. */
+/** The inspector. The actions to take have a part of their own, so that a long list of changes cannot push them out of view. */
 export function Panels() {
   const t = trace.value;
   if (t === null || !inspecting.value) return null;
 
   const i = step.value;
-  const alternatives = (
-    <section aria-labelledby="h-else">
-      <h2 id="h-else">{live.value ? "What can happen next" : "What else could happen"}</h2>
-      <Elsewhere t={t} i={i} />
-    </section>
-  );
-
   return (
-    <aside class="panels" aria-label="inspector">
-      {live.value && alternatives}
-      <section aria-labelledby="h-changed">
-        <h2 id="h-changed">{changedTitle(i)}</h2>
-        <Modes />
-        <Moment t={t} i={i} />
-        <Expected t={t} i={i} />
-        <Changed t={t} i={i} />
-        <Variables t={t} />
-      </section>
-      <section aria-labelledby="h-why">
-        <h2 id="h-why">Why</h2>
-        <Why t={t} i={i} />
-        <Properties t={t} i={i} />
-      </section>
-      {!live.value && alternatives}
+    <aside class={`panels${hasBothSides(t) ? " two-sided" : ""}${live.value ? " live" : ""}`} aria-label="inspector">
+      <div class="explanation" tabIndex={0}>
+        <section aria-labelledby="h-changed">
+          <div class="panel-head">
+            <h2 id="h-changed">{changedTitle(i)}</h2>
+            <Modes />
+          </div>
+          <Moment t={t} i={i} />
+          <Changed t={t} i={i} />
+          <Flips t={t} i={i} />
+          <Variables t={t} />
+        </section>
+        <section aria-labelledby="h-why">
+          <h2 id="h-why">Why</h2>
+          <Why t={t} i={i} />
+          <Properties t={t} i={i} />
+        </section>
+      </div>
+      {(t.alternatives.length > 0 || hasModel.value) && <Elsewhere t={t} i={i} />}
     </aside>
   );
 }
@@ -71,83 +65,24 @@ function Properties({ t, i }: { t: Trace; i: number }) {
 
 function Moment({ t, i }: { t: Trace; i: number }) {
   const s = t.steps[i];
-  const flips = flipsAt(t, i);
   if (!s || i === 0) return null;
   return (
     <p class="moment">
       {stepWords(t, i)}
       {s.time !== undefined && <span class="muted"> at {duration(s.time)}</span>}
       {s.src !== undefined && <span class="muted"> ({s.src})</span>}
-      {flips.map((f) => (
-        <span key={f.name} class={f.to === "violated" ? "flip tone-violated" : f.to === "reached" ? "flip tone-example" : "flip"}>
-          {f.name}: <b>{f.to}</b>
-        </span>
-      ))}
     </p>
   );
 }
 
-function Expected({ t, i }: { t: Trace; i: number }) {
-  const e = t.expected[i];
-  const s = t.steps[i];
-  if ((e === null || e === undefined) && s?.refines === undefined) return null;
-  const wrong = unexplained(t, i);
-  const why = wrong && s?.refines !== "leads elsewhere" ? s?.refines : undefined;
-  const beside = e?.found === undefined ? null : diff(e.state, e.found);
-  const before = t.expected[i - 1]?.state;
-  const moved = e?.state === undefined || before === undefined ? e?.mismatch : flat(diff(before, e.state)).map((c) => c.path);
-  return (
-    <div class={wrong ? "expected wrong" : "expected"}>
-      <h3>Specification and implementation</h3>
-      <p>
-        {wrong ? (
-          <>
-            <b>No step of the specification leads from the previous state to this one.</b> {why !== undefined && <span class="why">{why[0]?.toUpperCase() + why.slice(1)}</span>}
-          </>
-        ) : (
-          <>
-            {s?.refines === "stutter" ? "This is a stuttering step: the specification's state does not change." : <>In the specification, this step is <b>{s?.refines ?? e?.action ?? "unnamed"}</b>.</>}
-          </>
-        )}
-      </p>
-      {wrong && beside !== null && (
-        <>
-          <p class="muted">The state that the specification reaches (struck through), and the state that the code maps to (bold):</p>
-          <Difference change={beside} />
-        </>
-      )}
-      {wrong && beside === null && (e?.mismatch.length ?? 0) > 0 && (
-        <table>
-          <thead>
-            <tr>
-              <th>path</th>
-              <th>model expects</th>
-              <th>implementation has</th>
-            </tr>
-          </thead>
-          <tbody>
-            {e?.mismatch.map((path) => (
-              <tr key={path}>
-                <td>{path}</td>
-                <td>{valueAt(e.state, path) === undefined ? "absent" : show(valueAt(e.state, path), 60)}</td>
-                <td>
-                  <b>{valueAt(modelPart(t, i), path) === undefined ? "absent" : show(valueAt(modelPart(t, i), path), 60)}</b>
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      )}
-      {e?.state !== undefined && (
-        <details>
-          <summary>the specification's state</summary>
-          <ul class="tree whole">
-            <Whole value={e.state} changed={new Set(moved)} />
-          </ul>
-        </details>
-      )}
-    </div>
-  );
+/** The properties whose value step `i` changes. */
+function Flips({ t, i }: { t: Trace; i: number }) {
+  const flips = flipsAt(t, i).map((f) => (
+    <p key={f.name} class={f.to === "violated" ? "flip tone-violated" : f.to === "reached" ? "flip tone-example" : "flip"}>
+      {f.name}: <b>{f.to}</b>
+    </p>
+  ));
+  return <>{flips}</>;
 }
 
 function Why({ t, i }: { t: Trace; i: number }) {
@@ -261,8 +196,8 @@ async function remade(t: Trace, what: api.Remake): Promise<void> {
 
 /** Asks the server which steps are necessary, and shows only those. */
 export async function necessary(t: Trace): Promise<void> {
-  if (api.served && t.id !== "" && view.value.page === "trace") await remade(t, "necessary");
-  else say("Finding the necessary steps needs the model. Run the `explore` command of the program that has your checks.");
+  if (canReplay.value) await remade(t, "necessary");
+  else say(live.value ? "Only a stored run has necessary steps." : needsModel(t));
 }
 
 function Filters({ t, known, needed }: { t: Trace; known: boolean; needed: number }) {
@@ -274,9 +209,9 @@ function Filters({ t, known, needed }: { t: Trace; known: boolean; needed: numbe
   );
   if (t.length < 2) return null;
   const inCone = verdictCone.value.size;
-  const hasModel = api.served && t.id !== "" && view.value.page === "trace" && t.check.kind !== "timed";
+  const replays = canReplay.value && t.check.kind !== "timed";
   // These analyses are about the one step that fails, and a lasso has none.
-  const analysed = hasModel && t.loop === undefined;
+  const analysed = replays && t.loop === undefined;
   return (
     <div class="tabs" role="group" aria-label="show only">
       {(f === "cone" || (inCone < t.length - 1 && !t.foreign && t.loop === undefined)) && toggle("cone", `only what led to step ${verdictStep(t)} (${inCone} of ${t.length - 1})`, "the causal past of that step, and all necessary steps (c)")}
@@ -286,7 +221,7 @@ function Filters({ t, known, needed }: { t: Trace; known: boolean; needed: numbe
           find necessary steps
         </button>
       )}
-      {hasModel && t.check.exhaustive !== true && t.check.minimised === undefined && !(known && needed === t.length - 1) && (
+      {replays && t.check.exhaustive !== true && t.check.minimised === undefined && !(known && needed === t.length - 1) && (
         <button class="tab" title="drop the steps that the result does not need" onClick={() => void remade(t, "minimise")}>
           shorten
         </button>

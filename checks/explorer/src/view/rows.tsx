@@ -5,7 +5,7 @@
 import { memo } from "./memo.ts";
 import type { Property, Trace } from "../core/itf.ts";
 import { unexplained } from "../core/itf.ts";
-import { truth } from "../core/words.ts";
+import { actionKinds, truth } from "../core/words.ts";
 import { box, clip, DENSE, point, type Window } from "./drawing.tsx";
 import { edge, largestChange, pinRuns, type Row, type Scene } from "./scene.ts";
 import { changeSize } from "../core/variables.ts";
@@ -165,7 +165,7 @@ function SpecificationCells({ row, p }: { row: Row; p: Part }) {
       <g key={i} class={wrong ? "specification wrong" : text === "stutter" ? "specification stutter" : "specification"}>
         {wrong && <rect {...box(p.s, p.s.plan.place(i) - p.s.plan.step / 2 + 1, row.start + 1, p.s.plan.step - 2, row.size - 2)} rx="3" />}
         <text x={x} y={y} text-anchor={p.s.vertical ? "start" : "middle"}>
-          {shortened(text, wrong, p.s.vertical ? row.size / 6 : p.s.plan.step / 6)}
+          {shortened(actionKinds(text), wrong, p.s.vertical ? row.size / 6 : p.s.plan.step / 6)}
         </text>
         <title>{`step ${i} in the specification: ${text}`}</title>
       </g>,

@@ -7,9 +7,10 @@ import { reasons } from "../core/places.ts";
 import { claimWords, groupOf, outcome, shell } from "../core/words.ts";
 import * as api from "./api.ts";
 import { clip } from "./drawing.tsx";
+import { canReplay, needsModel } from "./model.tsx";
 import { scene, textWidth, type Scene } from "./scene.ts";
 import type { Trace } from "../core/itf.ts";
-import { address, copy, live, say, shownVars, trace, verified } from "./store.ts";
+import { address, copy, say, shownVars, trace, verified } from "./store.ts";
 
 /** Copies the URL of this view. */
 export const copyLink = (): Promise<void> => copy(address(), "link");
@@ -21,7 +22,7 @@ export const copyMarkdown = async (): Promise<void> => {
 // Fetches the Rust regression test. The server generates it, because only the server has the model. An
 // exported page may have the test embedded.
 async function test(t: Trace): Promise<string> {
-  return rustTest(t) ?? (api.served && !live.value && t.id !== "" ? api.rustTest(t.id) : Promise.reject(new Error("Only the explorer's server can write a Rust test of this run.")));
+  return rustTest(t) ?? (canReplay.value ? api.rustTest(t.id) : Promise.reject(new Error(needsModel(t))));
 }
 
 async function copyTest(): Promise<void> {
@@ -179,7 +180,7 @@ export function ShareMenu() {
           {item("copy as Markdown  (Y)", () => void copyMarkdown())}
           {trace.value !== null && trace.value.check.replay.length > 0 && item("copy replay command  (r)", () => void copy(shell(trace.value?.check.replay ?? []), "replay command"))}
           {item("copy Mermaid diagram", () => trace.value && void copy(mermaid(trace.value).join("\n"), "diagram"))}
-          {item("copy as Rust test", () => void copyTest())}
+          {trace.value !== null && (canReplay.value || rustTest(trace.value) !== undefined) && item("copy as Rust test", () => void copyTest())}
           {item("save page for offline use", () => void savePage())}
           {item("save trace (ITF)", saveItf)}
           {item("save diagram (SVG)", saveSvg)}

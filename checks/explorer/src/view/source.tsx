@@ -2,7 +2,9 @@
 
 import { computed } from "@preact/signals";
 import { useEffect } from "preact/hooks";
+import type { Trace } from "../core/itf.ts";
 import * as api from "./api.ts";
+import { embedded } from "./embedded.ts";
 import { overview } from "./library.ts";
 import { Link } from "./navigation.tsx";
 import { useRequest } from "./request.ts";
@@ -27,12 +29,31 @@ export function PropertyId({ check, id }: { check: string; id: string }) {
   );
 }
 
+/** In a URL, this and an index name one of a trace's sources instead of a check's property. */
+const OF_TRACE = "@";
+
+/** The code that a trace names, as links if a server can show it. */
+export function SourceLinks({ t }: { t: Trace }) {
+  const isStored = api.served && !embedded && view.value.page === "trace" && t.id !== "";
+  const links = t.sources.map(({ title, place }, index) =>
+    isStored ? (
+      <Link key={index} page="source" id={t.id} settings={{ other: OF_TRACE + index }} title={place}>
+        {title}
+      </Link>
+    ) : (
+      <span key={index}>{`${title}: ${place}`}</span>
+    ),
+  );
+  return <>{links}</>;
+}
+
 export function SourcePage() {
-  const { id: check, other: property = "" } = view.value;
-  const source = useRequest(() => api.source(check, property), [check, property]);
+  const { id, other = "" } = view.value;
+  const property = other.startsWith(OF_TRACE) ? "" : other;
+  const source = useRequest(() => (property === "" ? api.traceSource(id, other.slice(1)) : api.source(id, property)), [id, other]);
 
   useEffect(() => {
-    document.title = `Quorate: source of ${property}`;
+    document.title = `Quorate: source of ${property || "a run"}`;
     document.querySelector(".source mark")?.scrollIntoView({ block: "center" });
   }, [source]);
 

@@ -1,9 +1,12 @@
 // Shows one state of a run: the changes made by its step, the changes since a baseline, or the whole state.
 
 import { diff, flat } from "../core/diff.ts";
+import { effects, type MessageChange } from "../core/effects.ts";
 import type { Trace } from "../core/itf.ts";
+import { modelPart } from "../core/search.ts";
+import { hasBothSides, ModelSide } from "./refinement.tsx";
 import { clear, constantVars, go, hiddenVars, shownVars, view } from "./store.ts";
-import { Difference, Whole } from "./tree.tsx";
+import { Difference, Text, Whole } from "./tree.tsx";
 
 /** The heading of the state panel. */
 export function changedTitle(i: number): string {
@@ -50,30 +53,68 @@ export function Variables({ t }: { t: Trace }) {
   );
 }
 
-function shownPart(t: Trace, i: number): Record<string, unknown> {
-  const state = t.states.get(i);
-  return Object.fromEntries(shownVars.value.filter((name) => name in state).map((name) => [name, state[name]]));
+/** The changes, or the whole state. In a refinement, the model's side stands beside the code's. */
+export function Changed({ t, i }: { t: Trace; i: number }) {
+  const { diff: mode, base = 0 } = view.value;
+  const from = mode === "base" ? Math.min(base, t.length - 1) : i - 1;
+  const own = mode === "full" || i === 0 ? <WholeState t={t} i={i} /> : <Changes key={`${from}-${i}`} t={t} from={from} to={i} />;
+  if (!hasBothSides(t)) return <>{own}{t.steps[i]?.refines !== undefined && <ModelSide t={t} i={i} />}</>;
+
+  return (
+    <div class="sides">
+      <div>
+        <h3>The code</h3>
+        {own}
+      </div>
+      <ModelSide t={t} i={i} />
+    </div>
+  );
 }
 
-/** The changes, or the whole state. */
-export function Changed({ t, i }: { t: Trace; i: number }) {
-  const v = view.value;
-  const from = v.diff === "base" ? (v.base ?? 0) : i - 1;
-  const now = shownPart(t, i);
-  if (v.diff === "full" || i === 0) {
-    const changed = new Set(i === 0 ? [] : flat(diff(shownPart(t, i - 1), now)).map((c) => c.path));
-    return (
-      <ul class="tree whole" key={i}>
-        <Whole value={now} changed={changed} />
-      </ul>
-    );
-  }
-  const change = diff(shownPart(t, Math.min(from, t.length - 1)), now);
-  if (change === null && (t.foreign || hiddenVars.value.length > 0)) return <p class="muted">None of the shown variables changed.</p>;
-  if (change === null) return <p class="muted">{v.diff === "base" ? `State ${i} is the same as state ${from}.` : "No state variable changed. The step may have sent or received messages."}</p>;
+function WholeState({ t, i }: { t: Trace; i: number }) {
+  const state = modelPart(t, i, shownVars.value);
+  const changes = i === 0 ? [] : flat(diff(modelPart(t, i - 1, shownVars.value), state));
   return (
-    <div class="diff" key={`${i}-${from}`}>
-      <Difference change={change} />
+    <ul class="tree whole" key={i}>
+      <Whole value={state} changed={new Set(changes.map(({ path }) => path))} />
+    </ul>
+  );
+}
+
+function Changes({ t, from, to }: { t: Trace; from: number; to: number }) {
+  const { state, messages, bookkeeping } = effects(t, from, to, shownVars.value);
+  const unchanged =
+    t.foreign || hiddenVars.value.length > 0 ? "None of the shown variables changed."
+    : bookkeeping !== null ? "No node changed."
+    : messages.length > 0 ? "Only the messages changed."
+    : from === to - 1 ? "No variable changed."
+    : `State ${to} is the same as state ${from}.`;
+
+  return (
+    <div class="diff">
+      {state === null ? <p class="muted">{unchanged}</p> : <Difference change={state} />}
+      {messages.length > 0 && <Messages changes={messages} />}
+      {bookkeeping !== null && (
+        <details class="bookkeeping">
+          <summary>the checker's variables: {bookkeeping.under.map(({ name }) => name).join(", ")}</summary>
+          <Difference change={bookkeeping} />
+        </details>
+      )}
     </div>
+  );
+}
+
+function Messages({ changes }: { changes: MessageChange[] }) {
+  return (
+    <ul class="tree message-changes" aria-label="messages in flight">
+      {changes.map(({ isSent, route, message }, k) => (
+        <li key={k} class="leaf">
+          <span class="muted">{isSent ? "sent" : "no longer in flight"}</span> {route}{" "}
+          <span class="values">
+            <Text value={message} limit={100} />
+          </span>
+        </li>
+      ))}
+    </ul>
   );
 }

@@ -37,8 +37,8 @@ function Label({ names, under }: { names: readonly string[]; under: readonly str
   );
 }
 
-// A truncated value. Clicking the ellipsis shows the rest.
-function Text({ value, limit }: { value: Value; limit: number }) {
+/** A truncated value. Clicking the ellipsis shows the rest. */
+export function Text({ value, limit }: { value: Value; limit: number }) {
   const [open, setOpen] = useState(false);
   const text = show(value, limit);
   if (open || !text.endsWith("…")) return <>{open ? show(value, 1_000_000) : text}</>;

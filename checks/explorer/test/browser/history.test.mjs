@@ -50,6 +50,17 @@ test("operations and faults are bars at their recorded times", { skip }, async (
   await serious(page);
 });
 
+test("an operation's error stands on its bar and in its details", { skip }, async () => {
+  const trace = structuredClone(small);
+  const operation = trace.harness.history.keys[0].operations.find(({ label }) => label === "write :x 2 → ok");
+  Object.assign(operation, { label: "write :x 2 → unknown", outcome: "unknown", error: ":net-timeout" });
+
+  const { page } = await show(trace);
+  assert.equal(await page.locator(".timeline-row code", { hasText: "write 2 → unknown (:net-timeout)" }).count(), 1);
+  await bar(page, "write :x 2 → unknown (:net-timeout)").dispatchEvent("click");
+  assert.match(await page.locator(".history-details").innerText(), /:net-timeout/);
+});
+
 test("each failing key is one click away, and the URL keeps the view", { skip }, async () => {
   const { page, seen } = await show(small);
   assert.deepEqual(await page.locator("nav button").allInnerTexts(), ["✗ key :x", "✗ key :z"]);

@@ -61,7 +61,10 @@ export async function open(browser, url, { width = 1400, height = 900, colorSche
   return { page, seen, close: () => context.close() };
 }
 
-const NO_CHECKS = { program: "quorate", omitted: [], protocols: [], summaries: [], checks: [], explorable: [], mutants: [] };
+const explorable = names.flatMap((name) => fixture(name).harness?.check ?? []).map(({ protocol, kind, model, scope }) => [protocol, kind, model, scope].join("/"));
+
+/** The overview of a server that has the models of all fixtures, and no results. */
+export const NO_CHECKS = { program: "quorate", omitted: [], protocols: [], summaries: [], checks: [], explorable, mutants: [] };
 
 /** A mock explorer server that serves the fixtures, for features that need a server. */
 export async function serve(extra = {}) {
@@ -82,6 +85,7 @@ export async function serve(extra = {}) {
       return answer(400);
     }
     const [, , kind, id, what] = url.pathname.split("/");
+    if (kind === "t" && what === "source") return json(extra.source);
     if (kind === "t" && what === "nearest") return json({ id: "paxos-witness" });
     if (kind === "t" && ids.has(id)) return json(fixture(ids.get(id)));
     if (kind === "t" && extra.traces?.[id]) return json(extra.traces[id]);

@@ -5,13 +5,16 @@ import { after, test } from "node:test";
 import { chromium } from "playwright-core";
 import { illegibleText } from "../browser/legibility.mjs";
 
-const [executablePath = "", server, proxyAdmin, proxy] = process.argv.slice(2);
+const [executablePath = "", server, proxyAdmin, proxy, prefixed] = process.argv.slice(2);
 const screenshots = process.env.QUORATE_SCREENSHOTS;
 
 const VIEWS = [
   "overview",
   "overview?search=billing",
   "members",
+  "hosts",
+  "hosts?path=db-1",
+  "hosts?path=host",
   "services",
   "services?path=api",
   "locks",
@@ -77,6 +80,43 @@ test("the first screen says which service is down and why, and which member is u
   assert.ok(member && member.y + member.height < 768);
 });
 
+test("a failing host without services is on the first screen, and leads to its checks and metadata", async () => {
+  await open("overview");
+  assert.match(await page.locator("h1").innerText(), /1 host has a failing check/);
+
+  await follow("db-1");
+  await waitForText("rack=r12");
+  assert.match(await content.innerText(), /Disk\s+critical\s+98 % full/);
+});
+
+test("the page works below a prefix", async () => {
+  for (const path of ["/consul/", "/consul/ui", "/consul/ui/"]) {
+    await page.goto(`http://${prefixed}${path}`);
+    await waitForText("webhooks");
+    assert.equal(await page.locator("nav").evaluate((nav) => getComputedStyle(nav).display), "flex", path);
+  }
+});
+
+test("the overview is not green while the server is not ready or the quota is reached", async () => {
+  const none = { total: 0, rows: [] };
+  const healthy = { operator: false, members: none, hosts: { ...none, failing: 0 }, services: { ...none, down: 0, degraded: 0 } };
+  const cases = {
+    "No problems": {},
+    "This server is not ready": { obstacle: "the server is not ready" },
+    "The quota is reached": { quota_problem: "the quota of 200000 bytes is reached" },
+  };
+  const state = await (await fetch(`http://${server}/ui/state?view=overview`)).json();
+
+  for (const [title, problem] of Object.entries(cases)) {
+    await page.route(/ui\/state/, (route) => route.fulfill({ json: { ...state, ...healthy, ...problem } }));
+    await page.goto("about:blank");
+    await open("overview");
+    assert.equal(await page.locator("h1").innerText(), title);
+    await assertLegible(title);
+    await page.unrouteAll();
+  }
+});
+
 test("two clicks lead to a lock's holder and waiters", async () => {
   await open("overview");
   await page.getByRole("link", { name: "Locks", exact: true }).click();
@@ -84,7 +124,7 @@ test("two clicks lead to a lock's holder and waiters", async () => {
   await content.locator("a", { hasText: "/locks/billing" }).click();
   await waitForText("waits");
 
-  assert.match(await content.innerText(), /holds\s+billing-0\s+\d+ (s|min)\s+\d+.*waits\s+billing-1/s);
+  assert.match(await content.innerText(), /holds\s+billing-0\s+127\.[\d.]+:\d+\s+\d+ (s|min)\s+\d+.*waits\s+billing-1/s);
 });
 
 test("keys expand, have pages, and keep their place across a reload", async () => {
@@ -125,7 +165,7 @@ for (const view of VIEWS) {
 test("markup stays text", async () => {
   const views = {
     "overview?search=<i": ["service", "notes", "lock", "holder", "key", "value", "session"],
-    "services?path=<i id=service>": ["instance", "tag", "notes"],
+    "services?path=<i id=service>": ["instance", "tag", "meta", "notes"],
     "keys?path=<i id=key>": ["key", "value", "session"],
     "znodes?path=/<i id=lock>": ["lock", "holder"],
   };
@@ -168,6 +208,9 @@ test("the proxy's page puts a failing route first, and updates without reloading
   await page.waitForFunction(({ card, text }) => card.textContent !== text, { card: healthyRoute, text: before });
 
   assert.ok(await heading.evaluate((element) => element.isConnected));
+
+  await fetch(`http://${proxy}/broken`);
+  await waitForText("status 500 are all for /broken");
   await assertLegible("proxy");
 });
 

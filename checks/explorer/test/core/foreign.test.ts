@@ -3,8 +3,11 @@ import { test } from "node:test";
 import { NotATrace, readTrace } from "../../src/core/itf.ts";
 import { decode, parseJson } from "../../src/core/json.ts";
 import { lasso } from "../../src/core/lasso.ts";
-import { same, show } from "../../src/core/value.ts";
-import { diff } from "../../src/core/diff.ts";
+import { modelPart } from "../../src/core/search.ts";
+import { at, same, show } from "../../src/core/value.ts";
+import { changeLines } from "../../src/core/variables.ts";
+import { caption } from "../../src/core/captions.ts";
+import { diff, flat } from "../../src/core/diff.ts";
 
 const refusal = (text: string): string => {
   try {
@@ -54,6 +57,32 @@ test("undeclared variables are shown, and values are classified by their shape",
   assert.ok(same({ "#map": [[{ "#set": [1, 2] }, 1]] }, { "#map": [[{ "#set": [2, 1] }, 1]] }), "sets are unordered");
 });
 
+test("a state whose variables are called tag and value is no variant", () => {
+  const t = readTrace('{"states":[{"tag":"A","value":1},{"tag":"B","value":2}]}');
+  assert.deepEqual(flat(diff(modelPart(t, 0), modelPart(t, 1))).map(({ path }) => path), ["tag", "value"]);
+  assert.equal(at(t.states.get(1), "tag"), "B");
+});
+
+test("Apalache's files count from 1 without a source, unless their variables are Quint's", () => {
+  const change = (name: string): string[] => {
+    const states = [{ [name]: [1, 2] }, { [name]: [1, 3] }];
+    return changeLines(readTrace(JSON.stringify({ "#meta": { description: "Created by Apalache on Mon Jan 05" }, states })), 1);
+  };
+  assert.deepEqual(change("q"), ["q[2]: 2 → 3"]);
+  assert.deepEqual(change("gate::q"), ["q.1: 2 → 3"]);
+});
+
+test("the module path that all variables share is left out of their names", () => {
+  const read = (...names: string[]) => readTrace(JSON.stringify({ states: [Object.fromEntries(names.map((name) => [name, name]))] }));
+  const t = read("commit_3::commit::a", "commit_3::commit::net::b", "mbt::actionTaken");
+  assert.deepEqual([t.prefix, t.vars], ["commit_3::commit::", ["a", "net::b"]]);
+  assert.equal(t.states.get(0)["a"], "commit_3::commit::a");
+  assert.match(JSON.stringify(t.raw), /"commit_3::commit::a":/, "a download has the original names");
+
+  assert.deepEqual(read("one::x", "other::x").vars, ["one::x", "other::x"]);
+  assert.deepEqual(read("one::x", "x").vars, ["one::x", "x"]);
+});
+
 const tlc = (state: unknown, action: unknown): string => JSON.stringify({ counterexample: { action, state }, vars: ["x"] });
 
 test("TLC's counterexamples open with their actions, in order, with their loop", () => {
@@ -63,6 +92,7 @@ test("TLC's counterexamples open with their actions, in order, with their loop",
   assert.deepEqual([t.length, t.loop, t.source, t.check.verdict], [4, 1, "M.tla", "violated"]);
   assert.deepEqual(t.steps.map((step) => step.label), ["initial state", "Inc p 1", "Inc p 2", "Back"]);
   assert.equal(t.steps[1]?.src, "M.tla:9");
+  assert.equal(caption(t, 1, t.vars).map(({ text }) => text).join(""), "Inc p 1 · x: 0 → 1 · M.tla:9");
   assert.match(lasso(t)?.sentence ?? "", /Steps 2 to 3 repeat forever/);
   assert.equal(readTrace('[{"x":0},{"x":1}]').length, 2, "the states alone, as JsonSerialize writes them");
   assert.deepEqual(parseJson("[1]"), [1]);

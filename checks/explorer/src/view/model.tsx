@@ -1,0 +1,43 @@
+// Whether the server has the model of the open trace, and what to run if it does not.
+
+import { computed } from "@preact/signals";
+import type { Trace } from "../core/itf.ts";
+import { checkName, served } from "./api.ts";
+import { embedded } from "./embedded.ts";
+import { overview } from "./library.ts";
+import { copy, live, trace, view } from "./store.ts";
+
+/** Whether the server can execute the model; `undefined` until it has said which models it has. */
+export const hasModel = computed((): boolean | undefined => {
+  if (live.value) return true;
+  if (!served || embedded || trace.value === null) return false;
+  return overview.value?.explorable.includes(checkName(trace.value.check));
+});
+
+/** Whether the server can replay the open trace, which it must also have stored. */
+export const canReplay = computed(() => hasModel.value === true && view.value.page === "trace" && trace.value?.id !== "");
+
+/** The message for a key whose action needs the model. */
+export const needsModel = (t: Trace): string => `This needs the model, which this page does not have.${t.liveCommand === undefined ? "" : ` Run: ${t.liveCommand}`}`;
+
+/** Whether to name a command: the page lacks the model, and the run is one that a model can continue. */
+export const needsCommand = (t: Trace): boolean => hasModel.value === false && (t.liveCommand !== undefined || (t.alternatives.length > 0 && t.check.kind !== "timed"));
+
+/** The command that opens this run with its model. */
+export function LiveCommand({ t: { liveCommand: command } }: { t: Trace }) {
+  if (command === undefined) {
+    return (
+      <>
+        To take other steps, run this check's test with <code>QUORATE_EXPLORE=1</code>, or <code>explore</code> in a program that has its model.
+      </>
+    );
+  }
+  return (
+    <>
+      To take other steps, run <code>{command}</code>{" "}
+      <button class="tiny" onClick={() => void copy(command, "command")}>
+        copy
+      </button>
+    </>
+  );
+}

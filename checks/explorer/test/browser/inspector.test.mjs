@@ -1,0 +1,126 @@
+// Tests what the inspector shows first, and what a page offers with and without its model.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { after, test } from "node:test";
+import { gunzipSync } from "node:zlib";
+import { fixture, launch, NO_CHECKS, open, pageFile, serve, skip } from "./lib.mjs";
+
+const browser = skip ? undefined : await launch();
+after(() => browser?.close());
+
+const COMMAND = "QUORATE_EXPLORE=1 cargo test <agreement>";
+const NEED_MODEL = /continue live|shorten|nearest passing|estimate risk|find necessary/;
+
+async function on(url, act, width = 1366) {
+  const { page, seen, close } = await open(browser, url, { width, height: 768 });
+  try {
+    await page.waitForSelector("#h-changed");
+    await act(page);
+    assert.deepEqual(seen.errors, []);
+  } finally {
+    await close();
+  }
+}
+
+test("the acting node's changes and the other possible steps are both in the window", { skip }, async () => {
+  const world = gunzipSync(readFileSync(new URL("../../fixtures/calm-restarted.itf.json.gz", import.meta.url))).toString();
+  for (const width of [1366, 800]) {
+    const look = async (page) => {
+      assert.match(await page.locator(".diff .place").first().innerText(), /^registry 0/);
+      assert.match(await page.locator(".message-changes").innerText(), /no longer in flight check 0 → registry 0/);
+
+      for (const selector of [".diff .leaf", ".offers li"]) {
+        const { y, height } = await page.locator(selector).first().boundingBox();
+        assert.ok(y + height <= 768, `${selector} at ${width} px`);
+      }
+    };
+    await on(`${pageFile("world", world)}#s=9`, look, width);
+  }
+});
+
+test("the model's action stands beside each step, and its state beside the code's", { skip }, async () => {
+  const file = fixture("paxos-refinement");
+  const { steps, check } = file.harness;
+
+  await on(pageFile("refinement", file), async (page) => {
+    const captions = (await page.locator(".caption").allTextContents()).map((text) => /model:\s(.*)/.exec(text)?.[1]);
+    for (const [i, { refines }] of steps.entries()) {
+      if (i === check.at) assert.match(captions[i], /^no matching step/);
+      else if (i === 0 || refines === "stutter") assert.equal(captions[i], undefined);
+      else assert.ok(captions[i].startsWith(refines), `${refines} in ${captions[i]}`);
+    }
+
+    const code = await page.locator(".sides .diff").boundingBox();
+    const model = await page.locator(".expected.wrong").boundingBox();
+    assert.ok(code.x + code.width <= model.x && model.y <= code.y);
+  });
+});
+
+test("a violation of refines links to the model's action and to the mapping", { skip }, async () => {
+  const file = fixture("paxos-refinement");
+  file.harness.sources = [{ title: "the model's action Accept", place: "step.rs:1" }, { title: "the mapping", place: "mapping.rs:2" }];
+  const server = await serve({ traces: { file }, source: { file: "mapping.rs", line: 2, text: "\nfn actions()" } });
+
+  const follow = async (page) => {
+    assert.deepEqual(await page.locator(".links a[title]").allInnerTexts(), ["the model's action Accept", "the mapping"]);
+    const request = page.waitForRequest("**/api/t/file/source/1");
+    await page.getByRole("link", { name: "the mapping" }).click();
+    await request;
+    assert.equal(await page.locator(".source mark").textContent(), "fn actions()");
+  };
+  await on(`${server.url}#/t/file`, follow).finally(server.close);
+});
+
+test("without its model, a page has no button that needs it, and names the command", { skip }, async () => {
+  const file = fixture("paxos-agreement");
+  const named = { ...file, harness: { ...file.harness, live_command: COMMAND } };
+  const server = await serve({ overview: { ...NO_CHECKS, explorable: [] }, traces: { named } });
+  const cases = [[`${server.url}#/t/named`, COMMAND], [pageFile("named", named), COMMAND], [`${server.url}#/t/paxos-agreement`, "QUORATE_EXPLORE"]];
+
+  try {
+    for (const [url, command] of cases) {
+      await on(url, async (page) => {
+        assert.ok((await page.locator(".live-command").innerText()).includes(command));
+        await page.getByRole("button", { name: /share/ }).click();
+        assert.equal(await page.locator("button.offer").count(), 0);
+        assert.deepEqual((await page.locator("button").allInnerTexts()).filter((text) => NEED_MODEL.test(text) || text.includes("Rust test")), []);
+
+        await page.keyboard.press("x");
+        await page.locator(".toast", { hasText: "needs the model" }).waitFor();
+      });
+    }
+  } finally {
+    await server.close();
+  }
+});
+
+test("with its model, a click takes another step from the middle of a run", { skip }, async () => {
+  const file = fixture("paxos-agreement");
+  const server = await serve({ traces: { file }, model: (_url, _request, json) => json(file) });
+  const other = { token: "beef", label: "the network heals" };
+  file.harness.alternatives[4].push(other);
+
+  const takeOther = async (page) => {
+    await page.getByRole("button", { name: "continue live from step 5" }).waitFor();
+    assert.equal(await page.locator(".live-command").count(), 0);
+
+    await page.locator("button.offer", { hasText: other.label }).first().click();
+    const tokens = [...file.harness.steps.slice(0, 5), other].map(({ token }) => token);
+    await page.waitForURL((url) => url.hash.endsWith(tokens.join(".")));
+  };
+  await on(`${server.url}#/t/file?s=5`, takeOther).finally(server.close);
+});
+
+test("Quint's prefix is shown once, and TLC's source lines are shown", { skip }, async () => {
+  const states = [1, 2].map((n) => ({ "commit_3::commit::votes": n, "commit_3::commit::round": -n }));
+  await on(pageFile("quint", { states }), async (page) => {
+    assert.deepEqual(await page.locator("thead th").allInnerTexts(), ["step", "votes", "round"]);
+    assert.equal((await page.locator("main").innerText()).split("commit_3::commit::").length, 2);
+  });
+
+  const [first, second] = [[1, { n: 0 }], [2, { n: 1 }]];
+  const action = [[first, { name: "Raise", location: { beginLine: 9, module: "Gate" } }, second]];
+  await on(pageFile("tlc", { counterexample: { state: [first, second], action } }), async (page) => {
+    assert.match(await page.locator("tbody tr").last().innerText(), /Raise Gate\.tla:9/);
+  });
+});
