@@ -114,6 +114,12 @@ impl Heartbeats {
         self.is_ready() && self.last_contact > tick
     }
 
+    /// The tick at which the first heartbeat after the newest confirmed one was sent.
+    pub(super) fn unconfirmed_since(&self) -> Option<u64> {
+        let unconfirmed = self.rounds.iter().rev().take_while(|round| round.confirmed.is_none());
+        unconfirmed.last().map(|round| round.sent)
+    }
+
     pub(super) fn is_overdue(&self) -> bool {
         self.is_overdue
     }

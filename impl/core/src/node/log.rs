@@ -206,6 +206,7 @@ impl Node {
     /// Resends the pending commands and a heartbeat after a leader change or a snapshot, because the earlier
     /// copies may have been lost.
     fn resend_to_leader(&mut self) {
+        self.excuse_new_leader();
         self.proposer.rewind();
         self.heartbeats.send_soon();
     }

@@ -107,6 +107,12 @@ impl Message {
         matches!(self, Message::Peer(PeerMessage(Peer::Space(_))))
     }
 
+    /// Whether the message proposes to replace a slow leader. As with a report of disk space, the program must drop it unless the
+    /// peer's release is known to read it.
+    pub fn is_challenge(&self) -> bool {
+        matches!(self, Message::Peer(PeerMessage(Peer::Challenge { .. })))
+    }
+
     /// The sender's vitals, if the message carries them.
     pub fn vitals(&self) -> Option<&Vitals> {
         if let Message::Peer(PeerMessage(Peer::Vitals(vitals))) = self { Some(vitals) } else { None }
@@ -171,6 +177,10 @@ pub(super) enum Peer {
     Synced,
     /// To any peer: the space on the sender's disk.
     Space(Box<SpaceReport>),
+    /// To a follower: the sender finds the leader of `ballot` slow. `tick` is the sender's clock.
+    Challenge { ballot: paxos::Ballot, tick: u64 },
+    /// The reply of a voter that finds the same leader slow. It repeats the challenge's `tick`.
+    Support { ballot: paxos::Ballot, tick: u64 },
 }
 
 /// Sessions, each with the minimum number of milliseconds until the leader expires it.

@@ -47,6 +47,7 @@
 //! | `heartbeat.rs` | reports active sessions to the leader, which renews their leases and orders syncs |
 //! | `leader.rs` | the leader's duties: session expiry, containers and TTL nodes |
 //! | `timing.rs`, `pacing.rs`, `transit.rs` | slow disks and links: timeouts adapt, commands share syncs, and data is sent once |
+//! | `challenge.rs` | replaces a leader whose own links are slow |
 //! | `membership.rs`, `change.rs`, `report.rs`, `cluster/` | the members, and how a stop entry changes them |
 //! | `history.rs`, `statement.rs`, `fault.rs`, `audit/` | the hash of the executed entries, and the detection of disks that have lost synced writes |
 //! | `lock_client/` | the lock client, adapted to the node's messages, and its lease |
@@ -60,6 +61,7 @@ mod agent;
 mod audit;
 mod callers;
 mod catalog_message;
+mod challenge;
 mod change;
 mod client;
 mod cluster;
@@ -141,6 +143,7 @@ use crate::lock::{SessionId, Zxid};
 use crate::paxos::{self, Replica};
 use agent::Agent;
 use audit::Audit;
+use challenge::Challenge;
 use cluster::Cluster;
 use entry::ProposerId;
 use frontend::Frontend;
@@ -215,6 +218,8 @@ pub struct Node {
     latencies: Latencies,
     #[serde(default)]
     transit: Transit,
+    #[serde(default)]
+    challenge: Challenge,
     /// The leader's state; `None` unless the replica is the leader.
     term: Option<Term>,
     capture: Option<Capture>,
@@ -281,6 +286,7 @@ impl Machine for Node {
             heartbeats: Heartbeats::default(),
             latencies: Latencies::default(),
             transit: Transit::default(),
+            challenge: Challenge::default(),
             room: Room::default(),
             term: None,
             capture: None,
@@ -480,6 +486,7 @@ impl Node {
         self.with_agent(effects, Agent::tick);
         self.tick_cluster(effects);
         self.tick_room(effects);
+        self.tick_challenge(effects);
 
         if self.is_audited() {
             self.tick_audit();
@@ -558,7 +565,8 @@ impl Node {
             Peer::QueryConfirmed { round, index, ended, remaining } => {
                 self.confirm(round, index, ended, remaining, effects);
             }
-            Peer::Space(report) => self.receive_space_report(from, *report),
+            Peer::Challenge { ballot, tick } => self.answer_challenge(from, ballot, tick, effects),
+            Peer::Support { ballot, tick } => self.count_support(from, ballot, tick),
             Peer::HostHeartbeat(node) => {
                 self.with_agent(effects, |agent, host| agent.note_host_heartbeat(node, host));
             }

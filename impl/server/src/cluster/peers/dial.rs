@@ -167,6 +167,7 @@ impl Dialer {
         if self.is_reported() {
             self.link.callers.send_modify(|callers| callers.reached(terms.process()));
             self.link.reads_space.store(terms.process().is_some(), Ordering::Relaxed);
+            self.link.reads_challenges.store(terms.reads_challenges(), Ordering::Relaxed);
         }
         if terms.has_flag(Flag::RefusesClone) {
             return Err(LinkError::refused(format!(

@@ -15,6 +15,8 @@ const CATALOG: &str = "catalog";
 const FORMAT_1: &str = "format.1";
 const FORMAT_2: &str = "format.2";
 const FORMAT_3: &str = "format.3";
+/// Likewise for the messages by which followers replace a slow leader.
+const CHALLENGES: &str = "challenges";
 
 /// Facts about one server, which travel among the settings and are not compared: that its log has never had an entry, and
 /// the [`Vote`] of an empty server.
@@ -132,6 +134,10 @@ impl Terms {
     /// `None` for a release that neither names its process nor reads reports of disk space.
     pub(super) fn process(&self) -> Option<u64> {
         self.value_of(PROCESS)
+    }
+
+    pub(super) fn reads_challenges(&self) -> bool {
+        self.value_of(CHALLENGES).is_some()
     }
 
     pub(super) fn has_blank_log(&self) -> bool {
@@ -319,5 +325,6 @@ fn shared_settings(config: &node::Config) -> Vec<(&'static str, u32)> {
         (FORMAT_2, 1),
         (FORMAT_3, 1),
         (CATALOG, 1),
+        (CHALLENGES, 1),
     ]
 }

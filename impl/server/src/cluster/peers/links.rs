@@ -72,6 +72,8 @@ pub(super) struct Link {
     /// Announces a change after each attempt to connect.
     pub(super) callers: watch::Sender<Callers>,
     pub(super) reads_space: AtomicBool,
+    /// Whether it reads the challenges of a slow leader.
+    pub(super) reads_challenges: AtomicBool,
 }
 
 impl Link {
@@ -251,6 +253,7 @@ impl Links {
             outboxes: Default::default(),
             callers: Default::default(),
             reads_space: false.into(),
+            reads_challenges: false.into(),
         });
         table.peers.insert(node, Peer { link: Arc::clone(&link), address: address.to_owned() });
         table.fresh.push(Arc::clone(&link));
@@ -344,6 +347,7 @@ impl Links {
     pub(crate) fn send(&self, to: NodeId, message: Message) {
         if let Some(peer) = self.table().peers.get(&to)
             && (!message.is_space_report() || peer.link.reads_space.load(Ordering::Relaxed))
+            && (!message.is_challenge() || peer.link.reads_challenges.load(Ordering::Relaxed))
         {
             let lane = if message.is_bulk() { Lane::Bulk } else { Lane::Control };
             peer.link.outbox(lane).push(message);

@@ -84,6 +84,63 @@ fn timeouts_follow_the_round_trips_and_return_to_their_settings() {
     assert_eq!(cluster.node(follower).timing(), Timing::default());
 }
 
+/// Makes links slower in steps to which the timeouts adapt, so that no election timer fires. Each ends with 900 ms.
+fn slow_down(cluster: &mut Timed, links: &[[u16; 2]]) {
+    for _ in 0..3 {
+        cluster.slow_links.extend(links.iter().map(|link| (*link, 300)));
+        cluster.run(5_000);
+    }
+}
+
+#[test]
+fn a_leader_whose_own_links_are_slow_is_replaced_once() {
+    let mut cluster = cluster();
+    let [leader, one, other] = cluster.roles();
+    slow_down(&mut cluster, &[[leader, one], [leader, other]]);
+    assert!(!cluster.leads(leader));
+
+    let [successor, ..] = cluster.roles();
+    let ballot = cluster.node(successor).replica().promised();
+    cluster.run(30_000);
+    assert_eq!(cluster.node(successor).replica().promised(), ballot);
+}
+
+#[test]
+fn a_leader_stays_if_all_links_are_slow_or_only_one() {
+    for is_everywhere in [true, false] {
+        let mut cluster = cluster();
+        let [leader, one, other] = cluster.roles();
+        let ballot = cluster.node(leader).replica().promised();
+
+        // A heartbeat crosses a single slow link twice, so that link gets twice the delay.
+        let all = [[leader, one], [leader, other], [one, other]];
+        let one_twice = [[leader, one]; 2];
+        slow_down(&mut cluster, if is_everywhere { &all } else { &one_twice });
+        cluster.run(20_000);
+        assert_eq!(cluster.node(leader).replica().promised(), ballot);
+    }
+}
+
+/// A load that saturates the links of each leader looks like this.
+#[test]
+fn slowness_that_follows_the_leader_causes_one_campaign_for_each_voter() {
+    let mut cluster = cluster();
+    let first_round = cluster.node(0).replica().promised().round;
+
+    for _ in 0..600 {
+        if let Some(leader) = (0..3).find(|node| cluster.leads(*node)) {
+            let links = [1, 2].map(|offset| [leader, (leader + offset) % 3]);
+            let ms =
+                cluster.slow_links.first().filter(|(link, _)| *link == links[0]).map_or(0, |(_, ms)| *ms);
+            cluster.slow_links = links.map(|link| (link, 700.min(ms + 25))).to_vec();
+        }
+        cluster.run(100);
+    }
+
+    let campaigns = cluster.node(0).replica().promised().round - first_round;
+    assert!((1..=3).contains(&campaigns), "{campaigns} campaigns");
+}
+
 #[test]
 fn a_leader_whose_disk_alone_hangs_yields_within_two_unadapted_periods() {
     let mut cluster = writing(0, 10_000);

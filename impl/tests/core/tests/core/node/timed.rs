@@ -78,6 +78,8 @@ pub(crate) struct Timed {
     pub(crate) hosts: Vec<Host>,
     /// The delay of each message between nodes.
     pub(crate) latency_ms: u64,
+    /// The delay that is added on single links, in both directions.
+    pub(crate) slow_links: Vec<([u16; 2], u64)>,
     /// The number of successful writes.
     pub(crate) writes: usize,
     now: u64,
@@ -244,9 +246,13 @@ impl Timed {
         let receiver = &mut self.hosts[usize::from(to.0)];
         receiver.received_bytes += bytes;
 
+        let is_between = |ends: &[u16; 2]| ends.contains(&from.0) && ends.contains(&to.0) && from != to;
+        let added_ms: u64 =
+            self.slow_links.iter().filter(|(ends, _)| is_between(ends)).map(|(_, ms)| ms).sum();
+
         let link = self.links.entry((from, to, message.is_bulk())).or_default();
         let free_at = link.back().map_or(0, |(arrival, _)| *arrival);
-        let arrival = free_at.max(self.now + self.latency_ms) + bytes / receiver.bytes_per_ms;
+        let arrival = free_at.max(self.now + self.latency_ms + added_ms) + bytes / receiver.bytes_per_ms;
         link.push_back((arrival, message));
     }
 }

@@ -1,0 +1,103 @@
+//! Replaces a leader whose links are slow or keep stalling, if a quorum of the other voters has fast links.
+//!
+//! The election timeout adapts to such links, so it would keep that leader. Yet each write and each renewal of a
+//! lock crosses the leader's links four times. A voter whose heartbeat has waited `ready_ticks` for its confirmation
+//! therefore *challenges* the leader on each tick. Another voter supports the challenge if its own heartbeat has
+//! waited as long, and the challenger campaigns once a quorum has answered quickly.
+//!
+//! The leader must stay whenever a successor would be no better:
+//!
+//! * If it has fast links to a quorum, too few voters support the challenge.
+//! * If all links are slow, the support arrives too late to count.
+//! * If the load would saturate the links of any leader, each voter campaigns at most once. It challenges again only
+//!   after a sync limit without a slow leader.
+
+use super::Node;
+use super::message::Peer;
+use crate::paxos::quorum::Tally;
+use crate::paxos::{Ballot, ReplicaRole};
+use quorate_machine::{Effects, NodeId};
+use serde::{Deserialize, Serialize};
+
+/// A voter's state for challenges. It stays at its default while the leader is fast.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Challenge {
+    /// The tick at which the present leader took over from a slow one. Earlier waits do not count against it.
+    took_over_at: u64,
+    /// The voters that have quickly supported the present challenge.
+    supporters: Tally,
+    /// After a campaign: the ticks without a slow leader that must pass before the next challenge.
+    restraint_ticks: u64,
+}
+
+impl Node {
+    /// The ticks for which the present leader has left a heartbeat unconfirmed.
+    fn confirmation_wait(&self) -> u64 {
+        let sent = self.heartbeats.unconfirmed_since().unwrap_or(self.now);
+        self.now - sent.max(self.challenge.took_over_at)
+    }
+
+    /// Keeps a new leader from being blamed for the heartbeats that its predecessor has not confirmed.
+    pub(super) fn excuse_new_leader(&mut self) {
+        if self.config.is_slow(self.confirmation_wait()) {
+            self.challenge.took_over_at = self.now;
+        }
+    }
+
+    /// The ballot of this voter's leader, if that leader is slow. A leader confirms no heartbeat until its first entry is
+    /// executed, so it is judged only from then on.
+    fn slow_leader(&self) -> Option<Ballot> {
+        let wait = self.confirmation_wait();
+        let is_slow = wait >= self.config.ready_ticks.into() && self.config.is_slow(wait);
+        let follows = self.has_vote() && self.replica.standing() == ReplicaRole::Follower && !self.is_full();
+
+        let ballot = self.state.ballot();
+        (is_slow && follows && ballot == self.replica.promised()).then_some(ballot)
+    }
+
+    /// Sends a challenge to the other followers while the leader is slow.
+    pub(super) fn tick_challenge(&mut self, effects: &mut Effects<Node>) {
+        let Some(ballot) = self.slow_leader() else {
+            self.challenge.restraint_ticks = self.challenge.restraint_ticks.saturating_sub(1);
+            self.challenge.supporters.clear();
+            return;
+        };
+        if self.challenge.restraint_ticks > 0 {
+            self.challenge.restraint_ticks = self.config.sync_limit_ticks();
+            return;
+        }
+
+        for voter in self.voters().filter(|voter| *voter != self.id() && Some(*voter) != self.leader()) {
+            effects.send(voter, Peer::Challenge { ballot, tick: self.now }.into());
+        }
+    }
+
+    pub(super) fn answer_challenge(
+        &self,
+        from: NodeId,
+        ballot: Ballot,
+        tick: u64,
+        effects: &mut Effects<Node>,
+    ) {
+        if self.slow_leader() == Some(ballot) {
+            effects.send(from, Peer::Support { ballot, tick }.into());
+        }
+    }
+
+    /// Counts a voter's support for the challenge that this node sent at `tick`, and campaigns once a quorum supports it.
+    pub(super) fn count_support(&mut self, from: NodeId, ballot: Ballot, tick: u64) {
+        let is_quick = self.now.checked_sub(tick).is_some_and(|round_trip| !self.config.is_slow(round_trip));
+        if !is_quick || self.slow_leader() != Some(ballot) {
+            return;
+        }
+
+        let own = self.id();
+        self.challenge.supporters.add(own);
+        self.challenge.supporters.add(from);
+
+        if self.challenge.supporters.reached(self.replica.config().quorums.prepare) {
+            self.challenge.restraint_ticks = self.config.sync_limit_ticks();
+            self.replica.campaign(&mut self.from_log);
+        }
+    }
+}
