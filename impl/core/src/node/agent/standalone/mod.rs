@@ -355,6 +355,10 @@ impl HostAgent {
         }
 
         match reply {
+            Some(CatalogReply::Host(_)) if self.uplink.must_test_connection() => {
+                self.uplink.pass_test();
+                return;
+            }
             // Ignore a heartbeat's status while an inventory is in flight, because it is unknown whether the
             // status already reflects that inventory.
             Some(CatalogReply::Host(Ok(_))) if self.uplink.inventory().is_some() => {}
@@ -465,7 +469,10 @@ impl HostAgent {
 
         let number = self.uplink.begin_heartbeat()?;
         let node = self.local.node();
-        Some((number, CatalogRequest::HostHeartbeat { node: node.name.clone(), id: node.id.clone() }))
+
+        // A server of any release answers a heartbeat without an id, and does not count it.
+        let id = if self.uplink.must_test_connection() { Name::default() } else { node.id.clone() };
+        Some((number, CatalogRequest::HostHeartbeat { node: node.name.clone(), id }))
     }
 
     fn learn(&mut self, status: HostStatus) {

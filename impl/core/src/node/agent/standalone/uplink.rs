@@ -97,6 +97,22 @@ impl Uplink {
         self.failures >= self.route.servers
     }
 
+    /// Whether the next heartbeat only tests the connection, without keeping the host alive.
+    ///
+    /// If the servers got heartbeats whose replies never arrive in time, they would keep a host alive whose agent
+    /// cannot report its failed checks. So an agent that is cut off first waits for a reply from its server.
+    pub(super) fn must_test_connection(&self) -> bool {
+        self.is_cut_off() && self.route.silent.contains(&self.target)
+    }
+
+    /// Records that the server has answered such a test. A real heartbeat follows at once.
+    pub(super) fn pass_test(&mut self) {
+        self.route.silent.remove(&self.target);
+        self.heartbeat = None;
+        self.silence = None;
+        self.pause = 0;
+    }
+
     /// Advances the timers by one tick. Returns the number of a call that has timed out, if there is one.
     pub(super) fn tick(&mut self) -> Option<u64> {
         self.lease = self.lease.map(|ticks| ticks.saturating_sub(1));
