@@ -4,7 +4,7 @@
 use crate::computer::Computer;
 use crate::history::History;
 use crate::io::Order;
-use crate::setup::{Disks, RAISED_QUOTA_BYTES};
+use crate::setup::{Disks, QUOTA_BYTES, RAISED_QUOTA_BYTES};
 use crate::view;
 use quorate::world::timed::{Incident, Moment};
 use quorate_machine::NodeId;
@@ -69,6 +69,7 @@ impl Health {
         let client = view::client(at.world);
         if let Disks::OneSmall(server) = client.setup.disks
             && (client.is_filling_or_deleting()
+                || has_largest_key(at)
                 || at
                     .incidents(period)
                     .any(|incident| matches!(incident, Incident::Toggle(_, Order::Fill, _))))
@@ -116,6 +117,13 @@ impl Health {
     fn connects(&self, nodes: Nodes) -> bool {
         nodes & self.faulty == 0 && members(nodes).all(|node| self.cut[usize::from(node.0)] & nodes == 0)
     }
+}
+
+/// Whether the filler's largest key exists, which a small volume cannot hold. A write that has timed out at a stalled server can
+/// still take effect after the filler has deleted its keys.
+fn has_largest_key(at: &At) -> bool {
+    let key = format!("fill/{}", QUOTA_BYTES / 2);
+    view::state(at.world).is_some_and(|state| state.catalog().entries(&key).next().is_some())
 }
 
 /// The nodes that are not sound while an incident lasts. A new kind of fault needs a line here.

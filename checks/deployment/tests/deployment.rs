@@ -15,10 +15,37 @@ fn a_deployment_stays_available_for_a_simulated_hour() {
     assert!(report.is_green(), "{report}");
 }
 
+#[track_caller]
+fn assert_passes(seed: u64) {
+    let deployment = Deployment::draw(seed, LENGTH);
+    assert!(deployment.run().failures.is_empty(), "{}", deployment.explain());
+}
+
 #[test]
 fn a_small_volume_catches_up_through_data_that_was_deleted() {
-    let deployment = Deployment::draw(4_930_011, LENGTH);
-    assert!(deployment.run().failures.is_empty(), "{}", deployment.explain());
+    assert_passes(4_930_011);
+}
+
+#[test]
+fn a_small_volume_survives_a_burst_of_entries_during_its_snapshot() {
+    for seed in [7_200_061, 2_454_473_260, 4_103_262_583, 4_103_262_724] {
+        assert_passes(seed);
+    }
+}
+
+#[test]
+fn a_holder_keeps_its_lock_when_the_links_of_the_leader_become_slow() {
+    assert_passes(4_930_010);
+}
+
+#[test]
+fn a_holder_keeps_its_lock_when_the_links_of_the_leader_stall_for_ever_longer() {
+    assert_passes(2_454_475_335);
+}
+
+#[test]
+fn a_dead_instance_stops_passing_although_its_agent_gets_no_reply_in_time() {
+    assert_passes(2_454_474_492);
 }
 
 #[test]

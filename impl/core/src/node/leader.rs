@@ -18,7 +18,7 @@ use super::pacing::Pacing;
 use super::state::Applied;
 use crate::lock::{Kind, Noted, SessionId};
 use crate::paxos::{self, Ballot, ReplicaRole};
-use quorate_machine::{Effects, Input, Machine, NodeId, RequestId};
+use quorate_machine::{Effects, Input, Machine, NodeId, RequestId, Weigh};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -130,6 +130,9 @@ impl Node {
 
         let expected = term.next_commands.get(&proposer).copied().or(next_to_execute);
         if expected != Some(sequence) {
+            return;
+        }
+        if !self.take_space(|| proposal.command.weight()) {
             return;
         }
 

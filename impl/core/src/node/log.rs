@@ -118,7 +118,10 @@ impl Node {
                 let checkpoint = Checkpoint::of(self.replica.durable(), self.proposer.id.start);
                 self.deferred.persist(Write::Checkpoint(Box::new(checkpoint)));
             }
-            Effect::Persist(write) => self.deferred.persist(Write::Log(write)),
+            Effect::Persist(write) => {
+                self.charge_disk(&write);
+                self.deferred.persist(Write::Log(write));
+            }
             Effect::Barrier => self.deferred.barrier(),
             Effect::SetTimer(kind) => effects.set_timer(Timer::Log(kind)),
             Effect::CancelTimer(kind) => effects.cancel_timer(Timer::Log(kind)),
@@ -264,6 +267,7 @@ impl Node {
         self.unsnapshotted = 0;
         self.compacted_weight = 0;
         self.room.previous_peak = std::mem::take(&mut self.room.peak);
+        self.reserve_for_snapshot();
         self.state.tree.flatten();
         self.capture = Some(Capture { state: self.state.clone(), next: 0 });
         self.deferred.send(self.id(), Peer::Capture(self.state.applied()).into());

@@ -456,11 +456,9 @@ impl Node {
             Request::PeerFormat(peer, format) => {
                 self.note_format(peer, format);
                 self.transit.reset(peer, format);
+                self.report_space(format.map(|_| peer), effects);
             }
-            Request::DiskSpace(space) => {
-                self.config.disk_space = Some(space);
-                self.review_room();
-            }
+            Request::DiskSpace(space) => self.receive_measurement(space),
             Request::Stop => {
                 // Persist the commit position before stopping. A node that restarts without a quorum can
                 // serve only the entries that its disk records as chosen.
@@ -551,6 +549,8 @@ impl Node {
                     self.poll_once(from, effects);
                 }
             }
+            // The report arrives before the peer's first statement, so that no write is admitted without it.
+            Peer::Space(report) => self.receive_space_report(from, *report),
             _ if !self.trusts(from) => {}
             Peer::Forward(proposal) if proposal.proposer.node == from => self.admit_forwarded(proposal),
             Peer::Heartbeat { round, sessions } => {

@@ -13,11 +13,12 @@
 use super::Node;
 use super::client::{Body, ClientRequest};
 use super::disk_space::{DiskSpace, SpaceReport};
-use super::entry::Command;
+use super::entry::{Command, Entry};
 use super::frontend::Client;
 use super::identity::Schemes;
-use super::message::Peer;
+use super::message::{LogMessage, Peer};
 use super::proposer::Proposer;
+use super::snapshot::Chunk;
 use super::state::{Applied, State};
 use crate::paxos::{self, ReplicaRole};
 use postcard::ser_flavors::Size;
@@ -40,6 +41,13 @@ pub(super) struct Room {
     yielding_since: Option<u64>,
     /// The state's weight and the disk's free bytes when a snapshot was last found not to fit.
     too_large: Option<(u64, u64)>,
+    /// While a snapshot is being written: the free bytes that remain for further entries.
+    #[serde(default)]
+    spare: u64,
+    /// The weight of the entries written since the last measurement of the disk, and in the interval before it. The latter may
+    /// have been on their way to the disk when it was measured.
+    #[serde(default)]
+    unmeasured: [u64; 2],
 }
 
 /// The result of checking a connection's next request against the disk limit.
@@ -146,20 +154,30 @@ impl Node {
     /// Periodically reports this node's disk space to its peers, and begins a postponed snapshot if it now
     /// fits.
     pub(super) fn tick_room(&mut self, effects: &mut Effects<Node>) {
-        let Some(report) = self.space_report(self.id()) else { return };
+        if self.config.disk_space.is_none() {
+            return;
+        }
 
         // Drop the reports of disconnected peers. A peer may reconnect with an older release that sends no
-        // reports, and its last report would then never be replaced.
+        // reports, and its last report would then never be replaced. A recent report is kept, because it
+        // can arrive before this node's own connection to the peer is up.
         let peers = self.connected_peers();
-        self.room.reports.retain(|peer, _| peers.contains(peer));
-        if self.now.is_multiple_of(self.config.retry_ticks.into()) {
-            for peer in peers {
-                effects.send(peer, Peer::Space(Box::new(report)).into());
-            }
+        let period = u64::from(self.config.retry_ticks);
+        self.room.reports.retain(|peer, (at, _)| peers.contains(peer) || self.now - *at <= period);
+
+        if self.now.is_multiple_of(period) {
+            self.report_space(peers, effects);
         }
 
         self.review_room();
         self.capture_if_due();
+    }
+
+    pub(super) fn report_space(&self, peers: impl IntoIterator<Item = NodeId>, effects: &mut Effects<Node>) {
+        let Some(report) = self.space_report(self.id()) else { return };
+        for peer in peers {
+            effects.send(peer, Peer::Space(Box::new(report)).into());
+        }
     }
 
     /// The available voters, each with the result of `bound` for its disk, in descending order. A voter that
@@ -231,6 +249,58 @@ impl Node {
         }
     }
 
+    pub(super) fn receive_measurement(&mut self, space: DiskSpace) {
+        self.config.disk_space = Some(space);
+        self.room.unmeasured = [0, self.room.unmeasured[0]];
+        self.review_room();
+    }
+
+    /// Notes the entries of a record that is being written.
+    pub(super) fn charge_disk(&mut self, write: &paxos::Write<Entry, Chunk>) {
+        self.room.unmeasured[0] += match write {
+            _ if self.config.disk_space.is_none() => 0,
+            paxos::Write::Accept { values, .. } => values.iter().map(Weigh::weight).sum(),
+            paxos::Write::Learned { entries, .. } => entries.iter().map(|entry| entry.value.weight()).sum(),
+            _ => 0,
+        };
+    }
+
+    /// The free bytes that a snapshot cannot use: those of entries that the last measurement may have missed, and those of the
+    /// unexecuted entries, which the snapshot's checkpoint writes again.
+    fn claimed_bytes(&self) -> u64 {
+        let slots = self.replica.durable().log.iter_from(self.state.applied().0);
+        let unexecuted = slots.filter_map(|(_, held)| held).map(|(_, value)| value.weight());
+        unexecuted.chain(self.room.unmeasured).sum()
+    }
+
+    /// Sets space aside for the snapshot that begins now.
+    pub(super) fn reserve_for_snapshot(&mut self) {
+        if let Some(space) = self.config.disk_space {
+            self.room.spare = space.free.saturating_sub(self.state.weight() + self.claimed_bytes());
+        }
+    }
+
+    /// Whether entries of this weight may be written now. During a snapshot they need twice their weight, because its checkpoint writes
+    /// them again. Entries that do not fit are dropped, and their sender repeats them.
+    pub(super) fn take_space(&mut self, weight: impl FnOnce() -> u64) -> bool {
+        if self.capture.is_none() || self.config.disk_space.is_none() {
+            return true;
+        }
+
+        let Some(rest) = self.room.spare.checked_sub(2 * weight()) else { return false };
+        self.room.spare = rest;
+        true
+    }
+
+    /// Like [`Node::take_space`], for the entries that a peer's message asks this node to write.
+    pub(super) fn take_space_for(&mut self, message: &LogMessage) -> bool {
+        self.take_space(|| match message {
+            paxos::Message::Accept { values, .. } => values.iter().map(Weigh::weight).sum(),
+            paxos::Message::Learn { entries, .. } => entries.iter().map(|entry| entry.value.weight()).sum(),
+            _ => 0,
+        })
+    }
+
     pub(super) fn note_peak(&mut self) {
         if self.config.disk_space.is_some() {
             self.room.peak = self.room.peak.max(self.state.stored_bytes());
@@ -269,7 +339,7 @@ impl Node {
         }
 
         let weight = self.state.weight();
-        let available = free / 8 * 7;
+        let available = (free / 8 * 7).saturating_sub(self.claimed_bytes());
         if weight <= available {
             return true;
         }

@@ -238,6 +238,10 @@ impl Node {
         if !self.trusts(sender) || self.abstains_from(sender, &message) {
             return;
         }
+        // A leader has already taken the space for its own proposals.
+        if sender != self.id() && !self.take_space_for(&message) {
+            return;
+        }
 
         let from = self.cluster.replica_of(&self.config, sender);
         let current = self.cluster.configuration();

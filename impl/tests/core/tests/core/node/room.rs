@@ -4,7 +4,7 @@ use crate::node::cluster::{create_with, data, delete};
 use crate::node::fleet::Fleet;
 use crate::node::policy::restart;
 use quorate_core::lock::{self, Lifetime};
-use quorate_core::node::{ClientRequest, DiskSpace, Request};
+use quorate_core::node::{ClientRequest, DiskSpace, FORMAT, Request};
 use quorate_machine::NodeId;
 
 /// It has room for 15,000 bytes of data.
@@ -68,4 +68,14 @@ fn the_limit_holds_while_the_other_voters_are_silent() {
     fleet.kill(2);
     fleet.run(45);
     assert_eq!(fleet.node(0).disk_limit(), Some(15_000));
+}
+
+#[test]
+fn a_new_connection_brings_a_report_before_the_next_tick() {
+    let mut fleet = Fleet::new(3);
+    restart(&mut fleet, 2, |_| {});
+    fleet.inner.ask(1, Request::DiskSpace(DiskSpace::new(0, SMALL)));
+    fleet.inner.ask(1, Request::PeerFormat(NodeId(0), Some(FORMAT)));
+    fleet.settle();
+    assert_eq!(fleet.node(0).disk_space(NodeId(1)), Some(DiskSpace::new(0, SMALL)));
 }

@@ -5,10 +5,8 @@ use crate::members::wait_for_list;
 use quorate_server_fixtures::client::{Client, PERSISTENT, create, delete, exists, set};
 use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
 use quorate_server_fixtures::host::Host;
-use quorate_server_fixtures::operator::member;
 use std::fs;
 use std::io::Write;
-use std::ops::Range;
 
 const MIB: u64 = 1 << 20;
 const QUOTA_EXCEEDED: i32 = -125;
@@ -23,8 +21,8 @@ fn start_on(host: &Host, cluster: &mut Cluster) {
 }
 
 /// Sends all creations at once, and returns the paths of those that succeed.
-fn fill(client: &mut Client, numbers: Range<usize>) -> Vec<String> {
-    let mut paths: Vec<String> = numbers.map(|number| format!("/{number}")).collect();
+fn fill(client: &mut Client, mib: usize) -> Vec<String> {
+    let mut paths: Vec<String> = (0..32 * mib).map(|number| format!("/{number}")).collect();
     for path in &paths {
         client.send(create(path, &VALUE, PERSISTENT));
     }
@@ -66,13 +64,7 @@ fn equal_volumes_refuse_growth_and_serve_everything_else() {
     assert_eq!(cluster[0].metric("quorate_problem{cause=\"disk_space\"}"), Some(0));
 
     let mut client = Client::connect(cluster[0].zk_addr());
-    let mut paths = fill(&mut client, 0..50);
-
-    // A voter counts as having room until its first report, which the warning shows.
-    wait_until("a warning for each member", || {
-        member(&cluster[0], "list").is_ok_and(|list| list.matches("low disk space").count() == 3)
-    });
-    paths.extend(fill(&mut client, 50..288));
+    let paths = fill(&mut client, 9);
     assert_eq!(paths.len(), 59, "15/64 of the volume hold data");
     let refusal = rest(&cluster[0]).call("PUT", "kv/large", &"x".repeat(VALUE.len()));
     assert!(refusal.status == 500 && refusal.body.contains("enlarge the disks"), "{}", refusal.body);
@@ -88,7 +80,7 @@ fn equal_volumes_refuse_growth_and_serve_everything_else() {
     start_on(&host, &mut cluster);
     let mut client = Client::connect(cluster[1].zk_addr());
     delete_all(&mut client, &paths);
-    assert_eq!(fill(&mut client, 0..32).len(), 32);
+    assert_eq!(fill(&mut client, 1).len(), 32);
 }
 
 #[test]
@@ -127,7 +119,7 @@ fn one_full_disk_stops_nobody_else_and_catches_up_once_the_data_fits() {
 fn a_server_whose_disk_others_have_filled_starts_and_shrinks() {
     let host = Host::new();
     let mut cluster = Cluster::start(1);
-    let paths = fill(&mut Client::connect(cluster[0].zk_addr()), 0..224);
+    let paths = fill(&mut Client::connect(cluster[0].zk_addr()), 7);
     cluster[0].stop();
     host.set_volume(used_bytes(&cluster[0]));
 
