@@ -74,6 +74,11 @@ impl MemberHealth {
             Some(Problem::new(Cause::CatchingUp, "catching up: receiving a snapshot from another server"))
         } else if is_behind {
             Some(Problem::new(Cause::CatchingUp, "catching up"))
+        } else if !vitals.is_ready && is_voter && !vitals.votes {
+            Some(Problem::new(
+                Cause::NoLeader,
+                "waiting for a leader; its data directory is new, so it has no vote",
+            ))
         } else if !vitals.is_ready {
             Some(Problem::new(Cause::NoLeader, "waiting for a leader, or catching up"))
         } else if is_voter && !vitals.votes {
