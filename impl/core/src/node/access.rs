@@ -18,7 +18,8 @@ const MAX_IDENTITY_BYTES: usize = 1024;
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Caller {
     pub(super) session: SessionId,
-    /// The number of this connection within its session. Only the session's newest connection may write.
+    /// The sequence number of this connection within its session. Only the session's newest connection may
+    /// write.
     pub(super) connection: u32,
     pub(super) identities: Arc<[Identity]>,
 }
@@ -75,8 +76,8 @@ impl Caller {
             || self.identities.iter().any(|identity| required.contains(identity.scheme()))
     }
 
-    /// Returns the request unchanged if the caller is authenticated as `required`, or the request is part of
-    /// an authentication. Otherwise returns a refusal in place of the request.
+    /// Returns the request unchanged if the caller has authenticated in one of the `required` schemes, or if
+    /// the request is itself part of an authentication. Otherwise returns a refusal in place of the request.
     pub(super) fn admit(&self, request: ClientRequest, required: Schemes) -> ClientRequest {
         let is_authenticating = matches!(
             request,

@@ -5,8 +5,8 @@ use std::collections::VecDeque;
 
 const MAX_CLONES: usize = 8;
 
-/// Decides which process may send messages as one member of the cluster. The program keeps one `Callers` for
-/// each peer, and passes a message to the node only if its sender is admitted.
+/// Decides which process may send messages as one member of the cluster. The program that hosts the node
+/// keeps one `Callers` for each peer, and passes a message to the node only if its sender is admitted.
 ///
 /// ```
 /// use quorate_core::node::Callers;
@@ -40,8 +40,8 @@ impl Callers {
         self.member = None;
     }
 
-    /// Whether a process answers at the member's address. If none does, the program dials the address once
-    /// more before it admits a caller.
+    /// Whether a process answers at the member's address. If none does, the program that hosts the node dials
+    /// the address once more before it admits any process.
     pub fn is_reached(&self) -> bool {
         self.member.is_some()
     }

@@ -7,8 +7,8 @@ use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// A request for the catalog. The node has no timeout for a request that waits for a quorum, so the program
-/// must cancel such a request itself.
+/// A request for the catalog. The node has no timeout for a request that waits for a quorum, so the calling
+/// program must cancel such a request itself.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum CatalogRequest {
@@ -27,8 +27,8 @@ pub enum CatalogRequest {
         /// The index that the client last got for this query, from any server, or 0. If this cluster issued
         /// that index, the reply's index is at least as high.
         seen: u64,
-        /// The index of a result that the program has cached, or 0. If the cached result is still current,
-        /// the reply is [`CatalogReply::Unchanged`].
+        /// The index of a result that the calling program has cached, or 0. If the cached result is still
+        /// current, the reply is [`CatalogReply::Unchanged`].
         cached: u64,
     },
     /// Answers a query once the query's index exceeds the given index, which must come from an earlier reply
@@ -50,9 +50,9 @@ pub enum CatalogRequest {
     /// Reports that the agent of an application host is alive. The reply is immediate: a node that cannot
     /// serve hosts replies [`CatalogReply::Interrupted`].
     HostHeartbeat {
-        /// The name of the host's node.
+        /// The name of the host's catalog node.
         node: Name,
-        /// The id of the host's node.
+        /// The id of the host's catalog node.
         id: Name,
     },
 }
@@ -92,8 +92,8 @@ pub enum CatalogReply {
     Host(Result<HostStatus, Refusal>),
 }
 
-/// A health probe that the program must run. When the probe ends or times out, the program reports the result
-/// with [`CatalogRequest::Probed`].
+/// A health probe that the calling program must run. When the probe ends or times out, the calling program
+/// reports the result with [`CatalogRequest::Probed`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Probe {
     pub(super) check: Arc<Check>,

@@ -1,16 +1,17 @@
 //! Replaces a leader whose links are slow or keep stalling, if a quorum of the other voters has fast links.
 //!
-//! The election timeout adapts to such links, so it would keep that leader. Yet each write and each renewal of a
-//! lock crosses the leader's links four times. A voter whose heartbeat has waited `ready_ticks` for its confirmation
-//! therefore *challenges* the leader on each tick. Another voter supports the challenge if its own heartbeat has
-//! waited as long, and the challenger campaigns once a quorum has answered quickly.
+//! The election timeout adapts to such links, so it would keep that leader. That is harmful, because each
+//! write and each renewal of a lock crosses the leader's links four times. A voter whose heartbeat has waited
+//! `ready_ticks` for its confirmation therefore *challenges* the leader on each tick. Another voter supports
+//! the challenge if its own heartbeat has waited as long, and the challenger campaigns once a quorum has
+//! answered quickly.
 //!
 //! The leader must stay whenever a successor would be no better:
 //!
 //! * If it has fast links to a quorum, too few voters support the challenge.
 //! * If all links are slow, the support arrives too late to count.
-//! * If the load would saturate the links of any leader, each voter campaigns at most once. It challenges again only
-//!   after a sync limit without a slow leader.
+//! * If the load would saturate the links of any leader, each voter campaigns at most once. The voter
+//!   challenges again only after its leader has been fast for `Timing::sync_limit_ms`.
 
 use super::Node;
 use super::message::Peer;
@@ -19,14 +20,16 @@ use crate::paxos::{Ballot, ReplicaRole};
 use quorate_machine::{Effects, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// A voter's state for challenges. It stays at its default while the leader is fast.
+/// A voter's state for challenging a slow leader. It stays at its default while the leader is fast.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Challenge {
-    /// The tick at which the present leader took over from a slow one. Earlier waits do not count against it.
+    /// The tick at which the present leader took over from a slow one. Time spent waiting for confirmations
+    /// before this tick is not blamed on the present leader.
     took_over_at: u64,
-    /// The voters that have quickly supported the present challenge.
+    /// The voters that have agreed to replace the slow leader, and whose replies arrived quickly.
     supporters: Tally,
-    /// After a campaign: the ticks without a slow leader that must pass before the next challenge.
+    /// The number of ticks for which the leader must still be fast before this voter may challenge a leader
+    /// again. Set when the voter campaigns.
     restraint_ticks: u64,
 }
 
@@ -44,8 +47,8 @@ impl Node {
         }
     }
 
-    /// The ballot of this voter's leader, if that leader is slow. A leader confirms no heartbeat until its first entry is
-    /// executed, so it is judged only from then on.
+    /// The ballot of this voter's leader, if that leader is slow. A leader confirms no heartbeat until its
+    /// first entry is executed, so it is judged only from then on.
     fn slow_leader(&self) -> Option<Ballot> {
         let wait = self.confirmation_wait();
         let is_slow = wait >= self.config.ready_ticks.into() && self.config.is_slow(wait);
@@ -55,7 +58,7 @@ impl Node {
         (is_slow && follows && ballot == self.replica.promised()).then_some(ballot)
     }
 
-    /// Sends a challenge to the other followers while the leader is slow.
+    /// While the leader is slow, asks the other voters whether they agree to replace it.
     pub(super) fn tick_challenge(&mut self, effects: &mut Effects<Node>) {
         let Some(ballot) = self.slow_leader() else {
             self.challenge.restraint_ticks = self.challenge.restraint_ticks.saturating_sub(1);
@@ -84,7 +87,8 @@ impl Node {
         }
     }
 
-    /// Counts a voter's support for the challenge that this node sent at `tick`, and campaigns once a quorum supports it.
+    /// Counts a voter's support for the challenge that this node sent at `tick`, and campaigns once a quorum
+    /// supports it.
     pub(super) fn count_support(&mut self, from: NodeId, ballot: Ballot, tick: u64) {
         let is_quick = self.now.checked_sub(tick).is_some_and(|round_trip| !self.config.is_slow(round_trip));
         if !is_quick || self.slow_leader() != Some(ballot) {

@@ -24,11 +24,12 @@ pub enum MembershipRequest {
     /// Lists the members with their progress.
     List,
     /// Changes the membership. Once the log entry for the change (the stop entry) is proposed, the reply
-    /// waits for a quorum, and cancelling the request does not undo the change.
+    /// waits for a quorum. From then on, cancelling the request does not undo the change.
     Change(Vec<Edit>),
 }
 
-/// One part of a change. All parts take effect together, except that a new voter is first added as an observer.
+/// One part of a change. All parts take effect together, except that a new voter is first added as an
+/// observer.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Edit {
@@ -88,9 +89,9 @@ pub enum Refusal {
     /// A limit of [`Membership`] is reached.
     #[error("a cluster has at most 255 members at a time, and 32,768 in its life")]
     TooMany,
-    /// The membership version is not the expected one, or a concurrent change took effect first. If the node
-    /// has skipped several configurations by installing a snapshot, the requested change may still have been
-    /// one of them.
+    /// The membership version is not the expected one, or a concurrent change took effect first. The
+    /// requested change may nevertheless have taken effect, if the node installed a snapshot that skipped
+    /// several configurations.
     #[error("the membership has changed meanwhile")]
     Conflict,
     /// This node is carrying out another change.

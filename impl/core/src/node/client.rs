@@ -14,7 +14,8 @@ use serde::{Deserialize, Serialize};
 pub struct ConnectRequest {
     /// The session to resume; `None` for a new one.
     pub session: Option<SessionId>,
-    /// The password of the session to resume. For a new session, the program generates a random password.
+    /// The password of the session to resume. For a new session, the calling program generates a random
+    /// password.
     pub password: Password,
     /// The timeout that the client asks for, in milliseconds.
     pub timeout_ms: u32,
@@ -26,7 +27,7 @@ pub struct ConnectRequest {
     /// Whether the client accepts a read-only connection.
     #[serde(default)]
     pub read_only: bool,
-    /// The identity from the client's certificate, which the program verified when it accepted the
+    /// The identity from the client's certificate, which the calling program verified when it accepted the
     /// connection.
     #[serde(default)]
     pub identity: Option<Box<Identity>>,
@@ -68,8 +69,8 @@ pub enum ConnectResponse {
     /// The node has no quorum, and serves only reads. The connection does not keep the session alive.
     #[non_exhaustive]
     ReadOnly {
-        /// The session that the client asked to resume, or else a local session that exists only for
-        /// read-only connections.
+        /// The session that the client asked to resume. If the client named none, this is a local session
+        /// that exists only for read-only connections.
         session: SessionId,
         /// The negotiated timeout, in milliseconds.
         timeout_ms: u32,
@@ -88,7 +89,7 @@ pub enum ClientRequest {
     Read {
         /// What is read.
         read: Read,
-        /// The path of the node.
+        /// The path of the znode.
         path: String,
         /// Whether to set a one-time watch.
         watch: bool,
@@ -100,13 +101,13 @@ pub enum ClientRequest {
     Sync,
     /// Keeps the session alive.
     Ping,
-    /// Adds an identity that the program has verified.
+    /// Adds an identity that the calling program has verified.
     Authenticate(Identity),
     /// Lists the connection's identities. Answered by [`Body::Identities`].
     WhoAmI,
     /// Sets a watch without reading.
     AddWatch(String, Interest),
-    /// Restores the watches of a client that has reconnected. A one-time watch fires at once if its node has
+    /// Restores the watches of a client that has reconnected. A one-time watch fires at once if its znode has
     /// changed since the given zxid.
     SetWatches(Zxid, Vec<(String, Interest)>),
     /// Fails with [`Error::NoWatcher`] unless the connection has a watch of this kind on this path.
@@ -114,8 +115,8 @@ pub enum ClientRequest {
     /// Removes the connection's watches of this kind on this path. Fails with [`Error::NoWatcher`] if there
     /// are none.
     RemoveWatches(String, WatchKind),
-    /// Ends the session. The node replies once the session's ephemeral nodes are deleted, and then closes the
-    /// connection.
+    /// Ends the session. The node replies once the session's ephemeral znodes are deleted, and then closes
+    /// the connection.
     Close,
     /// Stands for an unsupported or invalid request. The node replies with this error after it has answered
     /// the earlier requests. After an unknown opcode or a failed authentication, it also closes the
@@ -132,17 +133,17 @@ pub enum ClientRequest {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Read {
-    /// The node's stat: [`Body::Stat`].
+    /// The znode's stat: [`Body::Stat`].
     Exists,
-    /// The node's data: [`Body::Data`].
+    /// The znode's data: [`Body::Data`].
     Data,
-    /// The names of the node's children: [`Body::Children`].
+    /// The names of the znode's children: [`Body::Children`].
     Children,
-    /// The node's access list: [`Body::Acl`].
+    /// The znode's access list: [`Body::Acl`].
     Acl,
-    /// The number of the node's descendants: [`Body::Count`].
+    /// The number of the znode's descendants: [`Body::Count`].
     Descendants,
-    /// The session's ephemeral nodes whose paths begin with the given text: [`Body::Paths`].
+    /// The session's ephemeral znodes whose paths begin with the given text: [`Body::Paths`].
     Ephemerals,
 }
 
@@ -150,9 +151,9 @@ pub enum Read {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum WatchKind {
-    /// A one-time watch on the node's children.
+    /// A one-time watch on the znode's children.
     Children,
-    /// A one-time watch on the node's data or on its creation.
+    /// A one-time watch on the znode's data or on its creation.
     Data,
     /// Every watch.
     Any,
@@ -176,17 +177,17 @@ pub enum Body {
     Multi(Vec<Outcome>),
     /// The operation at this index of a multi failed, so none took effect.
     MultiFailed(u32, Error),
-    /// A node's stat.
+    /// A znode's stat.
     Stat(Stat),
-    /// A node's data, which may be null.
+    /// A znode's data, which may be null.
     Data(Option<Data>, Stat),
-    /// The sorted names of a node's children.
+    /// The sorted names of a znode's children.
     Children(Vec<String>, Stat),
-    /// A node's access list.
+    /// A znode's access list.
     Acl(Vec<AclEntry>, Stat),
-    /// A number of nodes.
+    /// A number of znodes.
     Count(u32),
-    /// Paths of nodes.
+    /// Paths of znodes.
     Paths(Vec<String>),
     /// The results of several reads.
     MultiRead(Vec<Body>),
@@ -253,7 +254,8 @@ pub enum Error {
     /// The request needs a quorum, but the connection is read-only.
     #[error("the connection is read-only")]
     NotReadOnly,
-    /// The connection has no identity in any of the [required schemes](super::Config::required_schemes), and is closed.
+    /// The connection has no identity in any of the [required schemes](super::Config::required_schemes), and
+    /// is closed.
     #[error("the client must authenticate first")]
     AuthenticationRequired,
 }

@@ -12,16 +12,16 @@ use super::Node;
 const STATE_DIVISOR: u64 = 16;
 
 impl Node {
-    /// Compacts the log in memory if it has grown enough. `capture_threshold` is the weight of the log at which a
-    /// snapshot is written to disk.
+    /// Compacts the log in memory if it has grown enough. `capture_threshold` is the weight of the log at
+    /// which a snapshot is written to disk.
     pub(super) fn compact_if_due(&mut self, capture_threshold: u64) {
         let interval = self.config.compaction_bytes.max(self.state.weight() / STATE_DIVISOR);
         if self.config.compaction_bytes == 0 || capture_threshold <= interval {
             return;
         }
 
-        // Also compact just before a snapshot is written to disk. That releases the previous snapshot, whose
-        // shared pages would otherwise have to be copied.
+        // Also compact just before a snapshot is written to disk. That releases the previous snapshot. While
+        // a snapshot shares a page with the state, changing the page requires a copy.
         let is_due = self.unsnapshotted >= capture_threshold.min(self.compacted_weight + interval);
         // Do not compact between a stop entry and the switch to the next configuration. `enter_configuration`
         // would mistake the in-memory snapshot for one that is already on disk.

@@ -42,7 +42,7 @@ pub struct Config {
     pub required_schemes: Schemes,
     /// The period of [`Timer::Tick`](super::Timer::Tick), in milliseconds.
     pub tick_ms: u32,
-    /// The base durations of the Paxos timers. The program uses the adapted values from
+    /// The base durations of the Paxos timers. The calling program uses the adapted values from
     /// [`Node::timing`](super::Node::timing).
     #[serde(default)]
     pub timing: Timing,
@@ -50,13 +50,14 @@ pub struct Config {
     pub min_session_ms: u32,
     /// The maximum session timeout, in milliseconds. A longer requested timeout is lowered to this value.
     pub max_session_ms: u32,
-    /// A node stops being ready this many ticks after it sent its last confirmed heartbeat, or later if round trips are slow.
+    /// How long a confirmed heartbeat keeps the node ready (in contact with a quorum), in ticks from when the
+    /// heartbeat was sent. The period is extended while round trips to the leader are slow.
     pub ready_ticks: u32,
     /// The number of ticks that a new connection may wait for its session before it is closed. While a quorum
     /// is reachable, the wait is extended up to `Timing::sync_limit_ms`.
     pub connect_ticks: u32,
-    /// The number of ticks without progress after which unexecuted commands are forwarded to the leader
-    /// again.
+    /// If none of this node's pending commands is executed for this many ticks, the node forwards them to the
+    /// leader again.
     pub retry_ticks: u32,
     /// The maximum number of commands that are forwarded to the leader and not yet executed.
     pub window: u32,
@@ -66,12 +67,12 @@ pub struct Config {
     pub max_watches: u32,
     /// The maximum bytes of data and names in the reply to a
     /// [`ClientRequest::MultiRead`](super::ClientRequest::MultiRead). Without a limit, one small request
-    /// could read a large node thousands of times.
+    /// could read a large znode thousands of times.
     pub(super) multi_read_bytes: u64,
-    /// The delay before a container node that has lost its last child is removed, in milliseconds.
+    /// The delay before a container znode that has lost its last child is removed, in milliseconds.
     pub container_ms: u32,
     /// The maximum number of session expiries that a leader proposes in one tick. The same limit applies,
-    /// separately, to removals of containers and TTL nodes.
+    /// separately, to removals of containers and TTL znodes.
     pub reaps_per_tick: u32,
     /// A snapshot is taken once the log has grown by this many bytes since the last snapshot, and also by at
     /// least `snapshot_percent` of the state's size.
@@ -86,7 +87,8 @@ pub struct Config {
     /// least a sixteenth of the state's size. 0 disables compaction.
     #[serde(default)]
     pub compaction_bytes: u64,
-    /// Whether a single read of children is answered by [`Body::Listing`](super::Body::Listing), which is faster.
+    /// Whether a request for a znode's children, outside a multi-read, is answered by
+    /// [`Body::Listing`](super::Body::Listing), which is faster.
     #[serde(default)]
     pub packs_listings: bool,
     /// Whether this node's disk was created to join a running cluster. Such a node never votes in the initial
@@ -98,15 +100,15 @@ pub struct Config {
     pub read_only: bool,
     /// A random number, drawn anew at each start. Setting it enables the audit, which detects disks that have
     /// lost synced writes: nodes compare their disk states and history hashes, and persist their commit
-    /// position at each tick. With the audit, the node ignores a peer until the program has announced that
-    /// peer with [`Request::PeerFormat`](super::Request::PeerFormat).
+    /// position at each tick. With the audit, the node ignores a peer until the calling program has announced
+    /// that peer with [`Request::PeerFormat`](super::Request::PeerFormat).
     #[serde(default)]
     pub audit_nonce: Option<u64>,
     /// Whether clients get [`Message::EventZxid`](super::Message::EventZxid).
     #[serde(default)]
     pub event_zxids: bool,
-    /// The maximum number of ticks for which a voter that has just started waits to hear from the other
-    /// voters, before it takes part in an election. Applies only if `audit_nonce` is set.
+    /// After a start, a voter takes part in no election until it has heard from the other voters. This is the
+    /// maximum length of that wait, in ticks. Applies only if `audit_nonce` is set.
     #[serde(default)]
     pub peer_wait_ticks: u32,
     /// Whether a voter that has lost its disk gets its vote back automatically, once it has caught up on a
@@ -126,7 +128,7 @@ pub struct Config {
 pub struct Limits {
     /// The limits of the tree.
     pub tree: lock::Limits,
-    /// The maximum number of ephemeral nodes that one entry removes. A session with more is cleaned up over
+    /// The maximum number of ephemeral znodes that one entry removes. A session with more is cleaned up over
     /// several entries, so that no single entry takes long to execute.
     pub sweep: u32,
 }
@@ -157,8 +159,8 @@ pub struct Timing {
     pub heartbeat_ms: u32,
     /// The time after which a leader repeats an unacknowledged proposal.
     pub resend_ms: u32,
-    /// The minimum election timeout. The program draws each timeout at random between this value and twice
-    /// this value.
+    /// The minimum election timeout. The calling program draws each timeout at random between this value and
+    /// twice this value.
     pub election_ms: u32,
     /// The upper bound on the timeouts that adapt to slow disks and links. After this time, a node without a
     /// quorum disconnects its clients, and a leader that cannot commit steps down. The effective value is at
@@ -271,8 +273,8 @@ impl Config {
         Ok(())
     }
 
-    /// The number of ticks from a session's last heartbeat until the leader expires the session. A heartbeat arrives between two
-    /// ticks, so this is the timeout plus one tick.
+    /// The number of ticks from a session's last heartbeat until the leader expires the session. This is the
+    /// timeout plus one tick, because the heartbeat may arrive just before a tick.
     pub(super) fn expiry_ticks(&self, timeout_ms: u32) -> u64 {
         u64::from(timeout_ms.div_ceil(self.tick_ms.max(1))) + 1
     }
@@ -280,7 +282,7 @@ impl Config {
     /// The length of a connection's lease, in ticks from the sending of its last confirmed heartbeat. The
     /// node closes the connection when the lease ends. The lease is three quarters of the session timeout,
     /// and the last quarter is a margin for clock drift. Clients ping after a third of the timeout, so the
-    /// lease leaves time for an election.
+    /// rest of the lease is long enough to outlast an election.
     pub(super) fn lease_ticks(&self, timeout_ms: u32) -> u64 {
         u64::from(timeout_ms / self.tick_ms.max(1)) * 3 / 4
     }

@@ -28,14 +28,15 @@ impl DiskSpace {
         total - MAX_SLACK.min(total / 8 * 3)
     }
 
-    /// The maximum [stored bytes](super::State::stored_bytes) up to which this disk has room for writes that
-    /// add data.
+    /// The size of the state, in [stored bytes](super::State::stored_bytes), beyond which this disk has no
+    /// room for writes that add data.
     pub fn limit(self) -> u64 {
         (self.usable() / 8 * 3).min(self.free / 4 * 3)
     }
 
-    /// The maximum stored bytes that this disk can still replicate. The ceiling is a sixth above `limit`, so
-    /// that a disk that is only slightly smaller than the others keeps up until the cluster refuses writes.
+    /// The largest state, in stored bytes, that this disk can still replicate. The ceiling is a sixth above
+    /// `limit`, so that a disk that is only slightly smaller than the others keeps up until the cluster
+    /// refuses writes.
     pub(super) fn ceiling(self) -> u64 {
         self.limit() / 6 * 7
     }

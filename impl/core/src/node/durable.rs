@@ -1,7 +1,7 @@
 //! The records that a node writes to disk, and the durable state that results from replaying them.
 //!
-//! [`Write`] and [`Checkpoint`] are a stored format, and their encoding is positional. Never reorder or change a variant or a field:
-//! append a new variant.
+//! [`Write`] and [`Checkpoint`] are a stored format, and their encoding is positional. Never reorder or
+//! change a variant or a field: append a new variant.
 //!
 //! A *checkpoint* is a record that completes a snapshot of the slots before `upto`, and repeats all other
 //! durable state, so that older records can be deleted. A *run* is a batch of consecutive slots with one
@@ -21,11 +21,12 @@ type LogDurable = paxos::Durable<Entry, Chunk>;
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Write {
-    /// A record of the Paxos replica. The program writes [`paxos::Write::Epoch`] to an empty disk before the first start.
+    /// A record of the Paxos replica. The calling program writes [`paxos::Write::Epoch`] to an empty disk
+    /// before the first start.
     ///
     /// The chunks of a snapshot ([`paxos::Write::Chunk`]) take effect only once their checkpoint is written,
-    /// because recovery ignores an unfinished snapshot. So the program may write chunks to a separate file,
-    /// which must be durable before the checkpoint is. A chunk with index 0 begins a new snapshot.
+    /// because recovery ignores an unfinished snapshot. So the calling program may write chunks to a separate
+    /// file, which must be durable before the checkpoint is. A chunk with index 0 begins a new snapshot.
     Log(paxos::Write<Entry, Chunk>),
     /// The node has started this many times.
     Started(u32),
@@ -182,8 +183,8 @@ impl Durable {
     /// Applies one disk record to the durable state.
     ///
     /// A checkpoint replaces all earlier state except the snapshot's chunks, so deleting the earlier records
-    /// does not change the result. If chunks are missing, the result has an empty snapshot, which the node
-    /// reports as unreadable.
+    /// does not change the result. If chunks are missing, the durable state gets an empty snapshot, which the
+    /// node reports as unreadable.
     pub(super) fn apply(&mut self, write: &Write) {
         match write {
             Write::Log(write) => self.log.apply(write),

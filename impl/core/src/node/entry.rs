@@ -1,7 +1,7 @@
 //! The entries of the log.
 //!
-//! These types are a stored format, and their encoding is positional. Never reorder or change a variant or a field, or the way in which
-//! an entry executes: append a new variant.
+//! These types are a stored format, and their encoding is positional. Never reorder or change a variant or a
+//! field, or the way in which an entry executes: append a new variant.
 
 use super::{access::Caller, config::Limits, membership::Membership, operation::Operation, policy::Setting};
 use crate::catalog::Transaction;
@@ -31,13 +31,13 @@ pub(super) enum EntryKind {
     /// The first entry of a leader's term. It is ignored if a `Lead` entry with a higher ballot was executed
     /// earlier.
     Lead { ballot: Ballot, limits: Limits },
-    /// Expires a session that has timed out. It is ignored if another leader has taken over, or the client
-    /// has reconnected, since it was proposed.
+    /// Expires a session that has timed out. The entry is ignored if, after it was proposed, another leader
+    /// took over or the client reconnected.
     Expire { ballot: Ballot, session: SessionId, connection: u32 },
-    /// Removes the next batch of ephemeral nodes of a session that has ended.
+    /// Removes the next batch of ephemeral znodes of a session that has ended.
     Sweep { session: SessionId },
-    /// Removes a container or a TTL node, if the node still qualifies for removal at the leader's wall-clock
-    /// time `at_ms`.
+    /// Removes a container or a TTL znode, if the znode still qualifies for removal at the leader's
+    /// wall-clock time `at_ms`.
     Reap { path: String, at_ms: u64 },
     /// Raises the cluster's format, once every member can read `format`. The first `Upgrade` entry starts the
     /// history hash, and its `ballot` seeds that hash.
@@ -53,7 +53,7 @@ pub(super) enum EntryKind {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Proposal {
     pub(super) proposer: ProposerId,
-    /// The command's number among its proposer's commands, from 0. A command executes only if it is the
+    /// The command's position among its proposer's commands, from 0. A command executes only if it is the
     /// proposer's next one, so a duplicate or an out-of-order command has no effect.
     pub(super) sequence: u64,
     pub(super) command: Arc<Command>,
@@ -94,8 +94,8 @@ pub(super) enum Command {
         operations: Vec<Operation>,
     },
     Catalog(Transaction),
-    /// The stop entry, which ends a configuration and names the next membership. It is ignored unless that
-    /// membership's number directly follows the current one.
+    /// The stop entry, which ends a configuration and names the next membership. The entry is ignored unless
+    /// its configuration number is one above the current one.
     Stop(Arc<Membership>),
 }
 

@@ -18,8 +18,8 @@ impl State {
         let node = Record::Node(Arc::clone(&inventory.node));
         self.catalog.replaced_by(&node)?;
         let Some(Record::Node(node)) = self.fit_record(&node) else {
-            // The host's new node record does not fit, and has a different address or id. The stored
-            // instances belong to the old one, so remove them all.
+            // The host's catalog node has a new address or id, and the quota leaves no room for its larger
+            // record. The stored instances belong to the old address or id, so remove them all.
             let is_empty = self.catalog.records_of(&inventory.node.name).is_empty();
             return (!is_empty).then(|| Inventory { records: Vec::new(), ..inventory.clone() });
         };
@@ -34,8 +34,8 @@ impl State {
         let mut listed = BTreeSet::new();
         records.retain(|record| listed.insert(record.target()));
 
-        // Drop a service instance that has a critical check if none of its checks fit. Without a stored
-        // check, the instance would look healthy for ever.
+        // Drop a service instance if it has a critical check, but trimming has removed all of its checks. An
+        // instance without checks counts as healthy, so it would hide the failure.
         let service_of = |check: &Check| check.service.to_ascii_lowercase_smolstr();
         let checked: BTreeSet<_> = checks(&records).map(service_of).collect();
         let failed: BTreeSet<_> = checks(&inventory.records)
@@ -52,9 +52,9 @@ impl State {
         self.is_changed_by(&fitted).then_some(fitted)
     }
 
-    /// Returns `record` if it is no larger than the stored version. Otherwise returns the stored version, if
-    /// both describe the same node, instance or check; a check still gets its new status. Returns `None` for
-    /// a new record.
+    /// Returns the version of `record` that adds no data to the catalog. That is `record` itself if it is no
+    /// larger than the stored version. If it is larger, the stored version is kept, though a check still gets
+    /// its new status. Returns `None` if no stored record describes the same catalog node, instance or check.
     fn fit_record(&self, record: &Record) -> Option<Record> {
         let stored = self.catalog.replaced_by(record)?;
         if counted_weight(record) <= counted_weight(stored) {

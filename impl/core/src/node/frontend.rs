@@ -42,8 +42,9 @@ pub(super) struct Client {
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) enum Phase {
-    /// The handshake waits until the node is in contact with a quorum. If an isolated node proposed it, it
-    /// could commit much later and take the session away from the client's newer connection.
+    /// The handshake waits until the node is in contact with a quorum. If an isolated node proposed the
+    /// handshake, the entry could commit much later and take the session away from the client's newer
+    /// connection.
     Held(ConnectRequest),
     /// The handshake was proposed at this tick.
     Proposed(ConnectRequest, u64),
@@ -59,7 +60,7 @@ pub(super) enum Step {
     /// A write that waits for its log entry to be executed.
     Write,
     /// A request to close the session. It waits until its log entry is executed and all of the session's
-    /// ephemeral nodes are removed.
+    /// ephemeral znodes are removed.
     Close,
     /// A sync that waits for the leader's confirmation, or a `reconfig` that waits for its membership change.
     Sync,
@@ -198,7 +199,7 @@ impl Node {
         }
     }
 
-    /// Completes a handshake. `generation` is the number of this connection within its session.
+    /// Completes a handshake. `generation` is the sequence number of this connection within its session.
     ///
     /// The first lease is measured from the tick at which the handshake was proposed. That is safe, because
     /// the leader starts the session's timeout later, when it executes the entry.
@@ -245,7 +246,7 @@ impl Node {
     }
 
     /// Closes the connection of a session that has ended. If the client itself asked to close the session,
-    /// the node waits until the last ephemeral node is removed (`is_gone`), and replies before it closes the
+    /// the node waits until the last ephemeral znode is removed (`is_gone`), and replies before it closes the
     /// connection.
     fn end_session(&mut self, session: SessionId, is_gone: bool, effects: &mut Effects<Node>) {
         let Some(connection) = self.frontend.owners.get(&session).copied() else { return };
@@ -311,9 +312,9 @@ impl Node {
         }
     }
 
-    /// Whether an overdue handshake should get more time: it is proposed, a quorum has answered since, and it
-    /// can still complete within its lease. The commit is then just slow, and would be no faster through
-    /// another node.
+    /// Whether an overdue handshake should get more time, because its commit is merely slow and would be no
+    /// faster through another node. This is assumed if a quorum has answered since the handshake was
+    /// proposed. The extra time ends with the connection's first lease, or at the sync limit.
     fn awaits_slow_commit(&self, connection: Connection) -> bool {
         let Some(client) = self.frontend.clients.get(&connection) else { return false };
         let Phase::Proposed(request, proposed) = &client.phase else { return false };

@@ -2,8 +2,8 @@
 //! node. The leader's confirmation of a heartbeat has three effects:
 //!
 //! * It renews the leases of the reported sessions. This is safe because the leader restarted their timeouts
-//!   after the heartbeat was sent, and no newer leader existed at that time. So none of them can expire until
-//!   a full timeout after the heartbeat was sent.
+//!   after the heartbeat was sent, and no newer leader existed at that time. So none of those sessions can
+//!   expire until a full timeout after the heartbeat was sent.
 //! * It answers the sync requests that arrived before the heartbeat was sent.
 //! * It shows that this node is in contact with a quorum, and therefore *ready* for new sessions.
 //!
@@ -27,8 +27,9 @@ use quorate_machine::{Connection, Effects};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
-/// A node remembers one unfinished heartbeat for each tick of `Timing::sync_limit_ms`, but at least this
-/// many. It ignores the confirmation of an older heartbeat.
+/// The minimum capacity of the queue of heartbeats that await confirmation. The queue holds one heartbeat for
+/// each tick of `Timing::sync_limit_ms`, if that is more. The confirmation of a heartbeat that has dropped
+/// out of the queue is ignored.
 const MIN_ROUNDS: usize = 32;
 
 /// The first format in which a heartbeat may ask the leader how much time idle sessions have left.
@@ -40,21 +41,21 @@ pub(super) struct Heartbeats {
     is_started: bool,
     /// Whether to send a heartbeat at the end of this input.
     is_wanted: bool,
-    /// The number of the next heartbeat.
+    /// The sequence number of the next heartbeat.
     next: u64,
-    /// The sessions whose latest activity the leader has not confirmed yet, each with the number of the first
-    /// heartbeat that reports that activity.
+    /// The sessions whose latest activity the leader has not confirmed yet. The value is the sequence number
+    /// of the first heartbeat that reports that activity.
     active: BTreeMap<SessionId, u64>,
     /// The heartbeats whose confirmation has not taken effect, oldest first.
     rounds: VecDeque<Round>,
     /// The tick at which the newest confirmed heartbeat was sent.
     #[serde(default)]
     last_contact: u64,
-    /// Whether, at the last tick, `ready_ticks` had passed without a confirmed heartbeat, and the node was
-    /// still ready only because slow round trips have extended its timeout.
+    /// Whether the node is still ready only because slow round trips have extended its timeout beyond
+    /// `ready_ticks`. Updated at each tick.
     #[serde(default)]
     is_overdue: bool,
-    /// The round-trip time of the newest confirmed heartbeat, in ticks and capped at `ready_ticks`; 0 if that
+    /// The round-trip time of the newest confirmed heartbeat, in ticks, capped at `ready_ticks`; 0 if that
     /// round trip was not slow.
     #[serde(default)]
     lag: u64,
@@ -64,8 +65,8 @@ pub(super) struct Heartbeats {
     is_stalled: bool,
     /// The tick at which the node stops being ready; `None` while the node is not ready.
     ready_until: Option<u64>,
-    /// The connections that wait for a sync, each with the number of the first heartbeat sent after its
-    /// request.
+    /// The connections that wait for a sync, each with the sequence number of the first heartbeat sent after
+    /// the sync request.
     pub(super) syncs: VecDeque<(u64, Connection)>,
 }
 
@@ -114,7 +115,8 @@ impl Heartbeats {
         self.is_ready() && self.last_contact > tick
     }
 
-    /// The tick at which the first heartbeat after the newest confirmed one was sent.
+    /// The tick since which the node has been waiting for a confirmation. Heartbeats older than the newest
+    /// confirmed one are ignored.
     pub(super) fn unconfirmed_since(&self) -> Option<u64> {
         let unconfirmed = self.rounds.iter().rev().take_while(|round| round.confirmed.is_none());
         unconfirmed.last().map(|round| round.sent)
@@ -148,7 +150,7 @@ impl Heartbeats {
         }
     }
 
-    /// Records a new heartbeat for the active sessions. Returns its number and those sessions.
+    /// Records a new heartbeat for the active sessions. Returns its sequence number and those sessions.
     fn begin_round(&mut self, now: u64, limit_ticks: u64) -> (u64, Batch<SessionId>) {
         let number = self.next;
         self.next += 1;
@@ -168,8 +170,8 @@ impl Heartbeats {
         (number, sessions)
     }
 
-    /// Removes and returns the newest confirmed round whose commit index is at most `applied`. All older
-    /// rounds are dropped.
+    /// Removes and returns the newest heartbeat that was confirmed with a commit index of at most `applied`.
+    /// All older heartbeats are dropped.
     fn take_finished_round(&mut self, applied: Slot) -> Option<Round> {
         let is_reached = |round: &Round| round.confirmed.as_ref().is_some_and(|(index, _)| *index <= applied);
         let newest = self.rounds.iter().rposition(is_reached)?;
@@ -178,7 +180,8 @@ impl Heartbeats {
 }
 
 impl Node {
-    /// Schedules this tick's heartbeat, and ends the node's readiness if no confirmation has extended it in time.
+    /// Schedules this tick's heartbeat, and ends the node's readiness if no confirmation has extended it in
+    /// time.
     pub(super) fn tick_heartbeats(&mut self, effects: &mut Effects<Node>) {
         self.heartbeats.send_soon();
 
@@ -199,7 +202,8 @@ impl Node {
         }
     }
 
-    /// Sends the leader a heartbeat with the active sessions, if one is scheduled. Without a leader, the next tick tries again.
+    /// Sends the leader a heartbeat with the active sessions, if one is scheduled. Without a leader, the next
+    /// tick tries again.
     pub(super) fn send_heartbeat_if_wanted(&mut self, effects: &mut Effects<Node>) {
         let heartbeats = &mut self.heartbeats;
         let is_wanted = std::mem::take(&mut heartbeats.is_wanted);
@@ -208,7 +212,8 @@ impl Node {
         }
         let Some(leader) = self.state.leader() else { return };
 
-        // A heartbeat may be lost, so a session that is still connected is reported until one of its heartbeats is confirmed.
+        // A heartbeat may be lost, so a session that is still connected is reported until one of its
+        // heartbeats is confirmed.
         heartbeats.active.retain(|session, first_round| {
             let is_unreported = *first_round == heartbeats.next;
             is_unreported || self.frontend.owners.contains_key(session)
@@ -242,8 +247,8 @@ impl Node {
         callers.map(|caller| caller.session).filter(|id| !self.heartbeats.active.contains_key(id)).collect()
     }
 
-    /// Records the leader's confirmation of a heartbeat. It takes effect once this node has executed the slots before `index`.
-    /// `ended` lists the heartbeat's sessions that the leader did not extend.
+    /// Records the leader's confirmation of a heartbeat. It takes effect once this node has executed the
+    /// slots before `index`. `ended` lists the heartbeat's sessions that the leader did not extend.
     pub(super) fn confirm(
         &mut self,
         id: RoundId,
@@ -275,7 +280,7 @@ impl Node {
             return;
         };
 
-        // Only sessions that were active after this heartbeat need another report.
+        // Only the sessions that were active after this heartbeat was sent need to be reported again.
         self.heartbeats.active.retain(|_, first_round| *first_round > number);
         for session in sessions.iter() {
             // `ended` is sorted, because the heartbeat's sessions are sorted and the leader keeps their
@@ -299,7 +304,8 @@ impl Node {
         self.extend_readiness(sent, effects);
     }
 
-    /// Answers the syncs that were requested before the heartbeat number `confirmed` was sent.
+    /// Answers the syncs that were requested before the heartbeat with the sequence number `confirmed` was
+    /// sent.
     fn answer_syncs(&mut self, confirmed: u64, effects: &mut Effects<Node>) {
         while let Some((_, connection)) = self.heartbeats.syncs.pop_front_if(|(round, _)| *round <= confirmed)
         {

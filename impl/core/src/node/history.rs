@@ -10,7 +10,8 @@ use crate::paxos::{Slot, Value};
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 
-/// The newest format of entries, records and messages that this release can read. See [`State::format`](super::State::format).
+/// The newest format of entries, records and messages that this release can read. See
+/// [`State::format`](super::State::format).
 pub const FORMAT: u32 = 3;
 
 /// The maximum number of leader terms that a history remembers.
@@ -80,8 +81,9 @@ impl History {
         match self.terms.iter().rfind(|term| term.slot <= earlier.applied) {
             Some(term) if term.slot == earlier.applied => term.before != earlier.hash,
             Some(term) => earlier.term != Some(*term),
-            // No recorded term begins at or before `earlier`. If `earlier` has a hash all the same, the
-            // histories differ, unless this history may have dropped its oldest terms.
+            // This history records no term at or before `earlier`. If the other history had already recorded
+            // a term there, the two differ. But nothing is proved if `terms` is full, because that term may
+            // have been dropped from it.
             None => earlier.term.is_some() && self.terms.len() < MAX_TERMS,
         }
     }

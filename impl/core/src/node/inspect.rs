@@ -20,7 +20,7 @@ pub struct CommandId {
     pub disk: u64,
     /// The node's start counter on that disk.
     pub start: u32,
-    /// The number of commands that the same incarnation proposed earlier.
+    /// The command's position among the commands of that incarnation, from 0.
     pub sequence: u64,
 }
 

@@ -1,12 +1,12 @@
 //! The leader's duties: proposing forwarded commands, handling heartbeats, expiring sessions, and removing
-//! containers and TTL nodes.
+//! containers and TTL znodes.
 //!
 //! A leader starts these duties when its first entry is executed. From then on, the `Expire` entries of
 //! earlier leaders are ignored, and every session's timeout starts again in full.
 //!
 //! A `Term` is the state of one leader term, and is *active* once that first entry is executed. Its
 //! `sessions` are deadlines in ticks, and its `nodes` are deadlines in milliseconds. To *reap* is to remove a
-//! container or TTL node. A *sweep* removes the next batch of an ended session's ephemeral nodes. `submit`
+//! container or TTL znode. A *sweep* removes the next batch of an ended session's ephemeral znodes. `submit`
 //! returns whether the replica accepted the entry.
 
 use super::Node;
@@ -31,21 +31,22 @@ pub(super) struct Term {
     pub(super) has_proposed_policy: bool,
     /// The tick at which each session expires. A session is removed from here once its expiry is proposed.
     pub(super) sessions: Deadlines<SessionId>,
-    /// The wall-clock time at which each childless container or TTL node is due for removal.
+    /// The wall-clock time at which each childless container or TTL znode is due for removal.
     nodes: Deadlines<String>,
-    /// The ended sessions that still have ephemeral nodes, and for which no `Sweep` entry is in flight.
+    /// The ended sessions that still have ephemeral znodes, and for which no `Sweep` entry is in flight.
     unswept: BTreeSet<SessionId>,
-    /// The heartbeats that wait until a quorum confirms that this node still leads, keyed by the id of the
-    /// `Confirm` request to the replica.
+    /// The heartbeats that are not answered yet, because a quorum must first confirm that this node still
+    /// leads. The key is the id of the `Confirm` request that asks the replica for that confirmation. The
+    /// value has the sender, the heartbeat's id, and those of its sessions that have ended.
     heartbeats: BTreeMap<u64, (NodeId, RoundId, Vec<SessionId>)>,
-    /// For each waiting heartbeat that asked about idle sessions: the time that those sessions have left. It
-    /// has the same keys as `heartbeats`.
+    /// The time that idle sessions have left, to be sent with the answer to the heartbeat that asked for it.
+    /// Keyed like `heartbeats`.
     #[serde(default)]
     remaining: BTreeMap<u64, Remaining>,
     next_request: u64,
     /// For each proposer, the sequence number of the next command that this leader expects from it.
     next_commands: BTreeMap<ProposerId, u64>,
-    /// For each sender, the number of the newest heartbeat that this leader has accepted from it.
+    /// For each sender, the sequence number of the newest heartbeat that this leader has accepted from it.
     newest_rounds: BTreeMap<ProposerId, u64>,
     #[serde(default)]
     pub(super) pacing: Pacing,
@@ -86,8 +87,8 @@ impl Term {
         })
     }
 
-    /// The remaining session times that the newest heartbeat asked for, while that heartbeat still waits for
-    /// a quorum's confirmation.
+    /// The time that idle sessions have left, as computed for the newest heartbeat. `None` if that heartbeat
+    /// did not ask, or is already answered.
     pub(super) fn newest_answers(&self) -> Option<&Remaining> {
         self.remaining.get(&self.next_request.checked_sub(1)?)
     }
@@ -199,7 +200,8 @@ impl Node {
         self.replica.handle(Input::Request { id, request: paxos::Request::Confirm }, &mut self.from_log);
     }
 
-    /// Confirms a heartbeat to its sender, if the replica's response says that a quorum still follows this leader.
+    /// Confirms a heartbeat to its sender, if the replica's response says that a quorum still follows this
+    /// leader.
     pub(super) fn answer_heartbeat(
         &mut self,
         id: RequestId,
@@ -228,7 +230,7 @@ impl Node {
         }
     }
 
-    /// On a leader, updates the deadlines of sessions, containers and TTL nodes after an entry is executed.
+    /// On a leader, updates the deadlines of sessions, containers and TTL znodes after an entry is executed.
     /// If the entry is this leader's first, all deadlines are initialized.
     pub(super) fn update_deadlines(&mut self, applied: &Applied, changes: &[Noted]) {
         if let Applied::Led(ballot) = applied
@@ -243,7 +245,7 @@ impl Node {
             Applied::Attached { session, .. } => self.extend_session(session),
             Applied::Ended { session, is_gone, .. } => {
                 term.sessions.remove(&session);
-                // The session still has ephemeral nodes, which further entries must remove.
+                // The session still has ephemeral znodes, which further entries must remove.
                 if !is_gone {
                     term.unswept.insert(session);
                 }
@@ -260,7 +262,7 @@ impl Node {
         }
     }
 
-    /// Starts the leader's duties: sets a deadline for every session, and for every container and TTL node
+    /// Starts the leader's duties: sets a deadline for every session, and for every container and TTL znode
     /// that is to be removed.
     fn activate_term(&mut self) {
         let Some(term) = &mut self.term else { return };
@@ -280,8 +282,8 @@ impl Node {
         self.propose_sweeps();
     }
 
-    /// The wall-clock time at which a childless TTL node or an emptied container is due for removal; `None`
-    /// for any other node.
+    /// The wall-clock time at which a childless TTL znode or an emptied container is due for removal; `None`
+    /// for any other znode.
     fn removal_time_ms(&self, path: &str) -> Option<u64> {
         let node = self.state.tree().node(path)?;
         if node.children > 0 {
@@ -298,7 +300,8 @@ impl Node {
         }
     }
 
-    /// On a leader, sets the node's removal deadline, or clears it if the node is no longer to be removed.
+    /// On a leader, schedules the removal of the znode at `path` if it is a childless TTL znode or an emptied
+    /// container. Otherwise cancels any scheduled removal of that znode.
     fn schedule_removal(&mut self, path: &str) {
         let due_ms = self.removal_time_ms(path);
         let Some(term) = self.active_term() else { return };
@@ -309,7 +312,7 @@ impl Node {
         }
     }
 
-    /// Proposes the session expiries, node removals and sweeps that are due. If the replica's queue is full,
+    /// Proposes the session expiries, znode removals and sweeps that are due. If the replica's queue is full,
     /// the rest are retried at the next tick.
     pub(super) fn propose_due(&mut self) {
         self.follow_role();
@@ -341,7 +344,8 @@ impl Node {
         is_proposed
     }
 
-    /// Proposes the removal of the container or TTL node that is most overdue. Returns whether it has proposed one.
+    /// Proposes the removal of the container or TTL znode that is most overdue. Returns whether it has
+    /// proposed one.
     fn propose_removal(&mut self) -> bool {
         let at_ms = self.clock_ms;
         let Some(term) = self.active_term() else { return false };
@@ -354,7 +358,7 @@ impl Node {
         is_proposed
     }
 
-    /// Proposes a `Sweep` entry for each ended session that still has ephemeral nodes. A session has at most
+    /// Proposes a `Sweep` entry for each ended session that still has ephemeral znodes. A session has at most
     /// one sweep in flight, so that other entries can run between its sweeps.
     fn propose_sweeps(&mut self) {
         while let Some(session) = self.active_term().and_then(|term| term.unswept.first().copied()) {

@@ -1,10 +1,10 @@
 //! Drives the Paxos replica: executes the entries that it chooses, takes snapshots, and forwards its other
 //! effects.
 //!
-//! `from_log` collects the Paxos replica's effects until the node handles them. `deferred` holds the node's effects
-//! until the end of the input. The log is *sealed* once a stop entry, which ends its configuration, is executed. A
-//! *capture* is a snapshot being written, of the slots before `upto`. `has_failed` means that a snapshot was
-//! unreadable.
+//! `from_log` collects the Paxos replica's effects until the node handles them. `deferred` holds the node's
+//! effects until the end of the input. The log is *sealed* once a stop entry, which ends its configuration,
+//! is executed. A *capture* is a snapshot being written, of the slots before `upto`. `has_failed` means that
+//! a snapshot was unreadable.
 
 use super::durable::{Checkpoint, Write};
 use super::entry::{Entry, EntryKind};
@@ -43,8 +43,9 @@ impl Capture {
     /// The number of chunks to write in the next step, given that the log has grown by `growth` bytes since
     /// the snapshot began.
     ///
-    /// The faster the log grows, the larger the step. The final checkpoint repeats all new entries in one
-    /// record and blocks writes meanwhile, so the snapshot must finish before there are many.
+    /// The faster the log grows, the larger the step. The checkpoint that completes the snapshot repeats all
+    /// entries added since the snapshot began, and blocks writes meanwhile. So the snapshot must finish
+    /// before many entries accumulate.
     fn step_size(&self, growth: u64, least: u32) -> u32 {
         let allowed_growth = (self.state.weight() / CAPTURE_GROWTH_DIVISOR).max(MIN_CAPTURE_GROWTH);
         let due = u64::from(self.state.chunks()) * growth.min(allowed_growth) / allowed_growth;
@@ -95,7 +96,8 @@ impl Node {
         }
     }
 
-    /// Translates one effect of the replica into the node's. Messages, writes and barriers are deferred to the end of the input.
+    /// Translates one effect of the replica into the node's. Messages, writes and barriers are deferred to
+    /// the end of the input.
     fn handle_log_effect(&mut self, effect: Effect<Log>, effects: &mut Effects<Node>) {
         match effect {
             // Send `Alive` at once, ahead of the disk barriers, so that leases and syncs do not wait for a
@@ -104,9 +106,9 @@ impl Node {
                 effects.send(self.cluster.node_of(to), self.tag_paxos(message));
             }
             // Send newly chosen entries to an observer at once, which is safe because a quorum has them on
-            // disk. An observer discards entries that follow a gap. So they must not wait for a disk barrier,
-            // where later entries could overtake them, and `send_once` must not suppress their
-            // retransmission.
+            // disk. An observer discards entries that follow a gap in its log, so these entries bypass both
+            // the disk barrier and `send_once`. At the barrier, later entries could overtake them.
+            // `send_once` could suppress the retransmission that fills a gap.
             Effect::Send { to, message } if self.is_push_to_observer(to, &message) => {
                 effects.send(self.cluster.node_of(to), self.tag_paxos(message));
             }
@@ -137,7 +139,7 @@ impl Node {
         membership.is_some_and(|membership| membership.number > self.cluster.configuration())
     }
 
-    /// Acts on a notice of the replica, and passes it on to the program.
+    /// Acts on a notice of the replica, and passes it on to the calling program.
     fn handle_log_notice(&mut self, mut notice: paxos::Notice<Entry>, effects: &mut Effects<Node>) {
         match &mut notice {
             // Drop the entries that the old configuration chose after its stop entry.
@@ -168,8 +170,8 @@ impl Node {
         }
     }
 
-    /// Executes one slot, and serves the client that sent its command before the next slot executes. So a
-    /// read never sees a write that the same client pipelined after it.
+    /// Executes one slot, and serves the client that sent its command before the next slot executes. So if a
+    /// client pipelines a read and then a write, the read never sees that write.
     fn execute(&mut self, value: &Value<Entry>, changes: &mut Vec<Noted>, effects: &mut Effects<Node>) {
         self.keep_hash();
         let applied = self.state.execute(value, changes);

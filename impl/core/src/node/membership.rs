@@ -36,8 +36,8 @@ pub struct Member {
     pub server: Server,
     /// The member's node id, which never changes and is never reused.
     pub node: NodeId,
-    /// The epoch (unique id) of the only disk with which the member may vote. If `None`, it votes with the
-    /// disk that was admitted in the initial configuration.
+    /// The epoch (unique id) of the only disk with which the member may vote. If `None`, the member votes
+    /// with the disk that was admitted in the initial configuration.
     pub disk: Option<u64>,
 }
 
@@ -67,7 +67,7 @@ impl Membership {
         Membership { number: 0, version: Zxid(0), next_node: members.len() as u16, members }
     }
 
-    /// The number of this configuration, which counts the membership changes before it.
+    /// The configuration number. It starts at 0, and each membership change increments it.
     pub fn number(&self) -> u64 {
         self.number
     }

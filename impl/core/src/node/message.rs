@@ -31,22 +31,23 @@ pub enum Message {
     Connect(Connection, ConnectRequest),
     /// To a client: the answer to [`Message::Connect`].
     Connected(Connection, ConnectResponse),
-    /// From a client: a request. The node's request queue is unbounded, so the program must limit how many
-    /// requests it reads from a connection.
+    /// From a client: a request. The node's request queue is unbounded, so the calling program must limit how
+    /// many requests it reads from a connection.
     Call {
         /// The connection.
         on: Connection,
-        /// The client's number for the request.
+        /// The id that the client chose for the request.
         xid: i32,
         /// The request.
         request: ClientRequest,
     },
-    /// To a client: the reply to a request. Replies keep the order of their requests, except that a ping is answered at once.
+    /// To a client: the reply to a request. Replies keep the order of their requests, except that a ping is
+    /// answered at once.
     #[non_exhaustive]
     Reply {
         /// The connection.
         on: Connection,
-        /// The number of the request.
+        /// The id of the request that this reply answers.
         xid: i32,
         /// The zxid of the last entry that the reply reflects.
         zxid: Zxid,
@@ -92,7 +93,7 @@ impl Message {
     }
 
     /// Whether the message is part of a snapshot transfer. Snapshot chunks are large, and need no ordering
-    /// relative to other messages, so the program can send them on a separate connection.
+    /// relative to other messages, so the calling program can send them on a separate connection.
     pub fn is_bulk(&self) -> bool {
         match self {
             Message::Peer(PeerMessage(Peer::Marker(marker))) => marker.is_bulk,
@@ -101,19 +102,19 @@ impl Message {
     }
 
     /// Whether the message reports [disk space](super::Config::disk_space). A peer's format does not tell
-    /// whether it can decode such a report, so the program must drop the report unless it knows that the peer
-    /// supports it.
+    /// whether it can decode such a report, so the calling program must drop the report unless it knows that
+    /// the peer supports it.
     pub fn is_space_report(&self) -> bool {
         matches!(self, Message::Peer(PeerMessage(Peer::Space(_))))
     }
 
-    /// Whether the message proposes to replace a slow leader. As with a report of disk space, the program must drop it unless the
-    /// peer's release is known to read it.
+    /// Whether the message proposes to replace a slow leader. The calling program must drop such a message
+    /// unless it knows that the peer's release can decode it.
     pub fn is_challenge(&self) -> bool {
         matches!(self, Message::Peer(PeerMessage(Peer::Challenge { .. })))
     }
 
-    /// The sender's vitals, if the message carries them.
+    /// The sender's health data, if the message carries any.
     pub fn vitals(&self) -> Option<&Vitals> {
         if let Message::Peer(PeerMessage(Peer::Vitals(vitals))) = self { Some(vitals) } else { None }
     }
@@ -159,8 +160,8 @@ pub(super) enum Peer {
     Statement(Box<Statement>),
     /// To the leader: the agent of the host with this lower-case name is alive. Needs format 1.
     HostHeartbeat(crate::catalog::Name),
-    /// The sender's vitals, which the receiving program reads and the node ignores. The receiver must support
-    /// format 2.
+    /// The sender's health data. The program that hosts the receiving node reads it, and the node ignores it.
+    /// The receiver must support format 2.
     Vitals(Box<Vitals>),
     /// To the leader: a heartbeat that also asks how much time the idle (`silent`) sessions have left. Needs
     /// format 2.
@@ -177,9 +178,11 @@ pub(super) enum Peer {
     Synced,
     /// To any peer: the space on the sender's disk.
     Space(Box<SpaceReport>),
-    /// To a follower: the sender finds the leader of `ballot` slow. `tick` is the sender's clock.
+    /// To a follower: the sender proposes to replace the leader of `ballot`, because that leader is slow.
+    /// `tick` is the time of sending, on the sender's clock.
     Challenge { ballot: paxos::Ballot, tick: u64 },
-    /// The reply of a voter that finds the same leader slow. It repeats the challenge's `tick`.
+    /// The reply to a `Challenge`, from a voter that also finds that leader slow. It repeats the challenge's
+    /// `tick`.
     Support { ballot: paxos::Ballot, tick: u64 },
 }
 
@@ -258,8 +261,8 @@ pub enum Notice {
     /// This node's disk votes in the initial configuration, but a peer's later configuration names a
     /// different disk for this node. The node ignores all further input.
     Superseded,
-    /// The node is quarantined: it no longer votes or serves clients with this disk. The program must fail
-    /// the catalog requests that are still waiting.
+    /// The node is quarantined: it no longer votes or serves clients with this disk. The calling program must
+    /// fail the catalog requests that are still waiting.
     Quarantined(Fault),
 }
 

@@ -1,5 +1,5 @@
 //! One server of a cluster, as a single [`Machine`]. It combines Paxos, the session front end, session
-//! expiry, the removal of containers and TTL nodes, and the catalog's agent, which all share one log.
+//! expiry, the removal of containers and TTL znodes, and the catalog's agent, which all share one log.
 //!
 //! The program that hosts a [`Node`] owns the sockets, files and clocks. It also authenticates clients and
 //! validates their requests.
@@ -20,10 +20,10 @@
 //!   through the log. A read after [`ClientRequest::Sync`] is linearizable, and the sync writes no log entry.
 //!   If a node lags behind the leader for three quarters of a session's timeout, or for
 //!   [`Timing::sync_limit_ms`], it closes that session's connection.
-//! * A node closes a connection before its session can expire on another node, provided that three of this
-//!   node's ticks never take longer than four of the leader's. A paused process breaks that assumption; then
-//!   only fencing tokens protect a lock. If the session is resumed with a shorter timeout, the guarantee
-//!   covers only the new connection.
+//! * A node closes a connection before the connection's session can expire on another node. This assumes
+//!   bounded clock drift: three of this node's ticks never take longer than four of the leader's. A paused
+//!   process breaks that assumption; then only fencing tokens protect a lock. If the session is resumed with
+//!   a shorter timeout, the guarantee covers only the new connection.
 //! * These guarantees hold across membership changes. A read-only connection is guaranteed only monotonic
 //!   reads.
 //! * A client never gets the result of another command as its reply, even if the disk has lost synced writes.
@@ -490,7 +490,7 @@ impl Node {
             self.tick_audit();
             self.replace_emptied_voter(effects);
             // Persist the commit position at each tick, except on a slow disk, where syncing this record
-            // would delay the next vote.
+            // would delay the acceptance of the next entry.
             if !self.latencies.has_slow_disk() {
                 self.replica.record_chosen(&mut self.from_log);
             }
@@ -527,7 +527,8 @@ impl Node {
         }
     }
 
-    /// Dispatches a message from another node, or one that this node has sent to itself behind a disk barrier.
+    /// Dispatches a message from another node, or one that this node has sent to itself behind a disk
+    /// barrier.
     fn receive_from_peer(&mut self, from: NodeId, message: Peer, effects: &mut Effects<Node>) {
         let is_from_self = from == self.id();
 
@@ -543,13 +544,14 @@ impl Node {
             Peer::Capture(upto) if is_from_self => self.continue_capture(upto, effects),
 
             // The remaining messages are accepted only from members. A non-member may not know that it was
-            // removed, so poll it, which tells it the current configuration number.
+            // removed, so send it a progress poll, which carries the current configuration number.
             _ if !self.is_member(from) => {
                 if self.cluster.configuration() > 0 {
                     self.poll_once(from, effects);
                 }
             }
-            // The report arrives before the peer's first statement, so that no write is admitted without it.
+            // Accept a disk space report even before the audit trusts the peer. A peer sends its report ahead
+            // of its first audit statement, so that its space is known before any write counts on it.
             Peer::Space(report) => self.receive_space_report(from, *report),
             _ if !self.trusts(from) => {}
             Peer::Forward(proposal) if proposal.proposer.node == from => self.admit_forwarded(proposal),

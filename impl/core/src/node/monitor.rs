@@ -1,5 +1,5 @@
-//! Read-only views of a node's client connections. The program uses them to schedule reads and to answer
-//! operators' queries.
+//! Read-only views of a node's client connections. The calling program uses them to schedule reads and to
+//! answer operators' queries.
 
 use super::Node;
 use super::client::{ClientRequest, Read};

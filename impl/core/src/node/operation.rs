@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 /// The path of the znode that lists the cluster's members.
 pub(super) const CONFIG: &str = RESERVED[1];
 
-/// The paths of ZooKeeper's reserved nodes. They exist from the start, and cannot be deleted.
+/// The paths of ZooKeeper's reserved znodes. They exist from the start, and cannot be deleted.
 pub(super) const RESERVED: [&str; 3] = ["/zookeeper", "/zookeeper/config", "/zookeeper/quota"];
 
 /// One write operation. Invalid arguments do not make a constructor fail: they produce an operation that
@@ -22,7 +22,7 @@ pub struct Operation {
 }
 
 impl Operation {
-    /// Creates a node. If `sequential` is set, the parent's counter is appended to the node's name.
+    /// Creates a znode. If `sequential` is set, the parent's counter is appended to the znode's name.
     pub fn create(
         path: String,
         data: Option<Data>,
@@ -37,7 +37,7 @@ impl Operation {
         Operation { inner: lock::Operation::Create(create), is_null }
     }
 
-    /// Deletes a node that has no children.
+    /// Deletes a znode that has no children.
     pub fn delete(path: String, expected: Option<i32>) -> Operation {
         let Some(path) = child_path(path).filter(|path| !RESERVED.contains(&path.as_str())) else {
             return Operation::invalid();
@@ -45,14 +45,14 @@ impl Operation {
         Operation { inner: lock::Operation::Delete { path, expected }, is_null: false }
     }
 
-    /// Replaces the data of a node.
+    /// Replaces the data of a znode.
     pub fn set(path: String, data: Option<Data>, expected: Option<i32>) -> Operation {
         let is_null = data.is_none();
         let data = data.unwrap_or_else(empty);
         Operation::with_valid_path(path, is_null, |path| lock::Operation::Set { path, data, expected })
     }
 
-    /// Replaces the access list of a node.
+    /// Replaces the access list of a znode.
     pub fn set_acl(path: String, acl: &[AclEntry], expected: Option<i32>) -> Operation {
         Operation::with_valid_path(path, false, |path| lock::Operation::SetAcl {
             path,
@@ -61,7 +61,7 @@ impl Operation {
         })
     }
 
-    /// Fails unless the node exists with this version.
+    /// Fails unless the znode exists with this version.
     pub fn check(path: String, expected: Option<i32>) -> Operation {
         Operation::with_valid_path(path, false, |path| lock::Operation::Check { path, expected })
     }
@@ -110,7 +110,7 @@ fn child_path(path: String) -> Option<String> {
 
     match path.find('/') {
         Some(0) => Some(path),
-        // Prefix a relative path with `//`, so that the lookup of its parent fails: no node has such a path.
+        // Prefix a relative path with `//`, so that the lookup of its parent fails: no znode has such a path.
         Some(_) => Some(format!("//{path}")),
         None => None,
     }

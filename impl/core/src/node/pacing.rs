@@ -15,7 +15,8 @@ use std::collections::VecDeque;
 /// A held command waits for at most this many commits, even if the log never becomes idle.
 const MAX_MISSED_COMMITS: u32 = 2;
 
-/// After a slow commit, the leader waits for further commands for at most `commit latency / LINGER_DIVISOR`.
+/// Limits how long the leader waits after a slow commit, to collect more commands for the next batch. The
+/// wait is at most the latency of that commit, divided by this value.
 const LINGER_DIVISOR: u64 = 4;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
@@ -27,14 +28,14 @@ pub(super) struct Pacing {
     pub(super) is_slow: bool,
     held: VecDeque<Proposal>,
     missed_commits: u32,
-    /// The number of commands that were in flight or held during the last slow commit. The leader waits up to
-    /// `linger_ticks` more ticks to collect that many for the next group.
+    /// The number of commands that were in flight or held during the last slow commit. The leader expects as
+    /// many for the next batch, and delays that batch by up to `linger_ticks` ticks until they have arrived.
     expected: usize,
     linger_ticks: u64,
 }
 
 impl Node {
-    /// Proposes a command, or holds it for the next group while commits are slow. Returns false if the
+    /// Proposes a command, or holds it for the next batch while commits are slow. Returns false if the
     /// replica's queue is full.
     pub(super) fn submit_paced(&mut self, proposal: Proposal) -> bool {
         if let Some(term) = &mut self.term
@@ -48,7 +49,7 @@ impl Node {
     }
 
     /// Runs at each tick. Measures how long the oldest slot in flight has waited and, once that slot is
-    /// committed, starts the next group of commands.
+    /// committed, starts the next batch of commands.
     pub(super) fn tick_pacing(&mut self) {
         let in_flight = self.slots_in_flight();
         let chosen = self.replica.chosen();
@@ -62,8 +63,9 @@ impl Node {
                     pacing.expected = in_flight + pacing.held.len();
                 }
 
-                // Resign if nothing has committed for the whole sync limit. The ordinary quorum check cannot
-                // detect a quorum with hung disks, because followers answer its probes without a disk sync.
+                // Resign if nothing has committed for the whole sync limit. The leader's ordinary quorum
+                // check does not notice that the followers' disks hang, because followers answer that check
+                // without a disk sync.
                 if ticks + 1 >= self.config.sync_limit_ticks() && self.config.log.quorum_check {
                     self.replica.resign(&mut self.from_log);
                 }
@@ -84,8 +86,9 @@ impl Node {
         }
     }
 
-    /// Proposes the held commands, unless a slow commit is still in flight and they have not yet waited for
-    /// `MAX_MISSED_COMMITS` commits. Then starts timing the oldest slot in flight.
+    /// Proposes the held commands as one batch, and starts timing the oldest slot in flight. While a slow
+    /// commit is still in flight, the commands stay held instead, but for at most `MAX_MISSED_COMMITS`
+    /// commits.
     fn begin_group(&mut self) {
         let Some(term) = &mut self.term else { return };
         let Pacing { is_slow, mut held, mut missed_commits, .. } = std::mem::take(&mut term.pacing);

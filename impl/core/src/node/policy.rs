@@ -20,8 +20,8 @@ pub(super) enum Setting {
 pub(super) struct Quota {
     /// The limit on stored bytes; 0 for no limit.
     pub(super) bytes: u64,
-    /// Whether this is a default quota, rather than one that an operator chose. Each new leader raises a
-    /// default quota to its own default, if that is higher.
+    /// Whether this is a default quota, rather than one that an operator chose. A new leader raises a default
+    /// quota if its own `default_quota_bytes` is higher.
     pub(super) is_default: bool,
 }
 

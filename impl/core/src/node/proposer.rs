@@ -2,8 +2,8 @@
 //!
 //! Commands have sequence numbers, and the state executes a command only if it is the proposer's next one. So
 //! the proposer can safely resend all unexecuted commands at any time. It does so for each new leader, and
-//! when none has been executed for a while. The node learns each result by executing the entry itself, so no
-//! reply is stored or sent.
+//! when no command has been executed for a while. The node learns each result by executing the entry itself,
+//! so no reply is stored or sent.
 //!
 //! `pending` has the commands not yet executed, and `first` is the sequence number of the oldest. The first
 //! `forwarded` of them were sent to the leader; `rewind` marks them as unsent. `stalled` counts the ticks
@@ -110,8 +110,9 @@ impl Proposer {
     }
 
     /// Whether this incarnation's own commands explain `next`, the sequence number that the state expects
-    /// from this proposer after executing `value`. If they do not, the disk has lost its start counter: the
-    /// log has commands from an earlier incarnation that used the same start number or a higher one.
+    /// from this proposer after executing `value`. A false result means that the disk has lost its start
+    /// counter: the log has commands from an earlier incarnation that used the same start number or a higher
+    /// one.
     pub(super) fn accounts_for(&self, value: &Value<Entry>, next: Option<u64>) -> bool {
         if next == Some(self.first) {
             return true;

@@ -24,7 +24,8 @@ const FREE_RECORD_BYTES: u64 = 2048;
 const FREE_INVENTORY_BYTES: u64 = 64 << 10;
 
 impl State {
-    /// The size that the quota counts: paths, keys and data, and a fixed amount for each node, record and session.
+    /// The size that the quota counts: paths, keys and data, and a fixed amount for each znode, record and
+    /// session.
     pub fn stored_bytes(&self) -> u64 {
         self.tree.weight() + self.null_data.weight() + self.catalog.stored_bytes()
     }
@@ -43,8 +44,8 @@ impl State {
         self.refuse_growth(command, quota)
     }
 
-    /// The error reply for a command that does not fit into `quota`. Returns `None` if the command adds no
-    /// data, and so may execute anyway.
+    /// The error reply for a command that would take the stored bytes above `quota`. Returns `None` if the
+    /// command adds no data, and so may execute anyway.
     pub(super) fn refuse_growth(&self, command: &Command, quota: u64) -> Option<Applied> {
         let error = lock::Error::QuotaExceeded;
         match command {
@@ -68,7 +69,7 @@ impl State {
         }
     }
 
-    /// Whether the operation adds a node, or makes a node larger than it is in the current state.
+    /// Whether the operation adds a znode, or makes a znode larger than it is in the current state.
     fn grows_tree(&self, operation: &lock::Operation) -> bool {
         let grows_data =
             |path, data: &lock::Data| self.tree.node(path).is_some_and(|old| data.len() > old.data.len());
@@ -76,8 +77,8 @@ impl State {
             |path, acl| self.tree.node(path).is_some_and(|old| acl_weight(acl) > acl_weight(&old.acl));
 
         match operation {
-            // Creating a node that already exists does not count as growth. Client recipes create parent
-            // nodes without checking first, and rely on getting `NodeExists`.
+            // Creating a znode that already exists does not count as growth. Client recipes create parent
+            // znodes without checking first, and rely on getting `NodeExists`.
             lock::Operation::Create(Create { path, data, acl, sequential, .. }) => {
                 *sequential
                     || self.tree.node(path).is_none()
@@ -122,8 +123,8 @@ impl State {
     }
 }
 
-/// The weight of a record for the growth test. It excludes a key's lock holder, and the first
-/// `FREE_OUTPUT_BYTES` of a check's output.
+/// A record's size, as used to decide whether a write adds data. It excludes a key's lock holder, and the
+/// first `FREE_OUTPUT_BYTES` of a check's output.
 pub(super) fn counted_weight(record: &Record) -> u64 {
     let free_bytes = match record {
         Record::Check(check) => check.output.len().min(FREE_OUTPUT_BYTES),

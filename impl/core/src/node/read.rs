@@ -71,7 +71,7 @@ impl State {
         Ok(Body::Listing(names, node.stat()))
     }
 
-    /// Reads a node's access list, which needs the `ADMIN` or the `READ` permission. Password digests are
+    /// Reads a znode's access list, which needs the `ADMIN` or the `READ` permission. Password digests are
     /// masked unless the caller has `ADMIN`.
     fn read_acl(&self, caller: &Caller, path: &str) -> Result<Body, Error> {
         let node = self.tree.node(path).ok_or(Error::NoNode)?;
@@ -84,14 +84,14 @@ impl State {
         Ok(Body::Acl(entries, node.stat()))
     }
 
-    /// Lists the caller's ephemeral nodes that begin with `prefix`. A blank prefix matches all.
+    /// Lists the caller's ephemeral znodes that begin with `prefix`. A blank prefix matches all.
     fn read_ephemerals(&self, caller: &Caller, prefix: &str) -> Body {
         let prefix = if matches!(prefix.trim_ascii(), "" | "/") { "" } else { prefix };
         let paths = self.tree.ephemerals(caller.session).map(|path| path.as_str());
         Body::Paths(paths.filter(|path| path.starts_with(prefix)).map(str::to_owned).collect())
     }
 
-    /// The number of nodes at any depth below `path`.
+    /// The number of znodes at any depth below `path`.
     fn count_descendants(&self, path: &str) -> u32 {
         let mut count = 0_u32;
         let mut unvisited = vec![path];

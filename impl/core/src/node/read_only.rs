@@ -41,9 +41,8 @@ impl ClientRequest {
 
 impl Node {
     /// Whether this node currently accepts read-only connections. It does so if read-only mode is enabled and
-    /// it has no quorum. The exceptions are a node that has just started, has no data, is not a member, is
-    /// catching up with a later configuration or is quarantined, and one that may have served newer data
-    /// before a crash.
+    /// it has no quorum. Even then, it refuses them if it has just started, has no data, is not a member, is
+    /// catching up with a later configuration, is quarantined, or may have served newer data before a crash.
     pub fn is_read_only(&self) -> bool {
         self.config.read_only
             && !self.is_ready()
@@ -87,8 +86,8 @@ impl Node {
             return;
         };
 
-        // A client without a session gets a local session, whose id is derived from its password. It may
-        // resume that session later.
+        // A client without a session gets a local session, whose id is derived from its password. The client
+        // may resume that session later.
         let local = local_session(&password);
         let session = session.unwrap_or(local);
         let is_known = self.state.session(session).is_some_and(|known| known.password == password);

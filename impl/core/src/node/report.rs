@@ -22,8 +22,8 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Whether this progress proves that `configuration` is established, so that the members removed before
-    /// it are no longer needed.
+    /// Whether this progress proves that `configuration` is established, so that the servers removed from it
+    /// may stop.
     pub(super) fn establishes(&self, configuration: u64) -> bool {
         self.configuration > configuration || (self.configuration == configuration && self.is_established)
     }
@@ -35,13 +35,13 @@ pub(super) struct Report {
     pub(super) progress: Progress,
     /// The epoch of the disk that the sender's configuration names for the receiver.
     pub(super) expected_disk: Option<u64>,
-    /// The tick at which the poll was sent, on the polling node's clock. A reply echoes it.
+    /// The tick at which the progress poll was sent, on the polling node's clock. A reply echoes it.
     pub(super) polled: u64,
     pub(super) is_reply: bool,
 }
 
-/// The health data that a server sends to its peers, which show it to operators. The program sends and reads
-/// it; the node itself does neither.
+/// The health data that a server sends to its peers, which show it to operators. The calling program sends
+/// and reads it; the node itself does neither.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Vitals {

@@ -8,7 +8,8 @@
 //! * A node whose disk cannot hold the data becomes *full*, provided that a majority of the voters has room.
 //!   A full node ignores Paxos messages as if it were partitioned, which preserves the space that it needs to
 //!   catch up later.
-//! * On a small disk, snapshots are taken earlier than usual. A snapshot that would not fit is postponed.
+//! * On a small disk, snapshots are taken earlier than usual. A snapshot that would not fit on the disk is
+//!   postponed.
 
 use super::Node;
 use super::client::{Body, ClientRequest};
@@ -28,7 +29,7 @@ use std::collections::BTreeMap;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Room {
-    /// The latest report of each connected peer, with the tick at which it arrived.
+    /// The latest disk space report of each connected peer, with the tick at which it arrived.
     reports: BTreeMap<NodeId, (u64, SpaceReport)>,
     /// See [`SpaceReport::peak`].
     pub(super) peak: u64,
@@ -36,16 +37,17 @@ pub(super) struct Room {
     /// the previous snapshot until the new one is complete.
     pub(super) previous_peak: u64,
     is_full: bool,
-    /// The tick at which this node began to transfer its leadership because its disk is too small. It becomes
-    /// full after the transfer.
+    /// The tick at which this node began to transfer its leadership because its disk is too small. The node
+    /// stops accepting entries (becomes full) after the transfer.
     yielding_since: Option<u64>,
-    /// The state's weight and the disk's free bytes when a snapshot was last found not to fit.
+    /// The state's weight and the disk's free bytes when a snapshot was last found too large for the disk.
     too_large: Option<(u64, u64)>,
     /// While a snapshot is being written: the free bytes that remain for further entries.
     #[serde(default)]
     spare: u64,
-    /// The weight of the entries written since the last measurement of the disk, and in the interval before it. The latter may
-    /// have been on their way to the disk when it was measured.
+    /// The bytes of entries that the last measurement of the disk may have missed. Index 0 counts the entries
+    /// written since that measurement. Index 1 counts those of the interval before it, which may not have
+    /// reached the disk in time.
     #[serde(default)]
     unmeasured: [u64; 2],
 }
@@ -69,9 +71,9 @@ impl Proposer {
 }
 
 impl Client {
-    /// Checks the connection's next queued request against the disk limit. If the request can wait for an
-    /// earlier one, the check assumes that each of the `servers` voters has as many bytes in flight as this
-    /// node.
+    /// Checks the connection's next queued request against the disk limit. If the connection has an
+    /// unanswered request, the next one can be held and checked again later. The check is then stricter: it
+    /// assumes that each of the `servers` voters has as many bytes in flight as this node.
     pub(super) fn admission(
         &self,
         state: &State,
@@ -151,8 +153,8 @@ impl Node {
         self.review_room();
     }
 
-    /// Periodically reports this node's disk space to its peers, and begins a postponed snapshot if it now
-    /// fits.
+    /// Periodically reports this node's disk space to its peers, and begins a postponed snapshot if the disk
+    /// now has room for it.
     pub(super) fn tick_room(&mut self, effects: &mut Effects<Node>) {
         if self.config.disk_space.is_none() {
             return;
@@ -205,8 +207,9 @@ impl Node {
         let Some(own) = self.space_report(self.id()) else { return };
         let last_of_majority = self.voters().count() / 2;
 
-        // If fewer than a majority of the voters are available, keep the previous limit. The others may only
-        // be busy, and clearing the limit would let writes pass unchecked.
+        // If fewer than a majority of the voters are available, keep the previous limit. The voters that seem
+        // unavailable may just be slow to report, and may still commit writes. Without a limit, those writes
+        // could fill the disks.
         if let Some(&(limit, _)) = self.voters_by(DiskSpace::limit).get(last_of_majority) {
             self.proposer.disk_limit = (limit < u64::MAX).then_some(limit);
         }
@@ -218,8 +221,8 @@ impl Node {
         let voters = self.voters_by(DiskSpace::ceiling);
         let has_majority_room = voters.get(last_of_majority).is_some_and(|(ceiling, _)| needed <= *ceiling);
 
-        // Even if the quorum needs this node, it becomes full when the missing entries and a snapshot would
-        // overflow its disk, because it could not help the quorum anyway.
+        // A node that the quorum needs normally keeps accepting entries. The exception is a node whose disk
+        // cannot hold the missing entries and a snapshot, because that node could not help the quorum anyway.
         let missing = needed.saturating_sub(own.peak);
         let would_overflow = missing > own.space.free / 8 && needed + missing > own.space.free / 4 * 3;
 
@@ -255,7 +258,7 @@ impl Node {
         self.review_room();
     }
 
-    /// Notes the entries of a record that is being written.
+    /// Counts the entries in a disk record as used space, until a measurement of the disk includes them.
     pub(super) fn charge_disk(&mut self, write: &paxos::Write<Entry, Chunk>) {
         self.room.unmeasured[0] += match write {
             _ if self.config.disk_space.is_none() => 0,
@@ -265,8 +268,8 @@ impl Node {
         };
     }
 
-    /// The free bytes that a snapshot cannot use: those of entries that the last measurement may have missed, and those of the
-    /// unexecuted entries, which the snapshot's checkpoint writes again.
+    /// The free bytes that a snapshot cannot use: those of entries that the last measurement may have missed,
+    /// and those of the unexecuted entries, which the snapshot's checkpoint writes again.
     fn claimed_bytes(&self) -> u64 {
         let slots = self.replica.durable().log.iter_from(self.state.applied().0);
         let unexecuted = slots.filter_map(|(_, held)| held).map(|(_, value)| value.weight());
@@ -280,8 +283,9 @@ impl Node {
         }
     }
 
-    /// Whether entries of this weight may be written now. During a snapshot they need twice their weight, because its checkpoint writes
-    /// them again. Entries that do not fit are dropped, and their sender repeats them.
+    /// Whether entries of this weight may be written now. During a snapshot they need twice their weight,
+    /// because the snapshot's checkpoint writes them again. Entries for which the disk has no room are
+    /// dropped, and their sender repeats them.
     pub(super) fn take_space(&mut self, weight: impl FnOnce() -> u64) -> bool {
         if self.capture.is_none() || self.config.disk_space.is_none() {
             return true;
@@ -313,17 +317,18 @@ impl Node {
         let stored = self.state.stored_bytes();
         self.note_peak();
 
-        // Take a snapshot at once if deletions have made the data fit a disk that its earlier peak would not.
-        // Deleted data occupies space until the next snapshot, both here and on a peer that catches up from
-        // this node.
+        // Take a snapshot at once if some node's disk can hold the current data, but could not hold the data
+        // at its peak, before deletions. Deleted data occupies space until the next snapshot, both here and
+        // on a peer that catches up from this node.
         let mut disks = self.room.reports.values().map(|(_, report)| report.space).chain([space]);
         let has_shrunk = disks.any(|disk| stored <= disk.limit() && self.room.peak > disk.ceiling());
         if has_shrunk { 1 } else { usual.min(space.log_bytes()).max(1) }
     }
 
     /// Whether a snapshot of the current state fits on the disk. The state's weight overestimates small
-    /// records, so if the weight does not fit, the exact encoded size is computed. After a negative result,
-    /// that costly step is repeated only once the weight or the free space has changed by a sixteenth.
+    /// records, so if the weight exceeds the available space, the exact encoded size is computed. That is
+    /// costly. If the exact size is too large as well, it is computed again only once the weight or the free
+    /// space has changed by a sixteenth.
     pub(super) fn has_room_for_snapshot(&mut self) -> bool {
         let Some(space @ DiskSpace { free, .. }) = self.config.disk_space else { return true };
 

@@ -26,8 +26,8 @@ const MAX_ZXID: u64 = 1 << 62;
 /// ```
 ///
 /// Paxos treats the seed as the result of slot 0, and never compares the seeds of different nodes. So the
-/// program must ensure that nodes vote together only if they all have the same seed. The same arguments
-/// always produce the same snapshot chunks.
+/// calling program must ensure that nodes vote together only if they all have the same seed. The same
+/// arguments always produce the same snapshot chunks.
 #[derive(Clone, Debug)]
 pub struct Seed(State);
 
@@ -38,10 +38,10 @@ pub enum SeedError {
     /// The zxid jump is 0, or would raise the zxid above 2^62.
     #[error("the zxid jump must be at least 1, and lead to a zxid of at most 2^62")]
     Jump,
-    /// The parent of this node is missing or ephemeral.
+    /// The parent of this znode is missing or ephemeral.
     #[error("the node {0:?} has no parent")]
     Orphan(Path),
-    /// This node was changed at a zxid later than the source's last zxid.
+    /// This znode was changed at a zxid later than the source's last zxid.
     #[error("the node {0:?} was changed after the last transaction, so transactions are missing")]
     Ahead(Path),
     /// The root is not persistent, or a counter is out of range.
@@ -63,14 +63,14 @@ impl Seed {
         Ok(Seed(state))
     }
 
-    /// Builds a seed from the nodes of a tree whose last zxid is `last`. The flag beside each node says
+    /// Builds a seed from the znodes of a tree whose last zxid is `last`. The flag beside each znode says
     /// whether its data is null. Child counts are recomputed. The new cluster's zxids begin at `last + jump`.
     ///
-    /// Ephemeral nodes are deleted. `/zookeeper/config` is emptied, because clients would otherwise connect
+    /// Ephemeral znodes are deleted. `/zookeeper/config` is emptied, because clients would otherwise connect
     /// to the old servers that it lists.
     ///
     /// # Errors
-    /// If the jump is out of range, or the nodes do not form a valid tree as of the zxid `last`.
+    /// If the jump is out of range, or the znodes do not form a valid tree as of the zxid `last`.
     pub fn imported(all: Vec<(Path, lock::Node, bool)>, last: Zxid, jump: u64) -> Result<Seed, SeedError> {
         let zxid = match last.0.checked_add(jump) {
             Some(zxid) if jump > 0 && zxid <= MAX_ZXID => Zxid(zxid),
@@ -78,12 +78,12 @@ impl Seed {
         };
 
         let mut state = State::after_first_slot(zxid);
-        // The initial tree has the root and ZooKeeper's reserved nodes, none with null data.
+        // The initial tree has the root and ZooKeeper's reserved znodes, none with null data.
         let reserved = state.tree.nodes().map(|(path, node)| (path.clone(), node.clone(), false));
         let mut all: Vec<_> = all.into_iter().chain(reserved).collect();
 
         // Sorting puts parents before their children. The sort is stable, so if a path occurs twice,
-        // deduplication keeps the imported node and drops the initial one.
+        // deduplication keeps the imported znode and drops the initial one.
         all.sort_by(|(path, ..), (other, ..)| path.cmp(other));
         all.dedup_by(|(path, ..), (other, ..)| path == other);
 
@@ -93,7 +93,7 @@ impl Seed {
                 return Err(SeedError::Ahead(path));
             }
 
-            // Dropping an ephemeral node counts as a change of its parent's children at the new zxid.
+            // Dropping an ephemeral znode counts as a change of its parent's children at the new zxid.
             let is_kept = !matches!(node.kind, Kind::Ephemeral(_));
             let update_parent = |parent: &mut lock::Node| {
                 if is_kept {

@@ -5,7 +5,7 @@
 //! authentication, a refused request, a `reconfig` or a close blocks all later requests until it is answered.
 //!
 //! A request waits in the queue `held` until it is started, and then in the queue `begun` until it is
-//! answered. Its `xid` is the client's number for it, which the reply repeats.
+//! answered. Its `xid` is the id that the client chose for it, which the reply repeats.
 
 use super::Node;
 use super::client::{Body, ClientRequest};
@@ -36,8 +36,8 @@ impl Client {
     fn may_begin(&self) -> bool {
         let Some((_, newest)) = self.begun.back() else { return true };
 
-        // A sync starts only when all earlier requests are answered, because the leader's confirmation always
-        // answers the connection's oldest request.
+        // A sync starts only when all earlier requests are answered, because the leader's confirmation is
+        // always taken as the answer to the connection's oldest request.
         let is_sync = matches!(self.held.front(), Some((_, ClientRequest::Sync)));
         !is_sync && !newest.blocks_later_requests()
     }
@@ -58,7 +58,8 @@ impl Client {
 }
 
 impl Node {
-    /// Handles a client's request: counts it as activity of the session, and queues it behind the earlier requests.
+    /// Handles a client's request: counts it as activity of the session, and queues it behind the earlier
+    /// requests.
     pub(super) fn call(
         &mut self,
         connection: Connection,
@@ -166,7 +167,8 @@ impl Node {
             .send(connection.client, Message::Reply { on: connection, xid, zxid: self.state.zxid(), body });
     }
 
-    /// Serves a request that needs no log entry of its own. All earlier requests of the connection are answered.
+    /// Serves a request that needs no log entry of its own. All earlier requests of the connection are
+    /// answered.
     fn serve_locally(
         &mut self,
         connection: Connection,

@@ -1,4 +1,5 @@
-//! A leader proposes each of its own settings that differs from the cluster's replicated value.
+//! Copies a leader's local settings into the replicated state. The leader proposes a log entry for each
+//! cluster-wide setting whose replicated value differs from its local one.
 
 use super::Node;
 use super::entry::EntryKind;
@@ -7,8 +8,9 @@ use super::policy::{Quota, Setting};
 use quorate_machine::Effects;
 
 impl Node {
-    /// On a leader, proposes its cluster-wide settings and the contents of `/zookeeper/config` where they
-    /// differ from the replicated state. Runs once in each term.
+    /// On a leader, proposes an entry for each cluster-wide setting whose replicated value differs from the
+    /// local one. Also proposes the contents of `/zookeeper/config` if they are out of date. Runs once in
+    /// each term.
     pub(super) fn propose_policy(&mut self, effects: &mut Effects<Node>) {
         if self.state.format() < 2 || self.active_term().is_none_or(|term| term.has_proposed_policy) {
             return;
@@ -61,7 +63,7 @@ impl Node {
     }
 
     /// The contents to write to `/zookeeper/config` for the initial configuration; `None` if no write is
-    /// needed. For later configurations, the stop entry writes that node.
+    /// needed. For later configurations, the stop entry writes that znode.
     fn unlisted_members(&self) -> Option<String> {
         if !self.config.lists_members || self.state.configuration() > 0 {
             return None;

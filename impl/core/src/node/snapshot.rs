@@ -1,9 +1,11 @@
 //! Splits the replicated state into snapshot chunks, and restores it from them.
 //!
-//! [`Chunk`] is a stored format, and its encoding is positional. Never reorder or change a variant or a field: append a new variant.
+//! [`Chunk`] is a stored format, and its encoding is positional. Never reorder or change a variant or a
+//! field: append a new variant.
 //!
-//! The chunks come in this order: the *head* (the small parts of the state), the tree, the paths of the nodes whose
-//! data is null, the catalog, the history, the policy, and the membership. The last five may be absent.
+//! The chunks come in this order: the *head* (the small parts of the state), the tree, the paths of the
+//! znodes whose data is null, the catalog, the history, the policy, and the membership. The last five may be
+//! absent.
 
 use super::history::History;
 use super::membership::Membership;

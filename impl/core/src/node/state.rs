@@ -1,9 +1,9 @@
 //! The replicated state, and how each entry changes it.
 //!
 //! A *proposer* is one incarnation of a node, identified by node, disk and start count. A `connection` here
-//! is the number of a connection within its session. An *ending* session has ended, but still has ephemeral
-//! nodes. A *sweep* removes the next batch of an ended session's ephemeral nodes. A *stop entry* changes the
-//! membership. `changes` collects the changes to the tree's nodes, which fire watches.
+//! is the sequence number of a connection within its session. An *ending* session has ended, but still has
+//! ephemeral znodes. A *sweep* removes the next batch of an ended session's ephemeral znodes. A *stop entry*
+//! changes the membership. `changes` collects the changes to znodes, which fire watches.
 
 use super::access::{Caller, Rights};
 use super::client::Body;
@@ -32,7 +32,7 @@ use std::sync::Arc;
 pub struct State {
     pub(super) head: Head,
     pub(super) tree: Tree,
-    /// The nodes whose data is null. The tree holds empty data for them.
+    /// The znodes whose data is null. The tree holds empty data for them.
     pub(super) null_data: Pages<Path, ()>,
     #[serde(default)]
     pub(super) catalog: Catalog,
@@ -58,25 +58,26 @@ pub(super) struct Head {
     ballot: Ballot,
     /// See [`Limits::sweep`].
     sweep: u32,
-    /// For each node and disk: the highest start number among its executed commands, and the sequence number
-    /// of the next command expected from that start.
+    /// The data for detecting duplicate commands, by node and disk. The value has the newest start number
+    /// from which a command was executed, and the sequence number of the next command expected from that
+    /// start.
     proposers: BTreeMap<(NodeId, u64), (u32, u64)>,
-    /// Sessions that have ended, and whose ephemeral nodes are not all removed yet.
+    /// Sessions that have ended, and whose ephemeral znodes are not all removed yet.
     ending: BTreeSet<SessionId>,
 }
 
-/// The result of executing an entry, apart from its changes to the tree's nodes.
+/// The result of executing an entry, apart from its changes to znodes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Applied {
     /// No client needs a reply. The entry was a no-op, a duplicate, out of order or obsolete, or was an
-    /// internal entry such as the removal of a TTL node.
+    /// internal entry such as the removal of a TTL znode.
     Nothing,
     /// A leader has begun its term.
     Led(Ballot),
-    /// The session was opened or resumed, and now belongs to the connection with this number.
+    /// The session was opened or resumed, and now belongs to the connection with this sequence number.
     Attached { session: SessionId, connection: u32, timeout_ms: u32 },
-    /// The session has ended, and accepts no more requests. `is_gone` says whether all of its ephemeral nodes
-    /// are removed.
+    /// The session has ended, and accepts no more requests. `is_gone` says whether all of its ephemeral
+    /// znodes are removed.
     Ended { session: SessionId, is_gone: bool, has_expired: bool },
     /// The result of a write, or the refusal of any command.
     Answered(Body),
@@ -84,7 +85,8 @@ pub(super) enum Applied {
     Catalog(catalog::Outcome, Vec<catalog::Change>),
 }
 
-/// The state before the first entry. It is part of the stored format, because every log without a snapshot is replayed from it.
+/// The state before the first entry. It is part of the stored format, because every log without a snapshot is
+/// replayed from it.
 impl Default for State {
     fn default() -> State {
         let mut tree = Tree::default();
@@ -129,7 +131,7 @@ impl State {
         state
     }
 
-    /// The nodes and the sessions.
+    /// The znodes and the sessions.
     pub fn tree(&self) -> &Tree {
         &self.tree
     }
@@ -209,14 +211,14 @@ impl State {
         self.tree.session(id).filter(|_| !self.head.ending.contains(&id))
     }
 
-    /// Executes the value of the next slot, and returns the resulting changes to the tree's nodes.
+    /// Executes the value of the next slot, and returns the resulting changes to znodes.
     pub fn apply(&mut self, value: &Value<Entry>) -> Vec<Change> {
         let mut changes = Vec::new();
         self.execute(value, &mut changes);
         changes.into_iter().map(|(change, _)| change).collect()
     }
 
-    /// The sessions that have ended, but still have ephemeral nodes.
+    /// The sessions that have ended, but still have ephemeral znodes.
     pub(super) fn ending(&self) -> impl Iterator<Item = SessionId> {
         self.head.ending.iter().copied()
     }
@@ -307,7 +309,8 @@ impl State {
         self.execute_command(command, now, changes).unwrap_or_else(|error| Applied::Answered(error.into()))
     }
 
-    /// Executes a client's command. A close or a write is refused unless it comes from its session's newest connection.
+    /// Executes a client's command. A close or a write is refused unless it comes from its session's newest
+    /// connection.
     fn execute_command(
         &mut self,
         command: &Command,
@@ -364,7 +367,8 @@ impl State {
         password: &Password,
         timeout_ms: u32,
     ) -> Result<Applied, lock::Error> {
-        // The tree still has a session whose ephemeral nodes are being swept, so `attach` alone would accept it.
+        // An ended session stays in the tree until all of its ephemeral znodes are removed, so `attach` alone
+        // would accept it.
         if self.session(session).is_none() {
             return Err(lock::Error::SessionExpired);
         }
@@ -412,7 +416,7 @@ impl State {
         }
     }
 
-    /// Fails unless the session is open, and `connection` is the number of its newest connection.
+    /// Fails unless the session is open, and `connection` is the sequence number of its newest connection.
     pub(super) fn check_connection(&self, session: SessionId, connection: u32) -> Result<(), lock::Error> {
         let session = self.session(session).ok_or(lock::Error::SessionExpired)?;
         if session.connection == connection { Ok(()) } else { Err(lock::Error::SessionMoved) }
@@ -442,8 +446,8 @@ impl State {
         }
     }
 
-    /// Ends a session, and removes up to `Limits::sweep` of its ephemeral nodes. Later `Sweep` entries remove
-    /// the rest.
+    /// Ends a session, and removes up to `Limits::sweep` of its ephemeral znodes. Later `Sweep` entries
+    /// remove the rest.
     fn end_session(&mut self, session: SessionId, has_expired: bool, changes: &mut Vec<Noted>) -> Applied {
         let zxid = self.zxid();
         let limit = self.head.sweep.max(1) as usize;
@@ -463,9 +467,9 @@ impl State {
         Applied::Ended { session, is_gone, has_expired }
     }
 
-    /// Records whether a successful operation left its node with null data.
+    /// Records whether a successful operation left its znode with null data.
     fn update_null_data(&mut self, operation: &Operation, outcome: &Outcome) {
-        // A sequential node's full path is only in the outcome.
+        // A sequential znode's full path is only in the outcome.
         let path = match (&operation.inner, outcome) {
             (_, Outcome::Created { path, .. })
             | (lock::Operation::Set { path, .. } | lock::Operation::Delete { path, .. }, _) => path,
@@ -479,7 +483,7 @@ impl State {
         }
     }
 
-    /// Removes deleted nodes from the set of those with null data.
+    /// Removes deleted znodes from the set of those with null data.
     fn forget_deleted(&mut self, changes: &[Noted]) {
         for (change, _) in changes {
             if let Change::Deleted(path) = change {

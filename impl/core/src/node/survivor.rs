@@ -76,8 +76,8 @@ impl Survivor {
     /// entries after that gap. They are skipped, because executing them without their predecessors would
     /// produce a state that never existed.
     pub fn complete(&self, state: &mut State) -> usize {
-        // Stop after a stop entry: it ends the configuration, and the configuration's later entries must
-        // never execute.
+        // End the loop after a stop entry (a membership change). Entries that the old configuration accepted
+        // after its stop entry must never execute.
         while state.configuration() <= self.configuration {
             let Some(vote) = self.votes.get(&state.applied()) else {
                 return self.votes.range(state.applied()..).count();

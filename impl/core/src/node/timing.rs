@@ -1,4 +1,4 @@
-//! How the timers adapt to slow disks and links.
+//! How a node's timeouts adapt to slow disks and links.
 //!
 //! A node measures three latencies, in ticks. Each timeout is three times the recent peak of the latencies
 //! that it depends on (see the table), but at least its configured value and at most `Timing::sync_limit_ms`.
@@ -42,13 +42,14 @@ impl Config {
     }
 }
 
-/// Tracks the adapted timeout for the slowest recent latency sample. A sample expires after as many ticks as
-/// its own timeout.
+/// Tracks the highest recent value of one latency, stored as the timeout that this latency calls for. A peak
+/// expires once that timeout has passed.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Peak {
     timeout: u64,
     ticks_left: u64,
-    /// The timeout for the newest sample since the peak. It takes over when the peak expires.
+    /// The timeout for the most recent latency measurement below the peak. It replaces `timeout` when the
+    /// peak expires.
     successor: u64,
 }
 
@@ -74,7 +75,7 @@ impl Peak {
     }
 }
 
-/// The latencies that a node has measured. Each peak stays 0 while no sample is slow.
+/// The latencies that a node has measured. Each peak stays 0 while no measurement is slow.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Latencies {
     pub(super) round_trip: Peak,
@@ -102,8 +103,9 @@ impl Latencies {
 }
 
 impl Node {
-    /// [`Config::timing`], adapted to the measured latencies. When the result changes, the program must also
-    /// apply it to a running election timer.
+    /// The timer durations of [`Config::timing`], extended to suit the measured latencies of links and disks.
+    /// When the returned election timeout changes, the calling program must also reschedule the election
+    /// timer that is already running.
     pub fn timing(&self) -> Timing {
         let Latencies { round_trip, commit, sync, .. } = &self.latencies;
         let disk_ticks = if self.replica.standing() == ReplicaRole::Leader {
@@ -122,15 +124,15 @@ impl Node {
         Timing {
             heartbeat_ms: settings.heartbeat_ms,
             resend_ms: settings.resend_ms.max(network_ms),
-            // Cap the election timeout at half the sync limit, because the program multiplies it by a random
-            // factor of up to 2.
+            // Cap the election timeout at half the sync limit, because the calling program multiplies it by a
+            // random factor of up to 2.
             election_ms: slowest_ms.clamp(settings.election_ms, settings.election_ms.max(sync_limit_ms / 2)),
             sync_limit_ms,
         }
     }
 
-    /// Ages the latency samples by one tick. A disk sync in progress is sampled with its duration so far, so
-    /// that even the first slow sync extends the election timeout.
+    /// Ages the latency peaks by one tick. A disk sync that is still in progress is recorded with its
+    /// duration so far, so that even the first slow sync extends the election timeout.
     pub(super) fn tick_latencies(&mut self) {
         let Latencies { round_trip, commit, sync, syncing_since } = &mut self.latencies;
         round_trip.tick();

@@ -20,7 +20,8 @@ use std::ops::Range;
 /// The first format that supports marker messages.
 const MARKER_FORMAT: u32 = 2;
 
-/// The maximum number of in-transit ranges that a lane remembers. Data in older ranges may be sent twice.
+/// The maximum number of in-transit ranges that are remembered for one peer and one kind of data. Data in
+/// older ranges may be sent twice.
 const MAX_RANGES: usize = 256;
 
 /// The data in transit to each connected peer that supports marker messages.
@@ -46,7 +47,8 @@ struct Lanes {
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 struct Lane {
-    /// The ranges in transit, oldest first, each with the number of the last marker sent before that range.
+    /// The ranges in transit, oldest first, each with the sequence number of the last marker message sent
+    /// before that range.
     ranges: VecDeque<(Range<u64>, u64)>,
     last_marker: u64,
     /// Whether to send a marker at the next tick, because a retransmission was suppressed.
@@ -98,8 +100,9 @@ impl Lane {
         is_new
     }
 
-    /// Returns the number of the marker to send, if one is due. The number advances only after new data was
-    /// sent, so that a stalled peer queues just one distinct reply.
+    /// Returns the sequence number of the marker message to send, if one is due. The sequence number advances
+    /// only if new data was sent since the previous marker. So the repeated markers to a stalled peer are
+    /// identical, and so are the replies that the peer queues.
     fn take_marker(&mut self) -> Option<u64> {
         if !std::mem::take(&mut self.is_marker_due) {
             return None;
@@ -120,8 +123,8 @@ impl Lanes {
                 let end = first.after(values.len());
 
                 // Suppress the retransmission of a chosen proposal while other entries are in transit. After
-                // a loss, Paxos retransmits all later proposals too, but one is enough: the peer then
-                // requests the chosen entries that it lacks.
+                // a loss, Paxos retransmits all later proposals too. One retransmission is enough, because it
+                // makes the peer request the chosen entries that it lacks.
                 if end <= self.proposed.min(*chosen) && !self.entries.ranges.is_empty() {
                     self.entries.is_marker_due = true;
                     return false;
@@ -232,9 +235,9 @@ impl Node {
         is_observer && first.after(entries.len()) == *chosen
     }
 
-    /// If a peer requests catch-up while no entries are in transit to it, makes the leader resend proposals
-    /// from the peer's first unacknowledged slot. The peer cannot acknowledge later proposals until that gap
-    /// is filled.
+    /// Makes the leader resend proposals from the peer's first unacknowledged slot, if the peer requests
+    /// catch-up while no entries are in transit to it. Such a peer has a gap in its log, and cannot
+    /// acknowledge later proposals until the gap is filled.
     pub(super) fn resume_at_gap(&mut self, peer: NodeId, message: &LogMessage) {
         if let Message::CatchUp { .. } = message
             && self.transit.peers.get(&peer).is_some_and(|lanes| lanes.entries.ranges.is_empty())

@@ -14,7 +14,8 @@ use crate::paxos::Value;
 pub enum TreeStep<'a> {
     /// The entry opened a session.
     Open,
-    /// The entry removed this session, because of a close request or as its last sweep.
+    /// The entry removed this session, either because of a close request, or because the session had ended
+    /// earlier and its last ephemeral znodes are now removed.
     Close(SessionId),
     /// The entry removed this session, because the session expired.
     Expire(SessionId),
@@ -30,8 +31,7 @@ pub enum TreeStep<'a> {
     Other,
 }
 
-/// Executes the value of the next slot. Returns the entry's classification, and its changes to the tree's
-/// nodes.
+/// Executes the value of the next slot. Returns the entry's classification, and its changes to znodes.
 pub fn execute<'a>(state: &mut State, value: &'a Value<Entry>) -> (TreeStep<'a>, Vec<Change>) {
     let mut command = None;
     let mut container = None;
@@ -68,7 +68,7 @@ pub fn on_tree(operation: &Operation) -> &lock::Operation {
     operation.on_tree()
 }
 
-/// The paths of the nodes that exist before the first entry, besides the root.
+/// The paths of the znodes that exist before the first entry, besides the root.
 pub fn initial_paths() -> &'static [&'static str] {
     &super::operation::RESERVED
 }

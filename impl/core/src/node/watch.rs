@@ -1,7 +1,7 @@
 //! Sets, removes and fires the watches of connections.
 //!
-//! An `Interest` is the kind of a stored watch. `Birth` (a node's creation), `Data` and `Children` fire once.
-//! `Lasting` is ZooKeeper's persistent watch, and `Below` its recursive one.
+//! An `Interest` is the kind of a stored watch. `Birth` (a znode's creation), `Data` and `Children` fire
+//! once. `Lasting` is ZooKeeper's persistent watch, and `Below` its recursive one.
 
 use super::Node;
 use super::client::{Body, Error, Read, WatchKind};
@@ -37,7 +37,7 @@ impl Node {
         result: Result<Body, lock::Error>,
     ) -> Body {
         let interest = match (read, &result) {
-            // `exists` on a missing node watches for its creation. Any other failed read sets no watch.
+            // `exists` on a missing znode watches for its creation. Any other failed read sets no watch.
             (Read::Exists, Err(lock::Error::NoNode)) => Some(Interest::Birth),
             (Read::Exists | Read::Data, Ok(_)) => Some(Interest::Data),
             (Read::Children, Ok(_)) => Some(Interest::Children),
@@ -69,7 +69,8 @@ impl Node {
         Ok(())
     }
 
-    /// Restores the watches of a client that has reconnected. A one-time watch whose node has changed since `seen` fires at once.
+    /// Restores the watches of a client that has reconnected. A one-time watch whose znode has changed since
+    /// `seen` fires at once.
     ///
     /// As in ZooKeeper, a persistent watch reports nothing that happened while its client was disconnected.
     pub(super) fn set_watches(
@@ -116,7 +117,7 @@ impl Node {
         if is_found { Body::Done } else { Body::Refused(Error::NoWatcher) }
     }
 
-    /// Fires the watches for a change. A watcher gets the event only if `acl`, the changed node's access
+    /// Fires the watches for a change. A watcher gets the event only if `acl`, the changed znode's access
     /// list, gives it read permission.
     pub(super) fn fire_watches(&mut self, change: &Change, acl: &Acl, effects: &mut Effects<Node>) {
         for connection in self.frontend.watches.fire(change) {

@@ -1,4 +1,4 @@
-//! Tests that the cost of an operation does not grow with the number of waiters, watchers or nodes.
+//! Tests that the cost of an operation does not grow with the number of waiters, watchers or znodes.
 
 use crate::lock::watches::{Interest, Watches};
 use crate::lock::{
@@ -77,7 +77,7 @@ fn a_tick_looks_at_no_ttl_node_that_is_not_due() {
         cluster.deliver_where(|_| true);
     }
     // Drive a clone of the node directly. `Cluster` checks the invariants after every input, which visits
-    // every node of the tree and would distort the count.
+    // every znode of the tree and would distort the count.
     let (mut node, mut effects) = (cluster.machine(0).clone(), Default::default());
     assert_eq!(steps(|| assert_eq!(node.state().tree().due(u64::MAX).count(), 2000)), 2000);
     assert_eq!(steps(|| node.handle(quorate_machine::Input::Timer(Timer::Tick), &mut effects)), 0);

@@ -5,10 +5,10 @@ use crate::node::catalog_message::{CatalogRequest, Consistency};
 
 /// A client's blocking read, which waits for a change if the client already has the current result.
 ///
-/// The program runs a loop: it sends [`request`](Self::request) to its node, renders the result as a response
-/// `R`, and passes the response to [`receive`](Self::receive). The loop ends when `receive` returns a value.
-/// A change that leaves the rendered response the same, for example because of a filter, does not end the
-/// wait.
+/// The calling program runs a loop: it sends [`request`](Self::request) to its node, renders the result as a
+/// response `R`, and passes the response to [`receive`](Self::receive). The loop ends when `receive` returns
+/// a value. A change that leaves the rendered response the same, for example because of a filter, does not
+/// end the wait.
 ///
 /// ```
 /// use quorate_core::catalog::Query;
@@ -37,8 +37,8 @@ impl<R: PartialEq> BlockingRead<R> {
         BlockingRead { query, consistency, index: seen, known: None, is_watching: false }
     }
 
-    /// The next request to send to the node. `cached` is the index of a response that the program has cached,
-    /// or 0.
+    /// The next request to send to the node. `cached` is the index of a response that the calling program has
+    /// cached, or 0.
     pub fn request(&self, cached: u64) -> CatalogRequest {
         let query = self.query.clone();
         if self.is_watching {
@@ -65,8 +65,8 @@ impl<R: PartialEq> BlockingRead<R> {
             return Some((index, response));
         }
 
-        // Watch from the node's index. This also corrects a client's index that is higher than any that the
-        // cluster has issued.
+        // Watch from the index that the node returned, not from the client's. The client's index may be
+        // higher than any that the cluster has issued, and a watch from it would miss changes.
         self.index = index;
         self.known = Some(response);
         self.is_watching = true;

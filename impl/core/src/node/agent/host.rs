@@ -9,10 +9,11 @@ use crate::node::proposer::Proposer;
 use crate::node::{Config, Message, Node, State};
 use quorate_machine::{Connection, Effects};
 
-/// The pseudo connection number under which an agent proposes its own `Join` operation.
+/// The connection number with which an agent tags its own `Join` proposal, to recognize the outcome. No real
+/// connection is involved.
 pub(super) const JOIN: u32 = 1;
 
-/// The pseudo connection number for an agent's other proposals, whose outcomes it ignores.
+/// The connection number with which an agent tags those of its own proposals whose outcomes it ignores.
 pub(super) const UNANSWERED: u32 = 0;
 
 /// The parts of a node that its agent borrows for one step.
@@ -42,7 +43,8 @@ impl Host<'_> {
         self.effects.send(connection.client, Message::CatalogReply(connection, reply));
     }
 
-    /// Proposes a transaction on the agent's own behalf, under the pseudo connection `number`.
+    /// Proposes a transaction on the agent's own behalf, tagged with `number` in place of a client's
+    /// connection.
     pub(super) fn propose(&mut self, number: u32, operations: Vec<Operation>) {
         let connection = Connection { client: self.proposer.id.node, number };
         self.proposer.propose(connection, Command::Catalog(operations.into()));

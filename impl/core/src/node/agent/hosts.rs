@@ -30,8 +30,9 @@ pub(super) fn must_turn_away(request: &CatalogRequest, host: &Host) -> bool {
 /// Relays a host's heartbeat to the leader if the catalog lists the host as alive. Returns the host's status
 /// according to this server.
 pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogReply {
-    // Refuse a host whose id belongs to a live host with another name. The refusal carries no stamp
-    // (version), so the agent cannot send an inventory, which would remove that other host.
+    // Refuse a host whose id belongs to a live host with another name, because this host's inventory would
+    // remove that other host. An agent can send an inventory only with a stamp (the version of its records),
+    // and the refusal carries none.
     if let Some(twin) = host.catalog.live_twin(node, id) {
         return CatalogReply::Host(Err(Refusal::Reserved(twin.clone())));
     }
@@ -46,9 +47,9 @@ pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogR
 }
 
 impl Agent {
-    /// Refuses a host's inventory that exceeds the quota or the disk limit, but still proposes the part of it
-    /// that fits. Refuses any other transaction that exceeds the disk limit. Returns whether the command was
-    /// refused.
+    /// Refuses a host's inventory that exceeds the quota or the disk limit, but still proposes the inventory
+    /// without the changes that add data. Refuses any other transaction that exceeds the disk limit. Returns
+    /// whether the command was refused.
     pub(super) fn refuse_growth(
         &mut self,
         connection: Connection,
@@ -65,8 +66,8 @@ impl Agent {
         let refusal = host.state.quota_refusal(command).or(disk_refusal);
         let Some(Applied::Catalog(refused, _)) = refusal else { return false };
 
-        // Trimming uses this server's copy of the host's records, so that copy must have the same stamp
-        // (version) as the request. Otherwise make the host's agent retry.
+        // The inventory is trimmed by comparing it with this server's copy of the host's records. If that
+        // copy has a different stamp (version) than the request, make the host's agent retry.
         let status = host.catalog.host_status(&inventory.node.name, &inventory.node.id);
         if !status.is_ok_and(|status| status.stamp == *stamp) {
             host.reply(connection, CatalogReply::Interrupted);

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 #[non_exhaustive]
 pub struct AgentStatus {
-    /// The number of the agent's leader term, while it runs the leader's timers.
+    /// The leader's term number; `None` unless this agent is running the leader's timers.
     pub term: Option<u32>,
     /// The timers that the agent is running, and that have not elapsed yet.
     pub timers: BTreeSet<Timer>,
@@ -62,7 +62,7 @@ impl State {
 
 impl Message {
     /// Whether this is a heartbeat that keeps its sender alive in the catalog, that is, a heartbeat without
-    /// the `STALLED` mark.
+    /// the `STALLED` mark, which says that the sender's health checks are paused.
     #[doc(hidden)]
     pub fn is_sign_of_life(&self) -> bool {
         crate::node::inspect::reported(self).is_some_and(|sessions| !sessions.contains(&STALLED))

@@ -1,16 +1,18 @@
-//! The node's service for Consul clients. Each server appears as one node in the [catalog](crate::catalog),
-//! and acts as that node's Consul agent.
+//! The node's service for Consul clients. Each server appears in the [catalog](crate::catalog) as one catalog
+//! node, and acts as the Consul agent of that catalog node.
 //!
-//! * No catalog entry is written to the log until the first catalog request arrives, and every voter is known
-//!   to support such entries. So rolling upgrades work, and a cluster with only ZooKeeper clients never
-//!   writes a catalog entry. Once the catalog is in use, every server registers itself there by proposing a
-//!   *join*.
+//! * The first catalog entry is written to the log only after two things have happened: a catalog request has
+//!   arrived, and every voter is known to support such entries. So rolling upgrades work, and a cluster with
+//!   only ZooKeeper clients never writes a catalog entry. Once the catalog is in use, every server registers
+//!   itself there by proposing a *join*.
 //! * The agent's clock advances only while the node is ready. Clients cannot renew sessions or TTL checks
 //!   without a quorum, so time without a quorum must not expire them. The node's health checks are also
-//!   paused during that time, so its heartbeats then do not keep it alive in the catalog.
+//!   paused during that time, so the leader does not count the node's heartbeats as signs of life for the
+//!   catalog.
 //!
-//! `Host` is the agent's view of its node. The node is *ready* while it is in contact with a quorum. A request is
-//! *held* until the node is ready and has joined the catalog. A *monitor* runs the probes of one check.
+//! `Host` is the agent's view of its node. The node is *ready* while it is in contact with a quorum. A
+//! request is *held* until the node is ready and has joined the catalog. A *monitor* runs the probes of one
+//! check.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -53,7 +55,7 @@ use watches::Watches;
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Agent {
     member: Arc<Member>,
-    /// Whether each peer that has connected can read the catalog's entries.
+    /// For each peer that has connected: whether its release can read the catalog's log entries.
     pub(super) support: BTreeMap<NodeId, bool>,
     /// Whether the agent must still propose a `Join`, which registers this server in the catalog.
     /// `is_joining` is true while a proposed `Join` is not yet executed.
@@ -65,18 +67,18 @@ pub(super) struct Agent {
     confirming: BTreeMap<Connection, CatalogRequest>,
     /// The connections whose transactions are proposed but not yet executed.
     proposed: BTreeSet<Connection>,
-    /// The connections whose host inventory was trimmed to fit the quota. Each has the refusal to send to the
-    /// host once the trimmed inventory is executed.
+    /// The quota refusals to send to hosts, by connection. Each host's inventory was trimmed to stay within
+    /// the quota, and the refusal is sent once the trimmed inventory is executed.
     #[serde(default)]
     trimmed: BTreeMap<Connection, Outcome>,
-    /// The catalog as it would be if all entries on disk were chosen. It is kept from a restart until the
-    /// node is ready, because the node may have served those entries before the restart, although it no
-    /// longer knows that they are chosen.
+    /// The catalog as it would be if all entries on disk were chosen. Before a restart, the node may have
+    /// known that those entries are chosen, and served reads from them. So this copy is kept until the node
+    /// is ready again, to detect reads that would go back in time.
     #[serde(default)]
     unconfirmed: Option<Catalog>,
     watches: Watches,
     clock: u64,
-    /// Whether the agent is running the leader's timers, in addition to those of its own checks.
+    /// Whether the agent is running the leader's timers, in addition to the timers of its own checks.
     leads: bool,
     #[serde(default)]
     term: Option<Term>,
@@ -267,13 +269,13 @@ impl Agent {
     }
 
     /// Advances the agent's clock and fires its timers. Without a quorum, the clock is paused, and all
-    /// watches except the stale ones are interrupted.
+    /// watches are interrupted, except those that allow stale results.
     pub(super) fn tick(&mut self, host: &mut Host) {
         if !host.heartbeats.is_ready() {
             self.watches.interrupt(host);
             // Rejoin once the quorum is back, because the leader may be about to mark this server as failed.
-            // The join either cancels that failure report or is ordered after it, so the report cannot end a
-            // session that is opened later.
+            // Either the join cancels that failure report, or the report executes before the join. In both
+            // cases, the report cannot end a session that is opened after the join.
             self.must_join |= self.member.timeout_ms > 0;
             return;
         }

@@ -20,8 +20,8 @@ use std::collections::BTreeMap;
 use std::hash::BuildHasher;
 use std::sync::Arc;
 
-/// If only a check's output changes and its status stays the same, the output is stored at most once in this
-/// interval. Many services include a timestamp, so their output changes with every probe.
+/// The minimum interval between two log entries for a check's output, while the check's status stays the
+/// same. Many services include a timestamp, so their output changes with every probe.
 pub(super) const OUTPUT_INTERVAL_MS: u64 = 300_000;
 
 /// The running checks, by their ids in lower case.
@@ -43,7 +43,7 @@ struct Monitor {
 }
 
 impl Monitors {
-    /// Forgets the monitor's last report, so that `update_monitor` restarts the monitor when the check's
+    /// Forgets the monitor's last report, so that `update_monitor` will restart the monitor when the check's
     /// stored status next changes.
     pub(super) fn forget_report(&mut self, id: &str) {
         if let Some(monitor) = self.running.get_mut(&id.to_ascii_lowercase_smolstr()) {
@@ -92,9 +92,9 @@ impl Agent {
         // Probe only a check that this agent runs (`defined` is set) and that has an interval.
         let check = check.filter(|check| check.defined.is_some() && check.definition.interval_ms > 0);
 
-        // Keep the running monitor if the check's definition is unchanged. But restart it if the stored
-        // status changed before the monitor's first report. Such a change was proposed before the server
-        // restarted, and the success and failure thresholds must count from the new status.
+        // Keep the running monitor if the check's definition is unchanged. The exception is a stored status
+        // that changes before the monitor has reported anything. That change was proposed before the server
+        // restarted, so restart the monitor to count its thresholds from the new status.
         if let Some(check) = check
             && let Some(monitor) = self.monitors.running.get_mut(&id)
             && check.defined == monitor.check.defined
@@ -114,7 +114,8 @@ impl Agent {
         }
     }
 
-    /// Creates the monitor of a check, starting from the check's status in the catalog, and schedules its first probe.
+    /// Creates the monitor of a check, starting from the check's status in the catalog, and schedules its
+    /// first probe.
     fn start_monitor(&mut self, id: &Name, check: &Arc<Check>, host: &mut Host) {
         // A health machine ignores its node id, and has no durable state.
         let unused_node_id = NodeId(0);
@@ -123,8 +124,8 @@ impl Agent {
         self.monitors.running.insert(id.clone(), monitor);
 
         // Start the probe ids at the current clock value, so that a late result for an earlier monitor of
-        // this check cannot match a new probe. The earlier monitor sent at most one probe per tick, so its
-        // ids are lower.
+        // this check cannot match a new probe. The earlier monitor started at an earlier clock value and sent
+        // at most one probe per tick, so its ids are lower.
         let request = HealthRequest::Registered {
             // Each health machine gets exactly one registration, whose incarnation must be above the initial
             // value 0.
@@ -151,7 +152,8 @@ impl Agent {
         }
     }
 
-    /// Feeds the result of the awaited probe to its monitor, and proposes a report if the status or the output has changed.
+    /// Feeds the result of the awaited probe to its monitor, and proposes a report if the status or the
+    /// output has changed.
     pub(super) fn handle_probe_result(
         &mut self,
         probe: &Probe,
@@ -190,8 +192,8 @@ impl Agent {
 
     /// Passes an input to a check's health machine, and carries out its effects.
     ///
-    /// The machine's timers for probe timeouts and for deregistration are ignored: the program enforces probe
-    /// timeouts, and the catalog deregisters instances.
+    /// The machine's timers for probe timeouts and for deregistration are ignored: the calling program
+    /// enforces probe timeouts, and the catalog deregisters instances.
     fn step_monitor(&mut self, id: &Name, input: Input<Health>, host: &mut Host) {
         let Some(Monitor { check, health, awaited, .. }) = self.monitors.running.get_mut(id) else { return };
         let mut effects = Effects::default();
@@ -207,8 +209,9 @@ impl Agent {
                     host.effects.publish(Notice::Probe(Probe { check: Arc::clone(check), number }));
                 }
                 Effect::SetTimer(timer @ (Timer::Next | Timer::Calm)) => {
-                    // Probes run at their exact interval. The health machine computes the other delays:
-                    // before the first probe, for a check that backs off, and for flap damping.
+                    // The delay between two probes is normally the check's exact interval. The health machine
+                    // computes the delay in three cases: before the first probe, for a check that backs off,
+                    // and for flap damping.
                     let is_steady = timer == Timer::Next && !is_registration && !check.definition.backs_off;
                     let ms =
                         if is_steady { check.definition.interval_ms } else { health.delay_ms(timer, random) };

@@ -1,8 +1,8 @@
 //! The agent's reads and writes. A write goes through the log. A read that must be fresh waits until the
 //! leader confirms a heartbeat, as a ZooKeeper sync does.
 //!
-//! `Host` is the agent's view of its node. `host.index` is the index of the local state, `seen` the newest index
-//! that the client has seen, and `cached` the index of a result that the caller already has.
+//! `Host` is the agent's view of its node. `host.index` is the index of the local state, `seen` the newest
+//! index that the client has seen, and `cached` the index of a result that the caller already has.
 
 use super::Agent;
 use super::host::Host;
@@ -37,7 +37,8 @@ fn index_for(query: &Query, seen: u64, host: &Host) -> u64 {
     let index = host.catalog.index(query);
 
     // A key restored from a backup keeps its old index. If the client saw a higher index before the restore,
-    // return the index of the restore, so that the client notices the change.
+    // the restore has undone a change. Return the restored cluster's first index in that case, so that the
+    // client notices the change.
     let is_undone = index < seen && seen <= host.first_index;
     if is_undone { host.first_index } else { index }
 }

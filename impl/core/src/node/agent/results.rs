@@ -1,5 +1,5 @@
 //! The lifetime of check results. Repeating the same result restarts a TTL without a log entry, and results
-//! are invalidated when their node is marked as failed.
+//! are invalidated when their catalog node is marked as failed.
 
 use super::Agent;
 use super::host::{Host, UNANSWERED};
@@ -48,8 +48,8 @@ impl Agent {
     /// Invalidates this server's check results if the catalog lists the server as failed, because its checks
     /// have then not run for an unknown time. Called before the server rejoins the catalog.
     ///
-    /// Does nothing in format 0. There the cluster must behave like its oldest release, so that the restarts
-    /// of a rolling upgrade change no check.
+    /// Does nothing in format 0. In that format the cluster must behave like the oldest release that a member
+    /// may run, so that the restarts of a rolling upgrade change no check.
     pub(super) fn void_results_if_failed(&mut self, host: &mut Host) {
         let own = host.catalog.check(&self.member.node.name, SERVER_CHECK);
         if host.state.format() >= 1 && own.is_some_and(|check| check.status == Status::Critical) {

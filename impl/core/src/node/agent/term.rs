@@ -4,9 +4,9 @@
 //!
 //! [`Operation::Elapse`] carries no ballot, so the fence reuses command deduplication: every release ignores
 //! a command once a command with a higher start number from the same proposer has been executed. All leaders
-//! share one proposer id, and use their term number as its start number. A leader opens its term with an
-//! empty transaction, and runs timers only after that transaction is executed. Every later leader then picks
-//! a higher term number.
+//! share one proposer id, and each puts its term number in place of the start number. A leader opens its term
+//! with an empty transaction, and runs timers only after that transaction is executed. Every later leader
+//! then picks a higher term number.
 
 use crate::catalog::Operation;
 use crate::node::State;
@@ -66,7 +66,7 @@ impl Term {
 }
 
 impl State {
-    /// The number of the newest leader term that has been opened for the catalog's timers; 0 if there is
+    /// The highest term number under which a leader has opened a term for the catalog's timers; 0 if there is
     /// none.
     #[doc(hidden)]
     pub fn timer_term(&self) -> u32 {

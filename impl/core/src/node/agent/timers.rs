@@ -4,8 +4,8 @@
 //! An agent starts a timer with its full duration when it executes the entry that starts the timer, or when
 //! it becomes responsible for the timer. So a timer may elapse late, but never early.
 //!
-//! A *countdown* is the catalog's record of a running timer. A timer's *owner* is the node whose agent runs
-//! it, and the leader runs the timers that have no owner. `Host` is the agent's view of its node.
+//! A *countdown* is the catalog's record of a running timer. A timer's *owner* is the catalog node whose
+//! agent runs it, and the leader runs the timers that have no owner. `Host` is the agent's view of its node.
 
 use super::Agent;
 use super::host::{Host, UNANSWERED};
@@ -18,7 +18,7 @@ use quorate_machine::NodeId;
 /// session has this id, so older releases accept it without harm.
 pub(super) const STALLED: SessionId = SessionId(0);
 
-/// The name of the node whose agent runs the timer; `None` if the leader runs it.
+/// The name of the catalog node whose agent runs the timer; `None` if the leader runs it.
 fn owner(timer: &Timer) -> Option<&Name> {
     match timer {
         Timer::Ttl(node, _) | Timer::Critical(node, _) => Some(node),
@@ -31,8 +31,8 @@ impl Agent {
     /// Restarts the timer with its full duration, if the catalog lists it as running and this agent is
     /// responsible for it. Otherwise cancels the timer.
     pub(super) fn schedule(&mut self, timer: &Timer, host: &Host) {
-        // Open the leader's term lazily: its opening entry is needed only once there is a timer for the
-        // leader to run.
+        // Propose the entry that opens the leader's term only now, because that entry is not needed until the
+        // leader has a timer to run.
         if let Some(term) = &mut self.term
             && owner(timer).is_none()
         {
@@ -50,9 +50,9 @@ impl Agent {
         };
 
         let mut ticks = host.ticks(countdown.ms);
-        // Make a server's failure timer longer than `ready_ticks`. A partitioned leader then pauses its clock
-        // before it can propose that the other servers have failed. Such proposals would be harmful, because
-        // the next leader could still commit them.
+        // Make a server's failure timer longer than `ready_ticks`, after which a partitioned leader pauses
+        // its clock. That leader then never proposes that the other servers have failed. Such proposals would
+        // be harmful, because the next leader could still commit them.
         if let Timer::Server(_) = timer {
             ticks = ticks.max(u64::from(host.config.ready_ticks) + 1);
         }
@@ -96,7 +96,8 @@ impl Agent {
         }
     }
 
-    /// Proposes the expiries that are due: one transaction for this node's checks, and one for the leader's timers.
+    /// Proposes the expiries that are due: one transaction for the timers of this node's checks, and one for
+    /// the leader's timers.
     pub(super) fn propose_elapsed(&mut self, host: &mut Host) {
         let mut of_checks = Vec::new();
         let mut of_leader = Vec::new();

@@ -1,8 +1,8 @@
 //! The watches of blocking queries. Watches are grouped by topic, so that a change touches only the watchers
-//! of its topic, and the result is computed once for each group.
+//! of its topic, and the result is computed once for all watchers of a topic.
 //!
-//! A *topic* names the part of the catalog that a query reads. `seen` is the index of the result that the client
-//! already has. `Host` is the agent's view of its node.
+//! A *topic* names the part of the catalog that a query reads. `seen` is the index of the result that the
+//! client already has. `Host` is the agent's view of its node.
 
 use super::host::Host;
 use crate::catalog::{Key, Query, Topic};
@@ -64,7 +64,8 @@ impl Watches {
         group.watchers.insert(connection);
     }
 
-    /// Cancels the connection's watch without a reply, and drops its group if that is then empty.
+    /// Cancels the connection's watch without a reply, and drops the topic's group of watchers if none is
+    /// left.
     pub(super) fn remove(&mut self, connection: Connection) {
         let Some((topic, _)) = self.watchers.remove(&connection) else { return };
         let Some(group) = self.groups.get_mut(&topic) else { return };
@@ -94,7 +95,8 @@ impl Watches {
         }
     }
 
-    /// Answers every group of watchers whose query has a different index than when they began to wait.
+    /// Answers the watchers of every query whose index has changed since the newest of those watchers was
+    /// added.
     pub(super) fn wake_changed(&mut self, host: &mut Host) {
         let changed = self.groups.iter().filter(|(_, group)| host.catalog.index(&group.query) != group.index);
         let topics: Vec<Key> = changed.map(|(topic, _)| topic.clone()).collect();

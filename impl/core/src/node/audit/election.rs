@@ -2,8 +2,8 @@
 //!
 //! A voter whose disk has lost an entry could form a quorum with a voter that never had the entry, and elect
 //! a leader that lacks it. So a voter that has just started takes part in no election until every other voter
-//! has reviewed its audit statement. Even then, it supports a candidate only if one of the two has the most
-//! up-to-date log. These restrictions end when the node is ready, or after
+//! has reviewed its audit statement. Even then, it supports a candidate only if either the candidate or the
+//! voter itself has the most up-to-date log. These restrictions end when the node is ready, or after
 //! [`Config::peer_wait_ticks`](crate::node::Config::peer_wait_ticks).
 
 use crate::node::Node;
@@ -18,8 +18,8 @@ impl Node {
     }
 
     /// Whether this node may vote for `candidate`, which may be the node itself. Just after a start, every
-    /// other voter must have reviewed this node, and either this node or the candidate must have the most
-    /// up-to-date log.
+    /// other voter must have reviewed this node's audit statement, and either this node or the candidate must
+    /// have the most up-to-date log.
     pub(in crate::node) fn may_elect(&self, candidate: NodeId) -> bool {
         if !self.is_waiting_for_peers() {
             return true;
@@ -45,9 +45,9 @@ impl Node {
         in_quorum == newest
     }
 
-    /// Whether this node may accept proposals from an existing leader. Its disk may have lost a promise to a
-    /// newer leader. So just after a start, it waits until every other voter has either reviewed it or is
-    /// known to be disconnected.
+    /// Whether this node may accept proposals from an existing leader. This node's disk may have lost a
+    /// promise to a newer leader. So just after a start, the node waits for an audit review from every other
+    /// voter that is not known to be disconnected.
     fn may_follow(&self) -> bool {
         let is_settled = |voter: NodeId| {
             let contact = self.audit.peers.get(&voter);
@@ -57,8 +57,8 @@ impl Node {
         !self.is_waiting_for_peers() || self.voters().all(is_settled)
     }
 
-    /// Whether this node must ignore a Paxos message: either its disk is full, or it has just started and the
-    /// message asks for a vote that it may not give yet.
+    /// Whether this node must ignore a Paxos message: either the node's disk is full, or the node has just
+    /// started and may not yet give the vote that the message asks for.
     pub(in crate::node) fn abstains_from(&self, sender: NodeId, message: &LogMessage) -> bool {
         match message {
             _ if self.is_full() => true,

@@ -27,7 +27,7 @@ impl Contact {
         self.statement = Some(statement);
 
         // Do not remember the disk state of a quarantined peer. Such a peer does not persist its start
-        // counter, so the state that it reports is not durable.
+        // counter, so it reports a start that its disk does not record.
         if statement.fault.is_none() {
             let remembered = self.remembered.entry(synced.run.disk).or_insert(synced);
             if synced.follows(remembered) {
@@ -36,8 +36,8 @@ impl Contact {
         }
     }
 
-    /// Records that the peer has synced the promise `promised` and a log up to `end`. This is credited to the
-    /// peer's voting disk, since only one of its disks can vote in a configuration.
+    /// Records that the peer has synced the promise `promised` and a log up to `end`. The facts are recorded
+    /// for the disk with which the peer votes, since only one of its disks can vote in a configuration.
     fn witness(&mut self, configuration: u64, promised: Ballot, end: Slot) {
         if let Some(Statement { synced, has_vote: true, .. }) = &self.statement
             && synced.configuration == configuration
@@ -152,7 +152,7 @@ impl Node {
     }
 
     /// Counts the commands of the proposer `id` in this node's log, for [`Review::commands`]. Unexecuted
-    /// entries are included, so that a peer with a rolled-back disk learns of them before it votes.
+    /// entries are included, so that a peer with a rolled-back disk detects the rollback before it votes.
     fn commands_of(&self, id: ProposerId) -> Option<u64> {
         let mut count = self.state.next_sequence(id)?;
 

@@ -34,8 +34,8 @@ use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The number of recent slots whose history hashes are kept. A peer that lags further behind is compared only
-/// by the hashes at the starts of leader terms.
+/// The number of recent slots whose history hashes are kept. The history of a peer that lags further behind
+/// is compared only by the hashes at the starts of leader terms.
 const RECENT_HASHES: usize = 1 << 16;
 
 /// The state of the audit. It stays empty while the audit is off.
@@ -64,8 +64,8 @@ struct Contact {
     /// incarnation arrived.
     statement: Option<Statement>,
     since: u64,
-    /// Whether the peer's current incarnation has reviewed this node's. A peer whose release has no audit
-    /// counts as having done so.
+    /// Whether the peer's current incarnation has reviewed an audit statement of this node's current
+    /// incarnation. A peer whose release has no audit counts as having done so.
     has_reviewed: bool,
     /// Whether the peer's current incarnation has a different history from this node.
     differs: bool,
@@ -118,7 +118,7 @@ impl Node {
             || self.audit.peers.get(&peer).is_some_and(Contact::is_trusted)
     }
 
-    /// Whether this node may have executed more entries before it restarted than it has now. That is possible
+    /// Whether this node's state may have been newer before the restart than it is now. That is possible
     /// while the recovered log has entries that are not yet known to be chosen.
     pub(super) fn may_have_known_more(&self) -> bool {
         self.audit.recovered_end.is_some_and(|end| end > self.state.applied())
@@ -167,7 +167,8 @@ impl Node {
 
         for contact in self.audit.peers.values_mut() {
             // Require a new review from a disconnected peer, because it may return with a different history.
-            // This happens at the tick, not at the disconnect, so that its last messages are still accepted.
+            // Do this at the tick, not at the disconnect, so that the peer's last messages are still
+            // accepted.
             if contact.format.is_none() {
                 contact.has_reviewed = false;
             }

@@ -77,8 +77,8 @@ impl Node {
             Message::Peer(PeerMessage(Peer::Statement(statement))) => {
                 self.receive_statement(from, *statement, effects)
             }
-            // Accept replies to this node's own polls, but answer no polls, so that no membership change
-            // counts this node as available.
+            // Accept replies to this node's own progress polls, but answer no polls, so that no membership
+            // change counts this node as available.
             Message::Peer(PeerMessage(Peer::Report(report))) if report.is_reply => {
                 self.record_reply(from, &report)
             }

@@ -7,9 +7,9 @@ use crate::node::entry::EntryKind;
 use crate::node::history::FORMAT;
 use quorate_machine::{Effects, NodeId};
 
-/// A voter's new disk gets the vote only after it has been the sole sender of that voter's statements for
-/// this many statement periods. If a process with the old disk were still connected, it would send a
-/// statement in every period.
+/// The number of audit statement periods for which all of a voter's statements must come from its new disk,
+/// before that disk gets the vote. A process that still ran on the old disk would send a statement in every
+/// period, and so restart the wait.
 const UNDISPUTED_PERIODS: u64 = 2;
 
 impl Node {

@@ -1,6 +1,7 @@
-//! Keeps a member's stored client address in line with its own settings. Replacing a disk writes all members'
-//! addresses to the log, as one server knows them. As long as the cluster still has its initial members, each
-//! member corrects its own client address.
+//! Keeps a member's stored client address in line with its own settings. The membership change that replaces
+//! a disk writes all members' addresses to the log. They come from one server's settings, which may be wrong
+//! about the others. So each member corrects its own client address, as long as the cluster still has its
+//! initial members.
 
 use crate::node::Node;
 use crate::node::change::Edit;
@@ -13,8 +14,8 @@ const LOCAL_HOSTS: [&str; 5] = ["0.0.0.0", "[::]", "127.0.0.1", "[::1]", "localh
 
 impl Node {
     /// Starts a membership change if this node's stored client address differs from its settings. Once the
-    /// two have matched, the check stops until the next restart, so that it does not undo an operator's later
-    /// change.
+    /// two have matched, they are not compared again until the next restart, so that this node does not undo
+    /// an operator's later change.
     pub(super) fn update_client_address(&mut self, effects: &mut Effects<Node>) {
         let is_idle = self.is_ready() && self.cluster.change.is_none();
         if !self.config.lists_members || self.cluster.is_listed || !is_idle {

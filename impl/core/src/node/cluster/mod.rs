@@ -49,12 +49,12 @@ pub(super) struct Cluster {
     initial: Option<Arc<Membership>>,
     /// The connected peers that run an old release without support for membership changes.
     pub(super) outdated: BTreeSet<NodeId>,
-    /// The peers that `poll_once` has polled since the last tick. This limits such polls to one per peer and
-    /// tick.
+    /// The peers that `poll_once` has asked for their progress since the last tick. This limits such polls to
+    /// one per peer and tick.
     alerted: BTreeSet<NodeId>,
     source: Option<poll::Source>,
-    /// Each peer's latest reply to a poll, with the tick at which the poll was sent. Replies are kept only
-    /// while a membership request needs them.
+    /// Each peer's latest reply to a progress poll, with the tick at which the poll was sent. Replies are
+    /// kept only while a membership request needs them.
     replies: BTreeMap<NodeId, (u64, Progress)>,
     /// The requests for the list of members, each with the tick at which it arrived.
     lists: BTreeMap<Connection, u64>,
@@ -81,7 +81,8 @@ impl Cluster {
         self.membership.as_ref().map_or(config.log, |membership| membership.configure(config.log))
     }
 
-    /// A node's Paxos replica id: its index among the members, or for a non-member its node id with the bit [`OUTSIDE`].
+    /// A node's Paxos replica id: its index among the members. A non-member gets its node id with the bit
+    /// [`OUTSIDE`] set.
     pub(super) fn replica_of(&self, config: &Config, node: NodeId) -> NodeId {
         let index = match &self.membership {
             Some(membership) => {
@@ -113,8 +114,8 @@ impl Cluster {
         let has_expected_disk = match &self.membership {
             Some(membership) => match membership.by_node(node).and_then(|member| member.disk) {
                 Some(epoch) => epoch == disk.epoch,
-                // The configuration names no disk for this node, so the disk counts only if it was admitted
-                // in configuration 0.
+                // The configuration names no disk for this node, so its disk may vote only if it was admitted
+                // as a voter in configuration 0.
                 None => disk.may_vote(),
             },
             // A disk that was created to join a running cluster never votes in configuration 0.
@@ -156,7 +157,8 @@ impl Node {
         self.state.configuration() > self.cluster.configuration()
     }
 
-    /// Ends the current Paxos instance after its stop entry: records the new configuration on disk, and starts a replica for it.
+    /// Ends the current Paxos instance after its stop entry: records the new configuration on disk, and
+    /// starts a replica for it.
     pub(super) fn enter_configuration(&mut self, effects: &mut Effects<Node>) {
         let membership = self.state.membership.clone().expect("a stop entry sets the membership");
         let first_candidate = self.first_candidate(&membership);
@@ -227,7 +229,8 @@ impl Node {
         }
     }
 
-    /// Passes a message to the replica if it is from the same configuration, or is catch-up between two configurations.
+    /// Passes a message to the replica if it is from the same configuration, or is catch-up between two
+    /// configurations.
     pub(super) fn receive_paxos(
         &mut self,
         sender: NodeId,
@@ -260,8 +263,8 @@ impl Node {
         if is_catch_up {
             self.replica.receive_across(from, message, &mut self.from_log);
         } else {
-            // Drop the message, and poll its sender. The poll tells whichever node is in the older
-            // configuration to catch up.
+            // Drop the message, and exchange progress reports with its sender. That tells whichever node is
+            // in the older configuration to catch up.
             self.poll_once(sender, effects);
         }
     }

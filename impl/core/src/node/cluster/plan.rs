@@ -3,9 +3,9 @@
 //! These rules protect availability, not safety. A configuration without a working quorum could never be
 //! changed again, so the cluster must not enter one.
 //!
-//! `current` is the membership in effect, and a *stop entry* is the log entry that replaces it. A `disk` is the
-//! unique id of a member's disk. `Step::Prepare` is an interim configuration, and `Step::Complete` the requested
-//! one.
+//! `current` is the membership in effect, and a *stop entry* is the log entry that replaces it. A `disk` is
+//! the unique id of a member's disk. `Step::Prepare` is an interim configuration, and `Step::Complete` the
+//! requested one.
 
 use crate::lock::Zxid;
 use crate::node::change::{Edit, Refusal};
@@ -49,8 +49,8 @@ impl Survey<'_> {
         }
         self.check_quorum(self.current).map_err(|_| Refusal::NoQuorum)?;
 
-        // A future voter that is new, or has a new address, must catch up before it votes. So first add it at
-        // its new address in an interim configuration, in which it gains no vote.
+        // A future voter that is new, or has a new address, must catch up before it votes. So first enter an
+        // interim configuration, which lists the server at its new address but gives it no new vote.
         let mut arrivals = Vec::new();
         for member in &next.members {
             if begins_voting(member) && !self.keeps_address(member) {
@@ -75,8 +75,8 @@ impl Survey<'_> {
         }
     }
 
-    /// Records in `next` the disk of each voter that has answered and has no disk recorded yet. Fails unless
-    /// a majority of the voters in `next` is available.
+    /// Fills in the missing disk ids in `next` from the voters' replies. Fails unless a majority of the
+    /// voters in `next` is available.
     fn finalize(&self, mut next: Membership) -> Result<Membership, Refusal> {
         for member in &mut next.members {
             if member.disk.is_none() {
@@ -118,7 +118,7 @@ impl Survey<'_> {
         self.current.by_node(member.node).is_some_and(|current| current.server.is_voter)
     }
 
-    /// The epoch of the member's disk, if it has reported that it votes.
+    /// The epoch of the member's disk, if the member has reported that it votes with that disk.
     fn voting_disk(&self, member: &Member) -> Option<u64> {
         let progress = self.progress(member)?;
         progress.votes.then_some(progress.disk)

@@ -3,8 +3,9 @@
 //! After a membership change, a node keeps polling the members until the new configuration has a leader. A
 //! removed node does so too, because it may be the only node that knows that the stop entry was chosen.
 //!
-//! A *poll* sends this node's progress to a peer, and asks for the peer's. The *source* is the peer from which this
-//! node is catching up. `from_log` collects the Paxos replica's effects until the node handles them.
+//! A *poll* sends this node's progress to a peer, and asks for the peer's. The *source* is the peer from
+//! which this node is catching up. `from_log` collects the Paxos replica's effects until the node handles
+//! them.
 
 use crate::node::Node;
 use crate::node::message::{Notice, Peer};
@@ -38,7 +39,8 @@ impl Node {
         self.cluster.source.is_some()
     }
 
-    /// Continues any catch-up, and polls the members while a request waits or a new configuration is not yet established.
+    /// Continues any catch-up, and asks the members for their progress while a membership request needs it,
+    /// or while a new configuration has no leader yet.
     pub(in crate::node) fn tick_cluster(&mut self, effects: &mut Effects<Node>) {
         self.update_client_address(effects);
         self.cluster.alerted.clear();
@@ -91,14 +93,14 @@ impl Node {
         }
     }
 
-    /// Polls a peer that seems to be in another configuration, at most once a tick.
+    /// Sends a progress poll to a peer that seems to be in another configuration, at most once a tick.
     pub(in crate::node) fn poll_once(&mut self, peer: NodeId, effects: &mut Effects<Node>) {
         if peer != self.id() && self.cluster.alerted.insert(peer) {
             self.report(peer, None, effects);
         }
     }
 
-    /// Polls every other member, except those whose release cannot read a poll.
+    /// Sends a progress poll to every other member, except those whose release cannot read a poll.
     pub(super) fn poll_members(&self, effects: &mut Effects<Node>) {
         let Some(membership) = self.cluster.current_membership() else { return };
 
@@ -122,9 +124,9 @@ impl Node {
         effects.send(to, Peer::Report(Box::new(report)).into());
     }
 
-    /// Answers a poll, or records a reply. If the peer is in a later configuration, starts to catch up from
-    /// it. If this node was removed, releases it once the peer shows that the new configuration is
-    /// established.
+    /// Answers a progress poll, or records the reply to one. If the peer is in a later configuration, starts
+    /// to catch up from that peer. A removed node instead stops serving, once the peer shows that the new
+    /// configuration is established.
     pub(in crate::node) fn receive_report(
         &mut self,
         from: NodeId,
@@ -160,7 +162,7 @@ impl Node {
         }
     }
 
-    /// Stores the reply to a poll, if a membership request is waiting for replies.
+    /// Stores the reply to a progress poll, if a membership request is waiting for replies.
     pub(in crate::node) fn record_reply(&mut self, from: NodeId, reply: &Report) {
         if self.cluster.is_polling() && reply.polled <= self.now {
             self.cluster.replies.insert(from, (reply.polled, reply.progress));

@@ -2,8 +2,8 @@
 //! proposes a stop entry like any other command, and waits until the new configuration is established. If new
 //! voters must first catch up as observers, these steps run twice.
 //!
-//! A *poll* asks a member for its progress. A *stop entry* ends the current configuration, and names the members of
-//! the next. `since` and `polled` are ticks of this node's clock.
+//! A *poll* asks a member for its progress. A *stop entry* ends the current configuration, and names the
+//! members of the next. `since` and `polled` are ticks of this node's clock.
 
 use super::Cluster;
 use super::plan::{Step, Survey};
@@ -20,8 +20,8 @@ use quorate_machine::{Connection, Effects, NodeId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// A new voter gets `CATCH_UP_PERIODS * Config::ready_ticks` ticks to catch up. After that the change is
-/// refused, and the operator may retry.
+/// The time that a new voter gets to catch up, in multiples of `Config::ready_ticks`. After that the change
+/// is refused, and the operator may retry.
 const CATCH_UP_PERIODS: u64 = 4;
 
 /// A change in progress.
@@ -35,19 +35,20 @@ pub(super) struct Change {
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Phase {
-    /// The node has been polling the members since the tick `since`. `goal` is the node's zxid at that tick,
-    /// which a member must reach to count as caught up.
+    /// The node has been asking the members for their progress since the tick `since`. `goal` is the node's
+    /// zxid at that tick, which a member must reach to count as caught up.
     Polling { since: u64, goal: Zxid },
     /// The stop entry for the configuration `next` is proposed. `is_last` is false if `next` is only an
     /// interim configuration.
     Proposed { next: Arc<Membership>, is_last: bool },
-    /// The proposed configuration has begun at the zxid `version`, and the node waits until it is
-    /// established. If other changes follow meanwhile, the node waits for the newest configuration instead.
+    /// The proposed configuration has begun at the zxid `version`, and the node waits until that
+    /// configuration is established, that is, has committed an entry. If other changes follow meanwhile, the
+    /// node waits for the newest configuration instead.
     Entered { version: Zxid, is_last: bool },
 }
 
 impl Cluster {
-    /// Whether a request waits for replies to polls.
+    /// Whether a membership request is waiting for the members to report their progress.
     pub(super) fn is_polling(&self) -> bool {
         let is_polling =
             self.change.as_ref().is_some_and(|change| matches!(change.phase, Phase::Polling { .. }));
@@ -68,8 +69,8 @@ impl Cluster {
 }
 
 impl Node {
-    /// Handles an operator's membership request. Only one change runs at a time. A reply that depends on
-    /// polls is sent later, by [`Node::advance_requests`].
+    /// Handles an operator's membership request. Only one change runs at a time. A reply that needs the
+    /// members' progress reports is sent later, by [`Node::advance_requests`].
     pub(in crate::node) fn call_cluster(
         &mut self,
         connection: Connection,
@@ -124,7 +125,7 @@ impl Node {
     }
 
     /// Whether a change that an operator or a client requested is in progress. A change that this node
-    /// started by itself does not count, and a new request replaces it.
+    /// started by itself does not count, because a requested change may replace it.
     fn has_requested_change(&self) -> bool {
         self.cluster.change.as_ref().is_some_and(|change| change.connection.client != self.id())
     }
@@ -140,7 +141,8 @@ impl Node {
         self.poll_members(effects);
     }
 
-    /// Answers the list requests that are complete or overdue, and advances the change. Runs at the end of each input.
+    /// Answers each request to list the members, once all members have reported their progress or the wait
+    /// has timed out. Also advances the membership change. Runs at the end of each input.
     pub(in crate::node) fn advance_requests(&mut self, effects: &mut Effects<Node>) {
         if self.cluster.change.is_none() && self.cluster.lists.is_empty() {
             return;
@@ -169,7 +171,7 @@ impl Node {
         }
     }
 
-    /// The progress of this node, and of the members that have answered a recent poll.
+    /// The progress of this node, and of the members that have answered a recent progress poll.
     fn replies_since(&self, since: u64, current: &Membership) -> Vec<(NodeId, Progress)> {
         let oldest_poll = since.max(self.now.saturating_sub(self.config.ready_ticks.into()));
 
@@ -201,8 +203,8 @@ impl Node {
                     Some(Step::Complete(next)) => (Arc::new(next), true),
                 };
 
-                // Propose the stop entry on a pseudo connection, since no client needs its result. The node
-                // detects the outcome by watching the configuration number.
+                // Propose the stop entry with a placeholder for the connection, since no client needs the
+                // entry's result. The node detects the outcome by watching the configuration number.
                 let internal = Connection { client: self.id(), number: 0 };
                 self.proposer.propose(internal, Command::Stop(Arc::clone(&next)));
                 change.phase = Phase::Proposed { next, is_last };
@@ -233,9 +235,10 @@ impl Node {
         Ok(false)
     }
 
-    /// Decides the next step of a change whose polls began at the tick `since`. Returns `None` while further
-    /// replies could still change the decision. A member counts as caught up once it has executed both the
-    /// entry `goal` and the stop entry that began `current`.
+    /// Decides the next step of a membership change, from the progress that the members have reported since
+    /// the tick `since`. Returns `None` while further replies could still change the decision. A member
+    /// counts as caught up once it has executed both the entry with the zxid `goal` and the stop entry that
+    /// began `current`.
     fn decide(
         &self,
         edits: &[Edit],

@@ -1,10 +1,10 @@
 //! The client-side lease, which determines how long a holder may rely on its lock.
 //!
 //! A ping does not prove that the session is alive, because a node answers pings without asking the leader. A
-//! sync does: a node answers it only after a leader with a quorum has extended the session. The session then
-//! lasts for its whole timeout from the moment at which the sync was *sent*, even if the connection breaks. A
-//! *renewal* of the lease is a sync followed by a read of the holder's lock node. The read detects whether
-//! another client has deleted that node.
+//! sync does prove it, because a node answers a sync only after a leader with a quorum has extended the
+//! session. The session then lasts for its whole timeout from the moment at which the sync was *sent*, even
+//! if the connection breaks. A *renewal* of the lease is a sync followed by a read of the holder's lock
+//! znode. The read detects whether another client has deleted that znode.
 
 use crate::lock::client::{Client, Request, Response, SessionState};
 use crate::lock::protocol::Body;
@@ -22,8 +22,8 @@ const OVER_PERCENT: u64 = 70;
 
 /// The lease on one grant of a lock to a [`LockClient`](super::LockClient).
 ///
-/// Call [`LockLease::next_request`] and [`LockLease::state`] after each input of the client, and at least twenty times per session
-/// timeout. Times are milliseconds on a monotonic clock.
+/// Call [`LockLease::next_request`] and [`LockLease::state`] after each input of the client, and at least
+/// twenty times per session timeout. Times are milliseconds on a monotonic clock.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct LockLease {
     /// When the last successful renewal began.
@@ -50,7 +50,7 @@ pub enum LeaseState {
     Ending,
     /// The holder must not work under the lock, because no recent renewal has succeeded.
     Over,
-    /// The lock is lost: the client's lock node was deleted, or its session has ended.
+    /// The lock is lost: the client's lock znode was deleted, or its session has ended.
     Revoked,
 }
 

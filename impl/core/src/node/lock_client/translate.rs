@@ -20,7 +20,7 @@ pub(super) fn request(request: protocol::ClientRequest) -> ClientRequest {
                 Query::Data(path) => (Read::Data, path),
                 Query::Children(path) => (Read::Children, path),
                 Query::Acl(path) => (Read::Acl, path),
-                // Drop the session id, because a node lists only the ephemeral nodes of the caller's own
+                // Drop the session id, because a node lists only the ephemeral znodes of the caller's own
                 // session.
                 Query::Ephemerals(_, prefix) => (Read::Ephemerals, prefix),
             };

@@ -2,8 +2,8 @@
 
 use crate::node::agent::standalone::{RESPONSE_TIMEOUT_MS, Route};
 
-/// For this long after a request's blocking time ends, a server's error reply makes the agent try the next
-/// server. A later error is returned to the client.
+/// Limits retries after an error reply. The agent tries the next server only if the reply arrives at most
+/// this long after the request's `wait` has ended. A request that is not a blocking query has a `wait` of 0.
 const RETRY_PERIOD_MS: u64 = 5_000;
 
 /// What an agent must know about a request to forward it.
@@ -67,7 +67,8 @@ impl Forwarding {
         self.server
     }
 
-    /// The time for which the current attempt may block.
+    /// The `wait` to send with the current attempt: what was left of the client's `wait` when the attempt
+    /// began.
     pub fn wait_ms(&self) -> u64 {
         self.blocks_until.saturating_sub(self.attempted_at)
     }
@@ -88,9 +89,10 @@ impl Forwarding {
         self.attempt_deadline().min(self.lapse_deadline())
     }
 
-    /// The deadline for a read once the agent has been without server contact for so long that the host's
-    /// sessions may expire. A lock holder watches its key with such a read, so the read must fail before the
-    /// lock is lost. A new read still gets one heartbeat period, in case the servers have just come back.
+    /// The time at which a read fails because the agent has lost contact with all servers. It applies once
+    /// the contact has been lost for so long that the host's sessions may expire. A lock holder watches its
+    /// key with a blocking read, and must see that read fail before the lock is lost. A new read still gets
+    /// one heartbeat period, in case the servers have just come back.
     fn lapse_deadline(&self) -> u64 {
         if self.kind == RequestKind::Read && self.route.has_lapsed {
             self.started_at + self.route.period_ms

@@ -25,7 +25,7 @@ pub enum LockFailure {
     Refused(lock::Error),
 }
 
-/// A session that acquires one lock. After each method call, the program must send the messages from
+/// A session that acquires one lock. After each method call, the caller must send the messages from
 /// [`LockSession::take_messages`].
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct LockSession {
@@ -41,7 +41,7 @@ pub struct LockSession {
     has_connected: bool,
     /// The notice (`Free`, `Lost` or `Failed`) with which the client stopped holding or acquiring the lock.
     ending: Option<Notice>,
-    /// Whether the client has already tried to create the lock's parent node on the current connection.
+    /// Whether the client has already tried to create the lock's parent znode on the current connection.
     has_created_folder: bool,
     /// The last unexpected error from a server. `NoNode` and `NodeExists` are normal in the lock recipe, and
     /// are not recorded.
@@ -114,7 +114,7 @@ impl LockSession {
         self.drive(now, |driver, outputs| driver.message(from, message, outputs));
     }
 
-    /// The maximum interval that the program may leave between two calls of [`LockSession::poll`], in
+    /// The maximum interval that the caller may leave between two calls of [`LockSession::poll`], in
     /// milliseconds.
     pub fn poll_ms(&self) -> u64 {
         (self.timeout_ms() / 40).clamp(1, RETRY_MS)
@@ -135,7 +135,7 @@ impl LockSession {
     }
 
     /// Restarts the acquisition if the client has stopped trying. If the attempt failed, first creates the
-    /// lock's parent nodes.
+    /// lock's parent znodes.
     ///
     /// # Errors
     /// If no session was opened in time, or the cluster refused a request in a way that a retry cannot fix.
@@ -185,7 +185,7 @@ impl LockSession {
         self.client().timeout_ms().into()
     }
 
-    /// Sends a create request for the lock's parent node and for each of its ancestors. There is no need to
+    /// Sends a create request for the lock's parent znode and for each of its ancestors. There is no need to
     /// wait for the replies, because a session's writes execute in order.
     fn create_folder(&mut self, now: u64) {
         self.has_created_folder = self.is_connected();

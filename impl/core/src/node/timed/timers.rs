@@ -1,4 +1,4 @@
-//! The durations of the node's timers.
+//! Decides when the node's timers fire: its tick, and the election, heartbeat and resend timers of Paxos.
 //!
 //! The election timeout is long while the node hears from a leader, so that a slow disk or a long step causes
 //! no election. It becomes short once the node suspects that there is no leader. The short timeout cannot
@@ -12,7 +12,8 @@ use std::hash::BuildHasher;
 use std::ops::Range;
 
 const QUICK_ELECTION_MS: Range<u64> = 20..100;
-/// The short election timeout doubles after every this many attempts, at most `MAX_DOUBLINGS` times.
+/// The number of election attempts after which the short election timeout doubles. It doubles at most
+/// `MAX_DOUBLINGS` times.
 const ATTEMPTS_PER_DOUBLING: u32 = 5;
 const MAX_DOUBLINGS: u32 = 3;
 /// If a timer is overdue by at least this many milliseconds, the process is considered to have stalled.
@@ -23,8 +24,8 @@ const GRACE_MS: u64 = 500;
 
 const ELECTION: Timer = Timer::Log(TimerKind::Election);
 
-/// The timers of one [`Node`]. The program also reports connection events and notices here, because they can
-/// shorten the election timeout.
+/// The timers of one [`Node`]. The calling program also reports connection events and notices here, because
+/// those events and notices can shorten the election timeout.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Timers {
     /// The armed timers with their deadlines.
@@ -40,9 +41,10 @@ pub struct Timers {
     last_tick: u64,
     /// The number of short election timeouts since the node last heard from a leader, or a peer connected.
     attempts: u32,
-    /// Whether the timers were postponed after a stall, and no tick has fired since.
+    /// Whether the tick and the election timer were postponed after a stall, and no tick has fired since.
     is_recovering: bool,
-    /// Whether the node is hearing from a leader or a candidate. An election timeout or a lost connection to the leader clears it.
+    /// Whether the node is hearing from a leader or a candidate. An election timeout or a lost connection to
+    /// the leader clears it.
     hears_leader: bool,
     /// Set whenever the node arms its election timer.
     has_armed_election: bool,
@@ -115,10 +117,10 @@ impl Timers {
         self.armed.iter().map(|(_, deadline)| *deadline).min()
     }
 
-    /// Detects a stall of the process, and returns its length. After a stall, the tick and the election timer
-    /// are postponed, so that the input that piled up in the sockets is read before any peer or session is
-    /// timed out. They are not postponed again until a tick has fired, or an overloaded server would never
-    /// tick.
+    /// Detects that the process has stalled, and returns the stall's length. After a stall, the tick and the
+    /// election timer are postponed. The server can then read the input that piled up in its sockets before
+    /// it times out any peer or session. Further stalls are ignored until a tick has fired, because an
+    /// overloaded server would otherwise postpone its tick for ever.
     pub fn absorb_stall(&mut self, now: u64) -> Option<u64> {
         let late = now.saturating_sub(self.next_deadline()?);
         if late < STALL_MS || self.is_recovering {
@@ -167,8 +169,8 @@ impl Timers {
         self.has_armed_election = false;
     }
 
-    /// Call this after delivering a peer's messages to the node. If they made the node restart its election
-    /// timer, they came from a leader or a candidate.
+    /// Call this after delivering a peer's messages to the node. If the node restarted its election timer
+    /// meanwhile, the messages came from a leader or a candidate.
     pub fn after_messages(&mut self) {
         if self.has_armed_election {
             self.hears_leader = true;
@@ -221,8 +223,8 @@ impl Timers {
         }
     }
 
-    /// Shortens a follower's election timeout. A candidate or a leader keeps the long timeout, because it has
-    /// to wait for disk syncs.
+    /// Shortens a follower's election timeout. A candidate or a leader keeps the long timeout, because the
+    /// replies that it awaits need disk syncs.
     fn suspect_leader(&mut self, node: &Node, now: u64) {
         let replica = node.replica();
         if replica.standing() != ReplicaRole::Follower {

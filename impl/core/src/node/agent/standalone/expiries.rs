@@ -6,8 +6,8 @@ use crate::catalog::{Name, Timer};
 use std::collections::BTreeMap;
 
 impl HostAgent {
-    /// Returns the expiry time of each running TTL, by check id, for the program to store. Returns `None` if
-    /// no TTL can have restarted since the last call.
+    /// Returns the expiry time of each running TTL, by check id, for the calling program to store. Returns
+    /// `None` if no TTL can have restarted since the last call.
     #[doc(hidden)]
     pub fn take_expiries(&mut self, now_ms: u64) -> Option<BTreeMap<Name, u64>> {
         if !std::mem::take(&mut self.has_new_expiries) {

@@ -33,13 +33,14 @@ pub(super) struct Local {
     heartbeats: Heartbeats,
     /// The instances and checks whose last registration came from a file.
     pub(super) declared: BTreeSet<Target>,
-    /// The service instances with `tag_override` whose locally registered tags must still overwrite the tags
-    /// in the cluster. Maps each lower-case id to the local index of the registration.
+    /// The local index of each registration whose tags have yet to reach the cluster, by lower-case instance
+    /// id. Only instances with `tag_override` are listed, because the cluster would otherwise keep its own
+    /// tags for them.
     pub(super) retagged: BTreeMap<Name, u64>,
     /// The local index at which an instance was last added to `retagged`. That counts as a change to send to
     /// the cluster, even if the local catalog stayed the same.
     pub(super) last_retagged: u64,
-    /// The replies and probes that the program has yet to take.
+    /// The replies and probes that the calling program has yet to take.
     pub(super) effects: Effects<Node>,
 }
 
@@ -61,8 +62,8 @@ impl Local {
         };
 
         let alive = Check::new(&node.name, SERVER_CHECK, "", Status::Passing);
-        // Ignore the error. It occurs only for a node without a name, and every later registration then fails
-        // too.
+        // Ignore the error. It occurs only for a catalog node without a name, and every later registration
+        // then fails too.
         let _ = local.execute(&vec![Operation::put(node.clone()), Operation::put(alive)].into());
         local
     }

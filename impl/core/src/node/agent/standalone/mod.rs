@@ -28,7 +28,7 @@ use uplink::Uplink;
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
 pub struct HostConfig {
-    /// The host's node in the catalog. It needs a name, and an id that stays the same across restarts.
+    /// The host's catalog node. It needs a name, and an id that stays the same across restarts.
     pub node: Node,
     /// The number of servers. The agent begins with server 0.
     pub servers: usize,
@@ -67,7 +67,7 @@ impl Registrations {
         &self.records
     }
 
-    /// Reassigns all registrations to the node with the name `node`.
+    /// Reassigns all registrations to the catalog node with the name `node`.
     pub fn rename(&mut self, node: &str) {
         for record in &mut self.records {
             match record {
@@ -90,19 +90,19 @@ impl Registrations {
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum HostEffect {
-    /// Makes these registrations durable, before any later effect is carried out. If the program continues
-    /// after a failed write, it may later restart with outdated check results; see
+    /// Makes these registrations durable, before any later effect is carried out. If the calling program
+    /// continues after a failed write, it may later restart with outdated check results; see
     /// [`HostAgent::void_old_results`].
     Store(Registrations),
     /// Replies to a local client.
     Reply(Connection, CatalogReply),
     /// Carries out a probe.
     Probe(Probe),
-    /// Sends a request to a server. The program passes the reply to [`HostAgent::receive`]. It may abandon
-    /// any earlier call, with one exception: a heartbeat should not cancel a transaction in flight, or a
-    /// commit that takes longer than one heartbeat period would be retried needlessly.
+    /// Sends a request to a server. The calling program passes the reply to [`HostAgent::receive`]. Earlier
+    /// calls may be abandoned, with one exception: a heartbeat should not cancel a transaction in flight.
+    /// Otherwise every commit that takes longer than one heartbeat period would be retried needlessly.
     Call {
-        /// The number of the call.
+        /// The sequence number that identifies the call.
         number: u64,
         /// The index of the server.
         server: usize,
@@ -127,7 +127,8 @@ pub enum SyncStatus {
     Left,
 }
 
-/// The agent of an application host. After each input, the program carries out its [`effects`](Self::effects).
+/// The agent of an application host. After each input, the calling program carries out its
+/// [`effects`](Self::effects).
 ///
 /// ```
 /// use quorate_core::catalog::Node;
@@ -180,7 +181,7 @@ impl HostAgent {
     /// Creates an agent from the registrations that were stored on its disk.
     ///
     /// # Errors
-    /// If the stored registrations belong to a node with another name.
+    /// If the stored registrations belong to a catalog node with another name.
     pub fn new(config: &HostConfig, stored: Registrations) -> Result<HostAgent, Refusal> {
         let restore = |record| match record {
             Record::Check(check) if check.defined.is_some() => Operation::Define(check),
@@ -249,8 +250,7 @@ impl HostAgent {
         }
     }
 
-    /// Whether the request registers a service instance, or a check for this agent to run, that is not
-    /// registered yet.
+    /// Whether the request adds a new service instance, or a new check for this agent to run.
     pub fn is_new_registration(&self, request: &CatalogRequest) -> bool {
         let CatalogRequest::Execute(transaction, _) = request else { return false };
         let catalog = self.local.catalog();
@@ -342,7 +342,7 @@ impl HostAgent {
         }
     }
 
-    /// Whether the agent is still waiting for the reply to the call with this number.
+    /// Whether the agent is still waiting for the reply to the call with this sequence number.
     #[doc(hidden)]
     pub fn awaits(&self, number: u64) -> bool {
         self.uplink.awaits(number)
@@ -384,8 +384,8 @@ impl HostAgent {
                 self.refusal = Some(first_refusal(refusals));
                 self.backoff_ms = self.timeout_ms / 2;
             }
-            // After any other failure, fetch the stamp again and try the next server. The host's stamp may
-            // have changed, or this server may be lagging.
+            // After any other failure, fetch the host's stamp (version) again and try the next server. The
+            // host's stamp may have changed, or this server may be lagging.
             failure => {
                 self.stamp = None;
                 self.uplink.fail(failure.is_some());
@@ -407,7 +407,7 @@ impl HostAgent {
         self.receive(number, Some(CatalogReply::Interrupted));
     }
 
-    /// Returns the effects that the program must now carry out, in order.
+    /// Returns the effects that the calling program must now carry out, in order.
     pub fn effects(&mut self) -> Vec<HostEffect> {
         let mut effects = Vec::new();
         let version = self.version();
@@ -470,7 +470,8 @@ impl HostAgent {
         let number = self.uplink.begin_heartbeat()?;
         let node = self.local.node();
 
-        // A server of any release answers a heartbeat without an id, and does not count it.
+        // To test the connection, send the heartbeat without the host's id. A server of any release answers
+        // such a heartbeat, but does not take it as a sign that the host is alive.
         let id = if self.uplink.must_test_connection() { Name::default() } else { node.id.clone() };
         Some((number, CatalogRequest::HostHeartbeat { node: node.name.clone(), id }))
     }
@@ -481,8 +482,8 @@ impl HostAgent {
         self.synced = self.synced.filter(|(_, stamp)| status.is_intact && *stamp == status.stamp);
 
         // If the cluster has marked the host as failed, invalidate the check results from before the restart
-        // or pause, so that they cannot make an instance look healthy again. After a shorter interruption
-        // they stay valid.
+        // or pause, so that they cannot make an instance look healthy again. If the host was not marked as
+        // failed, those results stay valid.
         if !status.is_alive {
             self.void_old_results();
         }
@@ -505,8 +506,9 @@ impl HostAgent {
             Operation::SyncHost(Inventory::new(Arc::clone(node), records, timeout_ms).into(), stamp)
         };
         let operations = if self.is_leaving {
-            // Send an empty inventory before deleting the node. It verifies that the node still belongs to
-            // this agent, and changes the stamp, so that no delayed inventory can register the host again.
+            // Send an empty inventory before deleting the catalog node. The inventory verifies that the
+            // catalog node still belongs to this agent. It also changes the host's stamp (version), so that
+            // no delayed inventory can register the host again.
             vec![sync(Vec::new(), 0), Operation::Delete(Target::Node(node.name.clone()), None)]
         } else {
             vec![sync(self.published_records(), self.timeout_ms)]
@@ -521,8 +523,9 @@ impl HostAgent {
                 // Strip the check's definition. Only this agent runs the check, and its HTTP headers may
                 // contain secrets.
                 Record::Check(check) => Arc::make_mut(check).definition = Arc::default(),
-                // Send a retagged instance twice. The first copy has `tag_override` off, so it overwrites the
-                // tags in the cluster. The second copy turns the flag back on, and keeps those tags.
+                // Send an instance twice if its tags must overwrite those in the cluster. The first copy has
+                // `tag_override` off, so the cluster takes its tags. The second copy turns the flag back on,
+                // and keeps those tags.
                 Record::Service(service)
                     if self.local.retagged.contains_key(&service.id.to_ascii_lowercase_smolstr()) =>
                 {
@@ -535,8 +538,8 @@ impl HostAgent {
         records
     }
 
-    /// Whether the host has finished leaving. If another node holds this agent's name or id, the agent has
-    /// nothing to remove from the cluster, and counts as having left at once.
+    /// Whether the host has finished leaving. If another catalog node holds this agent's name or id, the
+    /// agent has nothing to remove from the cluster, and counts as having left at once.
     fn has_left(&self) -> bool {
         self.is_leaving
             && (matches!(self.refusal, Some(Refusal::Reserved(_)))
@@ -556,8 +559,8 @@ impl HostAgent {
             .is_some_and(|check| check.status == *status)
     }
 
-    /// The range of output-only changes whose sync is being delayed; `None` if another kind of change has
-    /// followed them.
+    /// The range of local versions that changed only the outputs of checks, and are not sent to the cluster
+    /// yet; `None` if another kind of change has followed.
     fn deferral(&self) -> Option<Deferred> {
         self.deferred.filter(|deferred| deferred.last == self.version())
     }

@@ -23,14 +23,14 @@ pub(in crate::node) const RESPONSE_TIMEOUT_MS: u64 = 10_000;
 pub struct Route {
     pub(in crate::node) servers: usize,
     /// The index of the server to which client requests are forwarded. It is the last server that handled a
-    /// call successfully or, if that server has stopped answering, any server that replies.
+    /// call successfully. If that server stops answering, any server that replies takes its place.
     pub preferred: usize,
     /// The time between two heartbeats.
     pub(in crate::node) period_ms: u64,
     /// The servers that have not answered their last call.
     pub(in crate::node) silent: BTreeSet<usize>,
-    /// Whether the agent has been without server contact for so long that the cluster may mark the host as
-    /// failed, while the agent has no way to find out.
+    /// Whether the agent has reached no server for so long that the cluster may have marked the host as
+    /// failed, without the agent knowing.
     pub(in crate::node) has_lapsed: bool,
 }
 
@@ -60,9 +60,10 @@ pub(super) struct Uplink {
     failures: usize,
     /// The sequence number of the most recent call.
     number: u64,
-    /// The number of the heartbeat in flight.
+    /// The sequence number of the heartbeat in flight.
     heartbeat: Option<u64>,
-    /// The number of the inventory in flight, and its age in milliseconds.
+    /// The sequence number of the call in flight that carries an inventory, and that call's age in
+    /// milliseconds.
     inventory: Option<(u64, u64)>,
     /// The ticks until the next heartbeat is due.
     pause: u64,
@@ -99,13 +100,15 @@ impl Uplink {
 
     /// Whether the next heartbeat only tests the connection, without keeping the host alive.
     ///
-    /// If the servers got heartbeats whose replies never arrive in time, they would keep a host alive whose agent
-    /// cannot report its failed checks. So an agent that is cut off first waits for a reply from its server.
+    /// An agent that gets no replies cannot report its failed checks, so its heartbeats must not keep the
+    /// host alive. Once every server has failed, the agent therefore sends only test heartbeats until its
+    /// server replies.
     pub(super) fn must_test_connection(&self) -> bool {
         self.is_cut_off() && self.route.silent.contains(&self.target)
     }
 
-    /// Records that the server has answered such a test. A real heartbeat follows at once.
+    /// Records that the server has answered a heartbeat that only tested the connection. A real heartbeat
+    /// follows at once.
     pub(super) fn pass_test(&mut self) {
         self.route.silent.remove(&self.target);
         self.heartbeat = None;
@@ -113,7 +116,8 @@ impl Uplink {
         self.pause = 0;
     }
 
-    /// Advances the timers by one tick. Returns the number of a call that has timed out, if there is one.
+    /// Advances the timers by one tick. Returns the sequence number of a call that has timed out, if there is
+    /// one.
     pub(super) fn tick(&mut self) -> Option<u64> {
         self.lease = self.lease.map(|ticks| ticks.saturating_sub(1));
         self.route.has_lapsed = self.lease == Some(0);
@@ -129,7 +133,7 @@ impl Uplink {
         (*age_ms >= RESPONSE_TIMEOUT_MS).then_some(*number)
     }
 
-    /// Begins a call with an inventory, unless any call is in flight. Returns its number.
+    /// Begins a call with an inventory, unless any call is in flight. Returns the call's sequence number.
     pub(super) fn begin_inventory(&mut self) -> Option<u64> {
         if self.heartbeat.is_some() || self.inventory.is_some() {
             return None;
@@ -139,7 +143,7 @@ impl Uplink {
         Some(self.number)
     }
 
-    /// Begins a heartbeat if one is due, and returns its number.
+    /// Begins a heartbeat if one is due, and returns its sequence number.
     pub(super) fn begin_heartbeat(&mut self) -> Option<u64> {
         if self.heartbeat.is_some() || self.pause > 0 {
             return None;
