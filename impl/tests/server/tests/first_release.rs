@@ -1,8 +1,9 @@
-//! Rolling upgrades from the release that introduced the data directory, the last one without sync marks, and the last one of format 1.
+//! Rolling upgrades from the release that introduced the data directory, from the last one without sync marks, and from the
+//! releases that introduced the cluster formats 1, 2 and 3.
 //!
 //! This is a program of its own, which only `cargo test --workspace --test first_release` builds. It builds those releases' `quorated`
-//! from the git history, unless `QUORATE_FIRST_RELEASE`, `QUORATE_UNMARKED_RELEASE` and `QUORATE_FORMAT_1_RELEASE` give their paths.
-//! The argument `first`, `unmarked` or `format-1` selects one release.
+//! from the git history, unless `QUORATE_FIRST_RELEASE`, `QUORATE_UNMARKED_RELEASE` or `QUORATE_FORMAT_1_RELEASE` (likewise 2 and 3)
+//! gives a path. The argument `first`, `unmarked`, `format-1`, `format-2` or `format-3` selects one release.
 
 use quorate_server_fixtures::client::{Client, set};
 use quorate_server_fixtures::cluster::{Cluster, Server, program, wait_for, wait_until};
@@ -16,6 +17,8 @@ use std::process::Command;
 const FIRST: &str = "093f4ee486fef3f3c9b9aaf53928545ce15e44d0";
 const UNMARKED: &str = "036c67290af3df9bdb13c1e0ccd42d2d3b6b9447";
 const FORMAT_1: &str = "473da84db6edfa741e9caec42743dc9e7849f40c";
+const FORMAT_2: &str = "3603b1d441574af90d9b87a0d31e8a888c119ccc";
+const FORMAT_3: &str = "566ad80f248fc8545e346b15aa75ee0926af4df4";
 
 fn main() {
     let selected = std::env::args().nth(1);
@@ -51,6 +54,24 @@ fn main() {
         jvm_flags_do_not_disturb_a_rolling_upgrade(&old);
         old_directories_and_backups_open(&old);
         println!("A rolling upgrade from format 1 has kept its writes, sessions and access control");
+    }
+
+    if is_selected("format-2") {
+        let old = release("QUORATE_FORMAT_2_RELEASE", FORMAT_2);
+        let mut cluster = roll_under_load(&old);
+        assert!(cluster[0].metric("quorate_quota_bytes") > Some(0));
+        the_old_release_refuses_the_upgraded_data(&old, &mut cluster[0]);
+
+        old_directories_and_backups_open(&old);
+        an_old_quarantine_lasts(&old);
+        println!("A rolling upgrade from format 2 has kept its writes, sessions, quota and quarantines");
+    }
+
+    if is_selected("format-3") {
+        let old = release("QUORATE_FORMAT_3_RELEASE", FORMAT_3);
+        roll_under_load(&old);
+        old_directories_and_backups_open(&old);
+        println!("A rolling upgrade from format 3 has kept its writes and sessions");
     }
 }
 
@@ -110,7 +131,15 @@ fn jvm_flags_do_not_disturb_a_rolling_upgrade(old: &Path) {
     }
 }
 
+/// For a release without a quota, whose clusters must not get one from an upgrade.
 fn a_rolling_upgrade_under_load_loses_no_write_and_no_session(old: &Path) {
+    let mut cluster = roll_under_load(old);
+    assert_eq!(cluster[0].metric("quorate_quota_bytes"), Some(0));
+    the_old_release_refuses_the_upgraded_data(old, &mut cluster[0]);
+}
+
+/// Upgrades a loaded cluster one server at a time, and asserts that it loses no write and no session.
+fn roll_under_load(old: &Path) -> Cluster {
     // A server that was away catches up by snapshot, so those cross between the releases too.
     let mut cluster = Cluster::configure(3, 0, "snapshot_bytes = 1000\nretained_entries = 1");
     cluster.servers.iter_mut().for_each(|server| server.spawn_with(Command::new(old)));
@@ -136,9 +165,11 @@ fn a_rolling_upgrade_under_load_loses_no_write_and_no_session(old: &Path) {
     ledger.stop();
     assert!(cluster.servers.iter().all(|server| audit(server.zk_addr()) >= acknowledged));
 
-    let server = &mut cluster[0];
-    wait_until("the new format", || server.metric("quorate_format") >= Some(2));
-    assert_eq!(server.metric("quorate_quota_bytes"), Some(0));
+    wait_until("the new format", || cluster[0].metric("quorate_format") >= Some(3));
+    cluster
+}
+
+fn the_old_release_refuses_the_upgraded_data(old: &Path, server: &mut Server) {
     quorated(server.dir(), &format!("snapshot save backup --addr {}", server.http_addr())).unwrap();
     Rest::new(server.http_addr()).put("kv/newer", "record");
     server.stop();
@@ -229,4 +260,34 @@ fn old_directories_and_backups_open(old: &Path) {
     server.start();
     server.wait_until_ready();
     assert_eq!(Rest::new(server.http_addr()).get("kv/kept?raw"), 1);
+}
+
+fn an_old_quarantine_lasts(old: &Path) {
+    let mut cluster = Cluster::configure(3, 0, "");
+    for server in &mut cluster.servers {
+        server.spawn_with(Command::new(old));
+    }
+    wait_until_all_vote(&cluster);
+
+    let server = &mut cluster[0];
+    server.stop();
+    let copy = files(&server.data_dir());
+    server.spawn_with(Command::new(old));
+    server.wait_until_ready();
+    Rest::new(server.http_addr()).put("kv/kept", "1");
+
+    server.wipe();
+    std::fs::create_dir(server.data_dir()).unwrap();
+    for (path, bytes) in copy {
+        std::fs::write(path, bytes).unwrap();
+    }
+    server.spawn_with(Command::new(old));
+    wait_until("the quarantine", || server.metric("quorate_forgotten") == Some(1));
+
+    // Without its peers, the server can learn of the quarantine only from its disk.
+    for server in &mut cluster.servers {
+        server.stop();
+    }
+    cluster[0].spawn();
+    cluster[0].wait_until_unready_with("quarantined");
 }
