@@ -27,9 +27,9 @@ use quorate_machine::{Connection, Effects};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The minimum capacity of the queue of heartbeats that await confirmation. The queue holds one heartbeat for
-/// each tick of `Timing::sync_limit_ms`, if that is more. The confirmation of a heartbeat that has dropped
-/// out of the queue is ignored.
+/// The minimum capacity of the queue of heartbeats that await confirmation. The actual capacity is the larger
+/// of this value and `Timing::sync_limit_ms` converted to ticks. A confirmation is ignored if its heartbeat
+/// has left the queue.
 const MIN_ROUNDS: usize = 32;
 
 /// The first format in which a heartbeat may ask the leader how much time idle sessions have left.

@@ -182,8 +182,8 @@ impl Node {
         }
     }
 
-    /// The available voters, each with the result of `bound` for its disk, in descending order. A voter that
-    /// has reported no disk space counts as unlimited.
+    /// The available voters, each paired with `bound` applied to its disk space, largest value first. A voter
+    /// that has not sent a space report is treated as having unlimited space.
     fn voters_by(&self, bound: fn(DiskSpace) -> u64) -> Vec<(u64, NodeId)> {
         let is_available = |voter: &NodeId| {
             if *voter == self.id() {
@@ -268,8 +268,8 @@ impl Node {
         };
     }
 
-    /// The free bytes that a snapshot cannot use: those of entries that the last measurement may have missed,
-    /// and those of the unexecuted entries, which the snapshot's checkpoint writes again.
+    /// The bytes to subtract from the measured free space before sizing a snapshot. They cover entries that were
+    /// written after that measurement, and unexecuted entries, which the snapshot's checkpoint writes again.
     fn claimed_bytes(&self) -> u64 {
         let slots = self.replica.durable().log.iter_from(self.state.applied().0);
         let unexecuted = slots.filter_map(|(_, held)| held).map(|(_, value)| value.weight());

@@ -190,7 +190,7 @@ impl Transit {
 }
 
 impl Node {
-    /// Sends a message of the replica, without the data that is already in transit.
+    /// Sends a Paxos message to `replica`, omitting any data that is already in transit to it.
     pub(super) fn send_once(&mut self, replica: NodeId, mut message: LogMessage) {
         let peer = self.cluster.node_of(replica);
 

@@ -240,8 +240,8 @@ impl Timers {
         }
     }
 
-    /// Moves the election deadline to a short random delay from now. The long timeout applies again when the
-    /// node next arms the timer.
+    /// Moves the election deadline to a short random delay from now. The normal election timeout applies
+    /// again when the node next arms the timer.
     fn hasten_election(&mut self, now: u64) {
         let doublings = (self.attempts / ATTEMPTS_PER_DOUBLING).min(MAX_DOUBLINGS);
         self.attempts = self.attempts.saturating_add(1);
