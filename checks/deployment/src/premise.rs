@@ -68,7 +68,7 @@ impl Health {
 
         let client = view::client(at.world);
         if let Disks::OneSmall(server) = client.setup.disks
-            && (client.is_filling_or_deleting()
+            && (client.has_filled_or_deleted_since(at.now.saturating_sub(period).as_millis() as u64)
                 || has_largest_key(at)
                 || at
                     .incidents(period)

@@ -14,6 +14,8 @@ pub(super) struct Filler {
     must_delete: bool,
     socket: Option<Socket>,
     repeats_at: u64,
+    /// When the last request was answered.
+    answered_at: Option<u64>,
 }
 
 impl Filler {
@@ -27,6 +29,10 @@ impl Filler {
 
     pub(super) fn is_busy(&self) -> bool {
         self.must_delete || self.bytes > 0
+    }
+
+    pub(super) fn was_busy_since(&self, ms: u64) -> bool {
+        self.is_busy() || self.answered_at.is_some_and(|answered_at| answered_at > ms)
     }
 
     /// Sends the next request, or repeats the last once it has timed out.
@@ -47,6 +53,7 @@ impl Filler {
         {
             self.bytes /= 2;
             self.repeats_at = 0;
+            self.answered_at = Some(io.now);
             self.must_delete = false;
             self.send(from, io);
         }

@@ -42,6 +42,10 @@ impl Client {
         self.filler.is_busy()
     }
 
+    pub(crate) fn has_filled_or_deleted_since(&self, ms: u64) -> bool {
+        self.filler.was_busy_since(ms)
+    }
+
     fn begin_second(&mut self, io: &mut Io) {
         self.seconds += 1;
         io.notes.push(Note::Second { writes: self.writes });
