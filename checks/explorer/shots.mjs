@@ -20,7 +20,7 @@ const shots = [
   ["verified", base && `${base}#/verified/lock`, 900],
   ["space", base && `${base}#/space/naive-n1?s=6`],
   ["article", ofTrace(article), 720],
-  ["agreement", ofTrace(agreement) ?? ofFixture("paxos-agreement")],
+  ["agreement", ofTrace(agreement) ?? ofFixture("paxos-agreement"), 860],
   ["refinement", ofTrace(mismatch, `?s=${runs.find((r) => r.id === mismatch)?.at}`) ?? ofFixture("paxos-refinement"), 900],
 ];
 

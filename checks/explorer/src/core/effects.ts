@@ -23,7 +23,7 @@ export interface Effects {
 }
 
 /** The variables that hold messages in flight. A set is serialised as a list, whose positions mean nothing. */
-const NETWORKS = ["network", "connections", "messages", "msgs"];
+const NETWORKS = ["network", "connections", "messages", "msgs", "in_flight"];
 
 /** The parts of a world's node, in the order in which they are shown. */
 const NODE_PARTS = ["memory", "disk", "unsynced", "armed"];

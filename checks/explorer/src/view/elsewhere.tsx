@@ -48,7 +48,9 @@ function Offers({ t, i }: { t: Trace; i: number }) {
     return <p class="muted">{end ? "No action is enabled in this state." : t.alternatives.length === 0 ? "This trace does not record alternative actions." : "No alternatives were recorded for this state."}</p>;
   }
   const all = ordered(list);
-  const sorted = all.filter((a) => a.effect || a.taken);
+  // The inspector already shows the step that a stored run takes, so the others come first.
+  const isShownAbove = (a: Alternative): number => Number(a.taken && !live.value && i > 0);
+  const sorted = all.filter((a) => a.effect || a.taken).sort((one, other) => isShownAbove(one) - isShownAbove(other));
   const idle = all.filter((a) => !a.effect && !a.taken);
   return (
     <>
@@ -112,7 +114,7 @@ function families(t: Trace, sorted: Alternative[]): Family[] {
     if (known) known.of.push(one);
     else out.set(name, { name, of: [one] });
   }
-  const who = (f: Family): number => (f.of[0]?.a.breaks.length || f.of[0]?.a.taken ? -1 : t.actors.findIndex((actor) => f.name.startsWith(actor.name)));
+  const who = (f: Family): number => (f.of[0]?.a.taken && !live.value ? t.actors.length : f.of[0]?.a.breaks.length || f.of[0]?.a.taken ? -1 : t.actors.findIndex((actor) => f.name.startsWith(actor.name)));
   return [...out.values()].map((f, k) => ({ f, k })).sort((x, y) => who(x.f) - who(y.f) || x.k - y.k).map(({ f }) => f);
 }
 

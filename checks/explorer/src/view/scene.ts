@@ -82,7 +82,9 @@ function upright(t: Trace): Scene {
   const actors = t.actors.filter((a) => isShown(a.id));
   const needed = Math.max(0, ...actors.map((a) => nameWidth(a.name))) + 6;
   const share = (part: number): number => ((width.value - rowsOf(t, 0, true).end) * part - axis) / Math.max(1, actors.length);
-  const lane = needed <= share(width.value < 700 ? 0.45 : 0.62) ? Math.max(needed, Math.min(116, share(0.5))) : Math.max(22, share(0.42));
+  // The captions of a refinement also name the model's actions, and need more of the width.
+  const lanesPart = t.steps.some((s) => s.refines !== undefined) ? 0.36 : 0.5;
+  const lane = needed <= share(width.value < 700 ? 0.45 : 0.62) ? Math.max(needed, Math.min(116, share(lanesPart))) : Math.max(22, share(0.42));
   const { rows, end } = rowsOf(t, axis + lane * actors.length, true);
   const start = end + 14;
   const across = Math.max(width.value, start + 190);

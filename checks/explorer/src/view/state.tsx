@@ -1,9 +1,10 @@
 // Shows one state of a run: the changes made by its step, the changes since a baseline, or the whole state.
 
-import { diff, flat } from "../core/diff.ts";
+import { diff, flat, type Change } from "../core/diff.ts";
 import { effects, type MessageChange } from "../core/effects.ts";
 import type { Trace } from "../core/itf.ts";
 import { modelPart } from "../core/search.ts";
+import { splitPath } from "../core/value.ts";
 import { hasBothSides, ModelSide } from "./refinement.tsx";
 import { clear, constantVars, go, hiddenVars, shownVars, view } from "./store.ts";
 import { Difference, Text, Whole } from "./tree.tsx";
@@ -83,6 +84,7 @@ function WholeState({ t, i }: { t: Trace; i: number }) {
 
 function Changes({ t, from, to }: { t: Trace; from: number; to: number }) {
   const { state, messages, bookkeeping } = effects(t, from, to, shownVars.value);
+  const isEvidence = ({ name }: Change): boolean => t.evidence.some(({ path, since }) => since === to && splitPath(path)[0] === name);
   const unchanged =
     t.foreign || hiddenVars.value.length > 0 ? "None of the shown variables changed."
     : bookkeeping !== null ? "No node changed."
@@ -95,7 +97,7 @@ function Changes({ t, from, to }: { t: Trace; from: number; to: number }) {
       {state === null ? <p class="muted">{unchanged}</p> : <Difference change={state} />}
       {messages.length > 0 && <Messages changes={messages} />}
       {bookkeeping !== null && (
-        <details class="bookkeeping">
+        <details class="bookkeeping" open={bookkeeping.under.some(isEvidence)}>
           <summary>the checker's variables: {bookkeeping.under.map(({ name }) => name).join(", ")}</summary>
           <Difference change={bookkeeping} />
         </details>
