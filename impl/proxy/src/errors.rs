@@ -1,7 +1,7 @@
-//! Counts the requests of a route that got no complete response from an instance.
+//! Counts the requests of a route that got no complete response from an instance, and notes which path gets status 500.
 
 use crate::UNPOISONED;
-use http::StatusCode;
+use http::{StatusCode, Uri};
 use std::{
     sync::{
         Mutex,
@@ -19,6 +19,15 @@ pub(crate) struct Errors {
     own_responses: [AtomicU64; STATUSES.len()],
     broken_responses: AtomicU64,
     latest: Mutex<Option<Instant>>,
+    internal: Mutex<Option<InternalError>>,
+}
+
+/// The latest response with status 500.
+struct InternalError {
+    path: String,
+    time: Instant,
+    /// When a request for another path last got that status.
+    other_time: Option<Instant>,
 }
 
 impl Errors {
@@ -31,6 +40,24 @@ impl Errors {
 
     pub(crate) fn record_broken(&self) {
         self.record(&self.broken_responses);
+    }
+
+    /// Notes that an instance has answered a request for `target` with status 500.
+    pub(crate) fn record_internal(&self, target: &Uri) {
+        let mut internal = self.internal.lock().expect(UNPOISONED);
+        let other_time = match &*internal {
+            Some(last) if last.path == target.path() => last.other_time,
+            Some(last) => Some(last.time),
+            None => None,
+        };
+        *internal = Some(InternalError { path: target.path().to_owned(), time: Instant::now(), other_time });
+    }
+
+    /// The path that last got status 500, unless another got it shortly before.
+    pub(crate) fn only_failing_path(&self) -> Option<String> {
+        let internal = self.internal.lock().expect(UNPOISONED);
+        let last = internal.as_ref()?;
+        last.other_time.is_none_or(|other| last.time - other >= RECENT).then(|| last.path.clone())
     }
 
     fn record(&self, counter: &AtomicU64) {

@@ -54,6 +54,7 @@ pub(crate) async fn forward(
             };
 
             let (head, body) = request.into_parts();
+            let target = head.uri.clone();
             let (upload, _unanswered) = Upload::new(body, &exchange.client, body_timeout);
             let on_failure = |attempt| record_failure(backend, attempt, &mut entry);
 
@@ -62,8 +63,12 @@ pub(crate) async fn forward(
                 Err(error) => Err(refusal_for_error(&error, &mut entry)),
             };
 
-            if let Err(refusal) = &result {
-                backend.errors.record_own(refusal.status);
+            match &result {
+                Ok(response) if response.status() == StatusCode::INTERNAL_SERVER_ERROR => {
+                    backend.errors.record_internal(&target)
+                }
+                Ok(_) => {}
+                Err(refusal) => backend.errors.record_own(refusal.status),
             }
             backend.record_response(status_of(&result), began.elapsed());
             result

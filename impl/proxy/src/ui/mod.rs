@@ -14,6 +14,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 const WARNING_FAILURE_SHARE: f64 = 0.05;
 const CRITICAL_FAILURE_SHARE: f64 = 0.9;
+const MAX_PATH_CHARS: usize = 200;
 
 const SCRIPT: File = File::script("/ui/proxy.js", include_str!("proxy.js"));
 
@@ -87,14 +88,15 @@ fn route_section(route: &Route) -> Section {
     let severity_of = |host: &HostStatus| state_of(route, host).0;
     hosts.sort_by_cached_key(severity_of);
 
-    let healthy = hosts.iter().filter(|host| severity_of(host) == Severity::Passing).count();
     let is_usable = |host: &HostStatus| host.skipped.is_none() && severity_of(host) > Severity::Critical;
+    let serving =
+        hosts.iter().filter(|host| is_usable(host) && severity_of(host) != Severity::Untried).count();
     let has_sick_host = hosts.iter().any(|host| severity_of(host) <= Severity::Warning);
     let (severity, state) = if !hosts.iter().any(is_usable) {
         (Severity::Critical, "down")
     } else if has_sick_host || registry_error.is_some() || backend.errors.has_recent() {
         (Severity::Warning, "degraded")
-    } else if healthy == 0 {
+    } else if serving == 0 {
         (Severity::Untried, "untried")
     } else {
         (Severity::Passing, "healthy")
@@ -105,7 +107,7 @@ fn route_section(route: &Route) -> Section {
         None => "static list".to_owned(),
     };
     let mut html = format!(
-        "<div class=heading><h2>Route {name}</h2>{badge}<span class=quiet>{source}, {healthy} of {total} serving</span></div>\n\
+        "<div class=heading><h2>Route {name}</h2>{badge}<span class=quiet>{source}, {serving} of {total} serving</span></div>\n\
          <div class=card>",
         name = escape(&backend.name),
         badge = severity.badge(state),
@@ -118,6 +120,12 @@ fn route_section(route: &Route) -> Section {
         html += &format!("<p class='note warning'>{warning}: {}</p>\n", escape(error));
     }
     html += &error_notes(&backend.errors);
+    if let Some(path) = hosts.iter().find_map(|host| bad_path(route, host)) {
+        let path = escape(&format!("{path:.MAX_PATH_CHARS$}"));
+        html += &format!(
+            "<p class='note warning cause'>The recent responses with status 500 are all for {path}</p>\n"
+        );
+    }
 
     let rows: String = hosts.iter().map(|host| instance_row(route, host)).collect();
     if rows.is_empty() {
@@ -133,7 +141,7 @@ fn state_of(route: &Route, host: &HostStatus) -> (Severity, String) {
     use Severity::{Critical, Unused, Warning};
 
     match &host.skipped {
-        None if critical_cause(host).is_none() => state_in_use(route, host),
+        None if critical_cause(host).is_none() || fails_throughout(route, host) => state_in_use(route, host),
         None if host.condition == Condition::AgentGone => (Warning, "used as a last resort".to_owned()),
         Some(_) if host.condition == Condition::Unprobed => (Warning, "awaiting its first check".to_owned()),
         None if route.config.balancing().balancer.panic_threshold == 0 => {
@@ -149,18 +157,34 @@ fn state_of(route: &Route, host: &HostStatus) -> (Severity, String) {
 
 /// The balancer may have to use an instance that fails, for example its last one.
 fn state_in_use(route: &Route, host: &HostStatus) -> (Severity, String) {
-    let is_checked = route.config.check.is_some() || route.config.service.is_some();
     let failing = || format!("fails {:.0} % of requests", 100.0 * host.failure_share);
 
-    if host.failure_share >= CRITICAL_FAILURE_SHARE {
+    if fails_throughout(route, host) {
         (Severity::Critical, failing())
     } else if host.failure_share >= WARNING_FAILURE_SHARE {
         (Severity::Warning, failing())
-    } else if host.answers == 0 && !is_checked {
+    } else if is_unproven(route, host) {
         (Severity::Untried, "no answer yet".to_owned())
     } else {
         (Severity::Passing, "serving".to_owned())
     }
+}
+
+/// Whether neither a request nor a check has shown that the instance works.
+fn is_unproven(route: &Route, host: &HostStatus) -> bool {
+    host.answers == 0 && route.config.check.is_none() && route.config.service.is_none()
+}
+
+fn fails_throughout(route: &Route, host: &HostStatus) -> bool {
+    host.failure_share >= CRITICAL_FAILURE_SHARE && bad_path(route, host).is_none()
+}
+
+/// The one path that explains the failures of an instance that works otherwise. On a quiet route, it may be all the traffic.
+fn bad_path(route: &Route, host: &HostStatus) -> Option<String> {
+    let fails_with_500 =
+        host.failure_share >= WARNING_FAILURE_SHARE && host.last_failure.as_deref() == Some("status 500");
+    let works_otherwise = !is_unproven(route, host) && critical_cause(host).is_none();
+    route.backend.errors.only_failing_path().filter(|_| fails_with_500 && works_otherwise)
 }
 
 fn error_notes(errors: &Errors) -> String {

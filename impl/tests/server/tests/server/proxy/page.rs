@@ -1,6 +1,6 @@
 //! The page `/ui` is green only while requests succeed.
 
-use quorate_server_fixtures::instances::{Instance, Mode, registered};
+use quorate_server_fixtures::instances::{Instance, Mode, entry, registered};
 use quorate_server_fixtures::proxy::{Process, route, unused_address, wait_for};
 use quorate_server_fixtures::wire::{GET, get, named, server};
 use rustix::process::Signal;
@@ -41,6 +41,41 @@ fn the_last_instance_is_shown_failing_until_it_recovers() {
     instance.set(Mode::Status(404));
     assert_eq!(proxy.outcomes(GET, 100), ["404"]);
     assert_shows(&proxy, &["No problems", "1 of 1 serving"]);
+}
+
+#[test]
+fn one_bad_url_leaves_the_instances_serving() {
+    let (instances, config) = Instance::three();
+    let proxy = Process::proxy(&config);
+    wait_for(|| !proxy.get().is_empty() && instances.iter().all(|instance| instance.count("GET") > 0));
+
+    assert_eq!(proxy.outcomes(&GET.replacen('/', "/broken", 1), 150), ["500"]);
+    assert_shows(&proxy, &["1 route is degraded", "3 of 3 serving", "status 500 are all for /broken<"]);
+
+    for instance in &instances {
+        instance.set(Mode::Status(500));
+    }
+    assert_eq!(proxy.outcomes(GET, 150), ["500"]);
+    assert_shows(&proxy, &["1 route is down", "0 of 3 serving"]);
+}
+
+#[test]
+fn an_instance_that_has_only_ever_answered_500_is_down() {
+    let instance = Instance::start("a");
+    instance.set(Mode::Status(500));
+    let proxy = Process::proxy(&route(&[&instance.address]));
+
+    assert_eq!(proxy.outcomes(GET, 3), ["500"]);
+    assert_shows(&proxy, &["1 route is down"]);
+}
+
+#[test]
+fn a_last_resort_that_fails_is_down() {
+    let proxy = Process::proxy(&registered(&[entry(&unused_address(), "serfHealth", "critical", "gone")]));
+    wait_for(|| page(&proxy).contains("used as a last resort"));
+
+    assert_eq!(proxy.outcomes(GET, 3), ["502"]);
+    assert_shows(&proxy, &["1 route is down", "0 of 1 serving"]);
 }
 
 #[test]
