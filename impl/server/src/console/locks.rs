@@ -19,6 +19,8 @@ const LISTED_CONTENDERS: usize = 3;
 struct Contender {
     session: String,
     name: String,
+    /// For ZooKeeper, the address of the client. For Consul, the node of the session. Empty if it is not known.
+    host: String,
     holds: bool,
     shared: bool,
     /// For ZooKeeper, the age of the node. For Consul, a lower bound on the time since the key was written.
@@ -32,7 +34,7 @@ pub(super) fn list(view: &View) -> Value {
     let mut held = view.unfiltered_catalog().held_entries();
     let mut keys = BTreeSet::new();
     for entry in held.by_ref().take(MAX_EXAMINED) {
-        let is_match = view.finds([&entry.key, &entry.session]) || view.finds([session_name(view, entry)]);
+        let is_match = view.finds([&entry.key, &entry.session]) || view.finds(name_and_node(view, entry));
         if is_match && view.call.scope.reads_key(&entry.key) {
             keys.insert(entry.key.as_str());
         }
@@ -56,9 +58,11 @@ pub(super) fn of_key(view: &View, key: &str) -> Option<Value> {
     let entry =
         view.query(&Query::Entry(key.into())).entries.pop().filter(|entry| !entry.session.is_empty())?;
     let index = entry.indexes.modified;
+    let [name, host] = name_and_node(view, &entry);
     let holder = Contender {
         session: entry.session.to_string(),
-        name: session_name(view, &entry),
+        name,
+        host,
         holds: true,
         shared: false,
         age_ms: Some(view.shared.timeline.age_of(index).as_millis() as u64),
@@ -74,10 +78,12 @@ pub(super) fn of_key(view: &View, key: &str) -> Option<Value> {
     }))
 }
 
-/// Empty if the token may not read the session.
-fn session_name(view: &View, entry: &Entry) -> String {
+/// Those of the session that holds a key; empty if the token may not read the session.
+fn name_and_node(view: &View, entry: &Entry) -> [String; 2] {
     let session = view.query(&Query::Session(entry.session.clone())).sessions.pop();
-    session.map(|session| excerpt(session.name.as_bytes(), PREVIEW_BYTES)).unwrap_or_default()
+    session
+        .map(|session| [excerpt(session.name.as_bytes(), PREVIEW_BYTES), session.node.to_string()])
+        .unwrap_or_default()
 }
 
 /// The lock at a node, if it is one, with the requested page of its queue.
@@ -97,8 +103,8 @@ fn find_queues(view: &View, tree: &Tree) -> BTreeSet<String> {
             continue;
         }
 
-        let Contender { session, name, .. } = describe_node(view, path.as_str(), owner);
-        if view.finds([path.parent(), &session, &name]) && is_discoverable(tree, path.as_str()) {
+        let Contender { session, name, host, .. } = describe_node(view, path.as_str(), owner);
+        if view.finds([path.parent(), &session, &name, &host]) && is_discoverable(tree, path.as_str()) {
             parents.insert(path.parent().to_owned());
         }
     }
@@ -141,6 +147,7 @@ fn describe_node(view: &View, path: &str, owner: SessionId) -> Contender {
     {
         let now_ms = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
         contender.name = excerpt(&node.data, PREVIEW_BYTES);
+        contender.host = view.client_address(owner).unwrap_or_default();
         contender.age_ms = Some(now_ms.saturating_sub(node.created_ms));
         contender.token = Some(node.created.0.to_string());
     }

@@ -2,26 +2,31 @@
 
 use super::view::{View, page};
 use crate::consul::{Api, SERVER_SERVICE};
-use crate::engine::Health;
+use crate::engine::{Health, Status};
 use quorate_core::catalog::{Instance, Query};
 use quorate_core::node::Server;
 use serde_json::{Value, json};
 
 pub(super) struct Members {
     servers: Vec<Server>,
-    leader: Option<u64>,
+    status: Status,
     health: Health,
 }
 
 impl Members {
     pub(super) fn observe(api: &Api) -> Members {
-        Members { servers: api.servers(), leader: api.engine.status().leader, health: api.engine.health() }
+        Members { servers: api.servers(), status: api.engine.status(), health: api.engine.health() }
     }
 
     /// The full reason may name other members.
     pub(super) fn not_ready_reason(&self, view: &View) -> Option<&str> {
         let reason = self.health.not_ready_reason()?;
         Some(if view.is_operator() { reason } else { "the server is not ready" })
+    }
+
+    /// Every token may learn this, since it explains why its writes are refused.
+    pub(super) fn reached_quota(&self) -> Option<String> {
+        self.status.explain_reached_quota()
     }
 
     pub(super) fn list(&self, view: &View) -> Value {
@@ -41,7 +46,7 @@ impl Members {
         let id_meta = ("server_id".into(), id.as_str().into());
         let instance = instances.iter().find(|instance| instance.service.meta.contains(&id_meta));
 
-        let role = if self.leader == Some(server.id) {
+        let role = if self.status.leader == Some(server.id) {
             "leader"
         } else if server.is_voter {
             "follower"

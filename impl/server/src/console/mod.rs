@@ -5,10 +5,11 @@
 //! |---|---|
 //! | `files.rs`, `page/` | the static files |
 //! | `view.rs`, `scan.rs` | one request; paging by offset, and by key with bounded work |
-//! | `members.rs`, `services.rs`, `sessions.rs`, `keys.rs`, `znodes.rs` | the rows of each topic |
+//! | `members.rs`, `hosts.rs`, `services.rs`, `sessions.rs`, `keys.rs`, `znodes.rs` | the rows of each topic |
 //! | `locks.rs`, `recipes.rs`, `timeline.rs` | locks; recognising those of ZooKeeper's clients; dating those of Consul's |
 
 mod files;
+mod hosts;
 mod keys;
 mod locks;
 mod members;
@@ -23,6 +24,7 @@ mod znodes;
 pub(crate) use files::static_routes;
 
 use crate::consul::{Answer, Api, Call, Reply};
+use crate::zookeeper::Table;
 use axum::{Router, http::request::Parts, routing::get};
 use members::Members;
 use serde_json::{Value, json};
@@ -30,8 +32,8 @@ use std::sync::Arc;
 use view::{Shared, View};
 
 /// The page's files, and `GET /ui/state`.
-pub(crate) fn routes(api: Arc<Api>) -> Router {
-    let shared = Arc::new(Shared::default());
+pub(crate) fn routes(api: Arc<Api>, connections: Table) -> Router {
+    let shared = Arc::new(Shared::new(connections));
     tokio::spawn(shared.timeline.clone().follow(api.engine.clone()));
     static_routes().route("/ui/state", get(move |head| serve(api, shared, head)))
 }
@@ -59,6 +61,7 @@ fn select(view: &View, members: &Members) -> Result<Value, Reply> {
     Ok(match view.call.value("view") {
         None => json!({
             "members": members.list(view),
+            "hosts": hosts::list(view),
             "services": services::list(view),
             "keys": keys::flat_list(view),
             "sessions": sessions::list(view),
@@ -66,6 +69,8 @@ fn select(view: &View, members: &Members) -> Result<Value, Reply> {
         }),
         Some("overview") => json!({
             "members": members.list(view),
+            "quota_problem": members.reached_quota(),
+            "hosts": hosts::list(view),
             "services": services::list(view),
             "locks": locks::list(view),
             "counts": {
@@ -75,6 +80,8 @@ fn select(view: &View, members: &Members) -> Result<Value, Reply> {
             },
         }),
         Some("members") => json!({ "members": members.list(view) }),
+        Some("hosts") => json!({ "hosts": hosts::list(view) }),
+        Some("host") => json!({ "host": hosts::one(view) }),
         Some("services") => json!({ "services": services::list(view) }),
         Some("service") => json!({ "service": services::one(view) }),
         Some("locks") => json!({ "locks": locks::list(view) }),
@@ -91,7 +98,7 @@ fn select(view: &View, members: &Members) -> Result<Value, Reply> {
             "refusal": view.znode_refusal,
         }),
         Some(other) => {
-            let views = "overview, members, services, service, locks, sessions, keys or znodes";
+            let views = "overview, members, hosts, host, services, service, locks, sessions, keys or znodes";
             return Err(Reply::text(400, format!("Expected the view {views}, got {other:?}")));
         }
     })

@@ -7,6 +7,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// The most bytes of a check's output on its service's page.
 const OUTPUT_BYTES: usize = 4096;
@@ -48,11 +49,8 @@ pub(super) fn list(view: &View) -> Value {
 pub(super) fn one(view: &View) -> Option<Value> {
     let service = Service::find(view, view.path)?;
     let instances = view.page(&service.instances, |instance| {
-        let mut checks = instance.checks.clone();
-        checks.sort_by_key(|check| Reverse(check.status));
-
         let mut row = instance_row(instance);
-        row["checks"] = checks.iter().map(|check| check_row(check)).collect();
+        row["checks"] = check_rows(&instance.checks);
         row
     });
     Some(service.row(instances))
@@ -91,27 +89,37 @@ fn is_match(view: &View, instance: &Instance) -> bool {
     let service = &instance.service;
     view.finds([&service.name, &service.id, &instance.node.name, instance.address()])
         || view.finds(&service.tags)
+        || view.finds(service.meta.iter().map(|(key, value)| format!("{key}={value}")))
         || view.finds([render::status(instance.status())])
-        || view.finds(problems(instance))
+        || view.finds(problems(&instance.checks))
 }
 
-fn instance_row(instance: &Instance) -> Value {
+pub(super) fn instance_row(instance: &Instance) -> Value {
     json!({
         "id": instance.service.id,
+        "service": instance.service.name,
         "node": instance.node.name,
         "address": instance.address(),
         "port": instance.service.port,
         "tags": instance.service.tags,
+        "meta": instance.service.meta,
         "status": render::status(instance.status()),
         "weight": instance.weight(),
-        "problems": problems(instance).collect::<Vec<_>>(),
+        "problems": problems(&instance.checks).collect::<Vec<_>>(),
     })
 }
 
 /// The name and the start of the output of each check that does not pass.
-fn problems(instance: &Instance) -> impl Iterator<Item = String> {
-    let failing = instance.checks.iter().filter(|check| check.status != Status::Passing);
+pub(super) fn problems(checks: &[Arc<Check>]) -> impl Iterator<Item = String> {
+    let failing = checks.iter().filter(|check| check.status != Status::Passing);
     failing.map(|check| format!("{}: {}", check.name, output(check, PREVIEW_BYTES)))
+}
+
+/// The checks with their output, the worst first.
+pub(super) fn check_rows(checks: &[Arc<Check>]) -> Value {
+    let mut checks = checks.to_vec();
+    checks.sort_by_key(|check| Reverse(check.status));
+    checks.iter().map(|check| check_row(check)).collect()
 }
 
 fn check_row(check: &Check) -> Value {

@@ -9,7 +9,7 @@ pub(super) fn count(view: &View) -> usize {
     view.query(&Query::Sessions).sessions.len() + view.tree().map_or(0, |tree| tree.session_count())
 }
 
-/// The cells of a row are the id, the API, the name, the node and the timeout.
+/// The cells of a row are the id, the API, the name, the node or the client's address, and the timeout.
 pub(super) fn list(view: &View) -> Value {
     let consul_sessions = view.query(&Query::Sessions).sessions;
     let consul = consul_sessions.iter().map(|session| {
@@ -19,7 +19,8 @@ pub(super) fn list(view: &View) -> Value {
     let zookeeper_sessions = view.tree().into_iter().flat_map(|tree| tree.sessions());
     let zookeeper = zookeeper_sessions.map(|(id, session)| {
         let timeout = duration::format(session.timeout_ms.into());
-        [&format!("{:#x}", id.0), "ZooKeeper", "", "", &timeout].map(str::to_owned)
+        let address = view.client_address(id).unwrap_or_default();
+        [&format!("{:#x}", id.0), "ZooKeeper", "", &address, &timeout].map(str::to_owned)
     });
 
     let found = consul.chain(zookeeper).filter(|cells| view.finds(cells));

@@ -3,11 +3,15 @@
 use super::scan::{Cursors, Scan};
 use super::timeline::Timeline;
 use crate::consul::{Call, Reply, ensure};
+use crate::zookeeper::Table;
 use quorate_core::catalog::{Catalog, Found, Query};
-use quorate_core::lock::{Holder, Permissions, Tree};
+use quorate_core::lock::{Holder, Permissions, SessionId, Tree};
 use quorate_core::node::State;
 use quorate_machine::Replicated;
 use serde_json::{Value, json};
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
 
 const MAX_ROWS: u64 = 200;
 /// The most bytes of a value in a list, and on its own page.
@@ -15,16 +19,23 @@ pub(super) const PREVIEW_BYTES: usize = 200;
 pub(super) const VALUE_BYTES: usize = 64 << 10;
 
 /// What outlasts a request.
-#[derive(Default)]
 pub(super) struct Shared {
     pub(super) timeline: Timeline,
     cursors: Cursors,
+    connections: Table,
+}
+
+impl Shared {
+    pub(super) fn new(connections: Table) -> Shared {
+        Shared { timeline: Timeline::default(), cursors: Cursors::default(), connections }
+    }
 }
 
 pub(super) struct View<'r> {
     pub(super) call: &'r Call,
     pub(super) shared: &'r Shared,
     state: &'r State,
+    clients: OnceCell<BTreeMap<u64, SocketAddr>>,
     /// Why the caller sees neither ZooKeeper's nodes nor their data.
     pub(super) znode_refusal: Option<String>,
     /// The service, key, prefix or ZooKeeper node that is shown.
@@ -52,6 +63,7 @@ impl<'r> View<'r> {
             call,
             shared,
             state,
+            clients: OnceCell::new(),
             znode_refusal: call.settings.znodes.refusal(&call.scope, call.token.is_some()),
             path: call.get("path").unwrap_or_default(),
             from,
@@ -75,6 +87,13 @@ impl<'r> View<'r> {
     /// The tree, if the caller may also see its nodes and their data.
     pub(super) fn browsable_tree(&self) -> Option<&'r Tree> {
         self.tree().filter(|_| self.znode_refusal.is_none())
+    }
+
+    /// The address of a session's client. Only the server to which it is connected knows that.
+    pub(super) fn client_address(&self, session: SessionId) -> Option<String> {
+        self.browsable_tree()?;
+        let clients = self.clients.get_or_init(|| self.shared.connections.clients());
+        clients.get(&session.0).map(SocketAddr::to_string)
     }
 
     /// The whole catalog, including what the token may not read.

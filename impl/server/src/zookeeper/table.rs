@@ -219,6 +219,11 @@ impl Table {
         self.rows().open.values().copied().collect()
     }
 
+    /// The client's address for each session that is connected to this server.
+    pub(crate) fn clients(&self) -> BTreeMap<u64, SocketAddr> {
+        self.rows().open.values().filter_map(|entry| Some((entry.activity.session?.0, entry.peer))).collect()
+    }
+
     pub(super) fn connections(&self) -> u64 {
         self.rows().open.len() as u64
     }

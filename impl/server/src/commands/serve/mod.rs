@@ -166,7 +166,7 @@ fn spawn_front_ends(
     let table = zookeeper::Table::new(zookeeper_replies);
     let http_replies = Budget::new(config.zookeeper.reply_budget());
     let ports = [(listeners.zookeeper, security.zk), (listeners.zookeeper_tls, security.zk_tls)];
-    let clients = zookeeper::Port::new(&ports, config.zookeeper, engine.clone(), table, files);
+    let clients = zookeeper::Port::new(&ports, config.zookeeper, engine.clone(), table.clone(), files);
     services.spawn(zookeeper::serve(ports, Arc::clone(&clients), files.clone()));
 
     let max_connections = config.consul.max_connections;
@@ -181,7 +181,7 @@ fn spawn_front_ends(
 
     let monitoring = monitoring::routes(engine.clone(), clients, http_replies.clone(), security.credentials);
     let api = Arc::new(consul::Api::new(config.consul, member, engine.clone()));
-    let shared_routes = monitoring.merge(consul::routes(Arc::clone(&api))).merge(console::routes(api));
+    let shared_routes = monitoring.merge(consul::routes(Arc::clone(&api))).merge(console::routes(api, table));
     for (listener, acceptor) in [(listeners.http, tls::Acceptor::Plain), (listeners.https, security.https)] {
         let Some(listener) = listener else { continue };
         let admin_routes = admin::routes(security.admin, listener.local_addr()?, engine.clone());

@@ -57,7 +57,7 @@ export class Loader {
    */
   async get(view, query = this.query) {
     const token = sessionStorage.getItem("token");
-    const url = `/ui/state?${encode({ view, limit: PAGE_ROWS, ...query })}`;
+    const url = import.meta.resolve(`./state?${encode({ view, limit: PAGE_ROWS, ...query })}`);
     const reply = JSON.parse(await fetchText(url, this.signal, token ? { "X-Consul-Token": token } : {}));
 
     this.server = reply;

@@ -6,12 +6,13 @@ import { href } from "./api.js";
 import { amount, badge, card, duration, element, heading, link, note, number, pager, quiet, table, wrappable } from "./parts.js";
 
 const LEGENDS = {
-  ZooKeeper: "The age counts from the request for the lock. The token is the zxid that created the contender's node.",
+  ZooKeeper: "The age counts from the request for the lock. The token is the zxid that created the contender's node. " +
+    "Only the server to which a client is connected shows its address.",
   Consul: "The age counts from the key's last write, and the token is its modify index. Consul's waiters do not queue.",
 };
 
 /** @param {Contender} contender */
-const nameOf = ({ name, session }) => name || `session ${session}`;
+const nameOf = ({ name, host, session }) => name || host || `session ${session}`;
 
 /**
  * @param {Lock} lock
@@ -63,13 +64,13 @@ export function lockTable(locks) {
 export function queueSection(lock) {
   const rows = lock.queue.rows.map((contender) => [
     [contender.holds ? badge("accent", "holds") : badge("neutral", "waits"), contender.shared && quiet(" shared")],
-    contender.name ? wrappable(contender.name) : quiet("no name"),
+    [...(contender.name ? wrappable(contender.name) : [quiet("no name")]), contender.host && element("div.quiet", wrappable(contender.host))],
     ageOf(lock, contender),
     contender.token ?? "–",
     link(href("sessions", { search: contender.session }), contender.session),
   ]);
 
-  const columns = ["State.short", "Name.name", "Age.number", "Fencing token.number", "Session"];
+  const columns = ["State.short", "Name and host.name", "Age.number", "Fencing token.number", "Session"];
   return [heading("h2", "Lock"), card(table(columns, rows, "Nobody."), pager(lock.queue), note(LEGENDS[lock.api]))];
 }
 
@@ -86,7 +87,7 @@ export async function locksView(loader) {
 /** @param {Session[]} sessions */
 export function sessionTable(sessions) {
   const rows = sessions.map((cells) => cells.map((cell) => (cell ? wrappable(cell) : quiet("–"))));
-  return table(["Session", "API", "Name", "Node", "Timeout.number"], rows, "No sessions found.");
+  return table(["Session", "API", "Name", "Host", "Timeout.number"], rows, "No sessions found.");
 }
 
 /** @param {Loader} loader */

@@ -2,11 +2,12 @@
 
 /** @import { Loader } from "./api.js" */
 /** @import { Child } from "./parts.js" */
-/** @import { Member, Members, Overview, Service } from "./state.js" */
+/** @import { Host, Member, Members, Overview, Server, Service } from "./state.js" */
 import { href } from "./api.js";
+import { hostBadge, hostTable } from "./hosts.js";
 import { lockTable, sessionTable } from "./locks.js";
 import { amount, badge, card, element, heading, link, note, number, plural, quiet, table, wrappable } from "./parts.js";
-import { conditionBadge, failures, instanceCounts, serviceLink, serviceTable } from "./services.js";
+import { conditionBadge, failures, hostLink, instanceCounts, outputLines, serviceLink, serviceTable } from "./services.js";
 import { matchTable } from "./trees.js";
 
 /** The most rows of each list. */
@@ -27,30 +28,35 @@ export async function overviewView(loader) {
   ];
 }
 
-/** @param {Overview} overview */
-function problemSection({ members, services }) {
-  const unwell = members.rows.filter((member) => member.problem);
+/** @param {Overview & Server} overview */
+function problemSection({ members, hosts, services, quota_problem: quota, obstacle }) {
+  // A quota that is reached is one problem, and not one of each member.
+  const unwell = members.rows.filter((member) => member.problem && !(quota && member.cause === "quota"));
   const summary = [
+    obstacle && unwell.length === 0 && "this server is not ready",
+    quota && "the quota is reached",
     services.down > 0 && `${plural(services.down, "service is", "services are")} down`,
     unwell.length > 0 && `${plural(unwell.length, "member has", "members have")} a problem`,
+    hosts.failing > 0 && `${plural(hosts.failing, "host has", "hosts have")} a failing check`,
     services.degraded > 0 && `${plural(services.degraded, "service is", "services are")} degraded`,
-  ].filter(Boolean);
+  ].filter(Boolean).join(", ");
 
-  if (summary.length === 0) {
-    const subject = members.total > 0 ? "every member and service" : "every service that this token may read";
-    return [heading("h1", "No problems", badge("passing", `${subject} is healthy`))];
+  if (summary === "") {
+    const subject = members.total > 0 ? "every member is healthy, and no check fails" : "no check fails that this token may read";
+    return [heading("h1", "No problems", badge("passing", subject))];
   }
 
-  const unlisted = services.down + services.degraded - ROWS;
-  return [
-    heading("h1", summary.join(", ")),
-    card(
-      services.rows.filter((service) => service.condition === "down").map(serviceProblem),
-      unwell.map((member) => memberProblem(member, members)),
-      services.rows.filter((service) => service.condition === "degraded").map(serviceProblem),
-      unlisted > 0 && note(link(href("services"), plural(unlisted, "more failing service"))),
-    ),
-  ];
+  const unlistedServices = services.down + services.degraded - ROWS;
+  const problems = card(
+    quota && problem(badge("critical", "quota"), "The data cannot grow", "", outputLines([quota])),
+    services.rows.filter((service) => service.condition === "down").map(serviceProblem),
+    unwell.map((member) => memberProblem(member, members)),
+    hosts.rows.filter((host) => host.problems.length > 0).map(hostProblem),
+    services.rows.filter((service) => service.condition === "degraded").map(serviceProblem),
+    hosts.failing > ROWS && note(link(href("hosts"), plural(hosts.failing - ROWS, "more failing host"))),
+    unlistedServices > 0 && note(link(href("services"), plural(unlistedServices, "more failing service"))),
+  );
+  return [heading("h1", summary.charAt(0).toUpperCase() + summary.slice(1)), problems.hasChildNodes() && problems];
 }
 
 /**
@@ -68,6 +74,9 @@ function serviceProblem(service) {
   const remark = `${plural(service.instances.total, "instance")}: ${instanceCounts(service)}`;
   return problem(conditionBadge(service), serviceLink(service), remark, failures(service));
 }
+
+/** @param {Host} host */
+const hostProblem = (host) => problem(hostBadge(host), hostLink(host.name), `host at ${host.address}`, outputLines(host.problems));
 
 /**
  * @param {Member} member
@@ -93,12 +102,13 @@ function memberBadge({ cause, healthy }) {
 const tile = (view, value, label) => link(href(view), [element("strong", value), quiet(label)], "a.card");
 
 /** @param {Overview} overview */
-function tiles({ members, services, locks, counts }) {
+function tiles({ members, hosts, services, locks, counts }) {
   const healthyMembers = members.rows.filter((member) => member.healthy).length;
   const healthyServices = services.total - services.down - services.degraded;
   return element(
     "div.tiles",
     members.total > 0 && tile("members", `${healthyMembers} of ${members.total}`, "Healthy members"),
+    tile("hosts", `${number(hosts.failing)} of ${amount(hosts)}`, "Failing hosts"),
     tile("services", `${number(healthyServices)} of ${amount(services)}`, "Healthy services"),
     tile("locks", amount(locks), "Held locks"),
     tile("keys", amount(counts.keys), "Keys"),
@@ -114,7 +124,7 @@ function tiles({ members, services, locks, counts }) {
 function memberSection(tag, members) {
   const rows = members.rows.map((member) => [
     [member.id, member.own && quiet(" (this one)")],
-    wrappable(member.node ?? "–"),
+    member.node ? hostLink(member.node) : "–",
     // A single server may have no port for peers.
     member.address.endsWith(":0") ? "–" : wrappable(member.address),
     member.role === "leader" ? badge("accent", "leader") : member.role,
@@ -122,7 +132,7 @@ function memberSection(tag, members) {
     [memberBadge(member), element("div.output", member.problem)],
   ]);
 
-  const columns = ["Server.short", "Node", "Peer address", "Role", "Zxid", "Health.medium"];
+  const columns = ["Server.short", "Host", "Peer address", "Role", "Zxid", "Health.medium"];
   return [
     heading(tag, "Members", quiet(members.tolerance ?? "")),
     card(table(columns, rows, "This token may not read the members.")),
@@ -138,7 +148,8 @@ export async function membersView(loader) {
 /** @param {Loader} loader */
 async function searchView(loader) {
   const { search } = loader.query;
-  const [{ services }, { locks }, { sessions }, { children: keys }, { children: znodes }] = await Promise.all([
+  const [{ hosts }, { services }, { locks }, { sessions }, { children: keys }, { children: znodes }] = await Promise.all([
+    loader.get("hosts", { search, limit: ROWS }),
     loader.get("services", { search, limit: ROWS }),
     loader.get("locks", { search, limit: ROWS }),
     loader.get("sessions", { search, limit: ROWS }),
@@ -154,6 +165,7 @@ async function searchView(loader) {
 
   const sections = [
     ...section("Services", "services", services.rows, serviceTable),
+    ...section("Hosts", "hosts", hosts.rows, hostTable),
     ...section("Locks", "locks", locks.rows, lockTable),
     ...section("Keys", "keys", keys.rows, (rows) => matchTable("keys", rows)),
     ...section("ZooKeeper nodes", "znodes", znodes.rows, (rows) => matchTable("znodes", rows)),

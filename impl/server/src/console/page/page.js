@@ -2,6 +2,7 @@
 
 /** @import { Child } from "./parts.js" */
 import { Loader, currentRoute, href } from "./api.js";
+import { hostsView } from "./hosts.js";
 import { HttpError, byId, keepFresh, showContent, showProblem } from "./live.js";
 import { locksView, sessionsView } from "./locks.js";
 import { membersView, overviewView } from "./overview.js";
@@ -19,6 +20,7 @@ const OVERVIEW = { draw: overviewView, hint: "Search everything" };
 /** @type {Map<string, View>} */
 const VIEWS = new Map([
   ["members", { draw: membersView, hint: OVERVIEW.hint }],
+  ["hosts", { draw: hostsView, hint: "Search names, addresses or health" }],
   ["services", { draw: servicesView, hint: "Search names, tags or health" }],
   ["locks", { draw: locksView, hint: "Search locks or holders" }],
   ["keys", { draw: (loader) => treeView("keys", loader), hint: "Search all keys" }],

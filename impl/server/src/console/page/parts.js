@@ -83,6 +83,12 @@ export const heading = (tag, title, ...remarks) => element("div.heading", elemen
 export const card = (...children) => element("div.card", ...children);
 
 /**
+ * @param {Child} name
+ * @param {Child | Child[]} content
+ */
+export const fact = (name, content) => element("div", element("dt", name), element("dd", content));
+
+/**
  * @param {string[]} columns Titles with optional classes, such as `Size.number`.
  * @param {(Child | Child[])[][]} rows
  * @param {string} emptyText

@@ -1,7 +1,7 @@
 // The list of services, and one service's instances.
 
 /** @import { Loader } from "./api.js" */
-/** @import { Check, Instance, Service } from "./state.js" */
+/** @import { Check, Instance, Meta, Service } from "./state.js" */
 import { href } from "./api.js";
 import { amount, badge, card, element, heading, link, note, number, pager, quiet, table, wrappable } from "./parts.js";
 
@@ -20,12 +20,24 @@ export function instanceCounts({ critical, warning, passing }) {
 }
 
 /**
- * The first distinct outputs of a service's failing checks.
- * @param {Service} service
+ * The first distinct outputs of some failing checks.
+ * @param {string[]} outputs
  */
-export function failures({ instances }) {
-  const outputs = new Set(instances.rows.flatMap((instance) => instance.problems));
-  return [...outputs].slice(0, 2).map((output) => element("div.output", wrappable(output)));
+export const outputLines = (outputs) => [...new Set(outputs)].slice(0, 2).map((output) => element("div.output", wrappable(output)));
+
+/** @param {Service} service */
+export const failures = ({ instances }) => outputLines(instances.rows.flatMap((instance) => instance.problems));
+
+/** @param {Meta} meta */
+export const metaLines = (meta) => meta.map(([key, value]) => element("div.output", wrappable(`${key}=${value}`)));
+
+/** @param {string} name */
+export const hostLink = (name) => link(href("hosts", { path: name }), wrappable(name));
+
+/** @param {Instance} instance */
+export function endpoint({ address, port }) {
+  const host = address.includes(":") ? `[${address}]` : address;
+  return port ? `${host}:${port}` : host;
 }
 
 /** @param {Service[]} services */
@@ -56,7 +68,7 @@ async function serviceView(loader) {
   const title = [link(href("services"), "Services"), quiet(" / "), ...wrappable(loader.query.path)];
   if (!service) return [heading("h1", title), card(note("This service has no instances that you may read."))];
 
-  const columns = ["Instance.name", "Health", "Node and address", "Weight.number", "Checks.wide"];
+  const columns = ["Instance.name", "Health", "Host and address", "Weight.number", "Checks.wide"];
   return [
     heading("h1", title, conditionBadge(service), quiet(instanceCounts(service))),
     card(table(columns, service.instances.rows.map(instanceCells), "No instances found."), pager(service.instances)),
@@ -64,18 +76,18 @@ async function serviceView(loader) {
 }
 
 /** @param {Instance} instance */
-function instanceCells({ id, tags, status, node, address, port, weight, checks = [] }) {
-  const host = address.includes(":") ? `[${address}]` : address;
+function instanceCells(instance) {
+  const { id, tags, meta, status, node, weight, checks = [] } = instance;
   return [
-    [...wrappable(id), element("div.quiet", wrappable(tags.join(", ")))],
+    [...wrappable(id), tags.length > 0 && element("div.quiet", wrappable(tags.join(", "))), ...metaLines(meta)],
     badge(status),
-    [...wrappable(node), element("div.quiet", wrappable(port ? `${host}:${port}` : host))],
+    [hostLink(node), element("div.quiet", wrappable(endpoint(instance)))],
     String(weight ?? "–"),
     checks.length > 0 ? checks.map(checkLines) : quiet("none"),
   ];
 }
 
 /** @param {Check} check */
-function checkLines({ name, status, output }) {
+export function checkLines({ name, status, output }) {
   return element("div.check", wrappable(name), " ", badge(status), element("div.output", wrappable(output)));
 }

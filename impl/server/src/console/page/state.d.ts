@@ -28,12 +28,25 @@ export interface Check {
   output: string;
 }
 
+export type Meta = [key: string, value: string][];
+
+export interface Host {
+  name: string;
+  address: string;
+  meta: Meta;
+  /** That of its own checks; `null` if it has none. */
+  status: string | null;
+  problems: string[];
+}
+
 export interface Instance {
   id: string;
+  service: string;
   node: string;
   address: string;
   port: number;
   tags: string[];
+  meta: Meta;
   status: string;
   weight: number | null;
   problems: string[];
@@ -52,6 +65,7 @@ export interface Service {
 export interface Contender {
   session: string;
   name: string;
+  host: string;
   holds: boolean;
   shared: boolean;
   age_ms: number | null;
@@ -86,11 +100,14 @@ export interface Branch {
 }
 
 export type Members = List<Member> & { tolerance?: string };
+export type Hosts = List<Host> & { failing: number };
 export type Services = List<Service> & { down: number; degraded: number };
 export type Session = [id: string, api: string, name: string, node: string, timeout: string];
 
 export interface Overview {
   members: Members;
+  quota_problem: string | null;
+  hosts: Hosts;
   services: Services;
   locks: List<Lock>;
   counts: { keys: Count; znodes: number | null; sessions: number };
@@ -107,6 +124,8 @@ export interface Server {
 export interface Views {
   overview: Overview;
   members: { members: Members };
+  hosts: { hosts: Hosts };
+  host: { host: (Host & { checks: Check[]; instances: List<Instance> }) | null };
   services: { services: Services };
   service: { service: Service | null };
   locks: { locks: List<Lock> };

@@ -5,7 +5,7 @@
 /** @import { Branch, Item } from "./state.js" */
 import { href } from "./api.js";
 import { queueSection } from "./locks.js";
-import { amount, badge, card, element, heading, link, note, number, pageLink, quiet, table, wrappable } from "./parts.js";
+import { amount, badge, card, element, fact, heading, link, note, number, pageLink, quiet, table, wrappable } from "./parts.js";
 
 /** @typedef {"keys" | "znodes"} Tree */
 
@@ -142,12 +142,6 @@ function valueCells({ value = "", bytes, below }) {
     below?.total ? amount(below) : "",
   ];
 }
-
-/**
- * @param {Child} name
- * @param {Child} content
- */
-const fact = (name, content) => element("div", element("dt", name), element("dd", content));
 
 /** @param {Item} item */
 function details({ value = "", bytes = 0, facts = [], modified_ms }) {

@@ -16,6 +16,9 @@ use super::status::Status;
 use crate::cluster::peers::PeerStatus;
 use quorate_core::node::Vitals;
 
+/// The size of the largest value that ZooKeeper's clients send by default.
+const LARGE_VALUE_BYTES: u64 = 1 << 20;
+
 /// The health of the cluster, as one server sees it.
 #[derive(Clone, Debug)]
 pub(crate) struct Health {
@@ -157,11 +160,29 @@ impl Health {
     }
 }
 
+impl Status {
+    /// The quota, if 90 % of it is used.
+    fn nearly_used_quota(&self) -> Option<u64> {
+        self.quota.filter(|quota| self.stored_bytes >= quota / 10 * 9)
+    }
+
+    /// A write is refused before it exceeds the quota, so the quota counts as reached once a large value no longer fits.
+    pub(crate) fn explain_reached_quota(&self) -> Option<String> {
+        let quota =
+            self.nearly_used_quota().filter(|quota| self.stored_bytes + LARGE_VALUE_BYTES > *quota)?;
+        Some(format!(
+            "the quota of {quota} bytes is reached, and writes that do not fit are refused: delete data, or raise --quota-bytes"
+        ))
+    }
+}
+
 fn quota_warning(status: &Status) -> Option<Problem> {
-    let quota = status.quota.filter(|quota| status.stored_bytes >= quota / 10 * 9)?;
-    let text = format!(
-        "90 % or more of the quota of {quota} bytes is used, and growth beyond it is refused: delete data, or raise --quota-bytes"
-    );
+    let quota = status.nearly_used_quota()?;
+    let text = status.explain_reached_quota().unwrap_or_else(|| {
+        format!(
+            "90 % or more of the quota of {quota} bytes is used, and growth beyond it is refused: delete data, or raise --quota-bytes"
+        )
+    });
     Some(Problem::new(Cause::Quota, text))
 }
 

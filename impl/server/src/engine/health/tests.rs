@@ -77,6 +77,18 @@ fn a_cluster_of_slow_disks_is_ready() {
 }
 
 #[test]
+fn the_quota_is_reached_once_a_large_value_no_longer_fits() {
+    let warning = |stored_bytes| {
+        let status = Status { quota: Some(100_000_000), stored_bytes, ..healthy() };
+        judge(status, [report(healthy()); 2]).problem.map(|problem| problem.text).unwrap_or_default()
+    };
+
+    assert_eq!(warning(89_000_000), "");
+    assert!(warning(98_000_000).starts_with("90 % or more"));
+    assert!(warning(99_000_000).contains("is reached"));
+}
+
+#[test]
 fn a_lost_quorum_names_each_missing_voter() {
     let waiting = Status { is_ready: false, ..healthy() };
     let health = judge(waiting, [PeerReport::Silent, report(with_disk(2, 15_000))]);

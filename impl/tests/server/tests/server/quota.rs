@@ -52,7 +52,7 @@ fn a_full_catalog_keeps_its_sessions_locks_and_health() {
     cluster[0].add_args(&["--quota-bytes", "1kB"]);
     cluster.start_all();
     wait_until("the quota", || cluster[0].metric("quorate_quota_bytes") == Some(1000));
-    cluster[0].wait_for_log("of the quota of 1000 bytes is used, and growth beyond it is refused");
+    cluster[0].wait_for_log("the quota of 1000 bytes is reached, and writes that do not fit are refused");
 
     let servers = cluster[0].zk_addr().to_string();
     let lock =

@@ -61,6 +61,7 @@ fn every_view_shows_only_what_the_token_may_read() {
     client.headers = format!("X-Consul-Token: {ROOT}\r\n");
     scene::register(&mut client, "web", "web", "passing");
     scene::register(&mut client, "hidden", "hidden", "critical");
+    client.put("catalog/register", json!({"Node": "hidden", "Address": "192.0.2.2"}));
     let id = session(&mut client, json!({"Name": "hidden"}));
     for key in ["web/a", "web/hidden", "hidden/a"] {
         client.put(&format!("kv/{key}?acquire={id}"), "");
@@ -72,6 +73,9 @@ fn every_view_shows_only_what_the_token_may_read() {
     for query in [
         "",
         "view=overview",
+        "view=hosts",
+        "view=host&path=hidden",
+        "view=host&path=host",
         "view=services",
         "view=service&path=hidden",
         "view=locks",

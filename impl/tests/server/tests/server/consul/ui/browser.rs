@@ -4,9 +4,9 @@ use super::scene;
 use crate::consul::{REGISTER, session};
 use crate::zookeeper::installed::succeeds;
 use quorate_server_fixtures::client::{Client, PERSISTENT, create};
+use quorate_server_fixtures::instances::Instance;
 use quorate_server_fixtures::proxy::{Process, route, unused_address};
 use quorate_server_fixtures::rest::Rest;
-use quorate_server_fixtures::wire::named;
 use quorate_skip::require;
 use serde_json::json;
 use std::path::Path;
@@ -21,6 +21,7 @@ fn add_markup(consul: &mut Rest, zookeeper: &mut Client) {
         "Name": markup("service"),
         "ID": markup("instance"),
         "Tags": [markup("tag")],
+        "Meta": {"key": markup("meta")},
         "Check": {"TTL": "1h", "Status": "warning", "Notes": markup("notes")},
     });
     consul.put(REGISTER, service);
@@ -48,16 +49,20 @@ fn the_pages_work_in_a_browser() {
     let cluster = scene::cluster_with_a_lost_vote();
     let mut client = Rest::new(cluster[0].http_addr());
     scene::add_services(&mut client);
+    scene::add_failing_host(&mut client);
     scene::add_keys(&mut client);
     let mut contenders = scene::add_lock(&cluster[0]);
     add_markup(&mut client, &mut contenders[0]);
 
+    let instance = Instance::start("a");
     let dead_route = route(&[&unused_address()]) + "prefix = '/reports'\ncheck_path = '/health'\n";
-    let proxy = Process::proxy(&(route(&[&named("a")]) + &dead_route));
+    let proxy = Process::proxy(&(route(&[&instance.address]) + &dead_route));
+    let server = cluster[0].http_addr().to_string();
+    let prefixed = Process::proxy(&(route(&[&server]) + "prefix = '/consul'\nstrip_prefix = true\n"));
 
     let output = Command::new("node")
         .arg(explorer.join("test/console/pages.mjs"))
-        .args([&browser, &cluster[0].http_addr().to_string(), &proxy.admin, &proxy.address])
+        .args([&browser, &server, &proxy.admin, &proxy.address, &prefixed.address])
         .output()
         .unwrap();
     let report = [output.stdout, output.stderr].concat();

@@ -2,8 +2,9 @@
 
 use super::{browse, scene, state};
 use crate::consul::{column, session, start};
+use crate::hosts::start_agent;
 use crate::members::wait_for_list;
-use quorate_server_fixtures::client::{Client, EPHEMERAL, PERSISTENT, create, exists};
+use quorate_server_fixtures::client::{Client, EPHEMERAL, PERSISTENT, create, exists, four_letters};
 use quorate_server_fixtures::cluster::{wait_for, wait_until};
 use serde_json::json;
 
@@ -65,6 +66,86 @@ fn a_lock_has_its_holders_name_age_and_token_and_its_waiters() {
     for name in ["billing-0", "reports-0"] {
         wait_until("the lock to age", || (100..60_000).contains(&queue(name)[0]["age_ms"].as_u64().unwrap()));
     }
+}
+
+#[test]
+fn a_holder_without_a_name_is_shown_by_its_host() {
+    let (cluster, mut client) = start(1, "four_letter_words = ['*']");
+    let id = session(&mut client, json!({}));
+    client.put(&format!("kv/leader?acquire={id}"), "");
+    let mut holder = Client::connect(cluster[0].zk_addr());
+    holder.ok(create("/lock-", b"", scene::EPHEMERAL_SEQUENTIAL));
+
+    let all = state(&cluster[0], "");
+    let hosts = column(&all["locks"]["rows"], "/queue/rows/0/host");
+    assert_eq!(hosts[0], all["node"]);
+
+    let connections = four_letters(cluster[0].zk_addr(), "cons").unwrap();
+    assert!(connections.contains(&format!("/{}[", hosts[1])), "{hosts:?} in {connections}");
+    assert_eq!(all["sessions"]["rows"][1][3], hosts[1]);
+    assert_eq!(state(&cluster[0], &format!("search={}", hosts[1]))["locks"]["total"], 1);
+}
+
+#[test]
+fn a_failing_host_without_services_comes_first_and_is_found() {
+    let (cluster, mut client) = start(1, "");
+    scene::register(&mut client, "api", "api-1", "critical");
+    assert_eq!(state(&cluster[0], "view=overview")["hosts"]["failing"], 0);
+
+    scene::add_failing_host(&mut client);
+    let hosts = &state(&cluster[0], "view=overview")["hosts"];
+    assert_eq!([&hosts["failing"], &hosts["total"]], [1, 3]);
+    assert_eq!(hosts["rows"][0]["problems"], json!(["Disk: 98 % full"]));
+    assert!(hosts["rows"][2]["status"].is_null(), "a host without checks is not known to be healthy");
+
+    for search in ["DB-1", "192.0.2.7", "critical", "full", "rack=r12"] {
+        let found = state(&cluster[0], &format!("view=hosts&search={search}"));
+        assert_eq!(column(&found["hosts"]["rows"], "/name"), ["db-1"], "{search}");
+    }
+}
+
+#[test]
+fn a_host_whose_agent_dies_is_failing() {
+    let (cluster, _) = start(1, "");
+    let (mut agent, _) = start_agent(&cluster, 1, "--host-timeout-ms 3000");
+    let hosts = || state(&cluster[0], "view=overview")["hosts"].take();
+    wait_until("the host to join", || hosts()["total"] == 2 && hosts()["failing"] == 0);
+
+    agent.kill();
+    wait_until("the page to show the dead agent", || hosts()["failing"] == 1);
+    assert_eq!(hosts()["rows"][0]["status"], "critical");
+}
+
+#[test]
+fn a_host_has_its_checks_instances_and_metadata() {
+    let (cluster, mut client) = start(1, "");
+    scene::add_failing_host(&mut client);
+    scene::register(&mut client, "api", "api-1", "passing");
+    scene::register(&mut client, "api", "api-2", "critical");
+
+    let host = &state(&cluster[0], "view=host&path=db-1")["host"];
+    assert_eq!(host["meta"], json!([["rack", "r12"]]));
+    assert_eq!(column(&host["checks"], "/output"), ["98 % full"]);
+
+    let instances = &state(&cluster[0], "view=host&path=host")["host"]["instances"]["rows"];
+    assert_eq!(column(instances, "/id"), ["api-2", "api-1"]);
+    assert_eq!(column(instances, "/status"), ["critical", "passing"]);
+
+    let services = &state(&cluster[0], "search=version=1.4")["services"]["rows"];
+    assert_eq!(services[0]["instances"]["rows"][0]["meta"], json!([["version", "1.4"]]));
+    assert!(state(&cluster[0], "view=host&path=other")["host"].is_null());
+}
+
+#[test]
+fn a_quota_that_refuses_writes_is_shown_as_reached() {
+    let (cluster, mut client) = start(1, "quota_bytes = 200000");
+    wait_until("the quota", || cluster[0].metric("quorate_quota_bytes") == Some(200_000));
+    let problem = || state(&cluster[0], "view=overview")["quota_problem"].take();
+    assert!(problem().is_null());
+
+    let value = "x".repeat(10_000);
+    assert!((0..30).any(|key| client.call("PUT", &format!("kv/{key}"), &value).status != 200));
+    wait_until("the page to show the quota", || problem().to_string().contains("200000 bytes is reached"));
 }
 
 #[test]
@@ -170,7 +251,7 @@ fn the_root_leads_to_the_page_and_bad_requests_are_refused() {
     let (_cluster, mut client) = start(1, "");
 
     for (request, status, text) in [
-        ("GET /", 307, "Location: /ui"),
+        ("GET /", 307, "Location: ./ui"),
         ("PUT /ui/state", 405, "GET"),
         ("GET /ui/state?view=other", 400, "Expected the view"),
         ("GET /ui/state?limit=201", 400, "from 1 to 200"),

@@ -24,10 +24,21 @@ pub(super) fn register(client: &mut Rest, name: &str, id: &str, status: &str) {
     let instance = json!({
         "Node": "host",
         "Address": "192.0.2.1",
-        "Service": {"Service": name, "ID": id, "Port": 8080},
+        "Service": {"Service": name, "ID": id, "Port": 8080, "Meta": {"version": "1.4"}},
         "Check": {"CheckID": id, "ServiceID": id, "Name": "HTTP", "Status": status, "Output": output},
     });
     client.put("catalog/register", instance);
+}
+
+/// Adds the host `db-1`, which has a critical check and no services.
+pub(super) fn add_failing_host(client: &mut Rest) {
+    let host = json!({
+        "Node": "db-1",
+        "Address": "192.0.2.7",
+        "NodeMeta": {"rack": "r12"},
+        "Check": {"CheckID": "disk", "Name": "Disk", "Status": "critical", "Output": "98 % full"},
+    });
+    client.put("catalog/register", host);
 }
 
 /// With `consul`, there are 204 services. `webhooks` is down, and the last by name. `api` is degraded.
