@@ -9,7 +9,7 @@ use crate::setup::Setup;
 use quorate::simulate::Random;
 use quorate::world::Role;
 use quorate_core::node::{Durable, Node};
-use quorate_machine::{Effects, Input, Machine, NodeId};
+use quorate_machine::{Effects, Input, Labelled, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -115,6 +115,14 @@ impl Machine for Computer {
         if count > 0 {
             effects.barrier();
             effects.send(self.id, Packet::Synced(count));
+        }
+    }
+
+    fn trace_label(item: Labelled<'_, Computer>, _: &dyn Fn(NodeId) -> String) -> Option<String> {
+        match item {
+            Labelled::Request(order) => Some(order.label()),
+            Labelled::Notice(note) => note.label(),
+            _ => None,
         }
     }
 

@@ -2,13 +2,14 @@
 
 use quorate::simulate::Random;
 use quorate_core::catalog::{Name, Query};
+use quorate_core::node::inspect::label;
 use quorate_core::node::{
     self, CatalogReply, CatalogRequest, Consistency, Membership, Message, Registrations,
 };
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{self, Debug, Write};
+use std::fmt::{self, Debug};
 use std::sync::Arc;
 
 /// The software of one computer.
@@ -157,43 +158,58 @@ impl HostFiles {
     }
 }
 
-/// Prints only the beginning, since a packet may carry megabytes.
+/// Its label in traces. A derived `Debug` would print whole snapshots.
 impl Debug for Packet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = match self {
-            Packet::Peer(_, Segment::Messages(messages)) => {
-                let describe = |message: &Message| match message.paxos() {
-                    Some((_, paxos)) => beginning(paxos),
-                    None => beginning(message).replace("Peer(PeerMessage(", ""),
-                };
-                messages.iter().map(describe).collect::<Vec<_>>().join(", ")
+        f.write_str(&match self {
+            Packet::Peer(_, Segment::Dial(..)) => "a new connection".to_owned(),
+            Packet::Peer(_, Segment::Accept(..)) => "the acceptance of its connection".to_owned(),
+            Packet::Peer(_, Segment::Refuse(..)) => "the refusal of its connection".to_owned(),
+            Packet::Peer(_, Segment::Messages(all)) => {
+                all.iter().map(label::message).collect::<Vec<_>>().join(" and ")
             }
-            Packet::Peer(_, segment) => beginning(segment),
-            Packet::Client(message) => beginning(message),
-            Packet::Request(_, Http::Call(request)) => beginning(request),
-            Packet::Request(_, request) => beginning(request),
-            Packet::Response(_, Some(reply)) => beginning(reply),
-            Packet::Response(_, None) => "NoQuorum".to_owned(),
-            Packet::Reset(_) => "Reset".to_owned(),
-            Packet::Synced(count) => format!("Synced({count})"),
-        };
-        f.write_str(&text)
+            Packet::Peer(_, Segment::KeepAlive) => "a keep-alive".to_owned(),
+            Packet::Peer(_, Segment::Reset) | Packet::Reset(_) => "a reset of the connection".to_owned(),
+            Packet::Client(message) => format!("“{}”", label::message(message)),
+            Packet::Request(_, Http::Call(request)) => format!("“{}”", label::catalog_request(request)),
+            Packet::Request(_, Http::Blocking { query, seen, .. }) => {
+                format!("“watch {query:?} above index {seen}”")
+            }
+            Packet::Response(_, Some(reply)) => format!("“{}”", label::catalog_reply(reply)),
+            Packet::Response(_, None) => "“refused: no quorum”".to_owned(),
+            Packet::Synced(count) => format!("the sync of {count} writes"),
+        })
     }
 }
 
-fn beginning(value: &dyn Debug) -> String {
-    struct Limited(String);
-
-    impl Write for Limited {
-        fn write_str(&mut self, text: &str) -> fmt::Result {
-            self.0.push_str(text);
-            if self.0.len() < 100 { Ok(()) } else { Err(fmt::Error) }
+impl Order {
+    /// The order in words that follow "is asked to".
+    pub(crate) fn label(self) -> String {
+        match self {
+            Order::Kill => "kill its process".to_owned(),
+            Order::Start => "start its process".to_owned(),
+            Order::CopyFiles => "copy its data directory".to_owned(),
+            Order::StartClone => "start a second process from a copy".to_owned(),
+            Order::KillClone => "kill the second process".to_owned(),
+            Order::KillInstance(instance) => format!("kill instance {instance}"),
+            Order::StartInstance(instance) => format!("start instance {instance}"),
+            Order::ToggleFile(instance) => format!("create or delete the file of instance {instance}"),
+            Order::AddServer(server) => format!("add server {server}"),
+            Order::RemoveServer(server) => format!("remove server {server}"),
+            other => format!("do {other:?}"),
         }
     }
+}
 
-    let mut text = Limited(String::new());
-    if write!(text, "{value:?}").is_err() {
-        text.0.push('…');
+impl Note {
+    /// The note in words, unless it is routine.
+    pub(crate) fn label(self) -> Option<String> {
+        match self {
+            Note::Quarantined => Some("is quarantined".to_owned()),
+            Note::JobStarted(lock) => Some(format!("holds the {lock:?} lock, and starts its job")),
+            Note::JobEnded => Some("ends its job".to_owned()),
+            Note::JobInterrupted => Some("may have lost the lock, and interrupts its job".to_owned()),
+            _ => None,
+        }
     }
-    text.0
 }

@@ -40,22 +40,28 @@ pub(crate) fn state(world: &World) -> Option<&State> {
 #[derive(Debug)]
 #[expect(dead_code, reason = "a trace reads the fields through `Debug`")]
 pub(crate) struct Summary {
-    /// By node id.
-    computers: BTreeMap<u16, String>,
+    /// By name.
+    computers: BTreeMap<String, String>,
     critical_checks: Vec<String>,
-    jobs: Vec<u16>,
+    jobs: Vec<String>,
 }
 
 pub(crate) fn summary(world: &World) -> Summary {
-    let describe = |id| (id, describe(world, NodeId(id)).unwrap_or_else(|| "down".to_owned()));
+    let describe = |id| (name(world, id), describe(world, id).unwrap_or_else(|| "down".to_owned()));
     let checks = state(world).map(|state| state.catalog().query(&Query::Checks).checks).unwrap_or_default();
     let critical = checks.iter().filter(|(_, check)| check.status == Status::Critical);
 
     Summary {
-        computers: (0..world.nodes().len() as u16).map(describe).collect(),
+        computers: (0..world.nodes().len() as u16).map(NodeId).map(describe).collect(),
         critical_checks: critical.map(|(_, check)| format!("{}/{}", check.node, check.id)).collect(),
-        jobs: world.ghost().jobs.keys().map(|node| node.0).collect(),
+        jobs: world.ghost().jobs.keys().map(|node| name(world, *node)).collect(),
     }
+}
+
+/// The name of a computer's lane.
+fn name(world: &World, id: NodeId) -> String {
+    let role = |id| Computer::role(&client(world).setup, id).name;
+    format!("{} {}", role(id), (0..id.0).filter(|other| role(NodeId(*other)) == role(id)).count())
 }
 
 fn describe(world: &World, id: NodeId) -> Option<String> {

@@ -105,6 +105,7 @@ mod renamed;
 pub mod replicated;
 pub mod simulate;
 mod sorting;
+mod source;
 mod stated;
 pub mod steps;
 pub mod test;

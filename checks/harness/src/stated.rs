@@ -8,6 +8,9 @@ use stateright::{Expectation, Model, Property};
 /// The reason why random runs do not evaluate a liveness claim.
 pub(crate) const NEEDS_SEARCH: &str = "liveness needs an exhaustive search";
 
+/// What a result calls the stateright properties that restate claims.
+pub(crate) const REPLACED: &str = "`properties()` that claims of the same name replace";
+
 /// The claims of `model`, followed by those of its stateright properties that do not restate a claim.
 pub(crate) fn claims<M: Spec>(model: &M) -> Claims<M> {
     let mut claims = Claims::default();
@@ -42,9 +45,7 @@ pub(crate) fn replaced<M: Spec>(model: &M) -> Option<String> {
             names.push(property.name);
         }
     }
-    let line = || {
-        format!("not evaluated: `properties()` that claims of the same name replace ({})", names.join(", "))
-    };
+    let line = || format!("not evaluated: {REPLACED} ({})", names.join(", "));
     (!names.is_empty()).then(line)
 }
 

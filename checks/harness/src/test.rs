@@ -9,11 +9,23 @@
 //!
 //! quorate::test::complete(Count); // panics, and lists the seven steps
 //! ```
+//!
+//! [`main`] runs all checks of a registry as tests.
+//!
+//! # The explorer
+//!
+//! A failed search or check prints a command such as `QUORATE_EXPLORE=1 cargo test --workspace --test lock -- --exact mutex`.
+//! With that variable, the test serves the explorer with its model instead of panicking, so that you can take other steps
+//! from any state of the run. The value 1 means port 7777, or a free one if that is taken. Any larger value is the port.
 
+mod explore;
 mod regression;
+mod runner;
+mod summary;
 mod timed;
 
 pub use regression::{replay, replay_by_place, replay_by_text};
+pub use runner::{main, main_except};
 pub use timed::timed_runs;
 
 use crate::caveats;
@@ -23,9 +35,9 @@ use crate::explorer;
 use crate::guard::hush;
 use crate::plural::plural;
 use crate::refine::{OnWorld, Refinement, Refines};
-use crate::registry::{Check, Conclusion, Context, Judgement, Outcome, PropertyResult};
+use crate::registry::{Check, Conclusion, Context, Judgement, Lent, Outcome, PropertyResult, Registry, TEST};
 use crate::stated::titled;
-use crate::trace::{CheckInfo, Form, Recorder, Trace, ending, explain_growth, loop_heading, step_changes};
+use crate::trace::{CheckInfo, Form, Trace, ending, live_command, loop_heading, step_changes};
 use crate::validate::{Validation, Validator};
 use crate::verdict::{Run, Verdict};
 use crate::world::WorldModel;
@@ -38,9 +50,6 @@ use std::path::{Path, PathBuf};
 /// The default limits of searches in tests, so that an unbounded model neither hangs a test nor exhausts memory.
 pub const LIMITS: Limits =
     Limits { states: Some(5_000_000), depth: None, seconds: None, bytes: Some(4 << 30), process: None };
-
-/// The check kind stored in a trace that a test wrote directly, without a [`Check`].
-pub(crate) const KIND: &str = "test";
 
 /// A model with fewer states than this is searched to its end even after a violation.
 const SMALL: u64 = 20_000;
@@ -69,8 +78,9 @@ pub fn tier() -> Tier {
 /// Searches `model` exhaustively, and returns the report. Panics unless the search is complete, every claim was
 /// triggered and holds (or is reached), and every kind of action was taken.
 ///
-/// The panic message gives the reason, the steps of the run, and the path of an HTML page that shows the run. The
-/// trace file is next to that page. One line on stderr gives the bounds, the number of states and the depth. On a
+/// The panic message gives the reason, the steps of the run, the path of an HTML page that shows the run, and the
+/// command that [opens it with its model](self#the-explorer). The trace file is next to that page.
+/// One line on stderr gives the bounds, the number of states and the depth. On a
 /// terminal, a long search shows its progress.
 ///
 /// The search stops soon after its first violation. It is cut at [`LIMITS`], 5 million states or 4 GiB; for a larger model
@@ -99,7 +109,7 @@ where
     M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
-    must_pass(model, limits, None)
+    must_pass(model, Form::debug(), limits, None)
 }
 
 /// Like [`complete`], but accepts a search of only the runs that leave a default order at most `deviations` times: see
@@ -118,11 +128,11 @@ where
     M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
-    must_pass(model, LIMITS, Some(deviations))
+    must_pass(model, Form::debug(), LIMITS, Some(deviations))
 }
 
 #[track_caller]
-fn must_pass<M>(model: M, limits: Limits, deviations: Option<u8>) -> Report<M>
+fn must_pass<M>(model: M, form: Form<M>, limits: Limits, deviations: Option<u8>) -> Report<M>
 where
     M: Spec + Sync,
     M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
@@ -149,31 +159,57 @@ where
             "\n  (these are the default limits of quorate::test; use complete_within to change them)",
         );
     }
-    if report.is_too_large()
-        && let Some(why) = explain_growth(&model, Form::debug(), &|| model.growth())
-    {
-        for line in why.lines() {
+    let assumptions = failed_assumptions(&report);
+
+    let (findings, runs): (Vec<_>, Vec<_>) = bad_runs(&report).into_iter().unzip();
+    let name = short_name::<M>();
+    Lent::during((&model, form), [&name, &test_name().unwrap_or_default()], &runs, &mut |lent| {
+        let growth = if report.is_too_large() { lent.growth(&|| model.growth()) } else { None };
+        for line in growth.iter().flat_map(|why| why.lines()) {
             let _ = write!(message, "\n  {}", visible(line));
         }
-    }
-    message.push_str(&failed_assumptions(&report));
-    for (name, run, panic) in bad_runs(&report) {
-        let (property, scope) = (name.to_owned(), model.bounds());
-        let about = CheckInfo { property, scope, panic, ..about::<M>() };
-        let recorder = Recorder::new(&model, Form::debug());
-        let trace = recorder.trace(&run.init, &run.steps, about);
-        for problem in recorder.problems() {
+        message.push_str(&assumptions);
+        add_traces(&mut message, lent, &name, &findings);
+    });
+    panic!("{message}");
+}
+
+/// Saves the trace of each finding, adds its steps to `message`, and offers the explorer.
+fn add_traces(message: &mut String, lent: &Lent, model: &str, findings: &[Finding]) {
+    let mut first = None;
+    for (index, (property, panic)) in findings.iter().enumerate() {
+        let (mut trace, problems) = lent.trace(index, property, panic.clone());
+        live_command::add(&mut trace, own_command());
+        for problem in problems {
             let _ = write!(message, "\n  {}", visible(&problem));
         }
-        let file = folder()
-            .join(format!("{}.itf.json", file_name(&[&test_name().unwrap_or_else(short_name::<M>), name])));
+
+        let stem = file_name(&[test_name().as_deref().unwrap_or(model), property]);
+        let file = folder().join(format!("{stem}.itf.json"));
         let _ = write!(message, "\n  {}{}", visible(&trace.description), steps_of(&trace, usize::MAX));
         let _ = match trace.save(&file) {
             Ok(()) => write!(message, "{}", look(&trace, &file)),
             Err(error) => write!(message, "\n  the trace was not written: {error}"),
         };
+        first.get_or_insert(file);
     }
-    panic!("{message}");
+    offer_explorer(message, || lent.check(), first.as_deref());
+}
+
+/// Serves the explorer with the model of a failed check, if that is asked for. Otherwise adds the command to `message`.
+fn offer_explorer(message: &mut String, check: impl FnOnce() -> Check, trace: Option<&Path>) {
+    if let Some(ports) = explore::ports() {
+        let mut registry = Registry::new("cargo test", "The model of a failed test");
+        registry.add(check());
+        explore::serve(&registry, &ports, message, trace);
+    } else if let Some(command) = own_command() {
+        let _ = write!(message, "\n  step through it: {command}");
+    }
+}
+
+/// The command that opens the running test in the explorer. A doc test has none.
+fn own_command() -> Option<String> {
+    std::thread::current().name().filter(|test| *test != "main").map(|test| explore::command(Some(test)))
 }
 
 /// Searches `model`, and stops at the first violation. If few states are left then, searches all of them, so that the
@@ -223,7 +259,7 @@ pub fn refines<R: Refines>(
     world: WorldModel<R::Machine, R::Ghost>,
     mapping: R,
 ) -> Report<Refinement<OnWorld<R>>> {
-    complete(Refinement::new(world, OnWorld(mapping)))
+    must_pass(Refinement::new(world, OnWorld(mapping)), Form::debug().beside_debug_text(), LIMITS, None)
 }
 
 /// Runs a check as the command line does, and panics unless every expectation is met. The message gives the reason
@@ -249,9 +285,28 @@ pub fn check(check: impl Into<Check>) -> Outcome {
         ..Context::default()
     };
     let file = test_name().map_or_else(|| stem.clone(), |test| file_name(&[&test, &stem]));
-    let (outcome, stem) = (check.run(&context, &file), stem.trim_end_matches('-'));
+    let command = own_command().filter(|_| check.live().is_some());
+    let outcome = live_command::recording(command, || check.run(&context, &file));
+
+    let stem = stem.trim_end_matches('-');
     eprintln!("quorate: {stem}: {}", searched(&outcome));
     assert!(!outcome.results.is_empty(), "{stem}: nothing was checked");
+    let failures = unmet(&outcome, DETAILED);
+    if failures.is_empty() {
+        caveats::show(&outcome.lines);
+        return outcome;
+    }
+
+    let mut message = format!("{stem}: not as expected{failures}");
+    if check.live().is_some() {
+        let mut failed = outcome.results.iter().filter(|result| result.judgement != Judgement::Met);
+        offer_explorer(&mut message, || check, failed.find_map(|result| result.trace.as_deref()));
+    }
+    panic!("{message}");
+}
+
+/// Describes each result that is not the expected one, with the state changes of its last `detailed` steps.
+fn unmet(outcome: &Outcome, detailed: usize) -> String {
     let mut message = String::new();
     for result in &outcome.results {
         let (Judgement::Unmet(reason) | Judgement::Cut(reason)) = &result.judgement else { continue };
@@ -262,7 +317,7 @@ pub fn check(check: impl Into<Check>) -> Outcome {
         }
         let _ = match result.trace.as_ref().map(|file| (file, Trace::load(file))) {
             Some((file, Ok(trace))) => {
-                write!(message, "{}{}", steps_of(&trace, DETAILED), look(&trace, file))
+                write!(message, "{}{}", steps_of(&trace, detailed), look(&trace, file))
             }
             Some((file, Err(error))) => {
                 write!(message, "\n  cannot read the trace {}: {error}", file.display())
@@ -270,9 +325,7 @@ pub fn check(check: impl Into<Check>) -> Outcome {
             None => Ok(()),
         };
     }
-    assert!(message.is_empty(), "{stem}: not as expected{message}");
-    caveats::show(&outcome.lines);
-    outcome
+    message
 }
 
 /// One line that sums up a check.
@@ -328,14 +381,17 @@ where
     text
 }
 
+/// A property that fails, with the message if the failure is a panic.
+type Finding = (&'static str, Option<String>);
+
 /// The runs of a report that show a failure.
-fn bad_runs<M: Spec>(report: &Report<M>) -> Vec<(&'static str, &Run<M>, Option<String>)> {
-    let mut runs: Vec<(&'static str, &Run<M>, Option<String>)> = Vec::new();
+fn bad_runs<M: Spec>(report: &Report<M>) -> Vec<(Finding, &Run<M>)> {
+    let mut runs = Vec::new();
     for finding in report.findings.iter().filter(|finding| !finding.verdict.is_green()) {
-        runs.extend(finding.verdict.run().map(|run| (finding.claim.id(), run, None)));
+        runs.extend(finding.verdict.run().map(|run| ((finding.claim.id(), None), run)));
     }
     if let Ended::Panicked { message, run, .. } = &report.ended {
-        runs.push(("no-panic", run, Some(message.clone())));
+        runs.push((("no-panic", Some(message.clone())), run));
     }
     runs
 }
@@ -365,8 +421,8 @@ pub fn validates(validator: &Validator, files: impl IntoIterator<Item: AsRef<Pat
 
 fn about<M: Spec>() -> CheckInfo {
     CheckInfo {
-        protocol: "test".to_owned(),
-        kind: KIND.to_owned(),
+        protocol: TEST.to_owned(),
+        kind: TEST.to_owned(),
         model: short_name::<M>(),
         engine: "quorate search".to_owned(),
         expect: "holds".to_owned(),

@@ -57,6 +57,9 @@ pub use start::Model;
 /// The name of these checks on the command line.
 pub const PROTOCOL: &str = "node";
 
+/// The fields of a ballot. States spell it as labels do.
+const BALLOT: &[&str] = &["round", "node", "incarnation"];
+
 /// Adds the searches and the random runs.
 #[inline]
 pub fn register(registry: &mut Registry) {
@@ -98,6 +101,6 @@ pub fn register_quick_faults(registry: &mut Registry) {
 #[inline]
 fn search(checked: Checked) -> Search<Model> {
     let (name, bounds) = (checked.model.scope().name, checked.bounds());
-    let search = Search::new(PROTOCOL, "cluster", checked.model, Form::serde());
+    let search = Search::new(PROTOCOL, "cluster", checked.model, Form::serde().dotted(BALLOT));
     search.scope(name, checked.says).bound("scope", bounds)
 }

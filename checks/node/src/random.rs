@@ -1,12 +1,12 @@
 //! Random runs of three nodes with every mechanism of Paxos, three clients, and every fault at once. Some runs also change the members.
 
-use crate::PROTOCOL;
 use crate::client::{Action, Client};
 use crate::history::{History, Mechanism, Party};
 use crate::members::runs as members;
 use crate::property::{self, Property};
 use crate::refine::{Refining, refining};
 use crate::start::{self, Bounds, Model, Script, State, servers, with_bounded_drift};
+use crate::{BALLOT, PROTOCOL};
 use quorate::registry::{Check, Sampling};
 use quorate::simulate::{Plan, Random};
 use quorate::trace::Form;
@@ -50,7 +50,8 @@ pub fn check(Runs { says, model, plan }: Runs) -> Check {
     let name = model.scope().name;
     // These runs follow no model, but share the compiled code of those that do.
     let model = refining(model, Vec::new());
-    let sampling = Sampling::new(PROTOCOL, "cluster", model, Form::serde()).scope(name, says).plan(plan);
+    let sampling =
+        Sampling::new(PROTOCOL, "cluster", model, Form::serde().dotted(BALLOT)).scope(name, says).plan(plan);
     sampling
         .property("ND-S1")
         .triggered(&["ND-S2", "ND-S4", "ND-S5", "ND-S6", "ND-S7", "ND-S11"])

@@ -24,6 +24,9 @@ pub use quorate_model_checks::paxos::PROTOCOL;
 
 use quorate::registry::Registry;
 
+/// The fields of a ballot. States spell it as labels do.
+const BALLOT: &[&str] = &["round", "node", "incarnation"];
+
 /// Registers the checks of Paxos, in the order in which a newcomer should read them.
 #[inline]
 pub fn register(registry: &mut Registry) {

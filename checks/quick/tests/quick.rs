@@ -4,5 +4,5 @@ use quorate_allocator as _;
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    quorate_runner::run(quorate_checks_quick::registry(), &[], env!("CARGO_TARGET_TMPDIR").as_ref())
+    quorate::test::main(quorate_checks_quick::registry())
 }

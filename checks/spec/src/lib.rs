@@ -302,6 +302,13 @@ pub trait Spec: Model + Sized {
         None
     }
 
+    /// The places in the source that explain a violation of `claim` by this step better than the claim's own place
+    /// does: each a title, and a file with a line.
+    #[doc(hidden)]
+    fn sources(&self, _claim: &str, _step: (&Self::State, &Self::Action, &Self::State)) -> Vec<[String; 2]> {
+        Vec::new()
+    }
+
     /// Why `action` is not allowed in `state`, in one sentence. A refinement check gives this as the reason when the
     /// code takes the action there. Without it, the check prints the action.
     fn refusal(&self, _state: &Self::State, _action: &Self::Action) -> Option<String> {
@@ -324,12 +331,13 @@ pub trait Spec: Model + Sized {
         Vec::new()
     }
 
-    /// The diagram of the step that takes `action` from `before` to `after`.
+    /// The diagram of the step that takes `action` from `before` to `after`. A trace shortens the `Debug` text in its
+    /// labels: it leaves out wrappers, and fields that never change.
     fn picture(&self, _before: &Self::State, action: &Self::Action, _after: &Self::State) -> Diagram
     where
         Self::Action: std::fmt::Debug,
     {
-        Diagram { kind: self.kind(action).to_string(), label: short(action), ..Diagram::default() }
+        Diagram { kind: self.kind(action).to_string(), label: format!("{action:?}"), ..Diagram::default() }
     }
 }
 

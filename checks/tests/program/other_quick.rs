@@ -6,9 +6,5 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     let mut registry = quorate_checks::registry();
     quorate_foreign::register(&mut registry);
-    quorate_runner::run(
-        registry,
-        quorate_checks_quick::registry().checks(),
-        env!("CARGO_TARGET_TMPDIR").as_ref(),
-    )
+    quorate::test::main_except(registry, quorate_checks_quick::registry().checks())
 }

@@ -3,9 +3,9 @@
 use crate::difference::assert_repeats;
 use crate::history::{Entry, Event, EventOf, Origin};
 use crate::instance::Instance;
-use crate::packet::Packet;
+use crate::packet::{Packet, with_content};
 use crate::program::{Output, OutputOf, Program};
-use quorate::machine::{Effects, Input, Machine, NodeId};
+use quorate::machine::{Effects, Input, Labelled, Machine, NodeId};
 use serde::{Deserialize, Serialize, Serializer};
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
@@ -73,6 +73,17 @@ impl<P: Program> Machine for Hosted<P> {
 
     fn replay_conditions(&self) -> Option<String> {
         Some(format!("ticks of {:?}, seed {}, one order of tasks", P::TICK, self.origin.seed))
+    }
+
+    /// Claims cannot read the program's memory, so a step also tells what the program replies and publishes.
+    fn trace_label(item: Labelled<'_, Self>, _: &dyn Fn(NodeId) -> String) -> Option<String> {
+        match item {
+            Labelled::Message(packet) => Some(packet.label()),
+            Labelled::Timer(Tick) => Some(format!("its clock advances by {:?}", P::TICK)),
+            Labelled::Response(response) => Some(with_content("replies", " ", response)),
+            Labelled::Notice(notice) => Some(with_content("publishes", " ", notice)),
+            _ => None,
+        }
     }
 }
 

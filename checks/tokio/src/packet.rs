@@ -3,6 +3,9 @@
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
+/// A label shows this many bytes of a stream.
+const SHOWN_BYTES: usize = 24;
+
 /// Identifies a call or a stream between two nodes: how often its initiator had crashed, and a serial number.
 pub(crate) type Id = (u16, u32);
 
@@ -20,6 +23,29 @@ pub enum Packet<M, A> {
     Segment(Segment),
     /// Tells a node that its sync with this number has completed. It never enters the network.
     Synced(u32),
+}
+
+impl<M: fmt::Debug, A: fmt::Debug> Packet<M, A> {
+    /// The packet in a trace, without its wrapper.
+    pub(crate) fn label(&self) -> String {
+        match self {
+            Packet::Message(message) => format!("{message:?}"),
+            Packet::Call(message, (_, number)) => with_content(&format!("call {number}"), ": ", message),
+            Packet::Answer(answer, (_, number)) => {
+                with_content(&format!("the answer to call {number}"), ": ", answer)
+            }
+            Packet::Segment(segment) => segment.label(),
+            Packet::Synced(number) => format!("the end of sync {number}"),
+        }
+    }
+}
+
+/// `words`, followed by `content` unless that is `()`.
+pub(crate) fn with_content(words: &str, separator: &str, content: &dyn fmt::Debug) -> String {
+    match format!("{content:?}").as_str() {
+        "()" => words.to_owned(),
+        content => format!("{words}{separator}{content}"),
+    }
 }
 
 /// The bytes that one step writes to a stream, or the stream's end.
@@ -40,6 +66,21 @@ pub(crate) enum End {
     Finish,
     /// The sender has lost the stream in a crash.
     Reset,
+}
+
+impl Segment {
+    fn label(&self) -> String {
+        let (_, stream) = self.stream;
+        let shown = self.bytes[..self.bytes.len().min(SHOWN_BYTES)].escape_ascii();
+        let more = if self.bytes.len() > SHOWN_BYTES { "…" } else { "" };
+
+        match self.end {
+            Some(End::Reset) => format!("a reset of stream {stream}"),
+            Some(End::Finish) if self.bytes.is_empty() => format!("the end of stream {stream}"),
+            Some(End::Finish) => format!("the last bytes of stream {stream}: \"{shown}{more}\""),
+            None => format!("bytes of stream {stream}: \"{shown}{more}\""),
+        }
+    }
 }
 
 impl fmt::Debug for Segment {

@@ -271,6 +271,12 @@ fn a_write_that_a_timeout_cancels_still_reaches_the_disk() {
 }
 
 #[test]
+fn a_step_tells_what_the_program_receives_and_replies() {
+    let parts = ["receives call 1\n", "receives the answer to call 1: true from replica 1; replies true"];
+    assert_panics(&parts, || quorate::test::complete(refinement(Election::ForgetsAwait, 0, 0)));
+}
+
+#[test]
 fn the_panic_of_a_task_that_nobody_joins_is_a_violation() {
     let parts =
         ["a task of node 0 panics at tokio/tests/election.rs:", "the campaign is over", "no-panic.html"];

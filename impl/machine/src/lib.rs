@@ -81,6 +81,7 @@ mod connection;
 mod driver;
 mod effects;
 pub mod environment;
+mod labelled;
 mod renamed;
 mod replicated;
 mod shell;
@@ -89,6 +90,7 @@ pub use agreed::{Agreed, LogEvent, Outcome, release};
 pub use connection::{Connected, Connection};
 pub use driver::Driver;
 pub use effects::{Effect, Effects, push_in_place};
+pub use labelled::Labelled;
 pub use replicated::Replicated;
 pub use shell::{Output, Shell};
 
@@ -267,6 +269,17 @@ pub trait Machine: Sized {
 
     /// What a [replayed](Machine::IS_REPLAYED) machine holds fixed, such as a seed. A result prints it with its bounds.
     fn replay_conditions(&self) -> Option<String> {
+        None
+    }
+
+    /// The words for `item` in traces. `name_of` names a node as the trace does. By default, inputs appear as
+    /// shortened `Debug` text, and responses and notices do not appear.
+    fn trace_label(_item: Labelled<'_, Self>, _name_of: &dyn Fn(NodeId) -> String) -> Option<String> {
+        None
+    }
+
+    /// The name of a node in traces. By default, it is the node's role and its number among the nodes of that role.
+    fn trace_name(_config: &Self::Config, _id: NodeId) -> Option<String> {
         None
     }
 }

@@ -5,7 +5,7 @@ use quorate::{world::Role, wrapper::Wrapper};
 use quorate_core::balance::health::{
     self, Health, HealthRequest, INSTANCE, Notice, Probe, ProbeMessage, ReportReply, Status,
 };
-use quorate_machine::{Effect, Effects, Input, Machine, NodeId};
+use quorate_machine::{Effect, Effects, Input, Labelled, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// The production health check, wrapped in a layer that can inject a planted defect.
@@ -74,6 +74,17 @@ impl Machine for Party {
             CHECK => Party::Check(Core::recover(setup, id, &())),
             _ => Party::Instance(Instance::default()),
         }
+    }
+
+    fn trace_label(item: Labelled<'_, Self>, _: &dyn Fn(NodeId) -> String) -> Option<String> {
+        let Labelled::Timer(timer) = item else { return None };
+        Some(match timer {
+            Timer::Check(health::Timer::Next) => "the next probe is due".to_owned(),
+            Timer::Check(health::Timer::Deadline) => "the deadline for a result passes".to_owned(),
+            Timer::Check(health::Timer::Calm) => "a period without failures ends".to_owned(),
+            Timer::Check(health::Timer::Reap) => "the time limit for a critical instance passes".to_owned(),
+            Timer::Answer(status) => format!("answers the last probe with {status:?}"),
+        })
     }
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {

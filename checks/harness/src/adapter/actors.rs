@@ -215,7 +215,7 @@ fn message(src: Id, dst: Id, message: &dyn Debug) -> DiagramMessage {
     DiagramMessage {
         key: format!("{from}>{to} {}", text::canonical_debug(message)),
         kind: kind.unwrap_or("message").to_owned(),
-        label: text::label(inner),
+        label: inner.to_owned(),
         from,
         to,
     }
@@ -321,14 +321,14 @@ where
             diagram.drops.push(message(lost.src, lost.dst, &lost.msg));
             format!("the network loses {} to {}", diagram.drops[0].label, name(&lost.dst))
         }
-        Timeout(id, timer) => match text::label(&text::of(timer)).as_str() {
+        Timeout(id, timer) => match text::of(timer).as_str() {
             "()" => format!("{}: timer fires", name(id)),
             timer => format!("{}: {timer} timer fires", name(id)),
         },
         Crash(id) => format!("{} crashes", name(id)),
         Recover(id) => format!("{} restarts", name(id)),
         SelectRandom { actor, key, random } => {
-            format!("{} chooses {} for {key}", name(actor), text::label(&text::of(random)))
+            format!("{} chooses {} for {key}", name(actor), text::of(random))
         }
     };
     diagram.fault = match action {

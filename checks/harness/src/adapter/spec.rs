@@ -159,7 +159,7 @@ where
         let diagram = match &self.drawing {
             Some(drawing) => (drawing.step)(&self.model, before, action),
             None => Diagram {
-                label: text::label(&self.format_action(action)),
+                label: self.format_action(action),
                 fault: self.is_fault(action).then(|| "fault".to_owned()),
                 ..Diagram::default()
             },

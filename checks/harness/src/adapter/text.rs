@@ -1,7 +1,7 @@
 //! Names and labels, taken from type names and `Debug` output.
 
 use crate::trace::{canonical, from_debug, parse_debug, show};
-use quorate_spec::{Kind, short};
+use quorate_spec::Kind;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fmt::{self, Debug, Write};
@@ -94,9 +94,4 @@ pub(super) fn sorted(text: String) -> String {
 /// The `Debug` output of `value`, with its sets and maps sorted.
 pub(super) fn of(value: &dyn Debug) -> String {
     sorted(format!("{value:?}"))
-}
-
-/// `text`, cut to the length of a label.
-pub(super) fn label(text: &str) -> String {
-    short(&format_args!("{text}"))
 }

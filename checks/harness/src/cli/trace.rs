@@ -6,9 +6,9 @@ use super::out::Out;
 use super::paint::Paint;
 use super::{Failure, fail};
 use crate::plural::plural;
-use crate::registry::{LiveModel, Registry, TRACES};
+use crate::registry::{LiveModel, Registry, TEST, TRACES};
 use crate::stated::titled;
-use crate::trace::{PlainRun, Trace, ending, loop_heading, markdown, step_changes};
+use crate::trace::{PlainRun, Trace, ending, live_command, loop_heading, markdown, step_changes};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -30,6 +30,10 @@ pub(super) fn replay(
     let kind = trace.harness.as_ref().map(|harness| harness.check.kind.as_str());
     let model = match model_of(registry, &trace) {
         Ok(model) => model,
+        Err(reason) if trace.harness.is_none() => {
+            out.line(paint.warn(&format!("Printed but not replayed: {reason}.")));
+            return Ok(0);
+        }
         Err(_) if kind == Some(crate::linear::recorded::TRACE_KIND) => {
             out.line(paint.warn("Printed but not replayed: a recorded history has no model."));
             return Ok(0);
@@ -38,10 +42,13 @@ pub(super) fn replay(
             out.line(paint.warn("Printed but not replayed: `validate` checks the recorded files again."));
             return Ok(0);
         }
-        Err(_) if kind == Some(crate::test::KIND) => {
+        Err(_) if kind == Some(TEST) => {
             out.line(paint.warn(
                 "Printed but not replayed: a test wrote this trace, and only that test has the model.",
             ));
+            if let Some(command) = live_command::of(&trace) {
+                out.line(format!("To step through it: {command}"));
+            }
             return Ok(0);
         }
         Err(reason) => return Err(fail(format!("{}: printed but not replayed: {reason}", path.display()))),
@@ -216,6 +223,7 @@ fn model_of<'a>(registry: &'a Registry, trace: &Trace) -> Result<&'a Arc<dyn Liv
             true => suggestions(&about.model, all().map(|own| own.model.as_str())),
             false => format!("the scope is unknown: {}", suggestions(&about.scope, scopes)),
         };
+        let known = live_command::of(trace).map_or(known, |command| format!("`{command}` has it"));
         format!(
             "no model {} ({} {}, scope {}) is registered; {known}",
             about.model, about.protocol, about.kind, about.scope

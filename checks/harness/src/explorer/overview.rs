@@ -1,11 +1,13 @@
 //! The endpoints behind "what is verified": every check with its last results, and the source of each property.
 //!
-//! They read no trace, so their cost does not depend on the number of traces.
+//! They list no traces, so their cost does not depend on the number of traces.
 
 use super::drive;
 use super::site::HttpResponse;
 use crate::registry::{LastRun, Registry};
 use crate::sorting::inserted;
+use crate::source::{is_in_workspace, locate};
+use crate::trace::{SOURCES, Trace};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -47,20 +49,33 @@ fn checks(registry: &Registry, traces: &Path) -> Vec<LastRun> {
 /// Responds with the Rust file that defines a property of a check. A request cannot name a file itself.
 pub(super) fn source(registry: &Registry, traces: &Path, check: &str, property: &str) -> HttpResponse {
     let place = place(registry, traces, check, property).unwrap_or_default();
-    let location = place.rsplit_once(".rs:").and_then(|(stem, line)| Some((stem, line.parse::<u32>().ok()?)));
-    let Some((stem, line)) = location else {
-        return HttpResponse::missing(format!("The source of {property} in {check} is not known here."));
-    };
+    file_at(&place).unwrap_or_else(|| {
+        HttpResponse::missing(format!("The source of {property} in {check} is not known here."))
+    })
+}
 
-    // The compiler records paths relative to the workspace's root.
+/// Responds with the Rust file that a trace names among its sources.
+pub(super) fn source_in(trace: &Trace, index: &str) -> HttpResponse {
+    let sources = trace.harness.as_ref().and_then(|harness| harness.extra.get(SOURCES));
+    let place = sources
+        .zip(index.parse::<usize>().ok())
+        .and_then(|(sources, index)| sources[index]["place"].as_str());
+    let file = place.filter(|place| is_in_workspace(place)).and_then(file_at);
+    file.unwrap_or_else(|| {
+        HttpResponse::missing(format!("This trace has no source {index} within the workspace."))
+    })
+}
+
+/// The response for `FILE.rs:LINE`; `None` for any other text.
+fn file_at(place: &str) -> Option<HttpResponse> {
+    let (stem, line) = place.rsplit_once(".rs:")?;
+    let line: u32 = line.parse().ok()?;
+
     let file = format!("{stem}.rs");
-    let here = std::env::current_dir().unwrap_or_default();
-    match here.ancestors().find_map(|root| std::fs::read_to_string(root.join(&file)).ok()) {
+    Some(match locate(Path::new(&file)).and_then(|path| std::fs::read_to_string(path).ok()) {
         Some(text) => HttpResponse::value(&json!({ "file": file, "line": line, "text": text })),
-        None => HttpResponse::missing(format!(
-            "{property} is defined at {place}. To see that file, start the explorer in its workspace."
-        )),
-    }
+        None => HttpResponse::missing(format!("To see {place}, start the explorer in its workspace.")),
+    })
 }
 
 fn place(registry: &Registry, traces: &Path, check: &str, property: &str) -> Option<String> {

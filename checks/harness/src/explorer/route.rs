@@ -15,9 +15,9 @@ use std::path::PathBuf;
 use std::sync::{Arc, MutexGuard, PoisonError};
 
 impl Site<'_> {
-    /// Answers a request to a server on `port`.
-    pub fn answer(&self, request: &HttpRequest, port: u16) -> HttpResponse {
-        if let Some(refusal) = refuse(request, port) {
+    /// Answers a request to a server. The answer does not depend on the server's port.
+    pub fn answer(&self, request: &HttpRequest, _port: u16) -> HttpResponse {
+        if let Some(refusal) = refuse(request) {
             return refusal;
         }
         // Models are user code: if one panics, the response reports it, and the server continues.
@@ -76,6 +76,9 @@ impl Site<'_> {
                     Ok(text) => HttpResponse::value(&json!({ "text": text })),
                     Err(error) => HttpResponse::wrong(error.to_string()),
                 })
+            }
+            (false, ["api", "t", id, "source", index]) => {
+                self.with_trace(id, |trace| overview::source_in(trace, index))
             }
             (false, ["api", "verify", id]) => self.verify(id),
             (false, ["api", "defects"]) => self.defects(),
@@ -241,17 +244,15 @@ fn no_trace(id: &str) -> HttpResponse {
     ))
 }
 
-/// Refuses cross-origin requests: `Host` and `Origin` must name this server, and a `POST` needs `X-Board: 1`.
-pub(super) fn refuse(request: &HttpRequest, port: u16) -> Option<HttpResponse> {
-    let own = [format!("127.0.0.1:{port}"), format!("localhost:{port}"), format!("[::1]:{port}")];
-    if !own.contains(&request.host) {
-        return Some(HttpResponse::text(
-            403,
-            "The Host header must be 127.0.0.1, localhost or [::1], with this server's port.",
-        ));
+/// Refuses cross-origin requests: `Host` must name the loopback interface, `Origin` must be that host, and a `POST` needs
+/// `X-Board: 1`. The port may be any, because a tunnel has its own.
+pub(super) fn refuse(request: &HttpRequest) -> Option<HttpResponse> {
+    let host = &request.host;
+    let with_port = host.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok());
+    if !["127.0.0.1", "localhost", "[::1]"].contains(&with_port.map_or(host.as_str(), |(name, _)| name)) {
+        return Some(HttpResponse::text(403, "The Host header must be 127.0.0.1, localhost or [::1]."));
     }
-    if request.origin.as_ref().is_some_and(|origin| !own.iter().any(|own| *origin == format!("http://{own}")))
-    {
+    if request.origin.as_ref().is_some_and(|origin| *origin != format!("http://{host}")) {
         return Some(HttpResponse::text(403, "Cross-origin requests are not allowed."));
     }
     if request.post && !request.board {

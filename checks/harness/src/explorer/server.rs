@@ -132,7 +132,7 @@ impl<'r> Server<'r> {
 
     fn answer(&self, request: &HttpRequest) -> HttpResponse {
         let waits = request.url.strip_prefix("/api/events?after=").and_then(|after| after.parse().ok());
-        match (waits, refuse(request, self.port)) {
+        match (waits, refuse(request)) {
             (Some(_), Some(refusal)) => refusal,
             (Some(after), None) => self.wait_for_change(after),
             (None, _) => self.site.answer(request, self.port),

@@ -64,7 +64,7 @@ pub use state::ReplayedState;
 use crate::plural::plural;
 use cache::{Cached, Count};
 use consistency::Consistency;
-use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Remarks, Spec, short};
+use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Remarks, Spec};
 use rebuilt::take_identity_read;
 use sample::{audit_identities, replay};
 use serde::Serialize;
@@ -134,7 +134,7 @@ pub trait Foreign: Sync + Sized {
 
     /// The diagram of the step from `before` to `after` by `event`.
     fn picture(&self, _before: &Self::Projection, event: &Self::Event, _after: &Self::Projection) -> Diagram {
-        Diagram { kind: self.kind(event).to_string(), label: short(event), ..Diagram::default() }
+        Diagram { kind: self.kind(event).to_string(), label: format!("{event:?}"), ..Diagram::default() }
     }
 }
 

@@ -38,6 +38,7 @@ mod model;
 mod on_extended;
 mod on_timed;
 mod on_world;
+mod sources;
 mod spec;
 mod walk;
 

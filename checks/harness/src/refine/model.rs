@@ -282,28 +282,17 @@ impl<R: Mapping> Refinement<R> {
         self.walk(before, action, after).taken().to_vec()
     }
 
-    /// A text for traces: the specification's actions that the step performs, or the reason why it is not allowed.
-    pub(super) fn describe_step(&self, before: &State<R>, action: &Action<R>, after: &State<R>) -> String {
-        let walk = self.walk(before, action, after);
-        let kinds = walk.taken().iter().map(|taken| self.mapping.specification().kind(taken).to_string());
-        let kinds: Vec<String> = kinds.collect();
-
-        match walk.refused() {
-            Some((refused, why)) => {
-                format!("{} refused: {why}", self.mapping.specification().kind(refused))
-            }
-            None if *walk.state() != self.image(after).state => "leads elsewhere".to_owned(),
-            None if kinds.is_empty() => "stutter".to_owned(),
-            None => kinds.join(", "),
-        }
-    }
-
     fn walk_from<'a>(&'a self, start: Cow<'a, AbstractState<R>>) -> Walk<'a, Abstract<R>> {
         Walk::new(self.mapping.specification(), self.claims.as_slice(), start)
     }
 
     /// Takes the specification actions that the mapping gives for a concrete step.
-    fn walk(&self, before: &State<R>, action: &Action<R>, after: &State<R>) -> Walk<'_, Abstract<R>> {
+    pub(super) fn walk(
+        &self,
+        before: &State<R>,
+        action: &Action<R>,
+        after: &State<R>,
+    ) -> Walk<'_, Abstract<R>> {
         let mut walk = self.walk_from(Cow::Owned(self.abstraction(before)));
         self.mapping.witness(&self.concrete, before, action, after, &mut walk);
         walk

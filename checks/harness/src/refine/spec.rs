@@ -7,7 +7,7 @@
 //! actor's line in a diagram.
 
 use super::model::Refinement;
-use super::{Mapping, Mismatch, explain::disabling_changes, lifted};
+use super::{Mapping, Mismatch, explain::disabling_changes, lifted, sources};
 use crate::guard::quietly;
 use crate::trace::from_debug;
 use quorate_spec::{
@@ -86,6 +86,43 @@ fn abstract_diagram<R: Mapping>(
     let model = refinement.mapping().specification();
     quietly(|| model.picture(&refinement.abstraction(before), only_action, &refinement.abstraction(after)))
         .ok()
+}
+
+/// The specification's actions that a step performs, `stutter`, or why the specification does not allow it. `label` is
+/// the step's own, which is not repeated.
+fn describe_step<R: Mapping>(
+    refinement: &Refinement<R>,
+    (before, action, after): (&State<R>, &Action<R>, &State<R>),
+    label: &str,
+) -> String {
+    let mapping = refinement.mapping();
+    let model = mapping.specification();
+    let walk = refinement.walk(before, action, after);
+    match walk.refused() {
+        Some((refused, why)) => return mapping.translate(format!("{} refused: {why}", model.kind(refused))),
+        None if *walk.state() != refinement.image(after).state => return "leads elsewhere".to_owned(),
+        None if walk.taken().is_empty() => return "stutter".to_owned(),
+        None => {}
+    }
+
+    let mut state = refinement.abstraction(before);
+    let mut actions = Vec::new();
+    for taken in walk.taken() {
+        let Some(next) = model.next_state(&state, taken.clone()) else { break };
+        let sentence = quietly(|| model.picture(&state, taken, &next).label).unwrap_or_default();
+        actions.push(with_kind(model.kind(taken), &sentence, label));
+        state = next;
+    }
+    mapping.translate(actions.join("; "))
+}
+
+/// An action's sentence after its kind, unless the sentence is `known` already or begins with the kind.
+fn with_kind(kind: Kind, sentence: &str, known: &str) -> String {
+    match sentence.split([' ', '(']).next() {
+        _ if sentence.is_empty() || sentence == known => kind.to_string(),
+        Some(word) if word.eq_ignore_ascii_case(kind.0) => sentence.to_owned(),
+        _ => format!("{kind}: {sentence}"),
+    }
 }
 
 impl<R: Mapping> Refinement<R> {
@@ -241,7 +278,23 @@ impl<R: Mapping> Spec for Refinement<R> {
         Some(disabling_changes(step, images.map(|image| from_debug(&image))))
     }
 
-    /// Code without lanes of its own is drawn on those of the specification.
+    /// For a violation of `refines`: the specification's action, and the line of the mapping that takes it.
+    fn sources(
+        &self,
+        claim: &str,
+        (before, action, after): (&Self::State, &Self::Action, &Self::State),
+    ) -> Vec<[String; 2]> {
+        if claim != REFINES {
+            return Vec::new();
+        }
+
+        let walk = self.walk(before, action, after);
+        let action = walk.refused().map(|(refused, _)| refused).or(walk.taken().last());
+        let kind = action.map(|action| self.mapping().specification().kind(action));
+        let claims: Vec<_> = self.abstract_claims().iter().map(|claim| claim.place()).collect();
+        sources::of_step(kind, &claims, walk.place.unwrap_or(self.place))
+    }
+
     fn is_same(&self, one: &Self::State, other: &Self::State) -> bool {
         one == other
     }
@@ -276,7 +329,7 @@ impl<R: Mapping> Spec for Refinement<R> {
             picture.label = label;
         }
 
-        picture.refines = Some(self.describe_step(before, action, after));
+        picture.refines = Some(describe_step(self, (before, action, after), &picture.label));
         picture
     }
 }

@@ -9,6 +9,7 @@ use crate::steps;
 use crate::trace::{changes, from_debug};
 use quorate_spec::{Claim, Spec, Truth};
 use std::borrow::Cow;
+use std::panic::Location;
 
 /// The path of a type, without its parameters.
 fn name<T>() -> &'static str {
@@ -24,6 +25,8 @@ pub struct Walk<'m, S: Spec<State: Clone>> {
     state: Cow<'m, S::State>,
     taken: Vec<S::Action>,
     refused: Option<(S::Action, String)>,
+    /// Where the mapping took the refused action, or else the last one.
+    pub(super) place: Option<&'static Location<'static>>,
 }
 
 impl<'m, S: Spec> Walk<'m, S>
@@ -33,7 +36,7 @@ where
 {
     /// A walk that starts in `state`. The step claims among `claims` are checked along the way.
     pub fn new(model: &'m S, claims: &'m [Claim<S>], state: Cow<'m, S::State>) -> Self {
-        Walk { model, claims, state, taken: Vec::new(), refused: None }
+        Walk { model, claims, state, taken: Vec::new(), refused: None, place: None }
     }
 
     /// The specification.
@@ -48,7 +51,11 @@ where
 
     /// Takes one action. If the specification refuses it, or the step breaks a step claim, the walk ends and ignores
     /// further actions.
+    #[track_caller]
     pub fn take(&mut self, action: S::Action) {
+        if self.refused.is_none() {
+            self.place = Some(Location::caller());
+        }
         self.step(action, !self.model.is_guarded());
     }
 

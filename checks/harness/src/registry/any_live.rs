@@ -12,7 +12,8 @@ use crate::guard::quietly;
 use crate::steps;
 use crate::trace::export::{ExportError, RustModel, to_rust, to_rust_by_place};
 use crate::trace::{
-    Alternative, CheckInfo, Divergence, Form, Recorder, Trace, Verified, is_named_by_value, replay, verify,
+    Alternative, CheckInfo, Divergence, Form, Recorder, Trace, Verified, is_named_by_value, live_command,
+    replay, shorten_labels, verify,
 };
 use crate::validate::Validator;
 use crate::verdict::Run;
@@ -185,7 +186,9 @@ impl LiveModel for AnyLive {
     }
 
     fn labelled_graph(&self, cap: usize) -> (Graph, Vec<Alternative>) {
-        small_search::graph(&self.model, &self.form, cap)
+        let (graph, mut steps) = small_search::graph(&self.model, &self.form, cap);
+        shorten_labels(steps.iter_mut().map(|step| &mut step.label).collect());
+        (graph, steps)
     }
 
     fn rust(&self) -> Option<&RustModel> {
@@ -236,7 +239,8 @@ fn destination(about: &mut CheckInfo, context: &Context, stem: &str, name: &str)
 }
 
 /// Writes a trace to `file`, if given. Returns the file and the finding in one sentence.
-fn write(trace: Trace, file: Option<PathBuf>) -> (Option<PathBuf>, String) {
+fn write(mut trace: Trace, file: Option<PathBuf>) -> (Option<PathBuf>, String) {
+    live_command::add(&mut trace, live_command::current());
     match file.map(|file| trace.save(&file).map(|()| file)) {
         Some(Ok(file)) => (Some(file), trace.description),
         Some(Err(error)) => (None, format!("{}; its trace was not written: {error}", trace.description)),

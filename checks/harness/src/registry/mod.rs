@@ -41,6 +41,7 @@
 //! | `any_live.rs`, `shorten.rs`, `nearest.rs` | `AnyLive`: the only implementation of `LiveModel` |
 //! | `untyped.rs` | `Untyped`: the type-erased model on which `AnyLive` is built |
 //! | `live.rs` | `Live<M>`: an `AnyLive` together with the typed model, for custom checks |
+//! | `lent.rs` | `Lent`: an `AnyLive` for the model of a failed test |
 //! | `stateright.rs` | an adapter that shows any model in stateright's Explorer |
 //! | `small_search.rs`, `risk.rs` | searches and random runs from one state, for the explorer |
 //! | `falsify.rs` | random runs that find out which claims a defect breaks |
@@ -55,6 +56,7 @@ mod identity;
 mod induction;
 mod last_run;
 pub(crate) mod launcher;
+mod lent;
 mod live;
 mod live_model;
 mod lockstep_test;
@@ -81,6 +83,7 @@ pub use demonstration::{Demonstration, SelectedRun, find};
 pub use identity::Identity;
 pub use induction::{FromAnywhere, Inductive};
 pub(crate) use last_run::LastRun;
+pub(crate) use lent::{Lent, TEST};
 pub use live::Live;
 pub use live_model::{ClaimInfo, LiveModel, Walk};
 pub use lockstep_test::LockstepTest;
@@ -346,6 +349,12 @@ impl Registry {
             parts.push(&own.scope);
         }
         file_name(&parts)
+    }
+
+    /// Whether some check has stored its results beside the folder `traces`.
+    pub(crate) fn has_results(&self, traces: &std::path::Path) -> bool {
+        let stored = LastRun::load_all(traces);
+        self.checks.iter().any(|check| stored.iter().any(|run| run.name == check.identity.full_name()))
     }
 
     /// The models that can be explored, in order.

@@ -18,6 +18,7 @@ use stateright::Model;
 use std::any::{Any, type_name};
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
+use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 /// A type-erased model.
@@ -121,6 +122,7 @@ trait Object: Send + Sync {
     fn forget(&self);
     fn refusal(&self, state: &State, action: &Action) -> Option<String>;
     fn hindsight(&self, claim: &str, states: &[&State], action: &Action) -> Option<String>;
+    fn sources(&self, claim: &str, step: (&State, &Action, &State)) -> Vec<[String; 2]>;
     fn actors(&self, init: &State) -> Vec<Actor>;
     fn initial_messages(&self, init: &State) -> Vec<DiagramMessage>;
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram;
@@ -132,22 +134,23 @@ trait Object: Send + Sync {
     fn beside(&self, step: Option<(&State, &Action)>, state: &State) -> Option<Expected>;
 }
 
-/// A model with its concrete types.
-struct Typed<M: Spec> {
-    model: Arc<M>,
+/// A model with its concrete types, behind the pointer `P`.
+struct Typed<M: Spec, P> {
+    model: P,
     form: Form<M>,
     claims: OnceLock<Vec<Claim<M>>>,
 }
 
-impl<M: Spec> Typed<M> {
+impl<M: Spec, P: Deref<Target = M>> Typed<M, P> {
     fn claims(&self) -> &[Claim<M>] {
         self.claims.get_or_init(|| stated::claims(&*self.model).as_slice().to_vec())
     }
 }
 
-impl<M> Object for Typed<M>
+impl<M, P> Object for Typed<M, P>
 where
-    M: Spec + Send + Sync + 'static,
+    M: Spec,
+    P: Deref<Target = M> + Send + Sync,
     M::State: Clone + Hash + Send + Sync + 'static,
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
@@ -307,6 +310,10 @@ where
         self.model.hindsight(claim, &typed, action.typed())
     }
 
+    fn sources(&self, claim: &str, (before, action, after): (&State, &Action, &State)) -> Vec<[String; 2]> {
+        self.model.sources(claim, (before.typed(), action.typed(), after.typed()))
+    }
+
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
         self.model.picture(before.typed(), action.typed(), after.typed())
     }
@@ -382,8 +389,23 @@ impl Untyped {
         M::State: Clone + Hash + Send + Sync + 'static,
         M::Action: Clone + Debug + Send + Sync + 'static,
     {
-        let untyped = form::untyped_form(form.marks.is_some(), form.beside.is_some(), form.fidelity);
+        let untyped =
+            form::untyped_form(form.marks.is_some(), form.beside.is_some(), form.fidelity, form.dotted);
         (Untyped(Arc::new(Typed { model, form, claims: OnceLock::new() })), untyped)
+    }
+
+    /// Like [`Untyped::new`], for a borrowed model. The process aborts if `borrower` keeps the model.
+    pub(super) fn lend<M>(model: &M, form: Form<M>, borrower: &mut dyn FnMut((Untyped, Form<Untyped>)))
+    where
+        M: Spec + Sync,
+        M::State: Clone + Hash + Send + Sync + 'static,
+        M::Action: Clone + Debug + Send + Sync + 'static,
+    {
+        let untyped =
+            form::untyped_form(form.marks.is_some(), form.beside.is_some(), form.fidelity, form.dotted);
+        lend_object(Arc::new(Typed { model, form, claims: OnceLock::new() }), &mut |model| {
+            borrower((model, untyped))
+        });
     }
 
     /// Erases the types of `run`.
@@ -397,4 +419,25 @@ impl Untyped {
         let steps = steps.map(|(action, next)| (Action::of(action.clone()), State::of(next.clone())));
         Run { init: State::of(run.init.clone()), steps: steps.collect() }
     }
+}
+
+#[expect(
+    unsafe_code,
+    reason = "a registry holds only `'static` models, and `test::complete` accepts any model"
+)]
+fn lend_object<'m>(object: Arc<dyn Object + 'm>, borrower: &mut dyn FnMut(Untyped)) {
+    struct Loan(Arc<dyn Object>);
+
+    impl Drop for Loan {
+        fn drop(&mut self) {
+            if Arc::get_mut(&mut self.0).is_none() {
+                std::process::abort();
+            }
+        }
+    }
+
+    // SAFETY: the types differ only in a lifetime. `Loan` ensures that no pointer to the object outlasts this call,
+    // even if `borrower` panics.
+    let loan = Loan(unsafe { std::mem::transmute::<Arc<dyn Object + 'm>, Arc<dyn Object>>(object) });
+    borrower(Untyped(Arc::clone(&loan.0)));
 }

@@ -6,6 +6,7 @@ use super::format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Expected, Harness, Lane, PICKS, PropertyRow, SCHEMA,
     Step, Trace,
 };
+use super::labels::shorten_all;
 use super::marks::{Intervals, Mark};
 use super::messages::Messages;
 use super::record::Recorder;
@@ -44,6 +45,7 @@ where
         let run = Run { init: init.clone(), steps: steps.to_vec() };
         self.note_reasons(&run, &mut trace);
         self.look_back(&run, &mut trace);
+        self.note_sources(&run, &mut trace);
         self.note_ending(&run, &mut trace);
         self.explain(&run, &mut trace, MAX_EXPLAINED_STEPS);
         trace.description = describe(&trace);
@@ -286,6 +288,7 @@ impl Written {
             evidence: Vec::new(),
             extra: Map::new(),
         };
+        shorten_all(&mut harness);
         harness.check.signature = signature(&harness);
         Trace {
             source: source.to_owned(),

@@ -5,7 +5,7 @@
 
 use super::diff::changes;
 use super::evidence::{Location, MAX_VALUES, in_specification, in_states, in_words};
-use super::format::{Evidence, Trace};
+use super::format::{Evidence, SOURCES, Trace};
 use super::lasso;
 use super::minimise::minimise;
 use super::record::Recorder;
@@ -17,7 +17,7 @@ use crate::steps;
 use crate::verdict::Run;
 use quorate_flat::Set;
 use quorate_spec::{Counterpart, Reason, Spec, Violation};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use std::fmt::Debug;
 
 /// Findings that take more steps than this are not explained automatically, only on request.
@@ -117,6 +117,19 @@ where
         if let Ok(Some(more)) = quietly(|| self.model.hindsight(property, &states, action)) {
             *why = format!("{why}; {more}");
         }
+    }
+
+    /// Records the places in the source that [`Spec::sources`] names for a violation.
+    pub(super) fn note_sources(&self, run: &Run<M>, trace: &mut Trace) {
+        let Some(harness) = &mut trace.harness else { return };
+        let Some(index) = harness.check.at.and_then(|at| at.checked_sub(1)) else { return };
+        let Some((before, (action, after))) = run.states().zip(&run.steps).nth(index) else { return };
+
+        let sources = quietly(|| self.model.sources(&harness.check.property, (before, action, after)));
+        let sources =
+            sources.into_iter().flatten().map(|[title, place]| json!({ "title": title, "place": place }));
+        let sources: Vec<Value> = sources.collect();
+        harness.extra.extend((!sources.is_empty()).then(|| (SOURCES.to_owned(), sources.into())));
     }
 
     fn without_each(

@@ -3,7 +3,7 @@
 use super::captured::{CaptureError, Captured, capture};
 use super::debug::{from_debug, parse_leniently};
 use super::marks::{BesideFn, MarksFn};
-use super::tree::{record, tree_of, variant};
+use super::tree::{join_with_dots, record, tree_of, variant};
 use super::write::digest;
 use crate::engine::fingerprint;
 use crate::guard::quietly;
@@ -33,6 +33,7 @@ pub struct Form<M: Model> {
     pub(crate) marks: Option<MarksFn<M>>,
     pub(crate) beside: Option<BesideFn<M>>,
     pub(crate) fidelity: &'static str,
+    pub(crate) dotted: &'static [&'static str],
 }
 
 impl<M: Model> Clone for Form<M> {
@@ -59,6 +60,7 @@ impl<M: Model> Form<M> {
             marks: None,
             beside: None,
             fidelity: "serde",
+            dotted: &[],
         }
     }
 
@@ -78,6 +80,7 @@ impl<M: Model> Form<M> {
             marks: None,
             beside: None,
             fidelity: "debug",
+            dotted: &[],
         }
     }
 
@@ -88,10 +91,19 @@ impl<M: Model> Form<M> {
         self
     }
 
+    /// Writes each struct that has exactly these integer fields as their values, joined with dots. With
+    /// `["round", "node"]`, a ballot is `2.1` in states, as it may be in labels and reasons.
+    pub fn dotted(mut self, fields: &'static [&'static str]) -> Self {
+        self.dotted = fields;
+        self
+    }
+
     /// Converts a state to trace variables: one per field for a struct, otherwise a single variable named
     /// `state`.
     pub fn vars(&self, model: &M, state: &M::State) -> Map<String, Value> {
-        variables((self.state)(model, state))
+        let mut state = (self.state)(model, state);
+        join_with_dots(&mut state, self.dotted);
+        variables(state)
     }
 
     /// Like [`Form::vars`]. If serializing the state panics, the message replaces the state and is also returned.
@@ -205,7 +217,7 @@ fn hash_of<M: quorate_spec::Spec>(model: &M, form: &Form<M>) -> String {
         text.push_str(&format!("{}\n", claim.id()));
     }
     for state in model.init_states() {
-        shape(&Value::Object(form.vars(model, &state)), &mut text);
+        shape(&Value::Object(variables((form.state)(model, &state))), &mut text);
         text.push('\n');
     }
     format!("b3:{}", &digest(&text)[..16])

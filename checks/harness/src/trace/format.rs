@@ -22,6 +22,12 @@ pub const ACTION_TAKEN: &str = "mbt::actionTaken";
 /// The variable that holds the arguments of the action taken, as Quint names it.
 pub const PICKS: &str = "mbt::nondetPicks";
 
+/// The hidden variable that holds `#meta.source` of a state in memory: the line of the action that led to it.
+pub(super) const SOURCE_LINE: &str = "mbt::source";
+
+/// The key in [`Harness::extra`] of the places in the source that explain a violation, each with `title` and `place`.
+pub(crate) const SOURCES: &str = "sources";
+
 /// One run, with all findings about it.
 #[derive(Clone, Debug, PartialEq, Default)]
 pub struct Trace {
@@ -81,7 +87,8 @@ pub struct Harness {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub evidence: Vec<Evidence>,
     /// Fields that are not verified: unknown fields (preserved as read), a lasso's
-    /// `fairness`, a deadlock's `waits`, and the fields that the explorer adds on request (`risk`, `risk_method`, `rust_test` and `notices`).
+    /// `fairness` and `faults`, a deadlock's `waits`, a violation's `sources`, a test's `live_command`, and the
+    /// fields that the explorer adds on request (`risk`, `risk_method`, `rust_test` and `notices`).
     #[serde(flatten)]
     pub extra: Map<String, Value>,
 }

@@ -2,8 +2,10 @@
 
 use super::format::Trace;
 use super::record::Recorder;
+use super::tokens::tokens;
 use crate::engine::{Steps, assumptions, loop_of};
 use crate::guard::quietly;
+use crate::steps;
 use crate::verdict::Run;
 use quorate_spec::{Claim, Fairness, Spec};
 use serde_json::Value;
@@ -14,6 +16,10 @@ const FAIRNESS: &str = "fairness";
 
 /// The key in [`Harness::extra`](super::Harness::extra) of what each node waits for where a run stops.
 const WAITS: &str = "waits";
+
+/// The key in [`Harness::extra`](super::Harness::extra) of the tokens of the faults that are enabled in a lasso's loop.
+/// No run has to take a fault, so their absence explains nothing.
+const FAULTS: &str = "faults";
 
 impl<M: Spec<Action: Clone + Debug, State: Clone>> Recorder<'_, M> {
     /// The state in which the loop begins, if the run is a fair lasso that violates the liveness claim `claim`.
@@ -33,10 +39,30 @@ impl<M: Spec<Action: Clone + Debug, State: Clone>> Recorder<'_, M> {
                 self.guarded("explaining a deadlock", || self.model.waits(run.last()), |_| Vec::new());
             harness.extra.extend((!waits.is_empty()).then(|| (WAITS.to_owned(), waits.into())));
         }
-        if trace.loop_start.is_some() {
+        if let Some(start) = trace.loop_start {
+            let faults = self.guarded("listing the faults", || self.faults(run, start), |_| Vec::new());
+            harness.extra.insert(FAULTS.to_owned(), faults.into());
+
             let assumed = assumptions(self.model.fairness());
             harness.extra.insert(FAIRNESS.to_owned(), assumed.iter().map(Fairness::to_string).collect());
         }
+    }
+
+    /// The tokens of the faults that are enabled in the states from `start` on.
+    fn faults(&self, run: &Run<M>, start: usize) -> Vec<String> {
+        let mut faults = Vec::new();
+        for state in run.states().skip(start) {
+            let (actions, texts) = self.on_offer(state);
+            for (action, token) in actions.into_iter().zip(tokens(&texts)) {
+                let Some(next) = steps::take(self.model, state, action.clone()) else { continue };
+                let is_fault =
+                    self.model.is_fault(&action) || self.picture(state, &action, &next).fault.is_some();
+                if is_fault && !faults.contains(&token) {
+                    faults.push(token);
+                }
+            }
+        }
+        faults
     }
 }
 

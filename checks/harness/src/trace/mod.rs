@@ -27,6 +27,8 @@
 //! | `format.rs` | the parts of a trace file |
 //! | `record.rs`, `builder.rs` | observe a model, and put the trace of a run together |
 //! | `form.rs`, `captured.rs`, `tree.rs`, `debug.rs` | turn states and actions into data |
+//! | `labels.rs` | shortens the `Debug` text in labels |
+//! | `live_command.rs` | the command that opens a test's trace with its model |
 //! | `marks.rs`, `messages.rs` | track intervals and message deliveries |
 //! | `explain.rs`, `evidence.rs` | find the steps that a violation needs, and the values that cause it |
 //! | `lasso.rs` | the loop of a liveness violation, and the waits of a deadlock |
@@ -56,7 +58,9 @@ mod form;
 mod format;
 mod growth;
 mod json;
+mod labels;
 mod lasso;
+pub(crate) mod live_command;
 mod markdown;
 mod marks;
 mod messages;
@@ -83,12 +87,14 @@ pub use diff::{Change, changes, show};
 pub use error::TraceError;
 pub use form::Form;
 pub(crate) use form::{names, without_name};
+pub(crate) use format::SOURCES;
 pub use format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Delivery, Evidence, Expected, Harness, Lane, Message,
     Minimised, Operation, PICKS, PropertyRow, SCHEMA, Span, Step, Trace,
 };
 pub(crate) use growth::explain_growth;
 pub(crate) use json::text as decode_text;
+pub(crate) use labels::{shorten as shorten_labels, shortened};
 pub(crate) use lasso::{ending, loop_heading};
 pub(crate) use markdown::markdown;
 pub(crate) use marks::Arrival;
@@ -99,6 +105,7 @@ pub(crate) use read::parse_as_itf;
 pub use record::Recorder;
 pub use signature::{cone, signature};
 pub(crate) use tokens::{init_index, init_token, named, ordinal, tokens};
+pub(crate) use tree::to_itf_with;
 pub use tree::{canonical, to_itf};
 pub use verify::{Divergence, Verified, replay, verify};
 pub(crate) use verify::{Named, is_named_by_value, offered};

@@ -6,6 +6,7 @@
 use super::diff::{Change, changes_in, is_shown};
 use super::format::{ACTION_TAKEN, PICKS, Trace};
 use super::notation::{Form, Notation, identity, same};
+use super::tree::structure;
 use super::{lasso, tlc};
 use crate::plural::plural;
 use crate::sorting::inserted;
@@ -44,9 +45,13 @@ impl Trace {
     }
 
     fn notation(&self) -> Notation {
+        // Apalache names no source. If it checks a specification in Quint, the variables have their modules' names.
+        let is_of_apalache = self.source.is_empty()
+            && self.description.starts_with("Created by Apalache")
+            && self.variables().iter().all(|name| !name.contains("::"));
         match self.description.starts_with(tlc::DESCRIPTION) {
             true => Notation::Tlc,
-            false if self.source.ends_with(".tla") => Notation::Tla,
+            false if is_of_apalache || self.source.ends_with(".tla") => Notation::Tla,
             false => Notation::Itf,
         }
     }
@@ -56,7 +61,9 @@ impl PlainRun {
     /// Reads `trace`. The variables `hide` are not shown, and neither are constant ones, unless all are constant.
     pub(crate) fn of(trace: &Trace, hide: &[String]) -> PlainRun {
         let (notation, variables) = (trace.notation(), trace.variables());
-        let states: Vec<Value> = trace.states.iter().collect();
+        // A state with the variables `tag` and `value` is no variant.
+        let record = |state| if let Value::Object(variables) = state { structure(variables) } else { state };
+        let states: Vec<Value> = trace.states.iter().map(record).collect();
         let is_constant = |name: &&String| states.windows(2).all(|pair| same(&pair[0][name], &pair[1][name]));
         let (mut constant, mut shown): (Vec<&String>, Vec<&String>) = variables.iter().partition(is_constant);
         if shown.is_empty() {
@@ -86,6 +93,12 @@ impl PlainRun {
         if !constant.is_empty() {
             ending.push(format!("not shown: {}", plural(constant.len(), "constant variable")));
         }
+        if let Some(module) = shared_module(&variables) {
+            for change in steps.iter_mut().flat_map(|step| &mut step.changes) {
+                *change = change.replacen(module, "", 1);
+            }
+            ending.push(format!("the name of each variable begins with {module}"));
+        }
         let name = |key: String| if key.parse::<i64>().is_ok() { format!("process {key}") } else { key };
         let lanes = processes.into_iter().flat_map(|processes| processes.keys).map(name).collect();
         PlainRun { lanes, steps, ending }
@@ -95,6 +108,13 @@ impl PlainRun {
     pub(crate) fn title(&self, step: &PlainStep) -> String {
         step.lane.map_or_else(|| step.label.clone(), |lane| format!("{}: {}", self.lanes[lane], step.label))
     }
+}
+
+/// The longest prefix up to a `::` that all variables have.
+fn shared_module(variables: &BTreeSet<String>) -> Option<&str> {
+    let first = variables.first()?;
+    let mut prefixes = first.rmatch_indices("::").map(|(at, _)| &first[..at + 2]);
+    prefixes.find(|prefix| variables.iter().all(|name| name.starts_with(prefix)))
 }
 
 /// A variable that has an entry for each process.

@@ -2,7 +2,7 @@
 
 use super::apalache::decode_lasso;
 use super::error::TraceError;
-use super::format::{Harness, SCHEMA, Trace};
+use super::format::{Harness, SCHEMA, SOURCE_LINE, Trace};
 use super::json;
 use super::states::{Edit, Frame, States};
 use super::tlc;
@@ -226,7 +226,9 @@ fn read_states(states: Vec<Value>, deltas: Vec<Option<Vec<Edit>>>) -> Result<Sta
         let Value::Object(mut vars) = state else {
             return Err(malformed(format!("states[{index}]"), "expected a JSON object"));
         };
-        vars.remove("#meta");
+        if let Some(source) = vars.remove("#meta").and_then(|meta| meta.get("source").cloned()) {
+            vars.insert(SOURCE_LINE.to_owned(), source);
+        }
         whole.push(Value::Object(vars));
     }
     if deltas.is_empty() {

@@ -20,6 +20,43 @@ pub fn to_itf<T: Serialize + ?Sized>(value: &T) -> Result<Value, CaptureError> {
     capture(value).map(tree_of)
 }
 
+/// Like [`to_itf`]. `rename` gets the type and the number of each newtype, and may replace the number by a text.
+pub(crate) fn to_itf_with<T: Serialize>(value: &T, rename: Rename<'_>) -> Result<Value, CaptureError> {
+    capture(value).map(|value| tree_of(renamed(value, rename)))
+}
+
+type Rename<'a> = &'a dyn Fn(&str, u128) -> Option<String>;
+
+fn renamed(value: Captured, rename: Rename<'_>) -> Captured {
+    let Captured::Whole(mut whole) = value else { return value };
+    if let (Shape::Newtype(name), None, [Captured::Unsigned(number)]) =
+        (whole.shape, whole.tag, &whole.parts[..])
+        && let Some(text) = rename(name, *number)
+    {
+        return Captured::Text(text);
+    }
+
+    whole.parts = whole.parts.into_iter().map(|part| renamed(part, rename)).collect();
+    Captured::Whole(whole)
+}
+
+/// Replaces each struct that has exactly the integer fields `names` by their values, joined with dots.
+pub(super) fn join_with_dots(value: &mut Value, names: &[&str]) {
+    match value {
+        _ if names.is_empty() => {}
+        Value::Array(items) => items.iter_mut().for_each(|item| join_with_dots(item, names)),
+        Value::Object(fields) => {
+            let numbers: Option<Vec<&str>> =
+                names.iter().map(|name| fields.get(*name)?["#bigint"].as_str()).collect();
+            match numbers.filter(|_| fields.len() == names.len()) {
+                Some(numbers) => *value = numbers.join(".").into(),
+                None => fields.values_mut().for_each(|field| join_with_dots(field, names)),
+            }
+        }
+        _ => {}
+    }
+}
+
 /// Converts a captured serde value to an ITF value.
 pub(super) fn tree_of(value: Captured) -> Value {
     match value {

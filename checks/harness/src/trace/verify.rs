@@ -5,7 +5,7 @@ use super::form::{Form, model_hash, text_or_panic, variables_of_text};
 use super::format::{CheckInfo, Harness, PropertyRow, Step, Trace};
 use super::record::Recorder;
 use super::tokens::{init_index, ordinal};
-use super::tree::canonical;
+use super::tree::{canonical, join_with_dots};
 use crate::guard::quietly;
 use crate::plural::plural;
 use crate::steps::{self, Attempt};
@@ -62,7 +62,9 @@ where
     let harness = harness_of(trace)?;
     let mut recorded = trace.states.iter();
     let mut agree = |step: usize, state: &M::State| {
-        let recorded = recorded.next().unwrap_or_default();
+        // The trace may be older than the model's choice of this spelling.
+        let mut recorded = recorded.next().unwrap_or_default();
+        join_with_dots(&mut recorded, form.dotted);
         compare_states(step, &recorded, &Value::Object(form.vars_or_panic(model, state).0))
     };
     let token = harness.steps.first().map(|step| step.token.as_str()).unwrap_or_default();

@@ -1,7 +1,8 @@
 //! Writes a trace with one state, step or message per line, so that two traces can be compared by eye.
 
 use super::TraceError;
-use super::format::{ACTION_TAKEN, Harness, PICKS, Trace};
+use super::format::{ACTION_TAKEN, Harness, PICKS, SOURCE_LINE, Trace};
+use super::live_command;
 use super::states::Frame;
 use super::tree::canonical;
 use crate::sorting::inserted;
@@ -71,12 +72,13 @@ impl Trace {
         })
     }
 
-    /// The trace's id: 12 hex digits of the hash of its contents. The replay command is left out, because it contains
-    /// the path of the file.
+    /// The trace's id: 12 hex digits of the hash of its contents. The commands that open it are left out, because
+    /// they depend on the program that wrote it.
     pub fn id(&self) -> String {
         let mut named = self.clone();
         if let Some(harness) = &mut named.harness {
             harness.check.replay.clear();
+            harness.extra.remove(live_command::KEY);
         }
         digest(&named.to_json())[..12].to_owned()
     }
@@ -114,6 +116,9 @@ fn file_state(index: usize, state: &Value) -> Value {
     match state {
         Value::Object(vars) => fields.extend(vars.clone()),
         other => drop(fields.insert("state".to_owned(), other.clone())),
+    }
+    if let Some(source) = fields.remove(SOURCE_LINE) {
+        fields["#meta"]["source"] = source;
     }
     Value::Object(fields)
 }

@@ -7,8 +7,8 @@ use super::{
     Checkable, Event, Ghost, Observation, Partition, Role, Shared, World, WorldModel, network::Envelope,
 };
 use crate::plural::plural;
-use quorate_machine::{Connection, Machine, NodeId};
-use quorate_spec::{Actor, Diagram, DiagramMessage, Spec, short};
+use quorate_machine::{Connection, Labelled, Machine, NodeId};
+use quorate_spec::{Actor, Diagram, DiagramMessage, Spec};
 use std::fmt::Debug;
 
 /// The actor id of a node in diagrams: `r1` for replica 1, `client0` for client 0.
@@ -26,15 +26,30 @@ fn variant_name(value: &dyn Debug) -> String {
 }
 
 /// Formats `Submit(1)` as `submit 1`. A request with named fields is left unchanged.
-fn request_label(request: &dyn Debug) -> String {
-    let text = short(&request);
+pub(super) fn request_label(request: &dyn Debug) -> String {
+    let text = format!("{request:?}");
     if text.contains('{') { text } else { text.to_lowercase().replace(['(', ')'], " ").trim().to_owned() }
 }
 
-fn message_label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, message: &M::Message) -> String {
+pub(super) fn timer_label(kind: &dyn Debug) -> String {
+    match format!("{kind:?}").as_str() {
+        "()" => "the timer fires".to_owned(),
+        kind => format!("{kind} timer fires"),
+    }
+}
+
+/// The machine's own words for `item`.
+fn own_label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, item: Labelled<'_, M>) -> Option<String> {
+    M::trace_label(item, &|id| model.scope().name_of(id))
+}
+
+pub(super) fn message_label<M: Checkable, G: Ghost<M>>(
+    model: &WorldModel<M, G>,
+    message: &M::Message,
+) -> String {
     match model.scope().call {
         Some(custom_label) => custom_label(message),
-        None => short(message),
+        None => own_label(model, Labelled::Message(message)).unwrap_or_else(|| format!("{message:?}")),
     }
 }
 
@@ -71,7 +86,11 @@ pub(super) fn actors<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>) -> Vec
     let scope = model.scope();
     let mut lanes = Vec::new();
     for id in model.ids() {
-        lanes.push(Actor::new(actor_id(model, id), scope.role_of(id).name, scope.number_of(id)));
+        lanes.push(Actor {
+            id: actor_id(model, id),
+            name: scope.name_of(id),
+            role: scope.role_of(id).name.to_owned(),
+        });
     }
     lanes
 }
@@ -95,11 +114,21 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
         diagram.drops.push(diagram_message(model, envelope));
     }
 
+    let mut outcomes = Vec::new();
     if let Some(node) = event.node() {
         diagram.actor = Some(actor_id(model, node));
         for seen in model.observations(before, event) {
-            if let Observation::Sent { to, message } = seen {
-                diagram.sends.push(diagram_message(model, &Envelope { to, from: node, message }));
+            match seen {
+                Observation::Sent { to, message } => {
+                    diagram.sends.push(diagram_message(model, &Envelope { to, from: node, message }));
+                }
+                Observation::Replied { response, .. } => {
+                    outcomes.extend(own_label(model, Labelled::Response(&response)))
+                }
+                Observation::Published(notice) => {
+                    outcomes.extend(own_label(model, Labelled::Notice(&notice)))
+                }
+                _ => {}
             }
         }
 
@@ -126,7 +155,21 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
         _ if before.is_starting() => label(model, event).replacen(" restarts", " starts", 1),
         _ => label(model, event),
     };
+
+    let sender = if let Event::Deliver(sent) = event { Some(model.scope().name_of(sent.from)) } else { None };
+    add_outcomes(&mut diagram.label, sender, &outcomes);
     diagram
+}
+
+/// Continues a label with what its step achieves. The sender, which the explorer would add at the end, goes before that.
+fn add_outcomes(label: &mut String, sender: Option<String>, outcomes: &[String]) {
+    if outcomes.is_empty() {
+        return;
+    }
+    if let Some(from) = sender.map(|sender| format!(" from {sender}")).filter(|from| !label.ends_with(from)) {
+        *label += &from;
+    }
+    *label += &format!("; {}", outcomes.join("; "));
 }
 
 /// The name under which a diagram marks `event` as a fault; `None` if it does not.
@@ -238,20 +281,29 @@ fn label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, event: &Event<M>) 
             format!("the broken connection from {from} to {to} loses {}", message_label(envelope))
         }
         Event::Drop(envelope) => format!("the network loses {}", message_label(envelope)),
-        Event::Partition(split) => partition_label(*split, model.scope().replicas, &|id| actor_id(model, id)),
+        Event::Partition(split) => partition_label(*split, model.scope().replicas, &|id| name(&id)),
         Event::LinkDown { from, to } => format!("{} no longer receives from {}", name(to), name(from)),
         Event::Heal => "the network heals".to_owned(),
-        Event::Timer { node, kind } if short(kind) == "()" => format!("{}: the timer fires", name(node)),
-        Event::Timer { node, kind } => format!("{}: {kind:?} timer fires", name(node)),
+        Event::Timer { node, kind } => {
+            format!(
+                "{}: {}",
+                name(node),
+                own_label(model, Labelled::Timer(kind)).unwrap_or_else(|| timer_label(kind))
+            )
+        }
         Event::Request { node, request, .. } => {
             let asked = match model.scope().ask {
                 Some(custom_label) => custom_label(request),
-                None => request_label(request),
+                None => {
+                    own_label(model, Labelled::Request(request)).unwrap_or_else(|| request_label(request))
+                }
             };
             if asked.is_empty() {
                 format!("{} gets a request", name(node))
-            } else {
+            } else if asked.starts_with(char::is_alphabetic) {
                 format!("{} is asked to {asked}", name(node))
+            } else {
+                format!("{} gets the request {asked}", name(node))
             }
         }
         Event::Sync { node } => format!("{}: the disk syncs", name(node)),

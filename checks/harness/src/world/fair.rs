@@ -8,8 +8,10 @@
 //! * A *monotone* network keeps every message, and may deliver it any number of times, or never.
 //! * A node has a *driver*, which runs its machine, only while it is up.
 
+use super::diagram::message_label;
 use super::{Checkable, Event, Ghost, NetworkKind, World, WorldModel, digest, pace::Pace, shared::Remainder};
 use crate::plural::plural;
+use crate::trace::shortened;
 use quorate_machine::NodeId;
 use quorate_spec::{Fairness, Kind, Spec, short};
 
@@ -210,7 +212,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
             waits.push(format!(
                 "{} from {}, which {why}",
-                short(&sent.message),
+                shortened(message_label(self, &sent.message)),
                 self.scope().name_of(sent.from)
             ));
         }

@@ -1,7 +1,8 @@
 //! Runs two machine types in one world: servers and their clients.
 
+use super::diagram::{request_label, timer_label};
 use super::{Renaming, Role, Symmetric};
-use quorate_machine::{Connected, Connection, Effect, Effects, Input, Machine, NodeId};
+use quorate_machine::{Connected, Connection, Effect, Effects, Input, Labelled, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// Either a server or a client. Also wraps their requests, timers and other associated types.
@@ -154,6 +155,43 @@ impl<S: Machine, C: Machine<Message = S::Message>> Machine for Member<S, C> {
             Member::Client(machine) => machine.replay_conditions(),
         }
     }
+
+    fn trace_label(item: Labelled<'_, Self>, name_of: &dyn Fn(NodeId) -> String) -> Option<String> {
+        let server = |item| label_of::<S>(item, name_of);
+        let client = |item| label_of::<C>(item, name_of);
+        match item {
+            Labelled::Message(message) => {
+                server(Labelled::Message(message)).or_else(|| client(Labelled::Message(message)))
+            }
+            Labelled::Request(Member::Server(request)) => server(Labelled::Request(request)),
+            Labelled::Request(Member::Client(request)) => client(Labelled::Request(request)),
+            Labelled::Timer(Member::Server(kind)) => server(Labelled::Timer(kind)),
+            Labelled::Timer(Member::Client(kind)) => client(Labelled::Timer(kind)),
+            Labelled::Response(Member::Server(response)) => server(Labelled::Response(response)),
+            Labelled::Response(Member::Client(response)) => client(Labelled::Response(response)),
+            Labelled::Notice(Member::Server(notice)) => server(Labelled::Notice(notice)),
+            Labelled::Notice(Member::Client(notice)) => client(Labelled::Notice(notice)),
+            _ => None,
+        }
+    }
+
+    fn trace_name(config: &Self::Config, id: NodeId) -> Option<String> {
+        if id.0 < config.servers {
+            S::trace_name(&config.server, id)
+        } else {
+            C::trace_name(&config.client, id)
+        }
+    }
+}
+
+/// A member's own label, or else the default one without the wrapper `Server` or `Client`.
+fn label_of<M: Machine>(item: Labelled<'_, M>, name_of: &dyn Fn(NodeId) -> String) -> Option<String> {
+    let default = match item {
+        Labelled::Request(request) => Some(request_label(request)),
+        Labelled::Timer(kind) => Some(timer_label(kind)),
+        _ => None,
+    };
+    M::trace_label(item, name_of).or(default)
 }
 
 impl<S: Connected, C: Machine<Message = S::Message>> Connected for Member<S, C> {

@@ -168,11 +168,11 @@ pub struct Scope<M: Machine, G = ()> {
     pub clients: Option<(u16, RequestsFn<M, G>)>,
     /// If set, every message and every log record is encoded and decoded with this codec.
     pub codec: Option<Arc<dyn Codec<M>>>,
-    /// The label of a message in diagrams, usually its kind and its most relevant field. Defaults to its
-    /// shortened `Debug` text.
+    /// The label of a message in diagrams, usually its kind and its most relevant field. Defaults to
+    /// [`Machine::trace_label`].
     pub call: Option<fn(&M::Message) -> String>,
-    /// The label of a request in diagrams, worded to follow the phrase "is asked to". Defaults to the request's
-    /// shortened `Debug` text.
+    /// The label of a request in diagrams, worded to follow the phrase "is asked to". Defaults to
+    /// [`Machine::trace_label`].
     pub ask: Option<fn(&M::Request) -> String>,
     /// A custom bound: its description and its predicate.
     pub bound: Option<(&'static str, BoundFn<M, G>)>,
@@ -280,9 +280,10 @@ impl<M: Machine, G> Scope<M, G> {
         number_of(id, &|id| self.role_of(id))
     }
 
-    /// The display name of a node, such as "client 0".
+    /// The display name of a node, such as "client 0": see [`Machine::trace_name`].
     pub fn name_of(&self, id: NodeId) -> String {
-        format!("{} {}", self.role_of(id).name, self.number_of(id))
+        M::trace_name(&self.config, id)
+            .unwrap_or_else(|| format!("{} {}", self.role_of(id).name, self.number_of(id)))
     }
 
     /// Whether messages may name connections between clients and servers.

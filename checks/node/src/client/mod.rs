@@ -1,6 +1,7 @@
 //! A client that never waits for a reply. It follows its script, or the requests of a random run.
 
 pub(crate) mod call;
+mod label;
 pub(crate) mod locker;
 pub(crate) mod tree_action;
 
@@ -11,7 +12,7 @@ use quorate_core::lock::{self, Data, Lifetime, Permissions, SessionId};
 use quorate_core::node::{
     AclEntry, CatalogRequest, ClientRequest, ConnectRequest, ConnectResponse, Message, Operation, Read,
 };
-use quorate_machine::{Connection, Effects, Input, Machine, NodeId};
+use quorate_machine::{Connection, Effects, Input, Labelled, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use tree_action::TreeAction;
 
@@ -211,4 +212,13 @@ impl Machine for Client {
     }
 
     fn persist((): &mut (), (): &()) {}
+
+    fn trace_label(item: Labelled<'_, Client>, name_of: &dyn Fn(NodeId) -> String) -> Option<String> {
+        label::of(item, name_of)
+    }
+
+    /// A client has the number by which states and reasons refer to it.
+    fn trace_name(_: &Vec<Client>, id: NodeId) -> Option<String> {
+        Some(format!("client {id}"))
+    }
 }

@@ -9,11 +9,11 @@ pub(crate) mod property;
 mod runs;
 mod scopes;
 
-use crate::PROTOCOL;
 use crate::disk::Disk;
 use crate::history::{History, Party};
 use crate::scopes::Checked;
 use crate::start::Model;
+use crate::{BALLOT, PROTOCOL};
 use quorate::registry::{Registry, Sampling, Search};
 use quorate::trace::Form;
 use quorate::world::{DiskFaults, ExtendedWorld};
@@ -42,7 +42,8 @@ pub fn register_disk_faults(registry: &mut Registry) {
 
     for (tier, says, model, seeds) in runs::tiered() {
         let name = model.scope().name;
-        let sampling = Sampling::new(PROTOCOL, "disks", model, Form::serde()).scope(name, says);
+        let sampling =
+            Sampling::new(PROTOCOL, "disks", model, Form::serde().dotted(BALLOT)).scope(name, says);
         registry
             .add(sampling.seeds(seeds).steps(runs::STEPS).pick(runs::pick).tally(runs::tally).in_tier(tier));
     }
@@ -57,7 +58,8 @@ pub(crate) fn register_quick(registry: &mut Registry) {
 fn search((checked, faults): (Checked, DiskFaults)) -> Search<Forgetful> {
     let name = checked.model.scope().name;
     let bounds = format!("{}; {faults}", checked.bounds());
-    let search = Search::new(PROTOCOL, "disks", forgetful(checked.model, faults), Form::serde());
+    let search =
+        Search::new(PROTOCOL, "disks", forgetful(checked.model, faults), Form::serde().dotted(BALLOT));
     let search = search.scope(name, checked.says).bound("scope", bounds).in_tier(Tier::Full);
     if faults.clones(0) == DiskFaults::new() {
         search

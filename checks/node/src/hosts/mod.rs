@@ -9,6 +9,7 @@
 //! | `site.rs` | the agent, its application, and the events |
 //! | `shadow.rs`, `refine.rs` | the mapping to the model |
 
+mod diagram;
 mod network;
 mod refine;
 mod shadow;
@@ -21,7 +22,7 @@ use quorate::stateright::Model;
 use quorate::trace::Form;
 use quorate_model::balance::hosts::scopes;
 use quorate_model::{Expectation, Scope};
-use quorate_spec::{Claims, Kind, Spec, Tier};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec, Tier};
 use refine::ToHosts;
 use site::Event::{
     self, Die, File, Grow, Heal, Isolate, Kill, Pause, Remove, Replay, Report, Restart, Tamper, Wait,
@@ -268,6 +269,14 @@ impl Spec for Sequences {
         for add in self.claims {
             add(claims);
         }
+    }
+
+    fn actors(&self, _: &Site) -> Vec<Actor> {
+        diagram::actors()
+    }
+
+    fn picture(&self, before: &Site, event: &Event, after: &Site) -> Diagram {
+        diagram::picture(before, *event, after, self.kind(event))
     }
 
     fn runs_code(&self) -> bool {

@@ -20,7 +20,7 @@ mod versions;
 mod watch_scopes;
 mod watches;
 
-use crate::PROTOCOL;
+use crate::{BALLOT, PROTOCOL};
 pub(crate) use lock_scopes::three_clients;
 use quorate::registry::{Registry, Search};
 use quorate::trace::Form;
@@ -35,7 +35,7 @@ pub(crate) fn register(registry: &mut Registry) {
         let name = checked.model.scope().name;
         let bounds = checked.bounds();
 
-        let search = Search::new(PROTOCOL, "watches", checked.model, Form::serde());
+        let search = Search::new(PROTOCOL, "watches", checked.model, Form::serde().dotted(BALLOT));
         registry.add(search.scope(name, checked.says).bound("scope", bounds).in_tier(*tier));
     }
 }

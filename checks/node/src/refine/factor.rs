@@ -1,7 +1,7 @@
 //! One model of a product, with its claims. Its states and actions are erased.
 
 use crate::erased::{Data, Erased};
-use quorate_spec::{Claim, Claims, Kind, Liveness, Reason, Shape, Spec, Truth};
+use quorate_spec::{Claim, Claims, Diagram, Kind, Liveness, Reason, Shape, Spec, Truth};
 use std::panic::Location;
 
 /// The value of a predicate; an error may have a reason.
@@ -38,6 +38,8 @@ pub(super) trait Factor: Send + Sync {
     fn refusal(&self, state: &Erased, action: &Erased) -> Option<String>;
 
     fn difference(&self, expected: &Erased, found: &Erased) -> Option<String>;
+
+    fn picture(&self, before: &Erased, action: &Erased, after: &Erased) -> Diagram;
 
     fn headings(&self) -> Vec<Heading>;
 
@@ -89,6 +91,10 @@ impl<S: Spec<State: Data, Action: Data> + Send + Sync> Factor for Typed<S> {
 
     fn difference(&self, expected: &Erased, found: &Erased) -> Option<String> {
         self.model.difference(expected.get(), found.get())
+    }
+
+    fn picture(&self, before: &Erased, action: &Erased, after: &Erased) -> Diagram {
+        self.model.picture(before.get(), action.get(), after.get())
     }
 
     fn headings(&self) -> Vec<Heading> {

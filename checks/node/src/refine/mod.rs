@@ -8,12 +8,12 @@ pub(crate) mod members;
 mod product;
 mod votes;
 
-use crate::PROTOCOL;
 use crate::disk::Disk;
 use crate::erased::Erased;
 use crate::history::{History, Observer, Party, StateOf};
 use crate::scopes::Checked;
 use crate::start::{Model, State};
+use crate::{BALLOT, PROTOCOL};
 use factor::{Factor, Heading, Typed, Where};
 use product::{Product, States, Step};
 use quorate::refine::{OnWorld, Refinement, Refines, Waiver, Walk};
@@ -143,6 +143,10 @@ impl Refines for Mapped {
         wanted == named
     }
 
+    fn translate(&self, reason: String) -> String {
+        if self.product.names().any(|name| name == "recipe") { with_attempts(&reason) } else { reason }
+    }
+
     fn waived(&self) -> Vec<Waiver> {
         self.waived.clone()
     }
@@ -160,8 +164,25 @@ pub(crate) fn search(name: &str, checked: Checked, layers: Vec<Layer>) -> Search
     let bounds = checked.bounds();
     let scope = checked.model.scope().name;
 
-    Search::new(PROTOCOL, name, refining(checked.model, layers), Form::serde().beside_specification())
-        .kind("refinement")
-        .scope(scope, checked.says)
-        .bound("scope", bounds)
+    Search::new(
+        PROTOCOL,
+        name,
+        refining(checked.model, layers),
+        Form::serde().dotted(BALLOT).beside_specification(),
+    )
+    .kind("refinement")
+    .scope(scope, checked.says)
+    .bound("scope", bounds)
+}
+
+/// Renames the clients in a sentence of the model `recipe`. Each is one attempt to take the lock, and they are numbered in
+/// the order of their nodes.
+fn with_attempts(sentence: &str) -> String {
+    let mut parts = sentence.split("client ");
+    let mut text = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        text += if part.starts_with(|c: char| c.is_ascii_digit()) { "attempt " } else { "client " };
+        text += part;
+    }
+    text
 }

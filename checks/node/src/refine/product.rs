@@ -5,7 +5,7 @@
 use super::factor::{Evaluation, Factor, Heading, Where};
 use crate::erased::Erased;
 use quorate::stateright::Model;
-use quorate_spec::{Claims, Kind, OfState, OfStep, Shape, Spec, Trigger};
+use quorate_spec::{Claims, Diagram, Kind, OfState, OfStep, Shape, Spec, Trigger};
 use serde::{Serialize, Serializer};
 use std::fmt;
 
@@ -187,6 +187,10 @@ impl Spec for Product {
         let (name, state) = &states.0[step.factor];
         let reason = self.factors[step.factor].refusal(state, &step.action);
         Some(reason.unwrap_or_else(|| format!("{name} does not allow {step:?}")))
+    }
+
+    fn picture(&self, before: &States, Step { factor, action }: &Step, after: &States) -> Diagram {
+        self.factors[*factor].picture(before.of(*factor), action, after.of(*factor))
     }
 
     fn difference(&self, expected: &States, found: &States) -> Option<String> {

@@ -1,5 +1,6 @@
 //! The production node as a server of a world. It also announces what the history needs to know.
 
+mod label;
 pub(crate) mod sessions;
 pub(crate) mod shell;
 
@@ -9,7 +10,7 @@ use quorate_core::batch::Batch;
 use quorate_core::lock::SessionId;
 use quorate_core::node::{self, Callers, Entry, MembershipRequest, Message, Node, Request, Timer, Write};
 use quorate_core::paxos::{self, Slot, Value};
-use quorate_machine::{Connected, Connection, Effect, Effects, Input, Machine, NodeId};
+use quorate_machine::{Connected, Connection, Effect, Effects, Input, Labelled, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use shell::{Shell, Step};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -197,6 +198,15 @@ impl Machine for Server {
 
     fn check_invariants(&self) {
         self.node.check_invariants();
+    }
+
+    fn trace_label(item: Labelled<'_, Server>, name_of: &dyn Fn(NodeId) -> String) -> Option<String> {
+        label::of(item, name_of)
+    }
+
+    /// A server has one name, whatever its role in the scope.
+    fn trace_name(_: &Setup, id: NodeId) -> Option<String> {
+        Some(format!("server {id}"))
     }
 }
 

@@ -7,6 +7,7 @@
 mod coverage;
 mod mix;
 
+use crate::BALLOT;
 use crate::client::{Action, Client};
 use crate::history::{History, Party};
 use crate::members::runs::{self as members, OPERATOR};
@@ -43,7 +44,7 @@ pub(crate) fn register(registry: &mut Registry) {
             PROTOCOL,
             "cluster",
             model(name, servers, tier),
-            Form::serde().beside_specification(),
+            Form::serde().dotted(BALLOT).beside_specification(),
         )
         .scope(name, says)
         .plan(Plan { seeds, steps: STEPS })

@@ -145,7 +145,7 @@ fn add(registry: &mut Registry, tier: Tier, scope: Scope, says: &str, livelocks:
 #[inline]
 fn search(scope: Scope, expression: &str) -> Search<Model> {
     let uses = "use quorate_checks::paxos::log::{livelocks, planted::*, scopes};";
-    Search::new(PROTOCOL, "core", model(scope), Form::serde())
+    Search::new(PROTOCOL, "core", model(scope), Form::serde().dotted(crate::BALLOT))
         .marked(diagram::marks)
         .rust(uses, &format!("livelocks::model({expression})"))
 }

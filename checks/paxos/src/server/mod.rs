@@ -117,14 +117,19 @@ pub fn complete(scope: Scope, kind: &str, says: &str) -> Search<Model> {
     let (name, bounds) = (scope.name, scope.to_string());
     let campaigns = scope.timers.get(&TimerKind::Election).copied().unwrap_or(0);
     let only = scopes::properties(name);
-    Search::new(PROTOCOL, "server", scopes::model(scope), Form::serde().marked(diagram::marks))
-        .uncompared(&["counts", "just_received"])
-        .kind(kind)
-        .scope(name, says)
-        .bound("replicas", REPLICAS)
-        .bound("campaigns", campaigns)
-        .bound("scope", bounds)
-        .only(only)
+    Search::new(
+        PROTOCOL,
+        "server",
+        scopes::model(scope),
+        Form::serde().dotted(crate::BALLOT).marked(diagram::marks),
+    )
+    .uncompared(&["counts", "just_received"])
+    .kind(kind)
+    .scope(name, says)
+    .bound("replicas", REPLICAS)
+    .bound("campaigns", campaigns)
+    .bound("scope", bounds)
+    .only(only)
 }
 
 /// Registers the checks of the planted defects: searches of the smallest scopes that catch them, and random
@@ -158,10 +163,15 @@ pub fn caught(defect: Defect, label: &str, property: &'static str) -> Check {
 
 #[inline]
 fn sampling(scope: Scope, plan: Plan) -> Sampling<Model> {
-    Sampling::new(PROTOCOL, "server", scopes::model(scope).forgetting(), Form::serde().marked(diagram::marks))
-        .plan(plan)
-        .faults(&["crash", "crash-during", "drop", "duplicate", "partition"])
-        .pick(steer::pick)
+    Sampling::new(
+        PROTOCOL,
+        "server",
+        scopes::model(scope).forgetting(),
+        Form::serde().dotted(crate::BALLOT).marked(diagram::marks),
+    )
+    .plan(plan)
+    .faults(&["crash", "crash-during", "drop", "duplicate", "partition"])
+    .pick(steer::pick)
 }
 
 fn tally(_: &Model, world: &World) -> Vec<(&'static str, u64)> {

@@ -1,6 +1,7 @@
 //! A violation's sentence names the step, its actor, and the values that clash.
 
-use super::quorate::Folder;
+use super::quorate::{Folder, text};
+use quorate::trace::{Trace, show};
 
 /// The replay of the trace that the check of `scope` writes to `file`.
 fn replayed(protocol: &str, scope: &str, file: &str) -> String {
@@ -39,4 +40,64 @@ fn the_messages_of_the_log_name_the_entry_whose_index_an_answer_carries() {
     for label in ["server 0 receives Propose (sync)", "server 1 receives Entries (sync)"] {
         assert!(text.contains(label), "{text}");
     }
+}
+
+#[test]
+fn the_steps_of_the_node_say_what_clients_ask_and_get() {
+    let text = replayed("node", "lock", "locks-refinement-lock-LK-R1");
+    for label in ["tells client 2 “created /lock/…0001 (zxid 7)”", "holds the lock with token 7"] {
+        assert!(text.contains(label), "{text}");
+    }
+}
+
+#[test]
+fn a_server_has_one_name_and_its_messages_have_slots_ballots_and_values() {
+    let text = replayed("node", "two-histories", "disks-two-histories-ND-S70");
+    assert!(
+        !["first leader 0", "follower 0", "candidate 0"].iter().any(|lane| text.contains(lane)),
+        "{text}"
+    );
+    for label in ["server 2", "receives Accept 1.0.1 slot "] {
+        assert!(text.contains(label), "{text}");
+    }
+}
+
+#[test]
+fn the_timers_have_lanes_and_sentences() {
+    let text = replayed("node", "timers-any-term", "timers-planted-timers-any-term-LK-S10");
+    for label in
+        ["log: entry 3: timer 0 starts, with a timeout of 1 tick", "server 0 proposes the expiry of timer 0"]
+    {
+        assert!(text.contains(label), "{text}");
+    }
+}
+
+#[test]
+fn a_refinement_spells_ballots_one_way_and_points_to_the_action_and_the_mapping() {
+    let folder = Folder::new();
+    // The sources are looked up from the working directory.
+    let traces = folder.path("traces");
+    let mut check = folder.command(&["check", "paxos", "--scope", "p13-five", "--traces", text(&traces)]);
+    assert!(check.current_dir(env!("CARGO_MANIFEST_DIR")).output().unwrap().status.success());
+    let trace = Trace::load(&traces.join("paxos-core-planted-p13-five-refines.itf.json")).unwrap();
+    let harness = trace.harness.as_ref().unwrap();
+
+    assert_eq!(harness.steps[2].label, "replica 1 receives Prepare 1.0.1");
+    assert_eq!(
+        harness.steps[2].refines.as_deref(),
+        Some("Promise: replica 1 promises ballot 1.0.1 (no vote)")
+    );
+    let of_model = harness.expected[2].as_ref().unwrap().state.as_ref().unwrap();
+    assert_eq!(of_model["promised"][1], "1.0.1");
+    assert!(show(&trace.states.get(2).unwrap()["nodes"][1]["disk"]).contains("promised: 1.0.1"));
+
+    let line = |index: usize| {
+        let (file, line) =
+            harness.extra["sources"][index]["place"].as_str().unwrap().split_once(':').unwrap();
+        let source =
+            std::fs::read_to_string(format!("{}/../../../{file}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+        source.lines().nth(line.parse::<usize>().unwrap() - 1).unwrap().to_owned()
+    };
+    assert!(line(0).contains("=> self.propose("), "{}", line(0));
+    assert!(line(1).contains("walk.take("), "{}", line(1));
 }

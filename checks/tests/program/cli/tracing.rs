@@ -93,8 +93,8 @@ fn replaying_a_trace_of_another_tool_explains_why_it_cannot_replay() {
     let folder = Folder::new();
     let plain = r##"{"vars": ["x"], "states": [{"#meta": {"index": 0}, "x": {"#bigint": "1"}}]}"##;
     std::fs::write(folder.path("plain.itf.json"), plain).unwrap();
-    let ran = folder.run(&["replay", "plain.itf.json"]).exits(2);
-    assert!(ran.stderr.contains("a plain trace of another tool"), "{}", ran.stderr);
+    let ran = folder.run(&["replay", "plain.itf.json"]).exits(0);
+    assert!(ran.stdout.contains("a plain trace of another tool"), "{}", ran.stdout);
 }
 
 #[test]

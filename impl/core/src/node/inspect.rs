@@ -1,6 +1,8 @@
 //! Read-only views of a node's private state, entries and messages, for the refinement mappings of the model
 //! checks. Not a stable interface.
 
+pub mod label;
+
 use super::entry::{Command, EntryKind, ProposerId};
 use super::message::{Peer, PeerMessage};
 use super::state::Applied;

@@ -14,10 +14,11 @@
 //! | RB-S51 | an instance passes again only after a new result |
 //! | RB-S52 | a heartbeat, or a result that changes nothing, writes no entry |
 
+mod diagram;
 pub mod scopes;
 mod step;
 
-use quorate_spec::{Claims, Kind, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use serde::Serialize;
 use stateright::{Model, Property};
 use std::collections::BTreeSet;
@@ -165,6 +166,14 @@ impl Spec for Hosts {
             Action::Stop => "Stop",
             Action::Start => "Start",
         })
+    }
+
+    fn actors(&self, _: &State) -> Vec<Actor> {
+        diagram::actors()
+    }
+
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(before, *action, after, self.kind(action))
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {

@@ -65,6 +65,8 @@ pub(super) struct Event {
     pub(super) function: String,
     pub(super) key: Option<Value>,
     pub(super) value: Option<Value>,
+    /// Why the operation failed, or why its outcome is unknown.
+    pub(super) error: Option<String>,
     pub(super) time: Option<Time>,
     /// Whether the entry describes a whole operation, and so is both its invocation and its completion.
     pub(super) is_whole: bool,
@@ -149,6 +151,7 @@ impl Records {
             function,
             key,
             value,
+            error: error(kind, fields),
             time: time(fields, "time")?,
             is_whole: false,
         };
@@ -274,6 +277,14 @@ fn kind(value: &Value) -> Result<Kind, String> {
         Some("info") => Ok(Kind::Info),
         _ => Err(format!("expected invoke, ok, fail or info as `type`, found {}", value.brief())),
     }
+}
+
+/// The error of an operation that has not succeeded. No verdict depends on it, so one that cannot be read is left out.
+fn error(kind: Kind, fields: Fields<'_>) -> Option<String> {
+    if !matches!(kind, Kind::Fail | Kind::Info) {
+        return None;
+    }
+    fields("error").ok()?.filter(|error| *error != Value::Nil).map(|error| error.brief())
 }
 
 fn time(fields: Fields<'_>, name: &str) -> Result<Option<Time>, String> {

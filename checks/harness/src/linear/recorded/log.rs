@@ -53,12 +53,23 @@ pub(super) fn read(text: &str) -> Result<Records, Invalid> {
             }
             // The values of the other types are not used.
             "value" if [":invoke", ":ok"].contains(&kind) => Ok(Some(leading_edn(rest)?.0)),
+            "error" => Ok(error(rest.trim())),
             _ => Ok(None),
         })?;
     }
 
     records.log_clock = LogClock::read(&prefixes);
     Ok(records)
+}
+
+/// The error that follows the value in `rest`: the next column, or the last word if the columns have no tabs.
+fn error(rest: &str) -> Option<Value> {
+    let (_, is_whole) = leading_edn(rest).ok()?;
+    let (_, error) = rest.split_once('\t').or(rest.rsplit_once(' ')).filter(|_| !is_whole)?;
+    Some(match leading_edn(error) {
+        Ok((value, true)) => value,
+        _ => Value::Text(error.trim().into()),
+    })
 }
 
 /// The message of a line that one of the [`LOGGERS`] printed.

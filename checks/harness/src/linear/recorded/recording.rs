@@ -40,6 +40,7 @@ pub(super) struct Source {
     pub(super) key: Option<Value>,
     pub(super) invocation_line: usize,
     pub(super) completion_line: Option<usize>,
+    pub(super) error: Option<String>,
     /// The coordinates of the invocation and the completion on the [`Axis`].
     pub(super) start: f64,
     pub(super) end: Option<f64>,
@@ -105,6 +106,7 @@ impl Recording {
                     key: meaning.key.clone(),
                     start: axis.at(event.position, event.time).unwrap_or_default(),
                     end: record.completion.as_ref().and_then(|end| axis.at(end.position, end.time)),
+                    error: record.completion.as_ref().and_then(|completion| completion.error.clone()),
                     is_whole: record.invocation.is_whole,
                     invocation_line: record.invocation.line,
                     completion_line: record.completion.as_ref().map(|completion| completion.line),

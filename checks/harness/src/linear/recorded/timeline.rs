@@ -102,7 +102,7 @@ fn operation(recording: &Recording, id: OperationId, point: Option<f64>) -> Json
         Outcome::Failed { .. } => "failed",
         Outcome::Pending | Outcome::Unknown => "unknown",
     };
-    json!({
+    let mut operation = json!({
         "id": id.index(),
         "process": recording.process_name(recording.history[id].client),
         "label": format!("{} → {}", recording.label(id), recording.result(id)),
@@ -111,7 +111,11 @@ fn operation(recording: &Recording, id: OperationId, point: Option<f64>) -> Json
         "end": source.end,
         "point": point,
         "lines": [source.invocation_line, recording.line(id)],
-    })
+    });
+    if let Some(error) = &source.error {
+        operation["error"] = error.as_str().into();
+    }
+    operation
 }
 
 fn finding(recording: &Recording, verdict: &Verdict) -> Json {

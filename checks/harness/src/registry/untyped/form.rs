@@ -4,7 +4,12 @@ use super::{Action, State, Untyped};
 use crate::trace::{Expected, Form, Mark};
 
 /// A [`Form`] (trace format) that delegates every call to the typed model's [`Form`].
-pub(super) fn untyped_form(has_marks: bool, has_beside: bool, fidelity: &'static str) -> Form<Untyped> {
+pub(super) fn untyped_form(
+    has_marks: bool,
+    has_beside: bool,
+    fidelity: &'static str,
+    dotted: &'static [&'static str],
+) -> Form<Untyped> {
     Form {
         names: |model: &Untyped| model.0.names(),
         state: |model: &Untyped, state| model.0.state_value(state),
@@ -15,6 +20,7 @@ pub(super) fn untyped_form(has_marks: bool, has_beside: bool, fidelity: &'static
         marks: has_marks.then_some(marks),
         beside: has_beside.then_some(beside),
         fidelity,
+        dotted,
     }
 }
 

@@ -99,6 +99,10 @@ impl Spec for Untyped {
         self.0.hindsight(claim, states, action)
     }
 
+    fn sources(&self, claim: &str, step: (&State, &Action, &State)) -> Vec<[String; 2]> {
+        self.0.sources(claim, step)
+    }
+
     fn refusal(&self, state: &State, action: &Action) -> Option<String> {
         self.0.refusal(state, action)
     }

@@ -4,7 +4,7 @@
 use crate::erased::Data;
 use quorate::stateright::Model;
 use quorate_core::catalog::Name;
-use quorate_spec::{Claims, Kind, Spec};
+use quorate_spec::{Claims, Diagram, Kind, Spec};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -145,6 +145,18 @@ impl<M: Part> Spec for Family<M> {
             return Some(format!("{name} does not exist, but takes the action {action:?}"));
         };
         Some(format!("{name}: {}", model.why_refused(state, action)?))
+    }
+
+    fn picture(&self, before: &Instances<M>, action: &Move<M>, after: &Instances<M>) -> Diagram {
+        let label = match action {
+            Move::Replace(name, Some(_)) => format!("{name} begins"),
+            Move::Replace(name, None) => format!("{name} ends"),
+            Move::Take(name, action) => {
+                let Instance { model, state } = &before[name];
+                format!("{name}: {}", model.picture(state, action, &after[name].state).label)
+            }
+        };
+        Diagram { kind: self.kind(action).to_string(), label, ..Diagram::default() }
     }
 
     fn difference(&self, expected: &Instances<M>, found: &Instances<M>) -> Option<String> {

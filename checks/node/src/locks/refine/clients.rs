@@ -107,7 +107,7 @@ impl Queue {
     fn grant(&mut self, client: Client, node: Token, zxid: Zxid, findings: &mut Findings) {
         let token = self.token(zxid);
         let state = &self.state;
-        let fault = |fault| format!("client {} gets the lock with the token {}, {fault}", client.0, zxid.0);
+        let fault = |fault| format!("attempt {} gets the lock with the token {}, {fault}", client.0, zxid.0);
 
         let has_node = token == node && state.exists(node, state.view(client));
         findings.judge(Rule::HolderHasNode, has_node, || fault("but has no such node"));

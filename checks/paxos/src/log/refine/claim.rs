@@ -54,7 +54,7 @@ pub fn executing(scope: &Scope, mapping: RefinesLog) -> RefinesLog {
 /// The format of recorded traces. It includes the intervals of leaders and requests, and the specification's
 /// state for each state of the world.
 pub fn form() -> Form<Refining> {
-    Form::serde().marked(marks).beside_specification()
+    Form::serde().dotted(crate::BALLOT).marked(marks).beside_specification()
 }
 
 fn marks(model: &Refining, before: &World, event: &Event, after: &World) -> Vec<Mark> {

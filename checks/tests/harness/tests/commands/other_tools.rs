@@ -57,6 +57,29 @@ fn constant_and_hidden_variables_are_left_out() {
 }
 
 #[test]
+fn each_tool_is_read_by_its_own_conventions() {
+    let apalache = json!({ "#meta": { "description": "Created by Apalache on Monday" }, "states": [{ "log": [1] }, { "log": [2] }] });
+    let quint = json!({ "states": [{ "commit_3::commit::votes": 0 }, { "commit_3::commit::votes": 1 }] });
+    let tagged = json!({ "states": [{ "tag": "A", "value": 1 }, { "tag": "B", "value": 2 }] });
+
+    for (file, change) in
+        [(apalache, "log[1]: 1 → 2"), (quint.clone(), "votes: 0 → 1"), (tagged, "tag: A → B")]
+    {
+        let [terminal, _] = printed(&file, &[]);
+        assert!(terminal.contains(&format!(" {change}\n")), "{terminal}");
+    }
+    assert_eq!(printed(&quint, &[])[0].matches("commit_3::commit::").count(), 1);
+}
+
+#[test]
+fn an_export_keeps_the_source_line_of_each_action() {
+    let file = json!({ "states": [{ "x": 0 }, { "#meta": { "source": "Gate.tla:4" }, "x": 1 }] });
+    let exported: Value =
+        serde_json::from_str(&Trace::from_json(&file.to_string()).unwrap().to_json()).unwrap();
+    assert_eq!(exported["states"][1], json!({ "#meta": { "index": 1, "source": "Gate.tla:4" }, "x": 1 }));
+}
+
+#[test]
 fn markup_and_control_characters_stay_text() {
     let state =
         |n: u8| json!({ "a\u{1b}`": n, "pc": { "<u>": n, "b": 0 }, "mbt::actionTaken": "*go* [x](y)\u{7}" });

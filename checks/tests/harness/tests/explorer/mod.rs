@@ -3,6 +3,7 @@
 mod browser;
 
 mod drive;
+mod live;
 mod lock;
 mod overview;
 mod requests;

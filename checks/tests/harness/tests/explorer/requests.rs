@@ -2,6 +2,7 @@
 
 use super::lock::{PORT, post, registry, request, site};
 use quorate::explorer::{HttpRequest, Server, Start};
+use serde_json::{Value, json};
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
@@ -11,10 +12,17 @@ fn requests_with_another_host_or_origin_are_refused() {
     let site = site(&registry, folder.path());
     let status = |request: HttpRequest| site.answer(&request, PORT).status;
     assert_eq!(status(request("/api/runs")), 200);
-    for host in ["localhost:7777", "[::1]:7777"] {
+    for host in ["localhost:7777", "[::1]:7777", "localhost:8888", "127.0.0.1", "[::1]"] {
         assert_eq!(status(HttpRequest { host: host.to_owned(), ..request("/api/runs") }), 200, "{host}");
     }
-    for host in ["", "127.0.0.1", "127.0.0.1:7778", "evil.example:7777", "127.0.0.1.evil.example:7777"] {
+    for host in [
+        "",
+        "localhost:x",
+        "localhost:1@evil.example",
+        "evil.example",
+        "evil.example:7777",
+        "127.0.0.1.evil.example:7777",
+    ] {
         assert_eq!(status(HttpRequest { host: host.to_owned(), ..request("/api/runs") }), 403, "{host}");
     }
     let from = |origin: &str| HttpRequest { origin: Some(origin.to_owned()), ..request("/api/runs") };
@@ -22,9 +30,37 @@ fn requests_with_another_host_or_origin_are_refused() {
     for origin in ["http://evil.example", "null", "https://127.0.0.1:7777", "http://127.0.0.1:1"] {
         assert_eq!(status(from(origin)), 403, "{origin}");
     }
+    let tunnelled = |origin: &str| HttpRequest { host: "localhost:8888".to_owned(), ..from(origin) };
+    assert_eq!(status(tunnelled("http://localhost:8888")), 200, "through `ssh -L 8888:localhost:7777`");
+    assert_eq!(status(tunnelled("http://localhost:7777")), 403, "another server on the user's machine");
+
     let path = || post("/api/m/careful/path", r#"{"tokens":[]}"#);
     assert_eq!(status(path()), 200);
     assert_eq!(status(HttpRequest { board: false, ..path() }), 403, "a POST without the header");
+}
+
+#[test]
+fn a_trace_can_point_only_to_rust_files_within_the_workspace() {
+    let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
+    let site = site(&registry, folder.path());
+    let outside = folder.path().join("outside.rs");
+    std::fs::write(&outside, "").unwrap();
+
+    let places = [
+        format!("{}:7", file!()),
+        format!("{}:1", outside.display()),
+        "../harness/src/lib.rs:1".into(),
+        "Cargo.toml:1".into(),
+    ];
+    let sources = places.map(|place| json!({ "title": "the mapping", "place": place }));
+    let trace = json!({ "states": [{}], "harness": { "schema": "protocol-trace/1", "steps": [{}], "sources": sources } });
+    let opened: Value =
+        serde_json::from_str(&site.answer(&post("/api/open", &trace.to_string()), PORT).body).unwrap();
+
+    let id = opened["id"].as_str().unwrap();
+    let statuses = [0, 1, 2, 3, 4]
+        .map(|index| site.answer(&request(&format!("/api/t/{id}/source/{index}")), PORT).status);
+    assert_eq!(statuses, [200, 404, 404, 404, 404]);
 }
 
 #[test]

@@ -33,6 +33,19 @@ fn nemesis_events_and_recorded_times_are_kept() {
 }
 
 #[test]
+fn an_operation_keeps_its_error() {
+    let edn = "{:process 0 :type :invoke :f :write :value 1} {:process 0 :type :info :f :write :value 1 :error :net-timeout}
+        {:process 1 :type :invoke :f :read :value nil} {:process 1 :type :ok :f :read :value 1}";
+    let log = "0 :invoke :write 1\n0 :info :write 1 :net-timeout\n1 :invoke :read nil\n1 :ok :read 1";
+
+    for history in [edn, log, &log.replace(' ', "\t")] {
+        let (_, timeline) = check(history, "register");
+        let errors = [0, 1].map(|index| &timeline["keys"][0]["operations"][index]["error"]);
+        assert_eq!(errors, [&json!(":net-timeout"), &Value::Null], "{history}");
+    }
+}
+
+#[test]
 fn nanoseconds_since_1970_stay_apart() {
     let history = r#"
         {"process": 0, "type": "invoke", "f": "write", "value": 1, "time": 1800000000000000001}

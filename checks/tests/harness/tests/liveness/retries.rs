@@ -120,6 +120,27 @@ fn correct_retries_pass_under_every_kind_of_fault() {
 }
 
 #[test]
+fn a_lasso_tells_which_of_its_enabled_steps_are_faults() {
+    let world = acknowledged(pair(Defect::AcksOnce).lossy(2, 0).retry_timer(Retry));
+    let message = panic_of(|| quorate::test::complete(world));
+    let (_, page) = message.split_once("look at it in a browser: ").expect(&message);
+    let file = format!("{}.itf.json", page.split_once(".html").expect(page).0);
+
+    let trace = quorate::trace::Trace::load(file.as_ref()).unwrap();
+    let harness = trace.harness.unwrap();
+    let faults = harness.extra["faults"].as_array().unwrap();
+    assert!(!faults.is_empty());
+    for step in harness.alternatives[trace.loop_start.unwrap()..].iter().flatten() {
+        assert_eq!(
+            faults.contains(&step.token.as_str().into()),
+            step.label.contains("loses"),
+            "{}",
+            step.label
+        );
+    }
+}
+
+#[test]
 fn a_livelock_is_a_lasso_that_names_its_fairness() {
     let world = acknowledged(pair(Defect::AcksOnce).lossy(1, 0).retry_timer(Retry));
     let message = panic_of(|| quorate::test::complete(world));

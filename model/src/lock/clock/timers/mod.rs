@@ -15,6 +15,7 @@
 //!
 //! `quorate_core::node::Node` refines the model. `checks/node/src/sessions/refine/clock.rs` maps its steps to actions.
 
+mod diagram;
 mod property;
 pub mod scopes;
 mod state;
@@ -22,7 +23,7 @@ mod step;
 
 pub use state::{Action, Entry, Key, Position, Server, State};
 
-use quorate_spec::{Claims, Kind, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use stateright::{Model, Property};
 
 // The bounds of a search.
@@ -140,5 +141,13 @@ impl Spec for Timers {
 
     fn claims(&self, claims: &mut Claims<Self>) {
         property::claims(claims);
+    }
+
+    fn actors(&self, _: &State) -> Vec<Actor> {
+        diagram::actors()
+    }
+
+    fn picture(&self, before: &State, action: &Action, _: &State) -> Diagram {
+        diagram::picture(before, *action, self.kind(action))
     }
 }

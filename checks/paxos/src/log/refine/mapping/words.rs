@@ -1,11 +1,18 @@
-//! Rewrites the model's reasons with the names and ballots that the diagram of the core shows.
+//! Rewrites the model's reasons and actions with the names and ballots that the diagram of the core shows.
 
 use super::Numbering;
 
 pub(super) fn translate(Numbering { replicas, incarnations }: Numbering, reason: &str) -> String {
-    let reason = ["acceptor", "learner", "proposer"]
-        .iter()
-        .fold(reason.to_owned(), |text, role| text.replace(role, "replica"));
+    // The model numbers proposers by their incarnations. The ballot says which replica it is.
+    let starts = |action: &str| match action.split_once(" starts ballot ") {
+        Some((proposer, ballot)) if proposer.starts_with("Prepare: ") => {
+            format!("Prepare: starts ballot {ballot}")
+        }
+        _ => action.replace("answers Promise ", "promises ballot "),
+    };
+    let reason = reason.split("; ").map(starts).collect::<Vec<_>>().join("; ");
+    let reason =
+        ["acceptor", "learner", "proposer"].iter().fold(reason, |text, role| text.replace(role, "replica"));
     let renumber = |part: &str| {
         let rest = part.trim_start_matches(|letter: char| letter.is_ascii_digit());
         let Ok(number @ 1..) = part[..part.len() - rest.len()].parse::<u64>() else { return part.to_owned() };

@@ -1,0 +1,174 @@
+//! Runs each quick check of a registry as a test.
+
+use super::summary::Summary;
+use super::{explore, folder, unmet};
+use crate::escape::visible;
+use crate::registry::{Check, Conclusion, Context, Identity, Judgement, Outcome, Registry};
+use crate::trace::live_command;
+use libtest_mimic::{Arguments, Failed, Trial};
+use quorate_spec::Tier;
+use std::path::Path;
+use std::process::ExitCode;
+use std::sync::{Mutex, PoisonError};
+use std::{env, fs, io};
+
+/// A failure prints the state changes of this many final steps. One defect often fails many checks.
+const DETAILED: usize = 3;
+
+/// The `main` function of a test program that runs each quick check of `registry` as a test, with the name
+/// `protocol::model::kind::scope`. It takes libtest's filters and flags.
+///
+/// ```no_run
+/// // tests/checks.rs, with `[[test]]`, `name = "checks"` and `harness = false` in Cargo.toml
+/// use quorate::prelude::*;
+///
+#[doc = include_str!("../../snippets/count.rs")]
+///
+/// fn main() -> std::process::ExitCode {
+///     let mut registry = Registry::new("checks", "Models of counters.");
+///     registry.add(Search::new("counting", "count", Count, Form::serde()).violated("small", 7));
+///     quorate::test::main(registry)
+/// }
+/// ```
+///
+/// The tests end with a summary: what holds for each protocol, what was not evaluated, and the command that opens the
+/// results in the explorer. `--nocapture` also prints the verdict of each property.
+///
+/// | variable | effect |
+/// |---|---|
+/// | `QUORATE_EXPLORE` | [serves the explorer](super#the-explorer) with the stored results. If there are none, or a filter selects checks, those run first |
+/// | `QUORATE_RESULTS` | names a folder in which each test writes its results, as `check --json` prints them |
+///
+/// # Panics
+/// If the registry has no check of the quick tier.
+pub fn main(registry: Registry) -> ExitCode {
+    main_except(registry, &[])
+}
+
+/// Like [`main`], without tests for the checks that are `tested_elsewhere`.
+///
+/// # Panics
+/// If no check of the quick tier is left.
+pub fn main_except(registry: Registry, tested_elsewhere: &[Check]) -> ExitCode {
+    let arguments = Arguments::from_args();
+    let ports = explore::ports().filter(|_| !arguments.list);
+    // A test must own its data. This runs once in a process.
+    let runner: &'static Runner = Box::leak(Box::new(Runner {
+        registry,
+        is_verbose: arguments.nocapture || arguments.show_output,
+        finished: Mutex::default(),
+    }));
+
+    let mut tests = Vec::new();
+    for check in runner.registry.checks() {
+        let has_test = tested_elsewhere.iter().any(|other| other.identity() == check.identity());
+        if check.tier() == Tier::Quick && !has_test {
+            tests.push(Trial::test(test_name(check), move || runner.test(check)));
+        }
+    }
+    assert!(!tests.is_empty(), "expected a check of the quick tier");
+
+    if let Some(ports) = &ports
+        && arguments.filter.is_none()
+        && runner.registry.has_results(&folder())
+    {
+        explore::serve(&runner.registry, ports, "These are the results of the last run.", None);
+    }
+
+    let code = run_quietly(&arguments, tests);
+    let finished = runner.finished.lock().unwrap_or_else(PoisonError::into_inner);
+    if finished.is_empty() {
+        return code;
+    }
+
+    let summary = Summary::of(&runner.registry, &finished);
+    match &ports {
+        Some(ports) => explore::serve(&runner.registry, ports, &summary.to_string(), first_trace(&finished)),
+        None => eprintln!(
+            "{summary}To browse the results and step through the runs: {}\n",
+            explore::command(None)
+        ),
+    }
+    code
+}
+
+/// Defective code can panic in thousands of states. The failed test reports the panic once, with a run.
+fn run_quietly(arguments: &Arguments, tests: Vec<Trial>) -> ExitCode {
+    if arguments.nocapture {
+        return libtest_mimic::run(arguments, tests).exit_code();
+    }
+
+    let hook = std::panic::take_hook();
+    std::panic::set_hook(Box::new(|_| ()));
+    let conclusion = libtest_mimic::run(arguments, tests);
+    std::panic::set_hook(hook);
+    conclusion.exit_code()
+}
+
+struct Runner {
+    registry: Registry,
+    is_verbose: bool,
+    finished: Mutex<Vec<(Identity, Outcome)>>,
+}
+
+impl Runner {
+    fn test(&self, check: &Check) -> Result<(), Failed> {
+        let command = explore::command(Some(&test_name(check)));
+        let context =
+            Context { traces: Some(folder()), threads: 1, program: String::new(), ..Context::default() };
+        let outcome = live_command::recording(Some(command.clone()), || {
+            crate::cli::run_check(check, &context, &self.registry.stem(check))
+        });
+
+        if let Some(folder) = env::var_os("QUORATE_RESULTS") {
+            save(Path::new(&folder), check, &outcome)?;
+        }
+        if self.is_verbose {
+            print!("{}", describe(check, &outcome));
+        }
+
+        let failures = unmet(&outcome, DETAILED);
+        let remarks: String = outcome.lines.iter().map(|line| format!("\n  {}", visible(line))).collect();
+        self.finished
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .push((check.identity().clone(), outcome));
+        if failures.is_empty() {
+            return Ok(());
+        }
+        Err(format!("not as expected{failures}{remarks}\n  step through it: {command}").into())
+    }
+}
+
+fn test_name(check: &Check) -> String {
+    let Identity { protocol, model, kind, scope, .. } = check.identity();
+    format!("{protocol}::{model}::{kind}::{scope}").trim_end_matches(':').replace(' ', "-")
+}
+
+/// The trace to open: that of a failure, or else the counterexample of the only check.
+fn first_trace(finished: &[(Identity, Outcome)]) -> Option<&Path> {
+    let traced = || finished.iter().flat_map(|(_, outcome)| &outcome.results).filter(|it| it.trace.is_some());
+    let failure = traced().find(|result| result.judgement != Judgement::Met);
+    let violation = traced().find(|result| finished.len() == 1 && result.conclusion == Conclusion::Violated);
+    failure.or(violation)?.trace.as_deref()
+}
+
+/// The scope of a check, the verdict of each property, and what a pass leaves open.
+fn describe(check: &Check, outcome: &Outcome) -> String {
+    let mut text = format!("{}: {}\n", test_name(check), check.identity().says);
+    for (name, bound) in &check.identity().bounds {
+        text += &format!("  {name}: {bound}\n");
+    }
+    for result in &outcome.results {
+        text += &format!("  {} {}: {}\n", result.conclusion.word(), result.property, result.text);
+    }
+    for caveat in outcome.caveats() {
+        text += &format!("  {caveat}\n");
+    }
+    text
+}
+
+fn save(folder: &Path, check: &Check, outcome: &Outcome) -> io::Result<()> {
+    let lines: String = outcome.results.iter().map(|result| result.to_json() + "\n").collect();
+    fs::write(folder.join(test_name(check).replace("::", ".") + ".jsonl"), lines)
+}

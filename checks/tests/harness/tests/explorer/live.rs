@@ -1,0 +1,172 @@
+//! A test program that fails names a command, and serves the explorer when it is run by that command.
+
+use super::lock::Lock;
+use quorate::foreign::caught;
+use quorate::prelude::*;
+use quorate::trace::Trace;
+use serde_json::{Value, json};
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::process::{Child, Command, Stdio};
+
+/// Tells a test that it runs in the child process.
+const CHILD: &str = "QUORATE_TEST_CHILD";
+
+/// This test program in a build folder of its own, so that it has its own traces.
+struct Program(tempfile::TempDir);
+
+impl Program {
+    fn new() -> Program {
+        let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+        std::fs::create_dir(folder.path().join("debug")).unwrap();
+        std::fs::write(folder.path().join("debug/.cargo-lock"), "").unwrap();
+        std::fs::hard_link(std::env::current_exe().unwrap(), folder.path().join("debug/test")).unwrap();
+        Program(folder)
+    }
+
+    fn command(&self, filter: &str, explore: &str) -> Command {
+        let mut command = Command::new(self.0.path().join("debug/test"));
+        command.arg(filter).env(CHILD, "1").env("QUORATE_EXPLORE", explore).env_remove("QUORATE_RESULTS");
+        command.env("RUST_TEST_NOCAPTURE", "1");
+        command
+    }
+
+    /// Runs the tests that match `filter`, and returns their output.
+    fn run(&self, filter: &str, explore: &str) -> String {
+        let output = self.command(filter, explore).output().unwrap();
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    }
+
+    /// Runs them with `QUORATE_EXPLORE=1`, until they print the address of a trace.
+    fn serve(&self, filter: &str) -> Served {
+        let child = self.command(filter, "1").stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+        let mut served = Served { child, address: String::new(), trace: String::new() };
+
+        let mut lines = BufReader::new(served.child.stderr.as_mut().unwrap()).lines().map(Result::unwrap);
+        let line = lines.find(|line| line.starts_with("Open http://")).expect("expected an address");
+        let (address, trace) =
+            line.split(' ').nth(1).unwrap()["http://".len()..].split_once("/#/t/").unwrap();
+        served.address = address.to_owned();
+        served.trace = trace.to_owned();
+        served
+    }
+}
+
+struct Served {
+    child: Child,
+    address: String,
+    /// The id of the trace that the address opens.
+    trace: String,
+}
+
+impl Served {
+    fn ask(&self, method: &str, path: &str, body: &str) -> Value {
+        let mut socket = TcpStream::connect(&self.address).unwrap();
+        let head =
+            format!("{method} {path} HTTP/1.1\r\nHost: localhost:8888\r\nX-Board: 1\r\nConnection: close");
+        write!(socket, "{head}\r\nContent-Length: {}\r\n\r\n{body}", body.len()).unwrap();
+
+        let mut response = String::new();
+        socket.read_to_string(&mut response).unwrap();
+        serde_json::from_str(response.split_once("\r\n\r\n").unwrap().1).expect(&response)
+    }
+
+    /// Asserts that the trace replays, and that another step can be taken from its middle.
+    fn assert_live(&self) {
+        assert!(self.address.starts_with("127.0.0.1:"), "{}", self.address);
+        assert_eq!(self.ask("GET", &format!("/api/verify/{}", self.trace), "")["verified"], true);
+
+        let stored = self.ask("GET", &format!("/api/t/{}", self.trace), "")["harness"].take();
+        assert!(stored["live_command"].as_str().unwrap().starts_with("QUORATE_EXPLORE=1 "));
+        let name = ["protocol", "kind", "model", "scope"].map(|key| stored["check"][key].as_str().unwrap());
+        assert_eq!(
+            self.ask("GET", "/api/overview", "")["explorable"].as_array().unwrap().last().unwrap(),
+            &name.join("/")
+        );
+
+        let other =
+            stored["alternatives"][2].as_array().unwrap().iter().find(|it| it["taken"] == false).unwrap();
+        let steps = &stored["steps"];
+        let tokens = json!({ "tokens": [steps[1]["token"], steps[2]["token"], other["token"]] });
+        let walked = self.ask("POST", &format!("/api/m/{}/path", name.join("%2F")), &tokens.to_string());
+        assert_eq!(walked["harness"]["steps"][3]["label"], other["label"]);
+        assert_ne!(other["label"], steps[3]["label"]);
+    }
+}
+
+impl Drop for Served {
+    fn drop(&mut self) {
+        self.child.kill().unwrap();
+        self.child.wait().unwrap();
+    }
+}
+
+fn is_child() -> bool {
+    std::env::var_os(CHILD).is_some()
+}
+
+#[test]
+fn a_failure_and_its_trace_name_the_command_that_runs_only_this_test() {
+    let message = caught(|| drop(quorate::test::complete(Lock { careless: true }))).unwrap_err();
+    let (_, command) = message.split_once("step through it: ").expect(&message);
+    let test = "explorer::live::a_failure_and_its_trace_name_the_command_that_runs_only_this_test";
+    assert!(command.starts_with("QUORATE_EXPLORE=1 "), "{command}");
+    assert!(command.ends_with(&format!(" --workspace --test harness -- --exact {test}")), "{command}");
+
+    let (_, page) = message.split_once("look at it in a browser: ").unwrap();
+    let file = format!("{}.itf.json", page.split_once(".html").unwrap().0);
+    assert_eq!(Trace::load(file.as_ref()).unwrap().harness.unwrap().extra["live_command"], command);
+}
+
+#[test]
+fn a_failing_search_serves_its_model() {
+    if is_child() {
+        quorate::test::complete(Lock { careless: true });
+    }
+
+    let program = Program::new();
+    program.serve("a_failing_search_serves").assert_live();
+    assert!(program.run("a_failing_search_serves", "0").contains("step through it: "));
+    assert!(program.run("a_failing_search_serves", "yes").contains("must be 0, 1 or a port, got \"yes\""));
+}
+
+#[test]
+fn a_failing_check_serves_its_model() {
+    if is_child() {
+        quorate::test::check(Search::new("lock", "careless", Lock { careless: true }, Form::serde()));
+    }
+    Program::new().serve("a_failing_check_serves").assert_live();
+}
+
+/// The filter `summed` selects this test, and then the checks of the protocol with that name.
+#[test]
+fn the_checks_of_a_registry_are_summed_up_and_served() {
+    if is_child() {
+        let search =
+            |name, careless| Search::new("summed", name, Lock { careless }, Form::serde()).scope("two", "");
+        let mut registry = Registry::new("toy", "Locks.");
+        registry.add(search("larger", false).in_tier(Tier::Full));
+        registry.add(search("careful", false));
+        registry.add(search("bounded", false).deviations(1));
+        registry.add(search("also-bounded", false).deviations(1));
+        registry.add(search("known", true).planted("careless").violated("L1", 6));
+        registry.add(search("careless", true));
+        quorate::test::main(registry);
+        std::process::exit(0);
+    }
+
+    let program = Program::new();
+    let text = program.run("summed", "");
+    for part in [
+        "test summed::careful::exhaustive::two",
+        "-- --exact summed::careless::exhaustive::two",
+        "summed   5 checks  1 FAILED (L1); 1 expected violation found",
+        "1 check of the full and deep tiers",
+        "step through the runs: QUORATE_EXPLORE=1 ",
+    ] {
+        assert!(text.contains(part), "expected {part:?} in {text}");
+    }
+    assert_eq!(text.matches("runs with more than").count(), 1, "{text}");
+
+    program.serve("summed").assert_live();
+}
