@@ -2,17 +2,18 @@
 //! compared with `tower`'s power of two choices in the same run. Also the cost of a health check and of a
 //! retryable request.
 //!
-//! `cargo bench -p quorate-benches --bench balance -- --summary` prints the tables of `docs/reference/performance.md`.
+//! `cargo bench --bench balance -- --brief` prints only the picks among 1,000 hosts.
+//! `-- --summary` prints the tables of `docs/reference/performance.md`.
 //! `-- --scenarios` prints the simulation of `docs/reference/performance-http.md`.
 //! Otherwise criterion runs the benches, and `-- --test` runs each once.
 
 mod misses;
-mod overview;
 mod queueing;
 mod threads;
 
 use criterion::{BenchmarkId, Criterion};
 use quorate_benches::clock::{lap, race};
+use quorate_benches::overview;
 use quorate_benches::picks::{self, HOSTS, PICKS, POLICIES, ask, balancer, name, picking, send};
 use quorate_benches::rounding::rounded;
 use quorate_core::balance::{
@@ -109,6 +110,22 @@ fn each(count: u64, act: impl FnMut()) -> f64 {
     race(count, vec![lap(act)])[0]
 }
 
+/// Prints the throughput and the latency of tracked picks, for each policy and for `tower`.
+fn brief() {
+    let hosts = 1_000;
+
+    let mut balance = peer(hosts);
+    let ours = POLICIES.iter().map(|(_, policy)| picking(*policy, hosts, send));
+    let times = race(PICKS, ours.chain([lap(move || send_to_peer(&mut balance))]).collect());
+
+    println!("One thread picks one of 1,000 hosts, counts the request as in flight, and ends it.\n");
+    println!("| policy | million picks per second | latency of a pick, ns |\n|---|--:|--:|");
+    let names = POLICIES.iter().map(|(name, _)| *name).chain(["`tower`, two choices"]);
+    for (name, ns) in names.zip(times) {
+        println!("| {name} | {:.1} | {ns:.0} |", 1e3 / ns);
+    }
+}
+
 fn summary() {
     picks::table(
         HOSTS,
@@ -158,6 +175,15 @@ fn picks(criterion: &mut Criterion) {
     group.finish();
 }
 
+/// Plain `cargo bench` runs this bench first.
+const GREETING: &str = "\
+`cargo bench` without arguments runs every bench, and takes about 30 minutes of CPU time with its build.
+Each of these measures one protocol beside its peers, within a minute once it is built:
+    cargo bench --bench paxos -- --brief
+    cargo bench --bench peers -- lock
+    cargo bench --bench balance -- --brief
+";
+
 fn main() {
     if misses::run_if_asked() {
         return;
@@ -165,8 +191,15 @@ fn main() {
     if std::env::args().any(|argument| argument == "--scenarios") {
         return queueing::overload();
     }
+    if std::env::args().any(|argument| argument == "--brief") {
+        return brief();
+    }
     if std::env::args().any(|argument| argument == "--summary") {
         return summary();
     }
-    overview::run("balance", picks);
+
+    if std::env::args().skip(1).eq(["--bench"]) {
+        println!("{GREETING}");
+    }
+    overview::run(env!("CARGO_TARGET_TMPDIR"), "balance", picks);
 }

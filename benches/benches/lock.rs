@@ -1,12 +1,11 @@
 //! The cost of the lock service. Measures writes, child listings and snapshots on trees of a thousand and a
 //! million nodes, and acquire-release cycles on one state machine and through three Paxos servers.
 //!
-//! `cargo bench -p quorate-benches --bench lock -- --summary` prints the tables of `docs/reference/performance.md`,
+//! `cargo bench --bench lock -- --summary` prints the tables of `docs/reference/performance.md`,
 //! including memory per node. Without `--summary` criterion runs the benches, and `-- --test` runs each once.
 
-mod overview;
-
-use criterion::{BenchmarkId, Criterion};
+use criterion::{BenchmarkId, Criterion, Throughput};
+use quorate_benches::overview;
 use quorate_benches::rounding::rounded;
 use quorate_benches::{applied::Applied, clock::timed, trio::Trio};
 use quorate_core::lock::{
@@ -230,7 +229,7 @@ fn writes(criterion: &mut Criterion) {
 
 fn locks(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("lock/cycles");
-    group.sample_size(10);
+    group.sample_size(10).throughput(Throughput::Elements(1_000));
     group.bench_function("one state machine, 8 sessions contending", |bencher| {
         bencher.iter(|| cycle_cost(8, 1_000));
     });
@@ -242,7 +241,7 @@ fn main() {
     if std::env::args().any(|argument| argument == "--summary") {
         return summary();
     }
-    overview::run("lock", |criterion| {
+    overview::run(env!("CARGO_TARGET_TMPDIR"), "lock", |criterion| {
         writes(criterion);
         locks(criterion);
     });

@@ -4,10 +4,10 @@
 //! is the latency that the three nodes' code adds to that of network and disk.
 
 mod cluster;
-mod overview;
 
 use cluster::{Cluster, FOLLOWERS, Session};
 use criterion::{Criterion, Throughput};
+use quorate_benches::overview;
 use quorate_core::catalog::{self, Check, Query, Service, Status};
 use quorate_core::lock::{Data, Lifetime, Outcome, Permissions};
 use quorate_core::node::{
@@ -190,7 +190,7 @@ fn measure(criterion: &mut Criterion, group: &str, clients: usize) {
 }
 
 fn main() {
-    overview::run("node", |criterion| {
+    overview::run(env!("CARGO_TARGET_TMPDIR"), "node", |criterion| {
         measure(criterion, "node/latency", 1);
         measure(criterion, "node/throughput", 64);
     });

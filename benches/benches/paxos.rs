@@ -11,12 +11,12 @@
 //! There are two kinds of commands: `owned` bytes are copied whenever a protocol clones an entry, `shared` bytes are
 //! reference-counted. raft-rs only takes owned bytes.
 //!
-//! `cargo bench -p quorate-benches --bench paxos -- --summary [FILE]` prints medians with ratios, and writes them as
+//! `cargo bench --bench paxos -- --brief` prints the throughput and latency of the three libraries.
+//! `-- --summary [FILE]` prints all medians with ratios, and writes them as
 //! JSON. `--rates [FILE]` only measures the decided entries per second. Without these options criterion measures the
 //! rates, and `-- --test` runs everything once.
 
 mod figures;
-mod overview;
 mod peers;
 mod report;
 
@@ -24,8 +24,9 @@ use criterion::{BatchSize, BenchmarkGroup, BenchmarkId, Throughput, measurement:
 use figures::Effort;
 use peers::{omni::Omni, raft::Raft};
 use quorate_benches::applied::{Applied, Weighing};
-use quorate_benches::clock::timed;
+use quorate_benches::clock::{median, timed};
 use quorate_benches::ours::Ours;
+use quorate_benches::overview;
 use quorate_benches::trio::{Trio, decide};
 use quorate_core::batch::Batch;
 use quorate_core::paxos::server::Command;
@@ -107,23 +108,46 @@ fn contenders() -> Vec<Contender> {
     ]
 }
 
-/// Measures all contenders. Their runs are interleaved, so that noise on the machine affects all alike.
+/// The rate of each contender. Their runs are interleaved, so that noise on the machine affects all alike.
+fn median_rates(contenders: &[Contender], window: usize) -> Vec<f64> {
+    let mut rates = vec![Vec::new(); contenders.len()];
+    for _ in 0..RUNS {
+        for (rates, contender) in rates.iter_mut().zip(contenders) {
+            rates.push((contender.run)(window));
+        }
+    }
+    rates.into_iter().map(median).collect()
+}
+
+/// Measures all contenders with each window.
 fn rates() -> Vec<report::Rate> {
     let contenders = contenders();
     let mut rows = Vec::new();
     for window in WINDOWS {
-        let mut rates = vec![Vec::new(); contenders.len()];
-        for _ in 0..RUNS {
-            for (rates, contender) in rates.iter_mut().zip(&contenders) {
-                rates.push((contender.run)(window));
-            }
-        }
-        for (mut rates, Contender { name, command, .. }) in rates.into_iter().zip(&contenders) {
-            rates.sort_by(f64::total_cmp);
-            rows.push(report::Rate { name, command, window, per_second: rates[RUNS / 2].round() });
+        for (rate, Contender { name, command, .. }) in
+            median_rates(&contenders, window).iter().zip(&contenders)
+        {
+            rows.push(report::Rate { name, command, window, per_second: rate.round() });
         }
     }
     rows
+}
+
+/// Prints the throughput and the latency of the three libraries, with the commands that all of them take.
+fn brief() {
+    let mut contenders = contenders();
+    contenders
+        .retain(|one| one.command == "owned" && ["quorate", "omnipaxos", "raft-rs"].contains(&one.name));
+    let busy = median_rates(&contenders, 64);
+    let lone = median_rates(&contenders, 1);
+
+    println!("{}", report::PREAMBLE);
+    println!(
+        "| | million commands per second, 64 in flight | latency of a lone command, µs |\n|---|--:|--:|"
+    );
+    for (index, contender) in contenders.iter().enumerate() {
+        println!("| {} | {:.2} | {:.2} |", contender.name, busy[index] / 1e6, 1e6 / lone[index]);
+    }
 }
 
 /// Measures only the decided entries per second, without the other figures, which take minutes.
@@ -170,13 +194,16 @@ fn main() {
         let at = arguments.iter().position(|argument| argument == flag)?;
         Some(arguments.get(at + 1).filter(|argument| !argument.starts_with('-')))
     };
+    if after("--brief").is_some() {
+        return brief();
+    }
     if let Some(path) = after("--summary") {
         return summary(path);
     }
     if let Some(path) = after("--rates") {
         return rates_alone(path);
     }
-    overview::run("paxos", |criterion| {
+    overview::run(env!("CARGO_TARGET_TMPDIR"), "paxos", |criterion| {
         let mut group = criterion.benchmark_group("paxos/decided");
         bench::<Ours<Batch<u8>, false>>(&mut group, "quorate-shared", &shared());
         bench::<Omni<Batch<u8>>>(&mut group, "omnipaxos-shared", &shared());

@@ -1,9 +1,10 @@
-//! Shared code of the benchmarks in `benches/` and `src/bin/`, which compare Quorate with other projects in
+//! Shared code of the benchmarks in `benches/` and `engine/`, which compare Quorate with other projects in
 //! the same run.
 
 pub mod applied;
 pub mod clock;
 pub mod ours;
+pub mod overview;
 pub mod picks;
 pub mod rounding;
 pub mod trio;

@@ -56,30 +56,28 @@ pub(crate) fn measure(effort: &Effort) -> Vec<Figure> {
         let (ns, each) = message_cost(effort, window);
         let in_flight = format!("{window} in flight");
         record(format!("messages per command, {in_flight}"), each, "");
-        record(format!("total CPU time of three servers per message, {in_flight}"), ns, "ns");
+        record(format!("CPU time per message, {in_flight}"), ns, "ns");
         let (bytes, allocations) = footprint(effort, window);
-        let kept =
-            "memory retained per command on three servers, which share its 100-byte payload and record";
-        record(format!("{kept}, {in_flight}"), bytes, "bytes");
-        record(format!("allocations per command on three servers, {in_flight}"), allocations, "");
+        record(format!("memory kept per command, {in_flight}"), bytes, "bytes");
+        record(format!("allocations per command, {in_flight}"), allocations, "");
     }
     for (variant, checks) in [("with quorum check", true), ("without quorum check", false)] {
         let (ns, messages) = idle_cost(effort, checks);
-        let period = format!("idle leader {variant}, per election period of {BEATS} heartbeats");
+        let period = format!("{BEATS} idle heartbeats {variant}");
         record(format!("{period}: messages"), messages, "");
-        record(format!("{period}: CPU time on three servers"), ns, "ns");
+        record(format!("{period}: CPU time"), ns, "ns");
     }
     let stalls = pages::measure(effort);
-    let state = format!("snapshot of {:.2} GB in {} steps", stalls.gigabytes, stalls.chunks);
+    record(format!("size of a snapshot of {} chunks", stalls.chunks), stalls.gigabytes, "GB");
     for (what, value) in [
         ("longest command between snapshots", stalls.quiet_ms),
         ("longest command during a snapshot", stalls.command_ms),
         ("command that starts the snapshot", stalls.first_ms),
         ("longest step that writes a chunk", stalls.part_ms),
         ("last step, which frees the previous snapshot", stalls.last_ms),
-        ("restore", stalls.restored_ms),
+        ("restoring the snapshot", stalls.restored_ms),
     ] {
-        record(format!("{state}: {what}"), value, "ms");
+        record(what.to_owned(), value, "ms");
     }
     figures
 }

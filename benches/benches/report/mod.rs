@@ -14,7 +14,7 @@ pub(crate) struct Rate {
     pub(crate) per_second: f64,
 }
 
-const PREAMBLE: &str = "\
+pub(crate) const PREAMBLE: &str = "\
 Three replicas in one thread agree on commands of 100 bytes. Messages are passed in memory and storage is in memory,
 so this measures the protocol's own CPU time. All libraries batch. Figures are medians of interleaved runs.
 ";
@@ -70,7 +70,8 @@ pub(crate) fn rates(rates: &[Rate]) -> String {
 
 /// The individual measurements, as a table.
 pub(crate) fn figures(figures: &[Figure]) -> String {
-    let mut out = String::from("\n| other measurements of quorate's servers | |\n|---|--:|\n");
+    let mut out =
+        String::from("\n| quorate's three servers together, which share each payload | |\n|---|--:|\n");
     for Figure { what, value, unit } in figures {
         out += &format!("| {what} | {value} {unit} |\n");
     }

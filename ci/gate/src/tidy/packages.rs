@@ -22,7 +22,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/tests/skip", ""),
     ("impl/internal/memory", ""),
     ("impl/internal/version", ""),
-    ("impl/proxy", "impl/core impl/internal/net impl/tower impl/internal/version"),
+    ("impl/proxy", "impl/core impl/internal/allocator impl/internal/net impl/tower impl/internal/version"),
     ("impl/tests/core", "impl/core impl/filter impl/flat impl/machine impl/wire"),
     ("impl/tests/library", "impl/core impl/tests/core impl/machine"),
     ("impl/server", "impl/"),
@@ -52,7 +52,9 @@ const ALLOWED: &[(&str, &str)] = &[
         "checks/ impl/core impl/filter impl/flat impl/machine impl/tower impl/wire model \
          impl/internal/allocator impl/internal/version impl/tests/skip",
     ),
-    ("benches", "checks/ impl/ model"),
+    // The benches of the protocols build without the checker.
+    ("benches", "impl/"),
+    ("benches/engine", "benches checks/ impl/ model"),
     ("docs", "checks/ impl/ model"),
     ("ci", "ci/gate"),
     ("ci/gate", ""),

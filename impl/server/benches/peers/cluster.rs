@@ -79,6 +79,11 @@ impl Server {
         self.memory_mb("VmRSS:")
     }
 
+    /// The most resident memory that the process has had.
+    pub(crate) fn peak_mb(&self) -> Result<f64> {
+        self.memory_mb("VmHWM:")
+    }
+
     fn memory_mb(&self, field: &str) -> Result<f64> {
         let status = fs::read_to_string(format!("/proc/{}/status", self.process.id()))?;
         let kib = status.lines().find_map(|line| line.strip_prefix(field)?.strip_suffix("kB"));
@@ -205,7 +210,7 @@ impl Cluster {
 
     /// The most resident memory that any server has had.
     pub(crate) fn peak_mb(&self) -> Result<f64> {
-        self.servers.iter().try_fold(0.0, |peak, server| Ok(server.memory_mb("VmHWM:")?.max(peak)))
+        self.servers.iter().try_fold(0.0, |peak, server| Ok(server.peak_mb()?.max(peak)))
     }
 
     /// The mean resident memory of a server.

@@ -15,7 +15,7 @@ const CHILDREN: usize = 1000;
 /// The unanswered creations on each server.
 const CREATIONS_IN_FLIGHT: usize = 300;
 
-const SMALL_TREE: [(&str, Work); 4] = [
+static SMALL_TREE: [(&str, Work); 4] = [
     ("small tree: writes/s, 3 sessions", Work::Requests(Load { sessions: 3, ..WRITES })),
     ("small tree: writes/s, 64 sessions", Work::Requests(WRITES)),
     ("small tree: reads/s, 64 sessions", Work::Requests(READS)),
@@ -24,9 +24,28 @@ const SMALL_TREE: [(&str, Work); 4] = [
 
 const LARGE_WRITES: Load = Load { request: Request::WriteLarge, sessions: 15, keys: 15, ..WRITES };
 
+/// The rows that are measured. A part of the table also gets its latencies.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Part {
+    All,
+    Writes,
+    Lock,
+}
+
+impl Part {
+    fn on_small_tree(self) -> &'static [(&'static str, Work)] {
+        match self {
+            Part::All => &SMALL_TREE,
+            Part::Writes => &SMALL_TREE[..2],
+            Part::Lock => &SMALL_TREE[3..],
+        }
+    }
+}
+
 #[derive(Clone, Copy)]
 pub(crate) struct Plan {
-    /// The time under the loads of the small tree before ZooKeeper is measured.
+    pub(crate) part: Part,
+    /// The time under each load of the small tree before ZooKeeper is measured.
     pub(crate) jvm_warm_up: Duration,
     pub(crate) round: Duration,
     pub(crate) rounds: usize,
@@ -66,8 +85,11 @@ struct Comparison {
 /// Returns the table. The first system must be `quorated`.
 pub(crate) async fn run(plan: Plan, systems: &[System]) -> Result<String> {
     let mut comparison = Comparison::start(plan, systems).await?;
-    for (label, work) in SMALL_TREE {
-        comparison.measure(label, work).await?;
+    for (label, work) in plan.part.on_small_tree() {
+        comparison.measure(label, *work).await?;
+    }
+    if plan.part == Part::Lock {
+        return Ok(table::render(&comparison.lines));
     }
 
     for cluster in &comparison.clusters {
@@ -76,11 +98,13 @@ pub(crate) async fn run(plan: Plan, systems: &[System]) -> Result<String> {
     }
     comparison.measure_random_writes().await?;
 
-    let listings =
-        Load { request: Request::List, sessions: 15, keys: plan.parents, key: random_parent, ..READS };
-    comparison
-        .measure("large tree: listings of 1,000 children/s, 15 sessions", Work::Requests(listings))
-        .await?;
+    if plan.part == Part::All {
+        let listings =
+            Load { request: Request::List, sessions: 15, keys: plan.parents, key: random_parent, ..READS };
+        comparison
+            .measure("large tree: listings of 1,000 children/s, 15 sessions", Work::Requests(listings))
+            .await?;
+    }
 
     let peaks = comparison.clusters.iter().map(Cluster::peak_mb).collect::<Result<Vec<_>>>()?;
     comparison.add_row("large tree: peak memory of a server, MB", peaks);
@@ -121,6 +145,10 @@ impl Comparison {
         };
 
         self.add_row(label, medians(|round| round.per_second));
+        if self.plan.part != Part::All {
+            self.add_row("… p50, ms", medians(|round| round.p50_ms));
+            self.add_row("… p99, ms", medians(|round| round.p99_ms));
+        }
         self.add_row("… server CPU, µs each", medians(|round| round.cpu_us));
         Ok(())
     }
@@ -204,8 +232,9 @@ async fn start_warm(plan: &Plan, system: System) -> Result<Cluster> {
     load::create_keys(&cluster).await?;
 
     let start = Instant::now();
-    while system == System::ZooKeeper && start.elapsed() < plan.jvm_warm_up {
-        for (label, work) in SMALL_TREE {
+    let loads = plan.part.on_small_tree();
+    while system == System::ZooKeeper && start.elapsed() < plan.jvm_warm_up * loads.len() as u32 {
+        for (label, work) in loads {
             let round = work.run(&mut cluster, Limit::time(plan.round)).await?;
             eprintln!("warming up ZooKeeper, {label}: {}", number(round.per_second));
         }

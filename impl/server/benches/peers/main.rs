@@ -4,6 +4,9 @@
 //! |---|---|
 //! | `--summary` | the tables of `docs/reference/performance.md`, in about five minutes |
 //! | `--summary data` | a large tree, listings, large values and a lock beside ZooKeeper, in about five minutes; without `--summary`, `quorated` alone |
+//! | `writes` | only the writes of that table, with their latencies, in about four minutes |
+//! | `lock` | only its lock, with the latencies, in a minute |
+//! | `restart` | the table of growing trees, with a single snapshot cycle for each size |
 //! | `consul` | Consul's API beside three servers of Consul, for `docs/reference/performance-http.md`, in two minutes |
 //! | `agents` | a host's agent beside Consul's, and 100 to 1,000 simulated agents, for `docs/server/agent.md`, in two minutes |
 //! | `stress` | slow syncs beside ZooKeeper, and four kinds of failover, for `docs/reference/limits.md`, in five minutes |
@@ -37,6 +40,9 @@ use system::System;
 
 const PARTS: [&str; 3] = ["load", "failover", "scale"];
 
+/// These words select a full measurement, also without `--summary`.
+const SELECTIONS: [&str; 6] = ["writes", "lock", "restart", "consul", "agents", "stress"];
+
 const MEASUREMENT: (compare::Plan, scale::Plan) = (
     compare::Plan {
         jvm_warm_up: Duration::from_secs(66),
@@ -57,8 +63,11 @@ const SMOKE_TEST: (compare::Plan, scale::Plan) = (
     scale::Plan { nodes: 2_000, ephemerals: 200, cycles: 1, writes: 0, restarts: 1 },
 );
 
+const RESTART: scale::Plan = scale::Plan { ephemerals: 200, cycles: 1, writes: 0, ..MEASUREMENT.1 };
+
 const DATA: data::Plan = data::Plan {
-    jvm_warm_up: Duration::from_secs(60),
+    part: data::Part::All,
+    jvm_warm_up: Duration::from_secs(15),
     round: Duration::from_secs(1),
     rounds: 5,
     parents: 500,
@@ -67,6 +76,7 @@ const DATA: data::Plan = data::Plan {
 };
 const DATA_BRIEF: data::Plan = data::Plan { rounds: 1, writes: DATA.rounds * DATA.writes, ..DATA };
 const DATA_SMOKE_TEST: data::Plan = data::Plan {
+    part: data::Part::All,
     jvm_warm_up: Duration::ZERO,
     round: Duration::from_millis(100),
     rounds: 1,
@@ -102,9 +112,8 @@ async fn run(arguments: &[String]) -> Result<()> {
     // `cargo bench WORD` passes its filter to every bench.
     let has_filter = arguments.iter().any(|argument| !argument.starts_with('-'));
     let [load, failover, scale] = PARTS.map(|part| !has_filter || has(part));
-    if has("--list")
-        || !(load || failover || scale || has("data") || has("consul") || has("agents") || has("stress"))
-    {
+    let is_selected = SELECTIONS.into_iter().any(has);
+    if has("--list") || !(load || failover || scale || has("data") || is_selected) {
         return Ok(());
     }
     if !cfg!(target_os = "linux") {
@@ -116,7 +125,7 @@ async fn run(arguments: &[String]) -> Result<()> {
     let ((comparison, scaling), data_plan, systems) = if is_smoke_test {
         println!("A smoke test: these figures mean nothing.\n");
         (SMOKE_TEST, DATA_SMOKE_TEST, &System::ALL[..])
-    } else if has("--summary") || has("consul") || has("agents") || has("stress") {
+    } else if has("--summary") || is_selected {
         (MEASUREMENT, DATA, &System::ALL[..])
     } else {
         println!("Skipped ZooKeeper, etcd and Consul: this is a brief run.");
@@ -129,6 +138,11 @@ async fn run(arguments: &[String]) -> Result<()> {
     if has("data") || (is_smoke_test && !has_filter) {
         println!("{}", data::run(data_plan, systems).await?);
     }
+    for (word, part) in [("writes", data::Part::Writes), ("lock", data::Part::Lock)] {
+        if has(word) {
+            println!("{}", data::run(data::Plan { part, ..data_plan }, systems).await?);
+        }
+    }
     if has("consul") || (is_smoke_test && !has_filter) {
         println!("{}", consul::run(if is_smoke_test { &CONSUL_SMOKE_TEST } else { &CONSUL }).await?);
     }
@@ -140,6 +154,9 @@ async fn run(arguments: &[String]) -> Result<()> {
     #[cfg(unix)]
     if has("stress") || (is_smoke_test && !has_filter) {
         println!("{}", stress::run(is_smoke_test).await?);
+    }
+    if has("restart") {
+        println!("{}", scale::run(if is_smoke_test { &scaling } else { &RESTART }).await?);
     }
     if scale {
         println!("{}", scale::run(&scaling).await?);

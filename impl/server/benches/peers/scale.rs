@@ -50,7 +50,7 @@ const ROWS: [Row; 7] = [
     ("leader changes", |it| it.leader_changes as f64),
     ("memory after the writes, MB", |it| it.resident_mb),
     ("restart, ms", |it| it.restart_ms),
-    ("memory after the restart, MB", |it| it.restarted_mb),
+    ("peak memory of the restart, MB", |it| it.restarted_mb),
 ];
 
 /// Returns the table, and a sentence about the ephemeral nodes.
@@ -182,7 +182,7 @@ async fn measure(plan: &Plan, cluster: &mut Cluster, nodes: usize) -> Result<Fig
     })
 }
 
-/// Kills and starts a server. Returns the milliseconds from its start until it serves, and its resident memory then.
+/// Kills and starts a server. Returns the milliseconds from its start until it serves, and its peak memory until then.
 async fn restart(cluster: &mut Cluster, index: usize) -> Result<(f64, f64)> {
     let nodes = metrics(cluster, index).await?.value("quorate_nodes")?;
     cluster.servers[index].kill()?;
@@ -193,7 +193,7 @@ async fn restart(cluster: &mut Cluster, index: usize) -> Result<(f64, f64)> {
     let elapsed = start.elapsed();
     let found = metrics(cluster, index).await?.value("quorate_nodes")?;
     ensure!(found == nodes, "expected {nodes} nodes after the restart, got {found}");
-    Ok((elapsed.as_secs_f64() * 1e3, cluster.servers[index].resident_mb()?))
+    Ok((elapsed.as_secs_f64() * 1e3, cluster.servers[index].peak_mb()?))
 }
 
 /// Closes a session with many ephemeral nodes, while other sessions write.

@@ -9,7 +9,7 @@ use std::path::Path;
 /// Sizes in pixels: the plot's width, the name column's width, the longest bar, and a row's height.
 const WIDTH: u32 = 900;
 const NAMES: i32 = 290;
-const LONGEST: f64 = 460.0;
+const LONGEST: f64 = 380.0;
 const ROW: i32 = 20;
 
 const OURS: RGBColor = RGBColor(31, 111, 178);
@@ -24,10 +24,10 @@ pub(super) fn draw(file: &Path, panels: &[&Panel]) -> Result<(), Box<dyn Error>>
     let mut y = ROW;
     for panel in panels {
         root.draw_text(&panel.title, &style(FontStyle::Bold, HPos::Left), (NAMES, y))?;
-        let most = panel.bars.iter().map(|bar| bar.ns).fold(0.0, f64::max);
+        let most = panel.bars.iter().map(|bar| panel.value(bar)).fold(0.0, f64::max);
         for bar in &panel.bars {
             y += ROW;
-            let end = NAMES + (LONGEST * bar.ns / most).ceil() as i32;
+            let end = NAMES + (LONGEST * panel.value(bar) / most).ceil() as i32;
             root.draw_text(&bar.name, &style(FontStyle::Normal, HPos::Right), (NAMES - 8, y))?;
             root.draw(&Rectangle::new(
                 [(NAMES, y - 7), (end, y + 7)],

@@ -2,11 +2,11 @@
 //!
 //! For CPU seconds, memory and two threads, see the program `engine_peers`.
 
-mod overview;
 mod validation;
 
 use criterion::{BenchmarkGroup, Criterion, Throughput, measurement::WallTime};
 use quorate::engine::{Options, search, search_encoded, search_packed, search_typed};
+use quorate_benches::overview;
 use quorate_model_checks::calibration::paxos_register::PaxosRegister;
 use quorate_model_checks::calibration::two_phase_commit::{TwoPhaseCommit, packed::PackedTwoPhaseCommit};
 use quorate_spec::Spec;
@@ -73,7 +73,7 @@ fn paxos_register(criterion: &mut Criterion) {
 }
 
 fn main() {
-    overview::run("engine", |criterion| {
+    overview::run(env!("CARGO_TARGET_TMPDIR"), "engine", |criterion| {
         two_phase_commit(criterion);
         paxos_register(criterion);
         validation::bench(criterion);

@@ -9,17 +9,19 @@ mod plot;
 mod results;
 
 use criterion::Criterion;
-use groups::GROUPS;
+use groups::{GROUPS, Group};
 use results::Panel;
 use std::error::Error;
 use std::fmt::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 /// Runs `benches` under criterion. If criterion measured (rather than only tested) them, prints a summary of
 /// the groups whose names begin with `subject`, and writes the HTML page.
-pub(crate) fn run(subject: &str, benches: impl FnOnce(&mut Criterion)) {
-    let folder = folder();
+///
+/// `temporary_folder` is `CARGO_TARGET_TMPDIR`, which cargo gives only to the bench itself.
+pub fn run(temporary_folder: &str, subject: &str, benches: impl FnOnce(&mut Criterion)) {
+    let folder = Path::new(temporary_folder).with_file_name("criterion");
     let mut criterion = Criterion::default()
         .output_directory(&folder)
         .warm_up_time(Duration::from_millis(500))
@@ -40,22 +42,18 @@ pub(crate) fn run(subject: &str, benches: impl FnOnce(&mut Criterion)) {
     }
 }
 
-/// Criterion's folder, in cargo's `target`.
-fn folder() -> PathBuf {
-    Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("criterion")
-}
-
 const HEAD: &str = "<!doctype html><html lang=en><meta charset=utf-8><title>Quorate's benches</title>
 <style>body { font: 16px/1.5 system-ui, sans-serif; max-width: 900px; margin: 2em auto } img { max-width: 100% }</style>
 <h1>Quorate's benches</h1>
-<p>Each bar is a median time, so shorter is faster. Other crates are grey. Ratios carry over to other machines; times do not.
+<p>A bar is a median. For a rate per second, longer is better; for a time, shorter is better. Other crates are grey, and
+ratios are to the fastest of them. Ratios carry over to other machines better than absolute figures do.
 <a href=report/index.html>Criterion's reports</a> have the distributions, and the changes since the previous run.
 ";
 
 fn show(subject: &str, folder: &Path) -> Result<(), Box<dyn Error>> {
     let panels = results::read(folder)?;
     let mut page = HEAD.to_owned();
-    for (group, meaning) in GROUPS {
+    for Group { name: group, meaning, .. } in GROUPS {
         let own: Vec<&Panel> = panels.iter().filter(|panel| panel.group == group).collect();
         writeln!(page, "<h2>{group}</h2>\n<p>{meaning}")?;
         if own.is_empty() {
@@ -66,7 +64,7 @@ fn show(subject: &str, folder: &Path) -> Result<(), Box<dyn Error>> {
         plot::draw(&folder.join(format!("{name}.svg")), &own)?;
         writeln!(
             page,
-            "<p><a href={name}/report/index.html><img src={name}.svg alt=\"The times of {group}\"></a>"
+            "<p><a href={name}/report/index.html><img src={name}.svg alt=\"The results of {group}\"></a>"
         )?;
         if group.starts_with(subject) {
             println!("\n{meaning}");
