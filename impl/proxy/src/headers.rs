@@ -1,13 +1,10 @@
 //! Validates and rewrites the heads of messages, as RFC 9110, section 7.6 asks of a gateway.
 
-use crate::{
-    client::{Client, MAX_HEAD_BYTES},
-    prefix,
-};
+use crate::client::{Client, MAX_HEAD_BYTES};
 use http::{
     HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, Uri, Version,
     header::{
-        AUTHORIZATION, CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, COOKIE, HOST, MAX_FORWARDS, TE,
+        AUTHORIZATION, CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, COOKIE, Entry, HOST, MAX_FORWARDS, TE,
         TRANSFER_ENCODING, UPGRADE, VIA,
     },
     uri::{Authority, PathAndQuery},
@@ -30,15 +27,27 @@ impl Refusal {
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 const FORWARDED_PREFIX: HeaderName = HeaderName::from_static("x-forwarded-prefix");
 const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
+const KEEP_ALIVE: HeaderName = HeaderName::from_static("keep-alive");
 
-/// The comma-separated items in all headers of this name.
-fn tokens(headers: &HeaderMap, name: HeaderName) -> impl Iterator<Item = &[u8]> {
-    let values = headers.get_all(name).into_iter();
-    values.flat_map(|value| value.as_bytes().split(|byte| *byte == b',')).map(<[u8]>::trim_ascii)
+/// Whether there is a header of this name. For a head of usual size, comparing all names is faster than hashing one.
+#[inline]
+pub(crate) fn has(headers: &HeaderMap, name: HeaderName) -> bool {
+    headers.keys().any(|other| *other == name)
 }
 
+/// The comma-separated items in all headers of this name. Most messages have none, so callers ask [`has`] first.
+fn tokens(headers: &HeaderMap, name: HeaderName) -> impl Iterator<Item = &[u8]> {
+    headers.get_all(name).into_iter().flat_map(split)
+}
+
+fn split(value: &HeaderValue) -> impl Iterator<Item = &[u8]> {
+    value.as_bytes().split(|byte| *byte == b',').map(<[u8]>::trim_ascii)
+}
+
+#[inline]
 fn has_token(headers: &HeaderMap, name: HeaderName, token: &str) -> bool {
-    tokens(headers, name).any(|found| found.eq_ignore_ascii_case(token.as_bytes()))
+    has(headers, name.clone())
+        && tokens(headers, name).any(|found| found.eq_ignore_ascii_case(token.as_bytes()))
 }
 
 /// Other upgrades are not forwarded. With `h2c`, for example, later requests would bypass the routes.
@@ -62,16 +71,21 @@ pub(crate) fn authenticates_connection(headers: &HeaderMap) -> bool {
     // `Nego` covers Negotiate and Nego2.
     const SCHEMES: [&[u8]; 4] = [b"NTLM", b"Nego", b"Kerberos", b"CredSSP"];
 
-    tokens(headers, AUTHORIZATION).any(|credentials| {
-        SCHEMES.iter().any(|scheme| {
-            credentials.get(..scheme.len()).is_some_and(|start| start.eq_ignore_ascii_case(scheme))
+    has(headers, AUTHORIZATION)
+        && tokens(headers, AUTHORIZATION).any(|credentials| {
+            SCHEMES.iter().any(|scheme| {
+                credentials.get(..scheme.len()).is_some_and(|start| start.eq_ignore_ascii_case(scheme))
+            })
         })
-    })
 }
 
 /// The idle time that a response announces, as in `Keep-Alive: timeout=5, max=100`.
 pub(crate) fn keep_alive_timeout(headers: &HeaderMap) -> Option<Duration> {
-    tokens(headers, const { HeaderName::from_static("keep-alive") }).find_map(|parameter| {
+    if !has(headers, KEEP_ALIVE) {
+        return None;
+    }
+
+    tokens(headers, KEEP_ALIVE).find_map(|parameter| {
         let (name, value) = str::from_utf8(parameter).ok()?.split_once('=')?;
         let seconds = value.trim_matches([' ', '"']).parse().ok()?;
         name.trim().eq_ignore_ascii_case("timeout").then(|| Duration::from_secs(seconds))
@@ -80,10 +94,13 @@ pub(crate) fn keep_alive_timeout(headers: &HeaderMap) -> Option<Duration> {
 
 /// Whether the body has a transfer coding that hyper does not decode.
 pub(crate) fn has_unknown_coding(headers: &HeaderMap) -> bool {
+    if !has(headers, TRANSFER_ENCODING) {
+        return false;
+    }
+
     let mut codings = tokens(headers, TRANSFER_ENCODING);
-    let Some(first) = codings.next() else { return false };
-    let has_more = codings.next().is_some();
-    has_more || !first.eq_ignore_ascii_case(b"chunked")
+    let is_chunked = codings.next().is_some_and(|first| first.eq_ignore_ascii_case(b"chunked"));
+    !is_chunked || codings.next().is_some()
 }
 
 /// Removes every header whose lower-case name is unwanted.
@@ -99,21 +116,32 @@ fn remove_if(headers: &mut HeaderMap, is_unwanted: impl Fn(&str) -> bool) {
 
 /// Removes the headers that `Connection` names, and those that always concern only one connection.
 pub(crate) fn remove_hop_by_hop(headers: &mut HeaderMap) {
-    // Two names are left to `remove_if`: the common `keep-alive`, so that this list usually needs no allocation, and
-    // `transfer-encoding`, which must take `Content-Length` with it.
-    let named: Vec<HeaderName> = tokens(headers, CONNECTION)
-        .filter(|token| !token.eq_ignore_ascii_case(b"keep-alive"))
-        .filter_map(|token| HeaderName::from_bytes(token).ok())
-        .filter(|name| name != TRANSFER_ENCODING)
-        .collect();
-    for name in named {
-        headers.remove(name);
+    if has(headers, CONNECTION) {
+        remove_connection(headers);
     }
 
     remove_if(headers, |name| {
-        matches!(name, "connection" | "keep-alive" | "te" | "transfer-encoding" | "upgrade")
+        matches!(name, "keep-alive" | "te" | "transfer-encoding" | "upgrade")
             || matches!(name, "proxy-connection" | "proxy-authenticate" | "proxy-authorization")
     });
+}
+
+/// Removes `Connection`, and the headers that it names.
+fn remove_connection(headers: &mut HeaderMap) {
+    let Entry::Occupied(connection) = headers.entry(CONNECTION) else { return };
+
+    // Two names are left to `remove_if`: the common `keep-alive`, so that this list usually needs no allocation, and
+    // `transfer-encoding`, which must take `Content-Length` with it.
+    let mut named = Vec::new();
+    for value in connection.iter().filter(|value| !value.as_bytes().eq_ignore_ascii_case(b"keep-alive")) {
+        let names = split(value).filter_map(|token| HeaderName::from_bytes(token).ok());
+        named.extend(names.filter(|name| name != TRANSFER_ENCODING));
+    }
+
+    connection.remove();
+    for name in named {
+        headers.remove(name);
+    }
 }
 
 fn is_forwarding(name: &str) -> bool {
@@ -133,6 +161,10 @@ pub(crate) fn remove_forbidden_trailers(trailers: &mut HeaderMap) {
 
 /// Whether the path has a segment `.` or `..`, with which it could leave its route's prefix at the instance.
 pub(crate) fn has_dot_segment(path: &str) -> bool {
+    if !path.bytes().any(|byte| matches!(byte, b'.' | b'%')) {
+        return false;
+    }
+
     let decoded: &str = if path.contains('%') {
         &path.to_ascii_lowercase().replace("%2e", ".").replace("%2f", "/").replace("%5c", "/")
     } else {
@@ -165,8 +197,7 @@ pub(crate) fn validate(request: &Request<Incoming>) -> Result<Authority, Refusal
     }
 
     // Each pass through a quorated proxy adds to `Via`, so many of them indicate a loop.
-    let earlier_passes = tokens(headers, VIA).filter(|hop| hop.ends_with(b" quorated")).count();
-    if earlier_passes >= 8 {
+    if has(headers, VIA) && tokens(headers, VIA).filter(|hop| hop.ends_with(b" quorated")).count() >= 8 {
         return Err(Refusal::new(
             StatusCode::LOOP_DETECTED,
             "the request has already passed this proxy 8 times",
@@ -269,7 +300,10 @@ fn path_and_query(uri: &Uri) -> PathAndQuery {
 /// Removes the prefix by which a request was routed, and adds it to `X-Forwarded-Prefix`.
 pub(crate) fn strip_prefix(request: &mut Request<Incoming>, prefix: &str) -> http::Result<()> {
     let target = path_and_query(request.uri());
-    let prefix = prefix::matched(prefix, target.path()).unwrap_or_default();
+    // The request may escape other bytes than the route does, so segments are counted.
+    let path = target.path();
+    let next_slash = path.match_indices('/').nth(prefix.matches('/').count());
+    let prefix = next_slash.map_or(path, |(end, _)| &path[..end]);
     let rest = target.as_str().strip_prefix(prefix).unwrap_or(target.as_str());
     let rest = rest.strip_prefix('/').unwrap_or(rest);
 
@@ -300,7 +334,7 @@ pub(crate) fn convert_to_http2(
 /// Gives a request the form of HTTP/1.1, which has the authority in the `Host` header.
 pub(crate) fn convert_to_http1(request: &mut Request<Incoming>, authority: &Authority) -> http::Result<()> {
     *request.version_mut() = Version::HTTP_11;
-    if request.uri().authority().is_some() || !request.headers().contains_key(HOST) {
+    if request.uri().authority().is_some() || !has(request.headers(), HOST) {
         request.headers_mut().insert(HOST, authority.as_str().try_into()?);
         *request.uri_mut() = path_and_query(request.uri()).into();
     }

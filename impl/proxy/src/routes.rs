@@ -7,8 +7,8 @@ use crate::{
     checks,
     config::{self, Config},
     instances::Follower,
-    prefix,
     registry::{Listing, Services, watch_services},
+    router::Router,
     tls::{self, InstanceTls},
 };
 use anyhow::{Context, Result};
@@ -45,6 +45,7 @@ pub(crate) struct Table {
     pub(crate) tls: Option<TlsAcceptor>,
     /// The most specific route comes first.
     pub(crate) routes: Vec<Route>,
+    router: Router,
     services: Services,
 }
 
@@ -58,23 +59,6 @@ impl Route {
     /// Why the list of instances is missing, or may be stale.
     pub(crate) fn registry_error(&self) -> Option<String> {
         self.listing.as_ref()?.borrow().error.clone()
-    }
-
-    /// Compares without regard to case. An empty pattern matches any host, and `*.example.com` any
-    /// subdomain.
-    fn matches_host(&self, host: &str) -> bool {
-        let pattern = &self.config.host;
-        match pattern.strip_prefix('*') {
-            Some(suffix) => {
-                let suffix_start = host.len().saturating_sub(suffix.len());
-                host.get(suffix_start..).is_some_and(|end| end.eq_ignore_ascii_case(suffix))
-            }
-            None => pattern.is_empty() || pattern.eq_ignore_ascii_case(host),
-        }
-    }
-
-    fn matches_path(&self, path: &str) -> bool {
-        prefix::matched(&self.config.prefix, path).is_some()
     }
 
     /// A longer host is more specific, and then a prefix with more segments.
@@ -132,12 +116,15 @@ impl Table {
         }
 
         routes.sort_by_key(|route| Reverse(route.specificity()));
-        Ok(Arc::new(Table { config, tls, routes, services }))
+        let mut router = Router::default();
+        for (index, route) in routes.iter().enumerate() {
+            router.insert(&route.config.host, &route.config.prefix, index);
+        }
+        Ok(Arc::new(Table { config, tls, routes, router, services }))
     }
 
     /// The most specific route for a request.
     pub(crate) fn find(&self, host: &str, path: &str) -> Option<&Route> {
-        let host = host.trim_end_matches('.');
-        self.routes.iter().find(|route| route.matches_host(host) && route.matches_path(path))
+        self.router.find(host, path).map(|index| &self.routes[index])
     }
 }

@@ -91,7 +91,7 @@ impl Pool {
         endpoint: &Endpoint,
         request: Request<Replay<Upload>>,
     ) -> Result<(Response<Incoming>, Connection), BoxError> {
-        let is_chunked = request.headers().contains_key(TRANSFER_ENCODING);
+        let is_chunked = headers::has(request.headers(), TRANSFER_ENCODING);
         let mut request = gate(request).map(|body| Diverted { body, slot: None });
 
         loop {
