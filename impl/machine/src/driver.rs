@@ -82,6 +82,20 @@ impl<M: Machine> Driver<M> {
         Self::start_with(config, id, durable, true, out)
     }
 
+    /// Like [`Driver::start`], but drops `durable` before the machine starts. A machine that shares copy-on-write
+    /// data with it can then replay its log without copying that data.
+    pub fn start_owned(
+        config: &M::Config,
+        id: NodeId,
+        durable: M::Durable,
+        out: &mut (impl Shell<M> + ?Sized),
+    ) -> Self {
+        let mut driver = Self::unstarted(config, id, &durable);
+        drop(durable);
+        driver.run(Input::Start, out);
+        driver
+    }
+
     fn start_with(
         config: &M::Config,
         id: NodeId,

@@ -150,8 +150,7 @@ impl Engine {
             status,
         };
 
-        let driver = Driver::start(&config, links.node(), &durable, &mut outputs);
-        drop(durable);
+        let driver = Driver::start_owned(&config, links.node(), durable, &mut outputs);
 
         let mut engine = Engine {
             driver,

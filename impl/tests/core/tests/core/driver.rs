@@ -1,4 +1,4 @@
-//! Tests of the effects that the driver holds until a write is durable. Their number must stay bounded,
+//! Tests of the driver. The number of effects that it holds until a write is durable must stay bounded,
 //! because otherwise a state-space search with crashes would never end.
 
 use quorate_machine::{Driver, Effects, Input, Machine, NodeId, Output, RequestId};
@@ -92,4 +92,39 @@ fn the_driver_leaks_no_effect() {
     driver.request(RequestId(0), value.clone(), &mut out);
     driver.persisted(2, &mut out);
     assert_eq!((out.len(), Arc::strong_count(&value)), (9, 10), "each output has one reference");
+}
+
+/// A test machine that shares its data with its durable state, and publishes the number of owners when it starts.
+struct CountingOwners(Arc<u8>);
+
+impl Machine for CountingOwners {
+    type Config = ();
+    type Message = u8;
+    type Write = u8;
+    type Durable = Arc<u8>;
+    type Request = u8;
+    type Response = u8;
+    type Notice = usize;
+    type TimerKind = u8;
+
+    fn recover((): &(), _: NodeId, durable: &Arc<u8>) -> Self {
+        CountingOwners(Arc::clone(durable))
+    }
+
+    fn handle(&mut self, _: Input<Self>, effects: &mut Effects<Self>) {
+        effects.publish(Arc::strong_count(&self.0));
+    }
+
+    fn persist(durable: &mut Arc<u8>, write: &u8) {
+        *durable = Arc::new(*write);
+    }
+}
+
+#[test]
+fn an_owned_durable_state_is_dropped_before_the_machine_starts() {
+    let mut out = Vec::new();
+    Driver::<CountingOwners>::start(&(), NodeId(0), &Arc::new(7), &mut out);
+    Driver::<CountingOwners>::start_owned(&(), NodeId(0), Arc::new(7), &mut out);
+
+    assert!(matches!(out[..], [Output::Publish(2), Output::Publish(1)]));
 }
