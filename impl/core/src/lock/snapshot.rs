@@ -6,7 +6,8 @@ use super::{
 };
 use crate::pages::{OverlaidPages, Page, Pages};
 use quorate_machine::NodeId;
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::hint::black_box;
 
 /// A chunk of a snapshot. It shares its data with the tree.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -23,7 +24,17 @@ pub enum Chunk {
     /// A page of sessions.
     Sessions(Page<SessionId, Session>),
     /// A page of nodes.
-    Nodes(#[serde(deserialize_with = "decode_nodes")] Page<Path, Node>),
+    Nodes(#[serde(serialize_with = "encode_nodes", deserialize_with = "decode_nodes")] Page<Path, Node>),
+}
+
+/// Encodes a page. Its paths and values are scattered over the heap, so a short loop first loads them, in which the
+/// cache misses overlap.
+fn encode_nodes<S: Serializer>(page: &Page<Path, Node>, serializer: S) -> Result<S::Ok, S::Error> {
+    let ends = |bytes: &[u8]| (bytes.first().copied(), bytes.last().copied());
+    for (path, node) in page.entries() {
+        black_box((ends(path.as_str().as_bytes()), ends(&node.data)));
+    }
+    page.serialize(serializer)
 }
 
 /// Decodes a page. Neighbours with equal access lists share one, as they do when they are created.

@@ -1,6 +1,7 @@
 //! The page index: the first key of each page.
 
 use super::{Key, Page};
+use std::ops::Range;
 
 /// The first key of each page, by ascending key.
 #[derive(Clone)]
@@ -41,7 +42,8 @@ impl<K: Key> FirstKeys<K> {
 
     /// The index of the page that holds a key, or would hold it.
     pub(super) fn nearest(&self, key: &K) -> usize {
-        let after = self.count_up_to(key.head(), |first| first <= key);
+        let tied = self.with_head(key.head());
+        let after = tied.start + self.keys[tied].partition_point(|first| first <= key);
         debug_assert_eq!(
             after,
             self.keys.partition_point(|first| first <= key),
@@ -50,14 +52,15 @@ impl<K: Key> FirstKeys<K> {
         after.saturating_sub(1)
     }
 
-    /// The number of first keys that are not greater than a key with this prefix.
+    /// The indices of the first keys that have this prefix. Earlier keys are less than any key with it, and later
+    /// ones greater.
     #[inline]
-    pub(super) fn count_up_to(&self, head: u128, is_not_greater: impl Fn(&K) -> bool) -> usize {
+    pub(super) fn with_head(&self, head: u128) -> Range<usize> {
         let low = count_below(&self.heads, head);
         let is_shared = self.heads.get(low) == Some(&head);
         let high =
             if is_shared { low + self.heads[low..].partition_point(|other| *other == head) } else { low };
-        low + self.keys[low..high].partition_point(is_not_greater)
+        low..high
     }
 
     pub(super) fn set(&mut self, page: usize, key: K) {

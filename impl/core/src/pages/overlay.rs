@@ -13,8 +13,12 @@ use quorate_machine::Weigh;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::cmp::Ordering;
 use std::hash::{Hash, Hasher};
+use std::hint::black_box;
 use std::sync::Arc;
 use std::{fmt, iter, mem};
+
+/// A lookup that must choose among at most this many pages prefetches the first keys of all of them.
+const MAX_PREFETCHED_KEYS: usize = 8;
 
 /// A key that can be looked up by its text. It must hash as that text does.
 pub(crate) trait TextKey: Key + Clone + Weigh {
@@ -191,10 +195,21 @@ impl<K: TextKey, V: Clone + Weigh> OverlaidPages<K, V> {
     }
 
     /// The page of a key, and its index there.
+    ///
+    /// In a large map, nearly every load misses the cache. So the loads of each stage are issued together.
     fn position(&self, text: &str) -> Option<(usize, usize)> {
-        let page =
-            self.base.firsts.count_up_to(K::head_of(text), |key| key.compare(text).is_le()).checked_sub(1)?;
-        let index = self.base.pages.get(page)?.0.index_where(&text, |key| key.text() == text)?;
+        let tied = self.base.firsts.with_head(K::head_of(text));
+        let keys = &self.base.firsts.keys()[tied.clone()];
+        if keys.len() <= MAX_PREFETCHED_KEYS {
+            for (key, page) in keys.iter().zip(&self.base.pages[tied.clone()]) {
+                black_box((key.text().bytes().next_back(), page.0.weight));
+            }
+        }
+        let page = (tied.start + keys.partition_point(|key| key.compare(text).is_le())).checked_sub(1)?;
+
+        let stored = &self.base.pages.get(page)?.0;
+        black_box((stored.touch(), self.overlays[page].growth));
+        let index = stored.index_where(&text, |key| key.text() == text)?;
         Some((page, index))
     }
 }

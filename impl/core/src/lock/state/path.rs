@@ -68,11 +68,28 @@ fn is_forbidden(character: char) -> bool {
 /// The part before the last slash, and the name after it.
 #[inline]
 fn split(path: &str) -> (&str, &str) {
-    // Names are short, so a plain loop is several times as fast as `rsplit_once`.
-    match path.bytes().rposition(|byte| byte == b'/') {
+    match last_slash(path.as_bytes()) {
         Some(slash) => (&path[..slash], &path[slash + 1..]),
         None => ("", path),
     }
+}
+
+/// Examines eight bytes at a time. Names are short, so this is several times as fast as `rfind`.
+#[inline]
+fn last_slash(path: &[u8]) -> Option<usize> {
+    const SLASHES: u64 = u64::from_le_bytes([b'/'; 8]);
+    const LOW_BITS: u64 = u64::from_le_bytes([0x7f; 8]);
+
+    let (start, words) = path.as_rchunks();
+    for (index, word) in words.iter().enumerate().rev() {
+        // The high bit of a byte of `slashes` is set if that byte of `difference` is zero.
+        let difference = u64::from_le_bytes(*word) ^ SLASHES;
+        let slashes = !(((difference & LOW_BITS) + LOW_BITS) | difference | LOW_BITS);
+        if let Some(bit) = slashes.checked_ilog2() {
+            return Some(start.len() + 8 * index + bit as usize / 8);
+        }
+    }
+    start.iter().rposition(|byte| *byte == b'/')
 }
 
 /// The text before the last slash in the path of any child of `parent`: `parent` itself, or empty for the root.
@@ -153,5 +170,23 @@ impl TextKey for Path {
 impl Weigh for Path {
     fn weight(&self) -> u64 {
         self.0.len() as u64
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::last_slash;
+
+    #[test]
+    fn the_last_slash_is_found_at_every_position_among_any_other_bytes() {
+        for filler in (0..=u8::MAX).filter(|byte| *byte != b'/') {
+            let mut path = [filler; 21];
+            assert_eq!(last_slash(&path), None);
+
+            for position in 0..path.len() {
+                path[position] = b'/';
+                assert_eq!(last_slash(&path), Some(position), "among bytes {filler}");
+            }
+        }
     }
 }

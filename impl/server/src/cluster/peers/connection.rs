@@ -86,8 +86,8 @@ impl Inbox {
         loop {
             let (messages, used) = frame::decode(&self.bytes)?;
             self.bytes.drain(..used);
-            // Give back the memory of a large frame, unless another one is arriving.
-            if used > 0 && self.bytes.len() < READ_BYTES {
+            let is_only_keepalive = used > 0 && messages.is_empty();
+            if is_only_keepalive && self.bytes.len() < READ_BYTES {
                 self.bytes.shrink_to(KEPT_BYTES);
             }
 

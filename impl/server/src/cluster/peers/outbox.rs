@@ -8,7 +8,8 @@ use tokio::sync::Notify;
 /// A queue that holds this much takes no more. The protocol repeats what is lost.
 const QUEUE_BYTES: usize = 32 << 20;
 
-/// The capacity that a buffer keeps after a burst.
+/// The capacity that a buffer keeps after a burst. It shrinks only at a keepalive, which shows that the link has
+/// paused, because a busy link would have to grow it again at once.
 pub(super) const KEPT_BYTES: usize = 256 << 10;
 
 /// The state of an outbox.
@@ -105,8 +106,12 @@ impl Outbox {
 
     /// Waits for frames, and exchanges all of them for `buffer`, whose contents count as sent.
     pub(super) async fn take(&self, buffer: &mut Vec<u8>) {
+        if *buffer == frame::KEEPALIVE {
+            buffer.shrink_to(KEPT_BYTES);
+            self.lock().frames.shrink_to(KEPT_BYTES);
+        }
+
         buffer.clear();
-        buffer.shrink_to(KEPT_BYTES);
         while !self.exchange(buffer) {
             self.filled.notified().await;
         }
@@ -153,5 +158,26 @@ mod tests {
         assert!(!outbox.exchange(&mut Vec::new()));
         outbox.push(large());
         assert_eq!(counts(), (1, 3));
+    }
+
+    #[tokio::test]
+    async fn both_buffers_keep_their_capacity_until_a_keepalive_is_sent() {
+        let outbox = Outbox::default();
+        let mut buffer = Vec::new();
+        outbox.open(1);
+        for _ in 0..2 {
+            outbox.push(large());
+            outbox.take(&mut buffer).await;
+        }
+        assert!(buffer.capacity().min(outbox.lock().frames.capacity()) > KEPT_BYTES);
+
+        buffer.clear();
+        assert!(!outbox.exchange(&mut buffer));
+        for _ in 0..2 {
+            outbox.keep_alive();
+            outbox.take(&mut buffer).await;
+            outbox.lock().taken = 0;
+        }
+        assert!(buffer.capacity().max(outbox.lock().frames.capacity()) <= KEPT_BYTES);
     }
 }
