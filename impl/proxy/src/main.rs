@@ -1,5 +1,6 @@
 //! `quorated proxy` as a program of its own.
 
+use quorate_allocator as _;
 use std::process::ExitCode;
 
 #[cfg(unix)]
