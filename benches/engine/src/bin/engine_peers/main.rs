@@ -2,7 +2,7 @@
 //!
 //! Every measurement is a separate process, so that none benefits from memory or caches used by another. Each
 //! is repeated five times, with the engines interleaved, and the median is reported. Both engines search the
-//! same model for the same claims. `cargo run --release -p quorate-benches --bin engine_peers [PATH.json]`
+//! same model for the same claims. `cargo run --release --bin engine_peers [PATH.json]`
 //! prints a table, and writes JSON. With the argument `liveness`, it compares liveness with safety instead.
 
 mod measure;
