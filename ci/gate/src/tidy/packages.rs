@@ -50,7 +50,7 @@ const ALLOWED: &[(&str, &str)] = &[
     (
         "checks/",
         "checks/ impl/core impl/filter impl/flat impl/machine impl/tower impl/wire model \
-         impl/internal/allocator impl/internal/version impl/tests/skip",
+         impl/internal/allocator impl/internal/memory impl/internal/version impl/tests/skip",
     ),
     // The benches of the protocols build without the checker.
     ("benches", "impl/"),

@@ -9,7 +9,7 @@ mod haproxy;
 mod parameters;
 mod recovery;
 mod stock;
-mod ui;
+pub(crate) mod ui;
 
 use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
 use quorate_server_fixtures::rest::{self, Rest};

@@ -2,6 +2,7 @@
 
 use super::{REGISTER, SHORT_TIMEOUT, current_server, holder, lock, passing, reporting, start_agent};
 use crate::consul::dns::{dig, has_dig};
+use crate::consul::ui::state;
 use quorate_server_fixtures::cluster::{Cluster, wait_for, wait_until};
 use quorate_server_fixtures::operator::{member, quorated, seed};
 use quorate_server_fixtures::proxy::wait_past;
@@ -166,4 +167,16 @@ fn registrations_return_after_a_restart_a_deregistration_and_a_restore() {
     assert_eq!(passing(&mut client, "old"), 0);
     wait_until("the new instance", || passing(&mut client, "new") == 1);
     assert_eq!(client.get("catalog/service/old"), json!([]));
+}
+
+#[test]
+fn the_console_shows_a_host_whose_agent_dies_as_failing() {
+    let cluster = Cluster::start(1);
+    let (mut agent, _) = start_agent(&cluster, 1, SHORT_TIMEOUT);
+    let hosts = || state(&cluster[0], "view=overview")["hosts"].take();
+    wait_until("the host to join", || hosts()["total"] == 2 && hosts()["failing"] == 0);
+
+    agent.kill();
+    wait_until("the page to show the dead agent", || hosts()["failing"] == 1);
+    assert_eq!(hosts()["rows"][0]["status"], "critical");
 }

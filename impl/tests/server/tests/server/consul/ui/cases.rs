@@ -2,7 +2,6 @@
 
 use super::{browse, scene, state};
 use crate::consul::{column, session, start};
-use crate::hosts::start_agent;
 use crate::members::wait_for_list;
 use quorate_server_fixtures::client::{Client, EPHEMERAL, PERSISTENT, create, exists, four_letters};
 use quorate_server_fixtures::cluster::{wait_for, wait_until};
@@ -102,18 +101,6 @@ fn a_failing_host_without_services_comes_first_and_is_found() {
         let found = state(&cluster[0], &format!("view=hosts&search={search}"));
         assert_eq!(column(&found["hosts"]["rows"], "/name"), ["db-1"], "{search}");
     }
-}
-
-#[test]
-fn a_host_whose_agent_dies_is_failing() {
-    let (cluster, _) = start(1, "");
-    let (mut agent, _) = start_agent(&cluster, 1, "--host-timeout-ms 3000");
-    let hosts = || state(&cluster[0], "view=overview")["hosts"].take();
-    wait_until("the host to join", || hosts()["total"] == 2 && hosts()["failing"] == 0);
-
-    agent.kill();
-    wait_until("the page to show the dead agent", || hosts()["failing"] == 1);
-    assert_eq!(hosts()["rows"][0]["status"], "critical");
 }
 
 #[test]

@@ -9,7 +9,7 @@ use quorate_server_fixtures::cluster::Server;
 use serde_json::Value;
 
 #[track_caller]
-fn state(server: &Server, query: &str) -> Value {
+pub(crate) fn state(server: &Server, query: &str) -> Value {
     let (status, body) = server.get(&format!("/ui/state?{query}")).unwrap();
     assert_eq!(status, 200, "{query}: {body}");
     serde_json::from_str(&body).unwrap()
