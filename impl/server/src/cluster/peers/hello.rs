@@ -324,7 +324,7 @@ fn shared_settings(config: &node::Config) -> Vec<(&'static str, u32)> {
         (FORMAT_1, 1),
         (FORMAT_2, 1),
         (FORMAT_3, 1),
-        (CATALOG, 1),
         (CHALLENGES, 1),
+        (CATALOG, 1),
     ]
 }
