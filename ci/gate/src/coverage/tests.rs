@@ -88,7 +88,10 @@ fn the_manual_may_not_claim_more_than_is_measured() {
     let losses =
         |figures: &str| report::losses(&summary.replace("60.0 / 50.0", figures), &summary).join("\n");
     assert_eq!(losses("61.0 / 20.0"), "");
-    assert!(losses("61.1 / 50.0").contains("60 % of the lines of lock, but docs/assurance/overview.md says 61.1 %"));
+    assert!(
+        losses("61.1 / 50.0")
+            .contains("60 % of the lines of lock, but docs/assurance/overview.md says 61.1 %")
+    );
     assert!(losses("60.0 / 52.0").contains("50 % of the branches of lock"));
     assert!(report::losses("no table", &summary)[0].contains("has no figure for the branches of lock"));
 }
