@@ -110,8 +110,8 @@ pub(crate) fn settings(voters: u16, observers: u16) -> Vec<Config> {
     vec![config; usize::from(voters + observers)]
 }
 
-/// Like [`settings`], with the audit on as in a server, so that the cluster reaches the newest format. Ticks and restarts then send
-/// statements, which multiply the states of a scope.
+/// Like [`settings`], with the audit on as in a server, so that the cluster reaches the newest format. A scope uses these
+/// unless the statements that its ticks and restarts send would more than double its states.
 pub(crate) fn shipped(voters: u16, observers: u16) -> Vec<Config> {
     let mut nodes = settings(voters, observers);
     for config in &mut nodes {
@@ -184,7 +184,7 @@ pub(crate) fn checked(scope: Bounds, says: &'static str, properties: &[Property]
 
 /// A window of three commands, and a batch of two. At a tick the follower forwards its commands again.
 pub fn pipeline(name: &'static str, ticks: u8) -> Checked {
-    let mut nodes = settings(3, 0);
+    let mut nodes = if ticks == 0 { shipped(3, 0) } else { settings(3, 0) };
     nodes.iter_mut().for_each(|config| (config.window, config.retry_ticks, config.log.batch) = (3, 1, 2));
     let script = [Watch, Write, Write, Read, Write, Write, Read];
     checked(
@@ -256,7 +256,7 @@ pub fn deposed() -> Checked {
     let writer = Script { before: &[Connect(CANDIDATE), Write], within: &[Write], ..Script::default() };
     let scripts = [writer, at(LEADER, &[Sync, Read])];
     checked(
-        with_election(chain(scope("deposed", settings(3, 0), &scripts))),
+        with_election(chain(scope("deposed", shipped(3, 0), &scripts))),
         "a client syncs and reads at the first leader, while another writes at its successor",
         &[write_order, replies, sync, durability],
     )

@@ -16,8 +16,8 @@ use crate::operator::Change::Swap;
 use crate::property::{Property, reaches_install, reaches_resume};
 use crate::refine::Layer;
 use crate::scopes::{
-    CANDIDATE, Checked, FOLLOWER, LEADER, chain, role, settings, snapshotting, with_election, with_ticks,
-    without_confirmations,
+    CANDIDATE, Checked, FOLLOWER, LEADER, chain, role, settings, shipped, snapshotting, with_election,
+    with_ticks, without_confirmations,
 };
 use crate::start::{Bounds, Model};
 use quorate::world::Member;
@@ -81,8 +81,13 @@ fn observed() -> Prelude {
     Prelude::with_folder(settings(1, 1))
 }
 
+/// Like [`observed`], with the audit of disks on.
+fn audited() -> Prelude {
+    Prelude::with_folder(shipped(1, 1))
+}
+
 fn handover() -> Refined {
-    let prelude = observed().locker(&[LEADER], Release, Handshake).locker(&[FOLLOWER], Release, Handshake);
+    let prelude = audited().locker(&[LEADER], Release, Handshake).locker(&[FOLLOWER], Release, Handshake);
     let checked = checked(
         prelude.scope("lock"),
         "two clients open sessions at two servers, and each takes the lock and releases it",
@@ -93,7 +98,7 @@ fn handover() -> Refined {
 
 /// The observer's clock stands still, so its client goes on believing that it holds the lock.
 fn expiry() -> Refined {
-    let prelude = observed().short_lived().locker(&[FOLLOWER], Keep, List).locker(&[LEADER], Keep, List);
+    let prelude = audited().short_lived().locker(&[FOLLOWER], Keep, List).locker(&[LEADER], Keep, List);
     let checked = checked(
         with_ticks(prelude.before_expiry().scope("lock-expiry"), &[(LEADER, 1)]),
         "the holder's session expires at any moment, and both it and its successor write with their tokens",
@@ -104,7 +109,7 @@ fn expiry() -> Refined {
 
 /// The holder keeps its session, so only the guard of its write protects the resource.
 fn revoked() -> Refined {
-    let prelude = observed();
+    let prelude = audited();
     let holder = SessionId(prelude.zxid().0 + 1);
     let prelude = prelude.locker(&[FOLLOWER], Keep, List).locker(&[LEADER], Keep, List);
 
@@ -118,7 +123,7 @@ fn revoked() -> Refined {
 
 /// The last client may be woken while the first still holds the lock.
 fn herd() -> Refined {
-    let prelude = Prelude::with_folder(settings(1, 0))
+    let prelude = Prelude::with_folder(shipped(1, 0))
         .locker(&[LEADER], Release, List)
         .locker(&[LEADER], Try, List)
         .locker(&[LEADER], Release, List);
@@ -184,7 +189,7 @@ fn restart() -> Refined {
 
 /// The snapshot may contain the creation of the client's node, or the deletion that it waits for.
 fn install(name: &'static str, in_flight: InFlight) -> Refined {
-    let prelude = Prelude::with_folder(snapshotting(settings(1, 1), LEADER))
+    let prelude = Prelude::with_folder(snapshotting(shipped(1, 1), LEADER))
         .locker(&[LEADER], Release, List)
         .locker(&[FOLLOWER], Release, in_flight)
         .without(FOLLOWER)

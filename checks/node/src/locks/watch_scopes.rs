@@ -102,7 +102,7 @@ fn persistent() -> Checked {
 
 /// One entry removes one ephemeral node, and the second tick removes their container.
 fn expiry() -> Checked {
-    let mut nodes = settings(1, 1);
+    let mut nodes = shipped(1, 1);
     nodes[0].container_ms = 0;
 
     let script = [Watch(Parent, Children), Watch(Child, Data), Watch(Sibling, Exists), Add(Parent, Below)];
@@ -190,7 +190,7 @@ fn install() -> Checked {
 }
 
 fn failover() -> Checked {
-    let prelude = Prelude::new(without_confirmations(settings(3, 0)))
+    let prelude = Prelude::new(without_confirmations(shipped(3, 0)))
         .client(&at(FOLLOWER, &FAMILY), &[Close])
         .client(&[Connect(FOLLOWER)], &[Watch(Parent, Children), Watch(Sibling, Data)].map(Tree));
 
@@ -202,7 +202,7 @@ fn failover() -> Checked {
 }
 
 fn members() -> Checked {
-    let prelude = Prelude::new(settings(1, 1))
+    let prelude = Prelude::new(shipped(1, 1))
         .client(&at(LEADER, &FAMILY), &[Close])
         .client(&[Connect(FOLLOWER)], &[Watch(Members, Data), Watch(Parent, Children)].map(Tree))
         .client(&[], &[Change(LEADER, Swap(LEADER, FOLLOWER))]);
