@@ -60,7 +60,9 @@ fn main() {
         let old = release("QUORATE_FORMAT_2_RELEASE", FORMAT_2);
         let mut cluster = roll_under_load(&old);
         assert!(cluster[0].metric("quorate_quota_bytes") > Some(0));
-        the_old_release_refuses_the_upgraded_data(&old, &mut cluster[0]);
+        cluster[0].stop();
+        cluster[0].spawn_with(Command::new(&old));
+        cluster[1].wait_for_log("it runs a release that cannot read this cluster's log");
 
         old_directories_and_backups_open(&old);
         an_old_quarantine_lasts(&old);
