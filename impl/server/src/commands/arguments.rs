@@ -18,7 +18,7 @@ use std::path::PathBuf;
 /// A coordination server for ZooKeeper and Consul clients.
 ///
 /// Without a configuration file it runs one server on loopback. Flags override the file. Each setting is also a key of the TOML file,
-/// with underscores for hyphens.
+/// with underscores for hyphens. For a cluster, the file lists each server in a `[[member]]` table with its `id` and `peer_addr`.
 #[derive(clap::Parser, Debug)]
 #[command(
     name = "quorated",

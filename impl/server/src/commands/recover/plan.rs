@@ -113,10 +113,15 @@ impl<'s> Plan<'s> {
         let zxid = state.zxid().0;
         let znodes = state.tree().node_count();
         let keys = state.catalog().entries("").count();
-        let unconfirmed = zxid - self.data.survivor.zxid().0;
+        let unconfirmed = match zxid - self.data.survivor.zxid().0 {
+            0 => String::new(),
+            count => format!(
+                " The last {count} entries were not known to be chosen, so their clients may have had no reply."
+            ),
+        };
         let mut text = format!(
             "\nThe cluster resumes from the history of server {}, at zxid {zxid:#x}, with {znodes} znodes and {keys} Consul keys.\n\
-             Included: every earlier entry of that history. The last {unconfirmed} entries were not known to be chosen.\n\
+             Included: every earlier entry of that history.{unconfirmed}\n\
              May be lost: later writes that are on none of these disks.\n",
             self.source
         );
