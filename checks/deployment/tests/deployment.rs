@@ -44,6 +44,11 @@ fn a_holder_keeps_its_lock_when_the_links_of_the_leader_stall_for_ever_longer() 
 }
 
 #[test]
+fn a_holder_keeps_its_lock_although_two_servers_in_a_row_are_slow() {
+    assert_passes(3_594_818_241);
+}
+
+#[test]
 fn a_dead_instance_stops_passing_although_its_agent_gets_no_reply_in_time() {
     assert_passes(2_454_474_492);
 }

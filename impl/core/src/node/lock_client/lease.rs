@@ -106,6 +106,11 @@ impl LockLease {
         self.renewal.filter(|(step, _)| *step == Renewal::Syncing).map(|(_, began_ms)| began_ms)
     }
 
+    /// Whether the lease is in its last renewal period before it becomes [`LeaseState::Ending`].
+    pub(in crate::node) fn is_about_to_end<M>(&self, client: &Client<M>, now_ms: u64) -> bool {
+        (ENDING_PERCENT - RENEW_PERCENT..ENDING_PERCENT).contains(&self.age_percent(client, now_ms))
+    }
+
     fn age_percent<M>(&self, client: &Client<M>, now_ms: u64) -> u64 {
         let Some(renewed_ms) = self.renewed_ms else { return u64::MAX };
         now_ms.saturating_sub(renewed_ms).saturating_mul(100) / u64::from(client.timeout_ms().max(1))
