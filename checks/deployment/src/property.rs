@@ -4,7 +4,7 @@ use crate::computer::Computer;
 use crate::history::{GROWTH_SECONDS, History};
 use crate::io::{Lock, Note, Order};
 use crate::premise::{self, At, Health, SOUND_RATES, bit, members};
-use crate::setup::{INSTANCES, RAISED_QUOTA_BYTES, Setup, instance_name, node_name};
+use crate::setup::{INSTANCES, LARGE_METADATA_BYTES, RAISED_QUOTA_BYTES, Setup, instance_name, node_name};
 use crate::view;
 use quorate::world::timed::{Deadline, Incident};
 use quorate_core::catalog::{SERVER_CHECK, Status};
@@ -213,7 +213,8 @@ fn runs_alone(at: &At) -> Verdict {
 /// The instances of the host that have been dead for the whole bound.
 fn long_dead(at: &At) -> impl Iterator<Item = u8> {
     let lasting =
-        at.plan.incidents.iter().filter(|(span, _)| span.start + CONVERGENCE <= at.now && at.now < span.end);
+        at.plan.incidents.iter().filter(|(span, _)| at.now < span.end && span.start + CONVERGENCE <= at.now);
+    let lasting = lasting.filter(|(span, _)| end_of_pause(at, span.start) + CONVERGENCE <= at.now);
     let killed = lasting.flat_map(|(_, incident)| match *incident {
         Incident::Toggle(host, Order::KillInstance(instance), _) if host == at.node => instance..instance + 1,
         Incident::Crash(host) if host == at.node => 0..INSTANCES,
@@ -224,6 +225,14 @@ fn long_dead(at: &At) -> impl Iterator<Item = u8> {
     killed.filter(|instance| {
         view::host(at.world, at.node).is_none_or(|host| host.files.dead.contains(instance))
     })
+}
+
+/// When an order to the host takes effect: at `time`, or at the end of the pauses that the host is in then.
+fn end_of_pause(at: &At, time: Duration) -> Duration {
+    let pause = at.plan.incidents.iter().find(|(span, incident)| {
+        span.contains(&time) && matches!(incident, Incident::Pause(host) if *host == at.node)
+    });
+    pause.map_or(time, |(span, _)| end_of_pause(at, span.end))
 }
 
 fn hides_the_dead(at: &At) -> Verdict {
@@ -273,7 +282,20 @@ fn is_undisturbed(at: &At) -> bool {
         && client.operator.changes.is_empty()
         && !client.operator.changed_at.map(Duration::from_millis).is_some_and(is_recent)
         && premise::has_room(at)
+        && !has_too_many_instances(at)
         && Health::allowing_syncs(at, CONVERGENCE, SLOWEST_SYNC).is_calm_for(at, at.node)
+}
+
+/// The quota counts a host's whole inventory on top of the stored data, so the small one refuses the last of all large instances.
+fn has_too_many_instances(at: &At) -> bool {
+    let setup = view::client(at.world).setup;
+    let defines_all = |id| {
+        view::host(at.world, id)
+            .is_none_or(|host| (0..INSTANCES).all(|instance| host.files.defines(instance)))
+    };
+
+    let is_small = setup.quota_until_ms.is_some() && !premise::is_quota_raised(at);
+    is_small && setup.metadata_bytes == LARGE_METADATA_BYTES && setup.hosts().into_iter().all(defines_all)
 }
 
 fn is_at_rest(at: &At) -> Verdict {

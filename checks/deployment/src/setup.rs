@@ -5,6 +5,7 @@ use quorate_machine::NodeId;
 
 pub(crate) const QUOTA_BYTES: u64 = 256 << 10;
 pub(crate) const RAISED_QUOTA_BYTES: u64 = 64 << 20;
+pub(crate) const LARGE_METADATA_BYTES: usize = 22_000;
 
 /// The instances that a host's files may define. Those with even numbers are probed, and the others report to TTL checks.
 pub(crate) const INSTANCES: u8 = 4;
@@ -17,7 +18,7 @@ pub(crate) struct Setup {
     pub(crate) has_spare: bool,
     /// If there is a small quota: the time from which the servers' files have the raised one.
     pub(crate) quota_until_ms: Option<u64>,
-    /// The size of an instance's metadata. Three large instances exceed what a full cluster always takes, and the small quota has room for all.
+    /// The size of an instance's metadata. Three large instances exceed what a full cluster always takes.
     pub(crate) metadata_bytes: usize,
     pub(crate) disks: Disks,
 }
@@ -39,7 +40,7 @@ impl Setup {
             founders: [3, 3, 3, 5][random.below(4)],
             has_spare: random.below(6) == 0,
             quota_until_ms: (random.below(3) == 0).then(|| [length_ms / 2, length_ms][random.below(2)]),
-            metadata_bytes: [100, 22_000, 22_000][random.below(3)],
+            metadata_bytes: [100, LARGE_METADATA_BYTES, LARGE_METADATA_BYTES][random.below(3)],
             disks: Disks::Ordinary,
         };
         if setup.has_spare || setup.quota_until_ms.is_some() {
