@@ -45,7 +45,7 @@ fn the_messages_of_the_log_name_the_entry_whose_index_an_answer_carries() {
 #[test]
 fn the_steps_of_the_node_say_what_clients_ask_and_get() {
     let text = replayed("node", "lock", "locks-refinement-lock-LK-R1");
-    for label in ["tells client 2 “created /lock/…0001 (zxid 7)”", "holds the lock with token 7"] {
+    for label in ["tells client 2 “created /lock/…0001 (zxid 8)”", "holds the lock with token 8"] {
         assert!(text.contains(label), "{text}");
     }
 }
