@@ -1,6 +1,5 @@
 //! `quorated proxy` as a program of its own.
 
-use quorate_allocator as _;
 use std::process::ExitCode;
 
 #[cfg(unix)]

@@ -1,6 +1,5 @@
 //! `quorated`: a coordination server for ZooKeeper and Consul clients.
 
-use quorate_allocator as _;
 use std::process::ExitCode;
 
 /// Runs the proxy for `quorated proxy`, and otherwise the server or one of its commands.
@@ -8,16 +7,8 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     let version = quorate_version::version!();
     let mut arguments = std::env::args_os().skip(1);
-    let first = arguments.next().unwrap_or_default();
-    if first == "proxy" {
+    if arguments.next().is_some_and(|first| first == "proxy") {
         return quorate_proxy::main_with_version("quorated proxy", version, arguments);
-    }
-
-    // The allocator asks for huge pages, which a small server or agent would leave mostly empty. The program that
-    // `lock` runs must not inherit this setting.
-    #[cfg(target_os = "linux")]
-    if first != "lock" {
-        let _ = nix::sys::prctl::set_thp_disable(true);
     }
     quorate_server::main_with_version(version)
 }
