@@ -23,13 +23,13 @@ const MAX_CLONES: usize = 8;
 pub struct Callers {
     /// The process that answers at the member's address, if one does.
     member: Option<Option<u64>>,
-    /// The nonces of the most recently refused processes. They stay refused, so that a clone cannot take over
-    /// while the member restarts.
+    /// The nonces of the processes that were most recently refused as clones. These processes stay refused,
+    /// so that none of them can take the real member's place while that member restarts.
     clones: VecDeque<u64>,
 }
 
 impl Callers {
-    /// Records that this process answers at the member's address.
+    /// Records that `process` answers at the member's address.
     pub fn reached(&mut self, process: Option<u64>) {
         self.member = Some(process);
         self.clones.retain(|clone| Some(*clone) != process);

@@ -25,7 +25,7 @@ pub enum CatalogRequest {
         /// How fresh the result must be.
         consistency: Consistency,
         /// The index that the client last got for this query, from any server, or 0. If this cluster issued
-        /// that index, the reply's index is at least as high.
+        /// that index, the reply's index is at least `seen`.
         seen: u64,
         /// The index of a result that the calling program has cached, or 0. If the cached result is still
         /// current, the reply is [`CatalogReply::Unchanged`].
@@ -62,7 +62,7 @@ pub enum CatalogRequest {
 #[non_exhaustive]
 pub enum Consistency {
     /// The node answers from its own state, even without a quorum. The exception is a restarted node that may
-    /// have served a newer result before the restart: it waits for a quorum.
+    /// have served a newer result before the restart: such a node waits for a quorum.
     Stale,
     /// Like `Consistent`, except that a leader in recent contact with a quorum answers at once. The result
     /// can be stale if that leader has just been deposed.
@@ -88,7 +88,8 @@ pub enum CatalogReply {
     /// The catalog cannot be used yet, because the given member is not known to run a release that can read
     /// the catalog's log entries.
     Unsupported(NodeId),
-    /// The reply to a host's heartbeat: the host's status in this node's catalog.
+    /// The reply to [`CatalogRequest::HostHeartbeat`]: the status of that application host, according to this
+    /// node's copy of the catalog.
     Host(Result<HostStatus, Refusal>),
 }
 

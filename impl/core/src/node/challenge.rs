@@ -1,14 +1,15 @@
 //! Replaces a leader whose links are slow or keep stalling, if a quorum of the other voters has fast links.
 //!
-//! The election timeout adapts to such links, so it would keep that leader. That is harmful, because each
-//! write and each renewal of a lock crosses the leader's links four times. A voter whose heartbeat has waited
-//! `ready_ticks` for its confirmation therefore *challenges* the leader on each tick. Another voter supports
-//! the challenge if its own heartbeat has waited as long, and the challenger campaigns once a quorum has
-//! answered quickly.
+//! The election timeout grows when links are slow, so ordinary elections would never replace such a leader.
+//! Keeping the leader is harmful, because each write and each renewal of a lock crosses the leader's links
+//! four times. So a voter *challenges* the leader once the leader has left one of its heartbeats unconfirmed
+//! for `ready_ticks`: at each tick, it asks the other voters for support. A voter gives its support if its
+//! own heartbeat has also waited `ready_ticks`. The challenger campaigns once a quorum supports it, and
+//! counts only replies that arrived quickly.
 //!
 //! The leader must stay whenever a successor would be no better:
 //!
-//! * If it has fast links to a quorum, too few voters support the challenge.
+//! * If the leader has fast links to a quorum, too few voters support the challenge.
 //! * If all links are slow, the support arrives too late to count.
 //! * If the load would saturate the links of any leader, each voter campaigns at most once. The voter
 //!   challenges again only after its leader has been fast for `Timing::sync_limit_ms`.
@@ -24,23 +25,24 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Challenge {
     /// The tick at which the present leader took over from a slow one. Time spent waiting for confirmations
-    /// before this tick is not blamed on the present leader.
+    /// before this tick does not count when the voter decides whether the present leader is slow.
     took_over_at: u64,
     /// The voters that have agreed to replace the slow leader, and whose replies arrived quickly.
     supporters: Tally,
-    /// The number of ticks for which the leader must still be fast before this voter may challenge a leader
-    /// again. Set when the voter campaigns.
+    /// A cool-down that begins when this voter campaigns against a slow leader. The voter challenges no
+    /// leader until its leader has been fast for this many more ticks.
     restraint_ticks: u64,
 }
 
 impl Node {
-    /// The ticks for which the present leader has left a heartbeat unconfirmed.
+    /// The number of ticks for which the present leader has left a heartbeat unconfirmed.
     fn confirmation_wait(&self) -> u64 {
         let sent = self.heartbeats.unconfirmed_since().unwrap_or(self.now);
         self.now - sent.max(self.challenge.took_over_at)
     }
 
-    /// Keeps a new leader from being blamed for the heartbeats that its predecessor has not confirmed.
+    /// After a leader change, restarts the measurement of the wait for a confirmation. Otherwise the
+    /// heartbeats that a slow predecessor left unconfirmed would make the new leader look slow.
     pub(super) fn excuse_new_leader(&mut self) {
         if self.config.is_slow(self.confirmation_wait()) {
             self.challenge.took_over_at = self.now;
@@ -48,7 +50,7 @@ impl Node {
     }
 
     /// The ballot of this voter's leader, if that leader is slow. A leader confirms no heartbeat until its
-    /// first entry is executed, so it is judged only from then on.
+    /// first entry is executed, so it cannot count as slow before then.
     fn slow_leader(&self) -> Option<Ballot> {
         let wait = self.confirmation_wait();
         let is_slow = wait >= self.config.ready_ticks.into() && self.config.is_slow(wait);

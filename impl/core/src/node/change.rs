@@ -53,7 +53,7 @@ pub enum Edit {
         /// The server's new client address, if it has moved.
         client_addr: Option<String>,
     },
-    /// Refuses the change unless the current [`Membership::version`] equals this zxid.
+    /// Refuses the change unless the current [`Membership::version`] equals the given zxid.
     Expect(Zxid),
 }
 
@@ -89,9 +89,9 @@ pub enum Refusal {
     /// A limit of [`Membership`] is reached.
     #[error("a cluster has at most 255 members at a time, and 32,768 in its life")]
     TooMany,
-    /// The membership version is not the expected one, or a concurrent change took effect first. The
-    /// requested change may nevertheless have taken effect, if the node installed a snapshot that skipped
-    /// several configurations.
+    /// The membership version is not the expected one, or a concurrent change took effect first. A node that
+    /// skips several configurations by installing a snapshot also reports this refusal if the members differ
+    /// from the requested ones. In that case, the requested change may have been one of the skipped ones.
     #[error("the membership has changed meanwhile")]
     Conflict,
     /// This node is carrying out another change.
@@ -135,7 +135,8 @@ impl Edit {
     fn apply(&self, servers: &mut BTreeMap<u64, Server>) -> Result<(), Refusal> {
         match self {
             Edit::Add(new) => {
-                // A repeated `Add` succeeds, but may neither move nor demote the server.
+                // Adding an existing member succeeds, unless that would change its peer address or turn a
+                // voter into an observer.
                 let server = servers.entry(new.id).or_insert_with(|| new.clone());
                 if server.peer_addr != new.peer_addr || (server.is_voter && !new.is_voter) {
                     return Err(Refusal::Exists(new.id));

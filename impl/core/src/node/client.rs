@@ -37,7 +37,7 @@ pub struct ConnectRequest {
 }
 
 impl ConnectRequest {
-    /// A request with no `seen` zxid and no IP address.
+    /// Creates the request of a client that has seen no zxid yet, and whose IP address is unknown.
     pub fn new(session: Option<SessionId>, password: Password, timeout_ms: u32) -> ConnectRequest {
         ConnectRequest {
             session,
@@ -69,8 +69,8 @@ pub enum ConnectResponse {
     /// The node has no quorum, and serves only reads. The connection does not keep the session alive.
     #[non_exhaustive]
     ReadOnly {
-        /// The session that the client asked to resume. If the client named none, this is a local session
-        /// that exists only for read-only connections.
+        /// The session that the client asked to resume. If the client named none, this is a local session,
+        /// which is not recorded in the log and is valid only on read-only connections.
         session: SessionId,
         /// The negotiated timeout, in milliseconds.
         timeout_ms: u32,
@@ -118,9 +118,9 @@ pub enum ClientRequest {
     /// Ends the session. The node replies once the session's ephemeral znodes are deleted, and then closes
     /// the connection.
     Close,
-    /// Stands for an unsupported or invalid request. The node replies with this error after it has answered
-    /// the earlier requests. After an unknown opcode or a failed authentication, it also closes the
-    /// connection.
+    /// A placeholder that the calling program submits for an unsupported or invalid request. The node replies
+    /// with this error after it has answered the earlier requests. After an unknown opcode or a failed
+    /// authentication, it also closes the connection.
     Refuse(Error),
     /// Changes the membership. Answered by the [`Body::Data`] of `/zookeeper/config`.
     Reconfig(Vec<Edit>),
@@ -193,7 +193,8 @@ pub enum Body {
     MultiRead(Vec<Body>),
     /// The identities of a connection.
     Identities(Vec<Identity>),
-    /// Replaces [`Body::Children`] if [`Config::packs_listings`](super::Config::packs_listings) is set.
+    /// The same content as [`Body::Children`], with the names packed into one buffer. The node sends this
+    /// form if [`Config::packs_listings`](super::Config::packs_listings) is set.
     Listing(Names, Stat),
 }
 
@@ -229,7 +230,7 @@ impl Weigh for Body {
 )]
 #[non_exhaustive]
 pub enum Error {
-    /// An error of the tree.
+    /// An error from an operation on the tree of znodes.
     #[error(transparent)]
     Tree(#[from] lock::Error),
     /// The opcode is unknown.

@@ -20,11 +20,12 @@ impl Node {
             return;
         }
 
-        // Also compact just before a snapshot is written to disk. That releases the previous snapshot. While
-        // a snapshot shares a page with the state, changing the page requires a copy.
+        // Also compact just before a snapshot is written to disk, in order to free the previous snapshot.
+        // Pages are copy-on-write, so an old snapshot keeps an extra copy of every page that has changed
+        // since it was taken.
         let is_due = self.unsnapshotted >= capture_threshold.min(self.compacted_weight + interval);
-        // Do not compact between a stop entry and the switch to the next configuration. `enter_configuration`
-        // would mistake the in-memory snapshot for one that is already on disk.
+        // Do not compact between a stop entry (a membership change) and the switch to the next configuration.
+        // `enter_configuration` would mistake the in-memory snapshot for one that is already on disk.
         let is_possible = self.capture.is_none() && !self.is_sealed() && !self.has_failed;
         if !is_due || !is_possible {
             return;

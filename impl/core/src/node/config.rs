@@ -13,7 +13,8 @@ use serde::{Deserialize, Serialize};
 #[non_exhaustive]
 pub struct Config {
     /// The Paxos settings, including the members of the initial configuration. `reads` must be above 0,
-    /// because the leader confirms heartbeats with the same quorum round as reads.
+    /// because the leader handles each heartbeat like a linearizable read: it asks a quorum to confirm that
+    /// it still leads.
     pub log: paxos::Config,
     /// The limits that this node sets for the whole cluster when it becomes leader.
     pub limits: Limits,
@@ -26,7 +27,8 @@ pub struct Config {
     #[serde(default)]
     pub default_quota_bytes: Option<u64>,
     /// Whether the cluster is known to have been created by a release that supports format 2. Only such a
-    /// cluster gets `default_quota_bytes`, and switches to format 2 without waiting for absent members.
+    /// cluster gets `default_quota_bytes`, and switches its log to format 2 without waiting until all members
+    /// are connected.
     #[serde(default)]
     pub is_new_cluster: bool,
     /// Whether this node, as leader, writes the initial members (configuration 0) to `/zookeeper/config`.
@@ -42,8 +44,8 @@ pub struct Config {
     pub required_schemes: Schemes,
     /// The period of [`Timer::Tick`](super::Timer::Tick), in milliseconds.
     pub tick_ms: u32,
-    /// The base durations of the Paxos timers. The calling program uses the adapted values from
-    /// [`Node::timing`](super::Node::timing).
+    /// The base durations of the Paxos timers. The calling program sets its timers from
+    /// [`Node::timing`](super::Node::timing), which lengthens these durations while disks or links are slow.
     #[serde(default)]
     pub timing: Timing,
     /// The minimum session timeout, in milliseconds. A shorter requested timeout is raised to this value.
@@ -104,7 +106,8 @@ pub struct Config {
     /// that peer with [`Request::PeerFormat`](super::Request::PeerFormat).
     #[serde(default)]
     pub audit_nonce: Option<u64>,
-    /// Whether clients get [`Message::EventZxid`](super::Message::EventZxid).
+    /// Whether a watch event is preceded by [`Message::EventZxid`](super::Message::EventZxid), which gives
+    /// the zxid of the change.
     #[serde(default)]
     pub event_zxids: bool,
     /// After a start, a voter takes part in no election until it has heard from the other voters. This is the
@@ -116,7 +119,7 @@ pub struct Config {
     #[serde(default)]
     pub auto_replace: bool,
     /// The space on this node's disk at startup. If it is set, nodes exchange their disk space, and refuse
-    /// writes that add data before their disks fill. Requires `audit_nonce`.
+    /// writes that add data if those writes could fill their disks. Requires `audit_nonce`.
     #[serde(default)]
     pub disk_space: Option<DiskSpace>,
 }
@@ -281,8 +284,8 @@ impl Config {
 
     /// The length of a connection's lease, in ticks from the sending of its last confirmed heartbeat. The
     /// node closes the connection when the lease ends. The lease is three quarters of the session timeout,
-    /// and the last quarter is a margin for clock drift. Clients ping after a third of the timeout, so the
-    /// rest of the lease is long enough to outlast an election.
+    /// and the last quarter is a margin for clock drift. An idle client pings after a third of the timeout.
+    /// That leaves about 40 % of the timeout for renewing the lease, which is enough for an election.
     pub(super) fn lease_ticks(&self, timeout_ms: u32) -> u64 {
         u64::from(timeout_ms / self.tick_ms.max(1)) * 3 / 4
     }

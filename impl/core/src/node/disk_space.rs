@@ -3,8 +3,8 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The maximum number of bytes reserved for entries in flight, which a checkpoint writes to disk a second
-/// time.
+/// The maximum number of bytes reserved for entries in flight. They need extra space because the checkpoint
+/// record that completes a snapshot contains a second copy of them.
 const MAX_SLACK: u64 = 64 << 20;
 
 /// The disk space that is available for a node's log and snapshots, in bytes.
@@ -35,13 +35,14 @@ impl DiskSpace {
     }
 
     /// The largest state, in stored bytes, that this disk can still replicate. The ceiling is a sixth above
-    /// `limit`, so that a disk that is only slightly smaller than the others keeps up until the cluster
-    /// refuses writes.
+    /// `limit`, the size at which writes are refused. This margin lets a node whose disk is slightly smaller
+    /// than its peers' disks keep replicating until the state reaches their `limit`.
     pub(super) fn ceiling(self) -> u64 {
         self.limit() / 6 * 7
     }
 
-    /// The size of the log, in bytes, at which this disk needs a snapshot.
+    /// The size of the log, in bytes, at which the node must take a snapshot so that the log does not fill
+    /// this disk.
     pub(super) fn log_bytes(self) -> u64 {
         (self.usable() / 8).min(self.free / 2)
     }

@@ -39,7 +39,7 @@ pub enum Write {
     Configured {
         /// The slot after the stop entry. Every earlier slot is chosen.
         upto: Slot,
-        /// Whether this disk votes in the configuration.
+        /// Whether the node may vote with this disk in the new configuration.
         admitted: bool,
         /// The configuration.
         membership: Arc<Membership>,
@@ -160,7 +160,8 @@ impl Durable {
         &self.log
     }
 
-    /// The configuration to which the promise and the votes belong; `None` for configuration 0.
+    /// The configuration to which the Paxos promise and the accepted values on this disk belong; `None` for
+    /// configuration 0.
     pub fn membership(&self) -> Option<&Arc<Membership>> {
         self.membership.as_ref()
     }

@@ -39,8 +39,9 @@ pub(super) enum EntryKind {
     /// Removes a container or a TTL znode, if the znode still qualifies for removal at the leader's
     /// wall-clock time `at_ms`.
     Reap { path: String, at_ms: u64 },
-    /// Raises the cluster's format, once every member can read `format`. The first `Upgrade` entry starts the
-    /// history hash, and its `ballot` seeds that hash.
+    /// Raises the version of the stored format that the cluster uses. It is proposed once every member can
+    /// read `format`. The first `Upgrade` entry also starts the running hash of the executed entries, and its
+    /// `ballot` seeds that hash.
     Upgrade { ballot: Ballot, format: u32 },
     /// Replaces a setting of the cluster. Needs format 2.
     Set(Setting),

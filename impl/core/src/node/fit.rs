@@ -1,7 +1,8 @@
 //! Trims a host's inventory (the list of its services and checks) to the part that a cluster at its quota
 //! still accepts: removals, check results, and changes that make no record larger.
 //!
-//! A server trims an inventory before proposing it, so these rules are not part of the stored format.
+//! A server trims an inventory before proposing it, so these rules do not affect how a log entry executes,
+//! and may change between releases.
 
 use super::quota::{FREE_OUTPUT_BYTES, counted_weight};
 use super::state::State;
@@ -26,8 +27,8 @@ impl State {
 
         let mut records: Vec<Record> =
             inventory.records.iter().filter_map(|record| self.fit_record(record)).collect();
-        // The agent lists a service instance with new tags twice in a row. Keep the first copy, which sets
-        // the tags.
+        // A host's agent lists a service instance twice in a row if the instance's tags must overwrite those
+        // in the cluster. Keep the first copy, which is the one that overwrites the tags.
         records.dedup_by_key(|record| record.target());
 
         // Drop any other duplicates, which would count against the quota twice.

@@ -1,8 +1,9 @@
 //! The session front end: the handshakes, leases and closing of client connections.
 //!
-//! A connection's *lease* ends at a tick, at which the node closes the connection unless the lease was
-//! renewed. A handshake is *held* until the node is *ready*, that is, in contact with a quorum. `owners` maps
-//! each session to its connection on this node. A client's `seen` is the newest zxid that it has seen.
+//! A connection's *lease* is the time for which its session is certain not to expire. The node closes the
+//! connection if the lease ends without being renewed. A handshake is *held* until the node is *ready*, that
+//! is, in contact with a quorum. `owners` maps each session to its connection on this node. A client's `seen`
+//! is the newest zxid that it has seen.
 
 use super::Node;
 use super::access::Caller;
@@ -33,7 +34,7 @@ pub(super) struct Frontend {
 pub(super) struct Client {
     pub(super) phase: Phase,
     /// The requests that are started but not yet answered, oldest first, each with its xid. The first one is
-    /// waiting for its log entry or for a sync.
+    /// waiting for its log entry to be executed or, if it is a `sync`, for the leader's confirmation.
     pub(super) begun: VecDeque<(i32, Step)>,
     /// The requests that are not started yet. They wait for the handshake, or for a request in `begun` that
     /// must finish first.
@@ -137,7 +138,8 @@ impl Node {
         }
     }
 
-    /// Proposes the command that opens or resumes the connection's session, if its handshake is held.
+    /// Proposes the command that opens or resumes the connection's session, if the handshake has been waiting
+    /// for a quorum (`Phase::Held`).
     fn propose_handshake(&mut self, connection: Connection) {
         let Some(client) = self.frontend.clients.get_mut(&connection) else { return };
         let Phase::Held(request) = &client.phase else { return };
@@ -226,8 +228,8 @@ impl Node {
         self.frontend.owners.insert(session, connection);
         self.frontend.leases.set(connection, deadline);
 
-        // Renew the lease with the next heartbeat. The client first pings a third of the timeout after this
-        // reply, and the first lease may be nearly over by then.
+        // Renew the lease with the next heartbeat, without waiting for a request. The client sends its first
+        // ping only after a third of the session timeout, and the first lease may be nearly over by then.
         self.heartbeats.note_activity(session);
         effects.send(
             connection.client,
@@ -237,7 +239,7 @@ impl Node {
     }
 
     /// Closes a connection whose handshake failed. The client is told the reason only if its session has
-    /// expired. If the session limit was reached, it just sees the connection close, and retries.
+    /// expired. If the session limit was reached, the client just sees the connection close, and retries.
     fn refuse_handshake(&mut self, connection: Connection, refusal: &Body, effects: &mut Effects<Node>) {
         if *refusal == Body::Refused(Error::Tree(lock::Error::SessionExpired)) {
             effects.send(connection.client, Message::Connected(connection, ConnectResponse::Expired));
@@ -312,9 +314,10 @@ impl Node {
         }
     }
 
-    /// Whether an overdue handshake should get more time, because its commit is merely slow and would be no
-    /// faster through another node. This is assumed if a quorum has answered since the handshake was
-    /// proposed. The extra time ends with the connection's first lease, or at the sync limit.
+    /// Whether a handshake that has passed its deadline should get more time. It should if a quorum has
+    /// answered since the handshake was proposed: the commit is then merely slow, and would be no faster
+    /// through another node. The total wait is limited by the length of the connection's lease, and by
+    /// `Timing::sync_limit_ms`.
     fn awaits_slow_commit(&self, connection: Connection) -> bool {
         let Some(client) = self.frontend.clients.get(&connection) else { return false };
         let Phase::Proposed(request, proposed) = &client.phase else { return false };

@@ -11,9 +11,10 @@
 //! So a lagging node loses its clients just as a partitioned node does, and a read is never staler than the
 //! length of its connection's lease.
 //!
-//! A lease covers three quarters of the session's remaining time. When the lease of an idle session is about
-//! to end, the heartbeat asks the leader how much time the session has left, without extending the session.
-//! So an idle client stays connected until about two ticks before its session times out.
+//! A lease covers three quarters of the time until the leader would expire the session. When the lease of an
+//! idle session is about to end, the heartbeat asks the leader how much time the session has left, without
+//! extending the session. Each answer extends the lease by three quarters of that time, so an idle client
+//! stays connected until about two ticks before its session times out.
 //!
 //! A *round* is one numbered heartbeat. `active` maps each session to the first round that reports its latest
 //! activity. `disk` and `start` identify one incarnation of this node.
@@ -32,12 +33,14 @@ use std::collections::{BTreeMap, VecDeque};
 /// has left the queue.
 const MIN_ROUNDS: usize = 32;
 
-/// The first format in which a heartbeat may ask the leader how much time idle sessions have left.
+/// The first version of the cluster's format in which a heartbeat may ask the leader how much time idle
+/// sessions have left.
 const QUERY_FORMAT: u32 = 2;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Heartbeats {
-    /// Whether the start counter is durable. No heartbeat is sent until then.
+    /// Whether this process's start counter is on disk. No heartbeat is sent until then, because heartbeat
+    /// ids contain the counter.
     is_started: bool,
     /// Whether to send a heartbeat at the end of this input.
     is_wanted: bool,
@@ -51,8 +54,8 @@ pub(super) struct Heartbeats {
     /// The tick at which the newest confirmed heartbeat was sent.
     #[serde(default)]
     last_contact: u64,
-    /// Whether the node is still ready only because slow round trips have extended its timeout beyond
-    /// `ready_ticks`. Updated at each tick.
+    /// Whether the newest confirmed heartbeat is at least `ready_ticks` old, but the node still counts as
+    /// ready because slow round trips have lengthened its timeout. Updated at each tick.
     #[serde(default)]
     is_overdue: bool,
     /// The round-trip time of the newest confirmed heartbeat, in ticks, capped at `ready_ticks`; 0 if that
@@ -86,8 +89,8 @@ struct Round {
 }
 
 impl Heartbeats {
-    /// A heartbeat state that is always ready. It is for the agent of an application host, which needs no
-    /// quorum.
+    /// Creates a state that always reports contact with a quorum. The agent on an application host uses it,
+    /// because that agent serves a local catalog and needs no quorum.
     pub(super) fn always_ready() -> Heartbeats {
         Heartbeats { ready_until: Some(u64::MAX), ..Heartbeats::default() }
     }
@@ -144,7 +147,8 @@ impl Heartbeats {
     pub(super) fn begin_sync(&mut self, connection: Connection) {
         self.syncs.push_back((self.next, connection));
 
-        // Syncs that arrive while a heartbeat is in flight share the next one.
+        // Send a heartbeat at once only if none is in flight. Otherwise the sync request waits, so that one
+        // later heartbeat serves all the sync requests that arrive meanwhile.
         if self.rounds.is_empty() {
             self.send_soon();
         }
@@ -180,8 +184,8 @@ impl Heartbeats {
 }
 
 impl Node {
-    /// Schedules this tick's heartbeat, and ends the node's readiness if no confirmation has extended it in
-    /// time.
+    /// Schedules this tick's heartbeat, and marks the node as not ready if the leader has confirmed no
+    /// heartbeat for too long.
     pub(super) fn tick_heartbeats(&mut self, effects: &mut Effects<Node>) {
         self.heartbeats.send_soon();
 
@@ -273,7 +277,7 @@ impl Node {
     }
 
     /// Applies the newest confirmation whose commit index this node has reached: renews leases, answers syncs
-    /// and extends readiness. That confirmation also covers all earlier heartbeats.
+    /// and extends readiness. Earlier heartbeats then need no confirmation of their own.
     pub(super) fn finish_rounds(&mut self, effects: &mut Effects<Node>) {
         let finished = self.heartbeats.take_finished_round(self.state.applied());
         let Some(Round { number, sent, sessions, confirmed: Some((_, ended)), remaining }) = finished else {
@@ -315,7 +319,8 @@ impl Node {
             self.with_agent(effects, |agent, host| agent.confirm(connection, host));
         }
 
-        // The remaining syncs need a heartbeat, and none is in flight.
+        // Sync requests that arrived after the confirmed heartbeat was sent need another heartbeat. Send one
+        // now if none is in flight.
         if self.heartbeats.rounds.is_empty() && !self.heartbeats.syncs.is_empty() {
             self.heartbeats.send_soon();
         }

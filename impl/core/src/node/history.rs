@@ -24,8 +24,9 @@ pub(super) struct History {
     /// empty.
     pub(super) format: u32,
     pub(super) hash: u32,
-    /// The hashes at the first hashed entry, and at the first entry of each later leader. Histories diverge
-    /// at a leader change, so these hashes reveal a divergence even after the log is compacted.
+    /// The running hash at the entry with which hashing began, and at the first entry of each later leader.
+    /// Histories diverge at a leader change, so comparing these hashes reveals a divergence even after the
+    /// log is compacted.
     terms: Vec<TermStart>,
 }
 
@@ -37,7 +38,8 @@ struct TermStart {
     after: u32,
 }
 
-/// A point in one node's history, in the form that peers compare with their own.
+/// A log position with one node's history hash at that position. A peer compares the hash with its own to
+/// detect divergence.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Position {
     /// The hash covers the slots before this one.
@@ -76,14 +78,15 @@ impl History {
         Position { applied, hash: self.hash, term: self.terms.last().copied() }
     }
 
-    /// Whether the recorded leader terms prove that this history never passed through the position `earlier`.
+    /// Whether this history has diverged from that of a node at the position `earlier`, as far as the hashes
+    /// at the starts of leader terms can show.
     pub(super) fn contradicts(&self, earlier: &Position) -> bool {
         match self.terms.iter().rfind(|term| term.slot <= earlier.applied) {
             Some(term) if term.slot == earlier.applied => term.before != earlier.hash,
             Some(term) => earlier.term != Some(*term),
-            // This history records no term at or before `earlier`. If the other history had already recorded
-            // a term there, the two differ. But nothing is proved if `terms` is full, because that term may
-            // have been dropped from it.
+            // This history records no leader term that began at or before `earlier`. If `earlier` names such
+            // a term, the two histories differ. The exception is a full `terms` list, from which that term
+            // may have been evicted.
             None => earlier.term.is_some() && self.terms.len() < MAX_TERMS,
         }
     }

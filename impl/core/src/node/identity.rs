@@ -87,7 +87,7 @@ fn untagged(id: &str) -> Option<(&str, &str)> {
     id.split_once("::").filter(|(scheme, _)| matches!(*scheme, "sasl" | "x509" | "ip"))
 }
 
-/// The first format in which a log can store this entry.
+/// The lowest version of the log format that can store this access list entry.
 pub(super) fn first_format(grant: &Grant) -> u32 {
     let Holder::Digest(id) = &grant.to else { return 0 };
     match untagged(id) {
@@ -179,8 +179,8 @@ impl Identity {
         }
     }
 
-    /// The id that is stored for this identity when an `auth` entry of an access list is expanded; `None` for
-    /// an IP address.
+    /// The id that is stored for this identity in place of an access list's `auth` entry, which stands for
+    /// all of the caller's identities; `None` for an IP address.
     pub(super) fn stored_id(&self) -> Option<String> {
         let name = self.name()?;
         Some(if self.first_format() > 0 { tagged(self.scheme(), name) } else { name.clone() })

@@ -40,7 +40,8 @@ pub struct Preview {
     pub state: State,
     /// Whether the value begins a leader's term.
     pub begins_term: bool,
-    /// The command that takes effect.
+    /// The id of the client command that the value executes; `None` for a duplicate or out-of-order command,
+    /// and for any other entry.
     pub command: Option<CommandId>,
     /// For a handshake: the negotiated timeout.
     pub timeout_ms: Option<u32>,
@@ -72,7 +73,7 @@ pub fn preview(before: &State, value: &Value<Entry>) -> Preview {
     preview
 }
 
-/// A view of a leader whose first entry is executed.
+/// The state of a leader that has executed the first entry of its term, as the model checks see it.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Leadership {
@@ -100,8 +101,8 @@ pub fn is_pacing(node: &Node) -> bool {
     node.term.as_ref().is_some_and(|term| term.pacing.is_slow)
 }
 
-/// Whether the node leads, and is still ready only because slow round trips have extended its timeout. The
-/// clock of the catalog's agent is paused in this state.
+/// Whether the node leads, and has had no heartbeat confirmed for `ready_ticks`, but still counts as ready
+/// because slow round trips have lengthened its timeout. The catalog's timers are paused in this state.
 pub fn is_overdue_leader(node: &Node) -> bool {
     node.heartbeats.is_overdue() && leadership(node).is_some()
 }
@@ -144,7 +145,8 @@ pub fn remaining<'n>(node: &'n Node, effects: &'n [Effect<Node>]) -> &'n [(Sessi
     &[]
 }
 
-/// The sender's audit nonce, if the message is an audit statement.
+/// The random number that identifies the sender's process (`Config::audit_nonce`), if the message is a
+/// `Peer::Statement`.
 pub fn nonce_of(message: &Message) -> Option<u64> {
     let Message::Peer(PeerMessage(Peer::Statement(statement))) = message else { return None };
     Some(statement.synced.run.nonce)

@@ -39,8 +39,8 @@ pub(super) struct Term {
     /// leads. The key is the id of the `Confirm` request that asks the replica for that confirmation. The
     /// value has the sender, the heartbeat's id, and those of its sessions that have ended.
     heartbeats: BTreeMap<u64, (NodeId, RoundId, Vec<SessionId>)>,
-    /// The time that idle sessions have left, to be sent with the answer to the heartbeat that asked for it.
-    /// Keyed like `heartbeats`.
+    /// For each unanswered heartbeat that asked about idle sessions: the time until each of those sessions
+    /// expires. The times are sent with the heartbeat's confirmation. Keyed like `heartbeats`.
     #[serde(default)]
     remaining: BTreeMap<u64, Remaining>,
     next_request: u64,
@@ -87,8 +87,8 @@ impl Term {
         })
     }
 
-    /// The time that idle sessions have left, as computed for the newest heartbeat. `None` if that heartbeat
-    /// did not ask, or is already answered.
+    /// The times until idle sessions expire, which the leader will send when it confirms the newest
+    /// heartbeat. `None` if that heartbeat asked about no session, or is already confirmed.
     pub(super) fn newest_answers(&self) -> Option<&Remaining> {
         self.remaining.get(&self.next_request.checked_sub(1)?)
     }
@@ -121,9 +121,9 @@ impl Node {
         self.term.as_mut().filter(|term| term.phase == Phase::Executed)
     }
 
-    /// Proposes a forwarded command if it is its proposer's next one. Duplicates and out-of-order commands
-    /// are dropped, so that they take no space in the log. A command is also dropped if the replica's queue
-    /// is full. The proposer retries dropped commands.
+    /// Proposes a forwarded command if it has the next sequence number expected from its proposer. Duplicates
+    /// and out-of-order commands are dropped, so that they take no space in the log. A command is also
+    /// dropped if the replica's queue is full. The proposer retries dropped commands.
     pub(super) fn admit_forwarded(&mut self, proposal: Proposal) {
         let Proposal { proposer, sequence, .. } = proposal;
         let next_to_execute = self.state.next_sequence(proposer);
@@ -312,8 +312,8 @@ impl Node {
         }
     }
 
-    /// Proposes the session expiries, znode removals and sweeps that are due. If the replica's queue is full,
-    /// the rest are retried at the next tick.
+    /// Proposes the session expiries, removals of containers and TTL znodes, and `Sweep` entries that are
+    /// due. If the replica's queue is full, the rest are retried at the next tick.
     pub(super) fn propose_due(&mut self) {
         self.follow_role();
 

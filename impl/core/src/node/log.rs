@@ -4,7 +4,7 @@
 //! `from_log` collects the Paxos replica's effects until the node handles them. `deferred` holds the node's
 //! effects until the end of the input. The log is *sealed* once a stop entry, which ends its configuration,
 //! is executed. A *capture* is a snapshot being written, of the slots before `upto`. `has_failed` means that
-//! a snapshot was unreadable.
+//! the node has stopped, for example because a snapshot was unreadable.
 
 use super::durable::{Checkpoint, Write};
 use super::entry::{Entry, EntryKind};
@@ -101,14 +101,16 @@ impl Node {
     fn handle_log_effect(&mut self, effect: Effect<Log>, effects: &mut Effects<Node>) {
         match effect {
             // Send `Alive` at once, ahead of the disk barriers, so that leases and syncs do not wait for a
-            // slow disk. It only says that no higher ballot was promised, and a crash cannot make that false.
+            // slow disk. `Alive` only tells the leader that this replica has promised no higher ballot, which
+            // stays true even if a crash loses unsynced writes.
             Effect::Send { to, message: message @ paxos::Message::Alive { .. } } => {
                 effects.send(self.cluster.node_of(to), self.tag_paxos(message));
             }
             // Send newly chosen entries to an observer at once, which is safe because a quorum has them on
             // disk. An observer discards entries that follow a gap in its log, so these entries bypass both
-            // the disk barrier and `send_once`. At the barrier, later entries could overtake them.
-            // `send_once` could suppress the retransmission that fills a gap.
+            // the disk barrier and `send_once`. If they waited at the barrier, later entries could overtake
+            // them and be discarded. The duplicate filter in `send_once` could then suppress the
+            // retransmission of the discarded entries.
             Effect::Send { to, message } if self.is_push_to_observer(to, &message) => {
                 effects.send(self.cluster.node_of(to), self.tag_paxos(message));
             }
@@ -146,7 +148,8 @@ impl Node {
             paxos::Notice::Chosen { .. } if self.is_sealed() => return,
             paxos::Notice::Chosen { values, .. } if !self.has_failed => {
                 self.execute_chosen(values, effects);
-                // A confirmed heartbeat may have been waiting for these slots.
+                // The leader's confirmation of a heartbeat takes effect only once this node has executed the
+                // log up to the confirmation's index, which may now be the case.
                 self.finish_rounds(effects);
             }
             paxos::Notice::Installed { .. } => self.install(effects),
@@ -208,8 +211,8 @@ impl Node {
         self.proposer.settle(next_sequence)
     }
 
-    /// Resends the pending commands and a heartbeat after a leader change or a snapshot, because the earlier
-    /// copies may have been lost.
+    /// Resends the pending commands and a heartbeat after a leader change or after installing a peer's
+    /// snapshot, because the earlier copies may have been lost.
     fn resend_to_leader(&mut self) {
         self.excuse_new_leader();
         self.proposer.rewind();
@@ -239,7 +242,8 @@ impl Node {
             self.quarantine(Fault::RepeatedStart, effects);
         }
 
-        // The snapshot may contain this node's pending commands, but not their outcomes.
+        // The snapshot may already include the effects of this node's pending commands, but it does not
+        // record their results. Report the outcome of each such command as unknown.
         while let Some(connection) = self.settle_proposal() {
             self.with_agent(effects, |agent, host| agent.report_outcome(connection, None, host));
         }

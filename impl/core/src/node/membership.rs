@@ -37,7 +37,7 @@ pub struct Member {
     /// The member's node id, which never changes and is never reused.
     pub node: NodeId,
     /// The epoch (unique id) of the only disk with which the member may vote. If `None`, the member votes
-    /// with the disk that was admitted in the initial configuration.
+    /// with the disk with which it became a voter of the initial configuration.
     pub disk: Option<u64>,
 }
 

@@ -101,9 +101,9 @@ impl Message {
         }
     }
 
-    /// Whether the message reports [disk space](super::Config::disk_space). A peer's format does not tell
-    /// whether it can decode such a report, so the calling program must drop the report unless it knows that
-    /// the peer supports it.
+    /// Whether the message reports [disk space](super::Config::disk_space). Of the releases with the same
+    /// format version, only some can decode such a report, so the calling program must drop the report unless
+    /// it knows that the peer supports it.
     pub fn is_space_report(&self) -> bool {
         matches!(self, Message::Peer(PeerMessage(Peer::Space(_))))
     }
@@ -146,7 +146,8 @@ pub(super) enum Peer {
     /// since confirmed its leadership. Every write that was acknowledged before the heartbeat is in a slot
     /// below `index`.
     Confirmed { round: RoundId, index: Slot, ended: Vec<SessionId> },
-    /// From a node to itself: the start counter is durable.
+    /// From a node to itself, after a disk barrier: the record that counts this start of the process is now
+    /// durable.
     Started,
     /// From a node to itself: write the next chunks of the snapshot that ends at this slot. All earlier
     /// chunks are on disk.
@@ -155,8 +156,8 @@ pub(super) enum Peer {
     Paxos(u64, Box<LogMessage>),
     /// A progress poll or its reply. The two nodes may be in different configurations.
     Report(Box<Report>),
-    /// An audit statement about the sender's disk and history. The receiver may be in any configuration, but
-    /// must support format 1.
+    /// A description of the sender's disk and executed history, with which nodes detect lost writes (the
+    /// audit). The receiver may be in any configuration, but must support format 1.
     Statement(Box<Statement>),
     /// To the leader: the agent of the host with this lower-case name is alive. Needs format 1.
     HostHeartbeat(crate::catalog::Name),
@@ -189,7 +190,8 @@ pub(super) enum Peer {
 /// Sessions, each with the minimum number of milliseconds until the leader expires it.
 pub(super) type Remaining = Box<[(SessionId, u32)]>;
 
-/// A position in the stream of entries, or of snapshot chunks, to one peer.
+/// A numbered message that is sent behind log entries, or behind snapshot chunks if `is_bulk` is set. The
+/// peer's reply shows that the data sent before the marker is no longer in transit.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Marker {
     pub(super) number: u64,
@@ -258,8 +260,9 @@ pub enum Notice {
     /// The node has entered this configuration. A removed node also publishes this, so the node may not be
     /// among the members.
     Reconfigured(Arc<Membership>),
-    /// This node's disk votes in the initial configuration, but a peer's later configuration names a
-    /// different disk for this node. The node ignores all further input.
+    /// The cluster has given this node's vote to another disk. The node still considers itself a voter of the
+    /// initial configuration, but has learned from a peer that a later configuration names a different disk
+    /// for it. The node ignores all further input.
     Superseded,
     /// The node is quarantined: it no longer votes or serves clients with this disk. The calling program must
     /// fail the catalog requests that are still waiting.

@@ -1,5 +1,6 @@
 //! One server of a cluster, as a single [`Machine`]. It combines Paxos, the session front end, session
-//! expiry, the removal of containers and TTL znodes, and the catalog's agent, which all share one log.
+//! expiry, the removal of containers and TTL znodes, and the agent that serves Consul's clients. All of these
+//! parts share one log.
 //!
 //! The program that hosts a [`Node`] owns the sockets, files and clocks. It also authenticates clients and
 //! validates their requests.
@@ -10,6 +11,21 @@
 //!     └─ Reply, Event ──┘  └────────────── state ◄─────────────┼─────────┘
 //!                       └──────── Heartbeat / Confirmed ───────┘
 //! ```
+//!
+//! # Terms
+//!
+//! * An *input* is one message, timer or request that the node handles. A *tick* is its periodic timer.
+//! * A node is *ready* while it is in contact with a quorum and has caught up with the leader.
+//! * A *configuration* is one numbered membership. A *stop entry* is the log entry that ends a configuration
+//!   and names the members of the next.
+//! * The *format* is the version of the entries, disk records and messages that a cluster uses.
+//! * The *start counter* on a disk counts the starts of the node's process. Each start begins a new
+//!   *incarnation*.
+//! * The *weight* of a value is its approximate size in bytes.
+//! * The *audit* detects disks that have lost synced writes. A node with such a disk is *quarantined*: it
+//!   neither votes nor serves clients.
+//! * The *catalog* holds the services, checks, keys and sessions of Consul's clients. The agent on an
+//!   application host sends the cluster its *inventory*: all of that host's services and checks.
 //!
 //! # Guarantees
 //!
@@ -23,7 +39,7 @@
 //! * A node closes a connection before the connection's session can expire on another node. This assumes
 //!   bounded clock drift: three of this node's ticks never take longer than four of the leader's. A paused
 //!   process breaks that assumption; then only fencing tokens protect a lock. If the session is resumed with
-//!   a shorter timeout, the guarantee covers only the new connection.
+//!   a shorter timeout, the guarantee covers only the new connection, not the one that it replaces.
 //! * These guarantees hold across membership changes. A read-only connection is guaranteed only monotonic
 //!   reads.
 //! * A client never gets the result of another command as its reply, even if the disk has lost synced writes.
@@ -44,9 +60,9 @@
 //! | `log.rs`, `compaction.rs` | drives the Paxos replica, executes what it chooses, and takes snapshots |
 //! | `proposer.rs` | gets this node's commands into the log in order |
 //! | `frontend.rs`, `serve.rs`, `watch.rs` | connections, their request queues, and their watches |
-//! | `heartbeat.rs` | reports active sessions to the leader, which renews their leases and orders syncs |
+//! | `heartbeat.rs` | reports active sessions to the leader, which renews their leases and confirms clients' `sync` requests |
 //! | `leader.rs` | the leader's duties: session expiry, containers and TTL nodes |
-//! | `timing.rs`, `pacing.rs`, `transit.rs` | slow disks and links: timeouts adapt, commands share syncs, and data is sent once |
+//! | `timing.rs`, `pacing.rs`, `transit.rs` | slow disks and links: timeouts adapt, commands share disk syncs, and data in transit is not retransmitted |
 //! | `challenge.rs` | replaces a leader whose own links are slow |
 //! | `membership.rs`, `change.rs`, `report.rs`, `cluster/` | the members, and how a stop entry changes them |
 //! | `history.rs`, `statement.rs`, `fault.rs`, `audit/` | the hash of the executed entries, and the detection of disks that have lost synced writes |
@@ -204,8 +220,8 @@ pub struct Node {
     config: Config,
     replica: Log,
     state: State,
-    /// Whether the node has stopped, because a snapshot was unreadable or the cluster has replaced this
-    /// node's disk. The node then ignores every input.
+    /// Whether the node has stopped, because a snapshot was unreadable or the cluster has given this node's
+    /// vote to another disk. The node then ignores every input.
     has_failed: bool,
     /// The number of ticks since the node started.
     now: u64,
@@ -223,7 +239,7 @@ pub struct Node {
     /// The leader's state; `None` unless the replica is the leader.
     term: Option<Term>,
     capture: Option<Capture>,
-    /// `None` until [`CatalogRequest::Start`].
+    /// The agent that serves Consul's clients; `None` until [`CatalogRequest::Start`] arrives.
     agent: Option<Box<Agent>>,
     #[serde(default)]
     cluster: Cluster,
@@ -335,7 +351,7 @@ impl Machine for Node {
             return;
         }
 
-        // Any input can unblock work in any part of the node.
+        // Let every part of the node make progress, because an input for one part can unblock another.
         self.propose_upgrade(effects);
         self.propose_policy(effects);
         self.advance_requests(effects);
@@ -412,7 +428,8 @@ impl Node {
         self.proposer.len()
     }
 
-    /// Queues the audit statements that are due, and then emits all deferred effects.
+    /// Queues the audit messages that are due to peers, and then emits the effects that were held back in
+    /// `deferred` until the end of the input.
     fn finish_input(&mut self, effects: &mut Effects<Node>) {
         self.advance_audit();
         for effect in self.deferred.drain() {
@@ -496,8 +513,9 @@ impl Node {
             }
         }
 
-        // A replica with a new disk asks to be admitted as a voter when its election timer fires. Fire the
-        // timer here, because a leader's heartbeats would keep resetting it.
+        // A replica with a new disk asks to be admitted as a voter when its election timer fires. Each
+        // heartbeat of a leader resets that timer, so it might never fire by itself. Fire it at every tick
+        // instead.
         if !self.replica.is_admitted() {
             self.replica.handle(Input::Timer(paxos::TimerKind::Election), &mut self.from_log);
         }
@@ -544,14 +562,16 @@ impl Node {
             Peer::Capture(upto) if is_from_self => self.continue_capture(upto, effects),
 
             // The remaining messages are accepted only from members. A non-member may not know that it was
-            // removed, so send it a progress poll, which carries the current configuration number.
+            // removed, so send it a progress poll. The configuration number in the poll tells the non-member
+            // that it has missed a membership change.
             _ if !self.is_member(from) => {
                 if self.cluster.configuration() > 0 {
                     self.poll_once(from, effects);
                 }
             }
-            // Accept a disk space report even before the audit trusts the peer. A peer sends its report ahead
-            // of its first audit statement, so that its space is known before any write counts on it.
+            // Accept a disk space report even from a peer that has not passed the audit yet. A peer sends
+            // this report before its first audit message, so that its free space is known by the time it
+            // counts towards a quorum.
             Peer::Space(report) => self.receive_space_report(from, *report),
             _ if !self.trusts(from) => {}
             Peer::Forward(proposal) if proposal.proposer.node == from => self.admit_forwarded(proposal),

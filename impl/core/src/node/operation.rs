@@ -22,7 +22,8 @@ pub struct Operation {
 }
 
 impl Operation {
-    /// Creates a znode. If `sequential` is set, the parent's counter is appended to the znode's name.
+    /// Creates a znode. If `sequential` is set, a sequence number from the parent znode is appended to the
+    /// znode's name.
     pub fn create(
         path: String,
         data: Option<Data>,

@@ -1,9 +1,10 @@
 //! Group commit: the leader measures its commit latency, and batches commands while commits are slow.
 //!
 //! A client sends its next write just after its previous write commits. If the next disk sync has already
-//! begun by then, the write waits for two syncs. So while commits are slow, the leader holds commands back
-//! until the clients that it has just answered have sent their next writes, and proposes them all together.
-//! The proposers' flow-control windows bound the number of held commands.
+//! begun by then, the write waits for that sync to end, and then for a sync of its own. So while commits are
+//! slow, the leader holds commands back until the clients that it has just answered have sent their next
+//! writes, and proposes them all together. The proposers' flow-control windows bound the number of held
+//! commands.
 
 use super::Node;
 use super::entry::{Entry, EntryKind, Proposal};
@@ -12,7 +13,8 @@ use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// A held command waits for at most this many commits, even if the log never becomes idle.
+/// The leader normally holds a command back until no entry is in flight. After this many commits, it proposes
+/// the command regardless.
 const MAX_MISSED_COMMITS: u32 = 2;
 
 /// Limits how long the leader waits after a slow commit, to collect more commands for the next batch. The
@@ -29,7 +31,8 @@ pub(super) struct Pacing {
     held: VecDeque<Proposal>,
     missed_commits: u32,
     /// The number of commands that were in flight or held during the last slow commit. The leader expects as
-    /// many for the next batch, and delays that batch by up to `linger_ticks` ticks until they have arrived.
+    /// many for the next batch, and delays that batch by up to `linger_ticks` ticks while fewer commands have
+    /// arrived.
     expected: usize,
     linger_ticks: u64,
 }
@@ -63,7 +66,7 @@ impl Node {
                     pacing.expected = in_flight + pacing.held.len();
                 }
 
-                // Resign if nothing has committed for the whole sync limit. The leader's ordinary quorum
+                // Resign if nothing has committed for `Timing::sync_limit_ms`. The leader's ordinary quorum
                 // check does not notice that the followers' disks hang, because followers answer that check
                 // without a disk sync.
                 if ticks + 1 >= self.config.sync_limit_ticks() && self.config.log.quorum_check {
@@ -86,9 +89,9 @@ impl Node {
         }
     }
 
-    /// Proposes the held commands as one batch, and starts timing the oldest slot in flight. While a slow
-    /// commit is still in flight, the commands stay held instead, but for at most `MAX_MISSED_COMMITS`
-    /// commits.
+    /// Proposes the commands that were held back for group commit, as one batch, and starts timing the oldest
+    /// slot in flight. While a slow commit is still in flight, the commands stay held instead, but for at
+    /// most `MAX_MISSED_COMMITS` commits.
     fn begin_group(&mut self) {
         let Some(term) = &mut self.term else { return };
         let Pacing { is_slow, mut held, mut missed_commits, .. } = std::mem::take(&mut term.pacing);

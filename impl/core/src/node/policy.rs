@@ -11,8 +11,8 @@ use std::mem::discriminant;
 pub(super) enum Setting {
     Quota(Quota),
     SkipAcl(bool),
-    /// The cluster was created by releases that support format 2. A cluster that is restored from a backup
-    /// inherits this property.
+    /// Records that the cluster was created by a release that supports format 2, rather than upgraded from an
+    /// older release. A cluster that is restored from a backup inherits this property.
     NewCluster,
 }
 

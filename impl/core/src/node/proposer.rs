@@ -1,9 +1,9 @@
 //! Gets this node's commands executed in order and exactly once, across leader changes.
 //!
-//! Commands have sequence numbers, and the state executes a command only if it is the proposer's next one. So
-//! the proposer can safely resend all unexecuted commands at any time. It does so for each new leader, and
-//! when no command has been executed for a while. The node learns each result by executing the entry itself,
-//! so no reply is stored or sent.
+//! Commands have sequence numbers, and the state executes a command only if it has the next number expected
+//! from its proposer. So the proposer can safely resend all unexecuted commands at any time. It does so for
+//! each new leader, and when no command has been executed for a while. The node learns each result by
+//! executing the entry itself, so no reply is stored or sent.
 //!
 //! `pending` has the commands not yet executed, and `first` is the sequence number of the oldest. The first
 //! `forwarded` of them were sent to the leader; `rewind` marks them as unsent. `stalled` counts the ticks
@@ -109,10 +109,10 @@ impl Proposer {
         }
     }
 
-    /// Whether this incarnation's own commands explain `next`, the sequence number that the state expects
-    /// from this proposer after executing `value`. A false result means that the disk has lost its start
-    /// counter: the log has commands from an earlier incarnation that used the same start number or a higher
-    /// one.
+    /// Checks that every command executed under this proposer's id was proposed by this process. `next` is
+    /// the sequence number that the state expects from this proposer after executing `value`. A false result
+    /// means that the start counter on disk was rolled back: the log has commands from an earlier process
+    /// that used the same start number or a higher one.
     pub(super) fn accounts_for(&self, value: &Value<Entry>, next: Option<u64>) -> bool {
         if next == Some(self.first) {
             return true;
@@ -123,7 +123,7 @@ impl Proposer {
         is_oldest && next == Some(self.first + 1)
     }
 
-    /// Whether this incarnation has proposed at least `next` commands. This is the weaker form of
+    /// Whether this process has proposed at least `next` commands. This is the weaker form of
     /// [`Proposer::accounts_for`] for a snapshot or a peer's log, where only the number of commands is known.
     pub(super) fn has_proposed(&self, next: Option<u64>) -> bool {
         next.is_some_and(|next| next <= self.first + self.pending.len() as u64)

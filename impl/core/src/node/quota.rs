@@ -12,15 +12,16 @@ use crate::lock::{self, Create, acl_weight};
 use quorate_machine::Weigh;
 use std::sync::Arc;
 
-/// A check's output is exempt from the quota up to this length, so that a full cluster still records health
-/// results.
+/// A check's output is exempt from the quota up to this length, so that a cluster at its quota still records
+/// health results.
 pub(super) const FREE_OUTPUT_BYTES: usize = 8192;
 
 /// Creating a catalog session or releasing a lock is exempt from the quota, if the operation weighs at most
 /// this many bytes.
 const FREE_RECORD_BYTES: u64 = 2048;
-/// A registered host's inventory may grow to this many bytes even at the quota, because a host reports its
-/// health by sending its whole inventory.
+/// The inventory (the services and checks) of a registered host may grow to this many bytes even when the
+/// cluster is at its quota. A host reports check results by sending its whole inventory, so refusing the
+/// inventory would also block those results.
 const FREE_INVENTORY_BYTES: u64 = 64 << 10;
 
 impl State {
@@ -91,8 +92,8 @@ impl State {
         }
     }
 
-    /// Like [`State::grows_tree`], for the catalog. A server's join and a check's result never count as
-    /// growth.
+    /// Like [`State::grows_tree`], for the catalog. A server's registration in the catalog and a check's
+    /// result never count as growth.
     fn grows_catalog(&self, operation: &catalog::Operation) -> bool {
         let record = match operation {
             catalog::Operation::Put(Record::Session(_), _) | catalog::Operation::Release(..)

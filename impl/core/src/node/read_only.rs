@@ -14,8 +14,9 @@ use super::message::Message;
 use crate::lock::{Password, SessionId};
 use quorate_machine::{Connection, Effects};
 
-/// Derives the id of a local session, which is not in the log, from its password. The id is above every zxid,
-/// so it cannot collide with a real session, and any node can verify it against the password.
+/// Derives the id of a local session, which is not in the log, from its password. The id of a replicated
+/// session is a zxid, and this id is above every zxid, so the two cannot collide. Any node can verify the id
+/// against the password.
 fn local_session(password: &Password) -> SessionId {
     let mut id = [0; 8];
     // 0x7f is the highest first byte that keeps the id positive for clients, which read it as a signed

@@ -22,8 +22,8 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Whether this progress proves that `configuration` is established, so that the servers removed from it
-    /// may stop.
+    /// Whether this progress proves that `configuration` has committed an entry of its own, so that the
+    /// servers removed from it may stop.
     pub(super) fn establishes(&self, configuration: u64) -> bool {
         self.configuration > configuration || (self.configuration == configuration && self.is_established)
     }
@@ -33,7 +33,8 @@ impl Progress {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Report {
     pub(super) progress: Progress,
-    /// The epoch of the disk that the sender's configuration names for the receiver.
+    /// The epoch (unique id) of the disk with which the receiver may vote, according to the sender's
+    /// configuration.
     pub(super) expected_disk: Option<u64>,
     /// The tick at which the progress poll was sent, on the polling node's clock. A reply echoes it.
     pub(super) polled: u64,

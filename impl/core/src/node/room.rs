@@ -6,8 +6,8 @@
 //! * A node refuses a write that adds data, before proposing it, unless a majority of the voters has room for
 //!   it.
 //! * A node whose disk cannot hold the data becomes *full*, provided that a majority of the voters has room.
-//!   A full node ignores Paxos messages as if it were partitioned, which preserves the space that it needs to
-//!   catch up later.
+//!   A full node ignores Paxos messages as if it were partitioned, so it writes no more entries and keeps the
+//!   free space that it will need to catch up later.
 //! * On a small disk, snapshots are taken earlier than usual. A snapshot that would not fit on the disk is
 //!   postponed.
 
@@ -33,21 +33,22 @@ pub(super) struct Room {
     reports: BTreeMap<NodeId, (u64, SpaceReport)>,
     /// See [`SpaceReport::peak`].
     pub(super) peak: u64,
-    /// The value of `peak` when the snapshot in progress began. It still counts, because peers catch up from
-    /// the previous snapshot until the new one is complete.
+    /// The value of `peak` when the snapshot in progress began. The node keeps reporting at least this value,
+    /// because peers catch up from the previous snapshot until the new one is complete.
     pub(super) previous_peak: u64,
     is_full: bool,
     /// The tick at which this node began to transfer its leadership because its disk is too small. The node
     /// stops accepting entries (becomes full) after the transfer.
     yielding_since: Option<u64>,
-    /// The state's weight and the disk's free bytes when a snapshot was last found too large for the disk.
+    /// The state's approximate size in bytes and the disk's free bytes when a snapshot was last found too
+    /// large for the disk.
     too_large: Option<(u64, u64)>,
     /// While a snapshot is being written: the free bytes that remain for further entries.
     #[serde(default)]
     spare: u64,
     /// The bytes of entries that the last measurement of the disk may have missed. Index 0 counts the entries
-    /// written since that measurement. Index 1 counts those of the interval before it, which may not have
-    /// reached the disk in time.
+    /// written since that measurement. Index 1 counts the entries written between the last two measurements,
+    /// which may still have been buffered during the last one.
     #[serde(default)]
     unmeasured: [u64; 2],
 }
@@ -72,8 +73,9 @@ impl Proposer {
 
 impl Client {
     /// Checks the connection's next queued request against the disk limit. If the connection has an
-    /// unanswered request, the next one can be held and checked again later. The check is then stricter: it
-    /// assumes that each of the `servers` voters has as many bytes in flight as this node.
+    /// unanswered request, the next one can be held and checked again later. Waiting does less harm than a
+    /// refusal, so the check is stricter in that case: it assumes that each of the `servers` voters has as
+    /// many bytes in flight as this node.
     pub(super) fn admission(
         &self,
         state: &State,
@@ -182,8 +184,9 @@ impl Node {
         }
     }
 
-    /// The available voters, each paired with `bound` applied to its disk space, largest value first. A voter
-    /// that has not sent a space report is treated as having unlimited space.
+    /// The available voters, sorted by how much data their disks can hold, largest first. `bound` computes
+    /// that capacity from a voter's disk space, and the capacity is returned with each voter. A voter that
+    /// has not sent a space report is treated as having unlimited space.
     fn voters_by(&self, bound: fn(DiskSpace) -> u64) -> Vec<(u64, NodeId)> {
         let is_available = |voter: &NodeId| {
             if *voter == self.id() {
@@ -202,7 +205,8 @@ impl Node {
         voters
     }
 
-    /// Recomputes the cluster's disk limit, and whether this node is full.
+    /// Recomputes the cluster's disk limit, and whether this node must stop accepting entries for lack of
+    /// disk space.
     pub(super) fn review_room(&mut self) {
         let Some(own) = self.space_report(self.id()) else { return };
         let last_of_majority = self.voters().count() / 2;
@@ -221,8 +225,9 @@ impl Node {
         let voters = self.voters_by(DiskSpace::ceiling);
         let has_majority_room = voters.get(last_of_majority).is_some_and(|(ceiling, _)| needed <= *ceiling);
 
-        // A node that the quorum needs normally keeps accepting entries. The exception is a node whose disk
-        // cannot hold the missing entries and a snapshot, because that node could not help the quorum anyway.
+        // If no majority of the voters has room for the data, this node keeps accepting entries even when it
+        // is short of space, because the quorum may depend on it. It stops only if its disk cannot hold both
+        // the entries that it lacks and a snapshot, since it could not help the quorum then anyway.
         let missing = needed.saturating_sub(own.peak);
         let would_overflow = missing > own.space.free / 8 && needed + missing > own.space.free / 4 * 3;
 
@@ -268,8 +273,9 @@ impl Node {
         };
     }
 
-    /// The bytes to subtract from the measured free space before sizing a snapshot. They cover entries that were
-    /// written after that measurement, and unexecuted entries, which the snapshot's checkpoint writes again.
+    /// The bytes to subtract from the measured free space when deciding whether a snapshot fits on the disk.
+    /// They cover entries that were written after that measurement, and unexecuted entries, which the
+    /// snapshot's checkpoint writes again.
     fn claimed_bytes(&self) -> u64 {
         let slots = self.replica.durable().log.iter_from(self.state.applied().0);
         let unexecuted = slots.filter_map(|(_, held)| held).map(|(_, value)| value.weight());
@@ -283,9 +289,9 @@ impl Node {
         }
     }
 
-    /// Whether entries of this weight may be written now. During a snapshot they need twice their weight,
-    /// because the snapshot's checkpoint writes them again. Entries for which the disk has no room are
-    /// dropped, and their sender repeats them.
+    /// Reserves disk space for entries of `weight` bytes, and returns whether they may be written now. During
+    /// a snapshot they need twice their size, because the snapshot's checkpoint writes them again. Entries
+    /// for which the disk has no room are dropped, and their sender repeats them.
     pub(super) fn take_space(&mut self, weight: impl FnOnce() -> u64) -> bool {
         if self.capture.is_none() || self.config.disk_space.is_none() {
             return true;
@@ -326,16 +332,17 @@ impl Node {
     }
 
     /// Whether a snapshot of the current state fits on the disk. The state's weight overestimates small
-    /// records, so if the weight exceeds the available space, the exact encoded size is computed. That is
-    /// costly. If the exact size is too large as well, it is computed again only once the weight or the free
-    /// space has changed by a sixteenth.
+    /// records, so if the weight exceeds the available space, the exact encoded size is computed. Computing
+    /// that size is costly. So if the exact size is too large as well, it is computed again only once the
+    /// weight or the free space has changed by a sixteenth.
     pub(super) fn has_room_for_snapshot(&mut self) -> bool {
         let Some(space @ DiskSpace { free, .. }) = self.config.disk_space else { return true };
 
-        // Postpone the snapshot if this node is catching up through an oversized state that later entries
-        // will shrink. This happens because a peer retains some log from before its own snapshot, so the
-        // replayed state can exceed the peak that the peer reports. The disk has room for that log, but not
-        // for a snapshot of the oversized state.
+        // Postpone the snapshot if this node is catching up, its state is too large for its disk, and a
+        // peer's report shows that later entries will delete data. The disk has room for those entries, but
+        // not for a snapshot of the current state. The state can exceed the peak size that the peer reports,
+        // because that peak covers only the time since the peer's last snapshot, whereas the peer also sends
+        // older entries.
         let stored = self.state.stored_bytes();
         let has_deleted = |peer: &SpaceReport| peer.zxid > self.zxid().0 && peer.peak < stored;
         let will_shrink = !self.room.is_full && self.room.reports.values().any(|(_, peer)| has_deleted(peer));

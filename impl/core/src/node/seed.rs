@@ -10,8 +10,8 @@ use crate::pages::Pages;
 use crate::paxos::{self, Snapshot};
 use quorate_machine::Replicated;
 
-/// The highest zxid at which a seeded cluster may start. Clients read zxids as signed 64-bit numbers, so this
-/// leaves room for the log to grow.
+/// The highest zxid at which a restored or imported cluster may start. Clients read zxids as signed 64-bit
+/// numbers, so this leaves room for the log to grow.
 const MAX_ZXID: u64 = 1 << 62;
 
 /// The initial state of a new cluster. It keeps the data of its source, but not the source's sessions,
@@ -35,7 +35,7 @@ pub struct Seed(State);
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum SeedError {
-    /// The zxid jump is 0, or would raise the zxid above 2^62.
+    /// The jump (the amount added to the source's last zxid) is 0, or would raise the zxid above 2^62.
     #[error("the zxid jump must be at least 1, and lead to a zxid of at most 2^62")]
     Jump,
     /// The parent of this znode is missing or ephemeral.

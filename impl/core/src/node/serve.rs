@@ -167,8 +167,8 @@ impl Node {
             .send(connection.client, Message::Reply { on: connection, xid, zxid: self.state.zxid(), body });
     }
 
-    /// Serves a request that needs no log entry of its own. All earlier requests of the connection are
-    /// answered.
+    /// Serves a request that needs no log entry of its own. Called only once all earlier requests of the
+    /// connection are answered.
     fn serve_locally(
         &mut self,
         connection: Connection,

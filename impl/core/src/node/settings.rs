@@ -63,7 +63,7 @@ impl Node {
     }
 
     /// The contents to write to `/zookeeper/config` for the initial configuration; `None` if no write is
-    /// needed. For later configurations, the stop entry writes that znode.
+    /// needed. For later configurations, the log entry that changes the membership writes that znode.
     fn unlisted_members(&self) -> Option<String> {
         if !self.config.lists_members || self.state.configuration() > 0 {
             return None;

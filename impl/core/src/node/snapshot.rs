@@ -55,7 +55,8 @@ impl State {
         self.chunks_before_policy() + u32::from(!self.policy.is_empty())
     }
 
-    /// The number of chunks before the policy chunk. The history has a chunk only from format 1 on.
+    /// The number of chunks before the policy chunk. A snapshot has a chunk for the history hash only in
+    /// format 1 and later.
     fn chunks_before_policy(&self) -> u32 {
         self.chunks_before_history() + u32::from(self.format() > 0)
     }

@@ -58,9 +58,9 @@ pub(super) struct Head {
     ballot: Ballot,
     /// See [`Limits::sweep`].
     sweep: u32,
-    /// The data for detecting duplicate commands, by node and disk. The value has the newest start number
-    /// from which a command was executed, and the sequence number of the next command expected from that
-    /// start.
+    /// The data for detecting duplicate commands, by node and disk. The value identifies the node's newest
+    /// process that has had a command executed, by its start counter, and gives the sequence number of the
+    /// next command expected from that process.
     proposers: BTreeMap<(NodeId, u64), (u32, u64)>,
     /// Sessions that have ended, and whose ephemeral znodes are not all removed yet.
     ending: BTreeSet<SessionId>,
@@ -122,8 +122,8 @@ impl Default for State {
 }
 
 impl State {
-    /// The initial state of a seeded cluster: slot 0 counts as executed, and has the given zxid. A node with
-    /// an empty log is therefore behind, and receives this state as a snapshot.
+    /// The initial state of a restored or imported cluster: slot 0 counts as executed, and has the given
+    /// zxid. A node with an empty log is therefore behind, and receives this state as a snapshot.
     pub(super) fn after_first_slot(zxid: Zxid) -> State {
         let mut state = State::default();
         state.head.applied = Slot(1);
@@ -136,7 +136,8 @@ impl State {
         &self.tree
     }
 
-    /// The services, checks, keys and sessions of Consul's clients. Its indexes are zxids.
+    /// The services, checks, keys and sessions of Consul's clients. The catalog uses zxids as Consul's
+    /// indexes.
     pub fn catalog(&self) -> &Catalog {
         &self.catalog
     }
@@ -156,9 +157,10 @@ impl State {
         self.head.configuration
     }
 
-    /// The newest format that every member is known to read. It is 0 until a log entry raises it, and is at
-    /// most [`FORMAT`](super::FORMAT). No node stores data in a newer format, so a software upgrade can be
-    /// rolled back until this value rises.
+    /// The version of the format of entries, records and messages that the cluster uses: the newest version
+    /// that every member is known to read. It is 0 until a log entry raises it, and is at most
+    /// [`FORMAT`](super::FORMAT). No node stores data in a newer format, so a software upgrade can be rolled
+    /// back until this value rises.
     pub fn format(&self) -> u32 {
         self.history.format
     }
@@ -223,8 +225,8 @@ impl State {
         self.head.ending.iter().copied()
     }
 
-    /// The highest start number among the executed commands from the node and disk of `id`; 0 if there are
-    /// none.
+    /// The start counter of the newest process that has had a command executed, among the processes with the
+    /// node and disk of `id`; 0 if there is none.
     pub(super) fn newest_start_of(&self, id: ProposerId) -> u32 {
         self.head.proposers.get(&(id.node, id.disk)).map_or(0, |(start, _)| *start)
     }
@@ -234,11 +236,11 @@ impl State {
     pub(super) fn next_sequence(&self, id: ProposerId) -> Option<u64> {
         let (start, next) = self.head.proposers.get(&(id.node, id.disk)).copied().unwrap_or_default();
         match id.start.cmp(&start) {
-            // A command from a later start of the node was executed, so this incarnation's commands are
-            // obsolete.
+            // The node has restarted, and a command of its newer process was executed. So the commands of
+            // this older process are obsolete.
             Ordering::Less => None,
             Ordering::Equal => Some(next),
-            // Each start numbers its commands from 0.
+            // After each restart, a node numbers its commands from 0.
             Ordering::Greater => Some(0),
         }
     }
@@ -285,13 +287,14 @@ impl State {
             }
             // `History::append` has already applied the new format.
             EntryKind::Upgrade { .. } => Applied::Nothing,
-            // Later events have made the entry obsolete.
+            // The entry is obsolete: since it was proposed, a newer leader has taken over, or its session has
+            // reconnected or ended.
             EntryKind::Lead { .. } | EntryKind::Expire { .. } | EntryKind::Sweep { .. } => Applied::Nothing,
         }
     }
 
-    /// Executes a proposal if it is its proposer's next one. A duplicate or an out-of-order proposal has no
-    /// effect.
+    /// Executes a proposal if it has the next sequence number expected from its proposer. A duplicate or an
+    /// out-of-order proposal has no effect.
     fn execute_in_order(&mut self, proposal: &Proposal, at_ms: u64, changes: &mut Vec<Noted>) -> Applied {
         let Proposal { proposer, sequence, command } = proposal;
         if self.next_sequence(*proposer) != Some(*sequence) {
@@ -383,8 +386,8 @@ impl State {
     /// Executes a stop entry, which changes the membership. Writes the new members to `/zookeeper/config`,
     /// and removes the departed servers from the catalog.
     fn reconfigure(&mut self, proposed: &Membership, now: Moment, changes: &mut Vec<Noted>) -> Applied {
-        // Ignore a stop entry that does not directly follow the current configuration. So if several compete,
-        // only the first takes effect.
+        // Ignore a stop entry that does not directly follow the current configuration. So if several
+        // membership changes are proposed concurrently, only the first takes effect.
         let is_successor = proposed.number.checked_sub(1) == Some(self.head.configuration);
         if !is_successor || !proposed.is_valid() {
             return Applied::Nothing;

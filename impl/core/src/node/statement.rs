@@ -30,7 +30,7 @@ pub(super) struct Statement {
     /// vote automatically.
     pub(super) wants_vote: bool,
     pub(super) fault: Option<Fault>,
-    /// In a reply: the sender's review of the receiver's statement.
+    /// Set only in a reply: the result of checking the statement that the receiver sent earlier.
     pub(super) review: Option<Review>,
     pub(super) wants_reply: bool,
 }
@@ -39,12 +39,13 @@ pub(super) struct Statement {
 /// remembers about the peer's disk.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Review {
-    /// The incarnation that sent the reviewed statement.
+    /// The process whose statement this review answers.
     pub(super) run: Run,
     pub(super) differs: bool,
     pub(super) remembered: Option<Synced>,
-    /// The number of commands from the reviewed incarnation in the reviewer's log; `None` if that log has a
-    /// command from a later start on the same disk.
+    /// The number of commands that the process `run` has proposed, according to the reviewing node's log.
+    /// `None` if that log has a command with a higher start counter from the same disk, which shows that the
+    /// disk was rolled back.
     pub(super) commands: Option<u64>,
 }
 
@@ -63,7 +64,8 @@ pub(super) struct Run {
 pub(super) struct Synced {
     pub(super) run: Run,
     pub(super) configuration: u64,
-    /// The promised ballot. Entering a new configuration resets both this and `end`, the end of the log.
+    /// The promised ballot. Both `promised` and `end` (the end of the log) may decrease when the node enters
+    /// a new configuration.
     pub(super) promised: Ballot,
     pub(super) end: Slot,
 }

@@ -72,9 +72,9 @@ impl Survivor {
         }
     }
 
-    /// Executes the unexecuted entries on `state`, up to the first missing slot. Returns the number of
-    /// entries after that gap. They are skipped, because executing them without their predecessors would
-    /// produce a state that never existed.
+    /// Applies the entries that are stored but not known to be chosen to `state`, up to the first missing
+    /// slot. Returns the number of entries after that gap. They are skipped, because executing them without
+    /// their predecessors would produce a state that never existed.
     pub fn complete(&self, state: &mut State) -> usize {
         // End the loop after a stop entry (a membership change). Entries that the old configuration accepted
         // after its stop entry must never execute.

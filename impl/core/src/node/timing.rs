@@ -10,8 +10,8 @@
 //! | an election in progress | yes | yes | |
 //! | a leader's quorum check | yes | | yes |
 //!
-//! A leader's timeouts ignore the latency of its own disk. So if that disk hangs, the time until the leader
-//! steps down depends only on the other voters' disks.
+//! A leader's timeouts ignore the latency of its own disk. Otherwise a hanging disk would lengthen the very
+//! timeout after which the leader steps down.
 
 use super::message::Peer;
 use super::{Config, Node, Timing};
@@ -42,14 +42,14 @@ impl Config {
     }
 }
 
-/// Tracks the highest recent value of one latency, stored as the timeout that this latency calls for. A peak
-/// expires once that timeout has passed.
+/// Tracks the highest recent value of one latency. It stores the timeout derived from that value (see
+/// `Config::timeout_for`), and forgets the peak once that many ticks have passed.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Peak {
     timeout: u64,
     ticks_left: u64,
-    /// The timeout for the most recent latency measurement below the peak. It replaces `timeout` when the
-    /// peak expires.
+    /// The timeout derived from the latest measurement that was lower than the peak. It replaces `timeout`
+    /// when the peak expires.
     successor: u64,
 }
 
@@ -124,8 +124,8 @@ impl Node {
         Timing {
             heartbeat_ms: settings.heartbeat_ms,
             resend_ms: settings.resend_ms.max(network_ms),
-            // Cap the election timeout at half the sync limit, because the calling program multiplies it by a
-            // random factor of up to 2.
+            // Cap the election timeout at half `sync_limit_ms`, because the calling program multiplies it by
+            // a random factor of up to 2.
             election_ms: slowest_ms.clamp(settings.election_ms, settings.election_ms.max(sync_limit_ms / 2)),
             sync_limit_ms,
         }

@@ -31,11 +31,11 @@ pub(super) struct Transit {
 }
 
 /// The data in transit to one peer. Entries and snapshot chunks may travel on different connections, so each
-/// kind has its own lane with its own markers.
+/// kind is tracked in a separate `Lane`, with its own sequence of marker messages.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 struct Lanes {
-    /// The log slots in transit. They are valid only for `term`: the configuration and the promised ballot
-    /// under which they were sent.
+    /// The log slots in transit. `term` has the configuration number and the promised ballot under which they
+    /// were sent, and the slots are forgotten when either changes.
     entries: Lane,
     term: (u64, Ballot),
     /// The slot after the last proposal that was sent in `term`.
@@ -51,7 +51,8 @@ struct Lane {
     /// before that range.
     ranges: VecDeque<(Range<u64>, u64)>,
     last_marker: u64,
-    /// Whether to send a marker at the next tick, because a retransmission was suppressed.
+    /// Whether to send a marker message at the next tick. Set when a retransmission is suppressed, because
+    /// only the reply to a marker shows that the original data is no longer in transit.
     is_marker_due: bool,
 }
 
@@ -101,8 +102,8 @@ impl Lane {
     }
 
     /// Returns the sequence number of the marker message to send, if one is due. The sequence number advances
-    /// only if new data was sent since the previous marker. So the repeated markers to a stalled peer are
-    /// identical, and so are the replies that the peer queues.
+    /// only if new data was sent since the previous marker. A stalled peer therefore gets repeats of one
+    /// marker, and queues identical replies rather than ever more distinct ones.
     fn take_marker(&mut self) -> Option<u64> {
         if !std::mem::take(&mut self.is_marker_due) {
             return None;
@@ -122,9 +123,10 @@ impl Lanes {
             Message::Accept { first, values, chosen, .. } => {
                 let end = first.after(values.len());
 
-                // Suppress the retransmission of a chosen proposal while other entries are in transit. After
-                // a loss, Paxos retransmits all later proposals too. One retransmission is enough, because it
-                // makes the peer request the chosen entries that it lacks.
+                // Do not retransmit a proposal that is already chosen while other entries are in transit to
+                // this peer. When one proposal is lost, Paxos retransmits it and all later proposals. Only
+                // the first of these retransmissions is needed, because it makes the peer request all the
+                // chosen entries that it lacks.
                 if end <= self.proposed.min(*chosen) && !self.entries.ranges.is_empty() {
                     self.entries.is_marker_due = true;
                     return false;
@@ -137,8 +139,9 @@ impl Lanes {
                 let slots = first.0..first.after(entries.len()).0;
                 let Some(unsent) = self.entries.first_unsent(slots) else { return false };
 
-                // If leading entries are trimmed, send a marker to find out whether they arrived. The peer
-                // cannot use the remaining entries without them.
+                // If the first entries of the message are omitted because they are in transit, send a marker
+                // to find out whether they arrived. The peer cannot use the later entries without those first
+                // ones.
                 self.entries.is_marker_due |= unsent.start > first.0;
                 *entries = entries.part((unsent.start - first.0) as usize..(unsent.end - first.0) as usize);
                 *first = Slot(unsent.start);
@@ -206,8 +209,9 @@ impl Node {
             return;
         }
 
-        // Track data only for a trusted peer. Until the audit's first exchange is complete, the peer discards
-        // what it receives, so retransmissions must get through.
+        // Suppress retransmissions only to a peer that has passed the audit. Until the two nodes have
+        // exchanged their first audit messages, the peer discards Paxos messages, so retransmissions must get
+        // through.
         if self.trusts(peer)
             && let Some(lanes) = self.transit.peers.get_mut(&peer)
         {

@@ -9,11 +9,12 @@ use crate::node::proposer::Proposer;
 use crate::node::{Config, Message, Node, State};
 use quorate_machine::{Connection, Effects};
 
-/// The connection number with which an agent tags its own `Join` proposal, to recognize the outcome. No real
-/// connection is involved.
+/// The placeholder connection number for the `Join` proposal that registers this server in the catalog. The
+/// agent recognizes the proposal's outcome by this number.
 pub(super) const JOIN: u32 = 1;
 
-/// The connection number with which an agent tags those of its own proposals whose outcomes it ignores.
+/// The placeholder connection number for a proposal that the agent makes by itself, and whose outcome it
+/// ignores.
 pub(super) const UNANSWERED: u32 = 0;
 
 /// The parts of a node that its agent borrows for one step.

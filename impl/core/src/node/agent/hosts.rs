@@ -11,11 +11,12 @@ use crate::node::state::Applied;
 use quorate_machine::Connection;
 use smol_str::StrExt;
 
-/// Whether this server must reject a request from a host's agent, because the cluster is still in format 0 or
-/// this server's messages no longer reach the leader.
+/// Whether this server must reject a request from a host's agent, because the cluster is still in format 0
+/// (which has no host agents) or this server's messages no longer reach the leader.
 ///
-/// Checking `is_ready` would not be enough. The readiness timeout adapts to slow links, and can become as
-/// long as the host's own timeout.
+/// Checking `is_ready` would not be enough. On slow links, a partitioned server can stay ready for as long as
+/// the host's failure timeout. The leader would then mark the host as failed before the host's agent had
+/// tried another server.
 pub(super) fn must_turn_away(request: &CatalogRequest, host: &Host) -> bool {
     let is_from_host = match request {
         CatalogRequest::HostHeartbeat { .. } => true,
@@ -30,9 +31,9 @@ pub(super) fn must_turn_away(request: &CatalogRequest, host: &Host) -> bool {
 /// Relays a host's heartbeat to the leader if the catalog lists the host as alive. Returns the host's status
 /// according to this server.
 pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogReply {
-    // Refuse a host whose id belongs to a live host with another name, because this host's inventory would
-    // remove that other host. An agent can send an inventory only with a stamp (the version of its records),
-    // and the refusal carries none.
+    // Refuse a host whose id belongs to a live host with another name, because registering this host would
+    // remove the other one. Refusing the heartbeat is enough to prevent that: to register, an agent needs the
+    // stamp (the version of its records) from a successful heartbeat.
     if let Some(twin) = host.catalog.live_twin(node, id) {
         return CatalogReply::Host(Err(Refusal::Reserved(twin.clone())));
     }
@@ -47,9 +48,9 @@ pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogR
 }
 
 impl Agent {
-    /// Refuses a host's inventory that exceeds the quota or the disk limit, but still proposes the inventory
-    /// without the changes that add data. Refuses any other transaction that exceeds the disk limit. Returns
-    /// whether the command was refused.
+    /// If a host's inventory (its services and checks) exceeds the quota or the disk limit, proposes only the
+    /// changes that add no data, and sends the host a refusal. Refuses any other transaction that exceeds the
+    /// disk limit. Returns whether the command was refused.
     pub(super) fn refuse_growth(
         &mut self,
         connection: Connection,
@@ -66,8 +67,9 @@ impl Agent {
         let refusal = host.state.quota_refusal(command).or(disk_refusal);
         let Some(Applied::Catalog(refused, _)) = refusal else { return false };
 
-        // The inventory is trimmed by comparing it with this server's copy of the host's records. If that
-        // copy has a different stamp (version) than the request, make the host's agent retry.
+        // `fit_inventory` finds the changes that add data by comparing the inventory with this server's copy
+        // of the host's records. That works only if the copy has the stamp (version) that the request names.
+        // If the stamps differ, make the host's agent retry.
         let status = host.catalog.host_status(&inventory.node.name, &inventory.node.id);
         if !status.is_ok_and(|status| status.stamp == *stamp) {
             host.reply(connection, CatalogReply::Interrupted);

@@ -7,8 +7,8 @@
 //!   itself there by proposing a *join*.
 //! * The agent's clock advances only while the node is ready. Clients cannot renew sessions or TTL checks
 //!   without a quorum, so time without a quorum must not expire them. The node's health checks are also
-//!   paused during that time, so the leader does not count the node's heartbeats as signs of life for the
-//!   catalog.
+//!   paused during that time, so their results go stale. The node's heartbeats then do not keep the leader
+//!   from marking the node as failed in the catalog.
 //!
 //! `Host` is the agent's view of its node. The node is *ready* while it is in contact with a quorum. A
 //! request is *held* until the node is ready and has joined the catalog. A *monitor* runs the probes of one
@@ -21,7 +21,7 @@
 //! | `timers.rs`, `probes.rs` | runs the catalog's timers; runs this node's checks |
 //! | `results.rs` | renews and invalidates the results of checks |
 //! | `standalone/`, `hosts.rs` | the agent on an application host; the server's side of its protocol |
-//! | `term.rs` | fences off the timer expiries of a deposed leader |
+//! | `term.rs` | keeps the timer expiries that a deposed leader proposed from taking effect |
 //! | `inspect.rs` | read-only views for the model checks |
 
 pub(super) mod blocking;
@@ -67,8 +67,9 @@ pub(super) struct Agent {
     confirming: BTreeMap<Connection, CatalogRequest>,
     /// The connections whose transactions are proposed but not yet executed.
     proposed: BTreeSet<Connection>,
-    /// The quota refusals to send to hosts, by connection. Each host's inventory was trimmed to stay within
-    /// the quota, and the refusal is sent once the trimmed inventory is executed.
+    /// The quota refusals that are yet to be sent to host agents, by connection. If a host's update exceeds
+    /// the quota, the server proposes only the changes that add no data, and sends the refusal once those
+    /// changes are executed.
     #[serde(default)]
     trimmed: BTreeMap<Connection, Outcome>,
     /// The catalog as it would be if all entries on disk were chosen. Before a restart, the node may have
@@ -78,7 +79,8 @@ pub(super) struct Agent {
     unconfirmed: Option<Catalog>,
     watches: Watches,
     clock: u64,
-    /// Whether the agent is running the leader's timers, in addition to the timers of its own checks.
+    /// Whether the agent is running the timers that only the leader runs (for sessions, lock-delays and
+    /// liveness), in addition to the timers of its own checks.
     leads: bool,
     #[serde(default)]
     term: Option<Term>,
@@ -219,8 +221,9 @@ impl Agent {
         }
     }
 
-    /// Replies to the client whose transaction was executed, or completes the agent's own join.
-    /// `outcome` is `None` if the command arrived in a snapshot.
+    /// Replies to the client whose transaction was executed, or records that this server's own `Join` was
+    /// executed. `outcome` is `None` if the node skipped the command's entry by installing a snapshot, and so
+    /// does not know the result.
     pub(super) fn report_outcome(
         &mut self,
         connection: Connection,
@@ -237,8 +240,8 @@ impl Agent {
         }
     }
 
-    /// While the node is ready, proposes this server's join if one is needed. Once the server has joined,
-    /// starts the requests that were waiting.
+    /// While the node is ready, proposes the `Join` that registers this server in the catalog, if one is
+    /// needed. Once the server has joined, starts the requests that were waiting.
     fn advance(&mut self, host: &mut Host) {
         self.follow_role(host);
         if !host.heartbeats.is_ready() {
@@ -262,8 +265,9 @@ impl Agent {
         }
     }
 
-    /// Whether this server may propose its join. The cluster's first join writes the first catalog entry to
-    /// the log, so it waits until a client needs the catalog and every member supports it.
+    /// Whether this server may propose the `Join` that registers it in the catalog. The cluster's first
+    /// `Join` writes the first catalog entry to the log, so it waits until a client needs the catalog and
+    /// every member supports it.
     fn may_join(&self, host: &Host) -> bool {
         host.catalog.is_used() || (!self.held.is_empty() && self.unsupported_member(host).is_none())
     }
@@ -273,15 +277,16 @@ impl Agent {
     pub(super) fn tick(&mut self, host: &mut Host) {
         if !host.heartbeats.is_ready() {
             self.watches.interrupt(host);
-            // Rejoin once the quorum is back, because the leader may be about to mark this server as failed.
-            // Either the join cancels that failure report, or the report executes before the join. In both
-            // cases, the report cannot end a session that is opened after the join.
+            // Propose a new `Join` once the quorum is back, because the leader may already have proposed an
+            // entry that marks this server as failed, which ends the server's catalog sessions. That entry
+            // either executes before the `Join`, or is made obsolete by the `Join`. In both cases, it cannot
+            // end a session that is opened after the `Join`.
             self.must_join |= self.member.timeout_ms > 0;
             return;
         }
 
-        // Pause the clock on a leader whose heartbeats are overdue. It may be partitioned, and must not mark
-        // the other servers as failed just because it cannot hear them.
+        // Pause the clock on a leader that no quorum has confirmed for `ready_ticks`. Such a leader may be
+        // partitioned, and must not mark the other servers as failed just because it cannot hear them.
         if host.leads && host.heartbeats.is_overdue() {
             return;
         }
@@ -290,8 +295,8 @@ impl Agent {
         self.propose_elapsed(host);
         self.run_monitors(host);
 
-        // If a member does not support the catalog, the first join must wait for that member's upgrade.
-        // Refuse the waiting requests instead of holding them that long.
+        // If a member does not support the catalog, no catalog entry can be written until that member is
+        // upgraded. Refuse the waiting requests instead of holding them that long.
         if !host.catalog.is_used()
             && let Some(member) = self.unsupported_member(host)
         {
@@ -323,7 +328,7 @@ impl Agent {
         self.member.node.name.eq_ignore_ascii_case(node)
     }
 
-    /// Schedules a join unless the catalog lists this server as alive.
+    /// Schedules a `Join`, which registers this server again, unless the catalog lists this server as alive.
     fn rejoin_unless_alive(&mut self, host: &Host) {
         let check = host.catalog.check(&self.member.node.name, SERVER_CHECK);
         if check.is_none_or(|check| check.status != Status::Passing) {

@@ -43,8 +43,8 @@ struct Monitor {
 }
 
 impl Monitors {
-    /// Forgets the monitor's last report, so that `update_monitor` will restart the monitor when the check's
-    /// stored status next changes.
+    /// Forgets which status was last proposed for the check `id`. When the check's status in the catalog next
+    /// changes, `update_monitor` then restarts the check's monitor from that status.
     pub(super) fn forget_report(&mut self, id: &str) {
         if let Some(monitor) = self.running.get_mut(&id.to_ascii_lowercase_smolstr()) {
             monitor.reported = None;
@@ -63,7 +63,8 @@ fn health_config(definition: &Definition) -> health::Config {
     let saturate = |ms: u64| u32::try_from(ms).unwrap_or(u32::MAX);
     health::Config {
         failures: definition.failures,
-        // 0 means "never warn", which the machine expresses by equal thresholds.
+        // A `warnings` threshold of 0 means "never warn". The `Health` machine never warns if its warning
+        // threshold equals its failure threshold.
         warnings: if definition.warnings == 0 { definition.failures } else { definition.warnings },
         successes: definition.successes,
         falls: definition.flaps,
@@ -93,8 +94,9 @@ impl Agent {
         let check = check.filter(|check| check.defined.is_some() && check.definition.interval_ms > 0);
 
         // Keep the running monitor if the check's definition is unchanged. The exception is a stored status
-        // that changes before the monitor has reported anything. That change was proposed before the server
-        // restarted, so restart the monitor to count its thresholds from the new status.
+        // that changes before the monitor has reported anything. Such a change did not come from this
+        // monitor: it was proposed before the server restarted, or it invalidates an old result. Restart the
+        // monitor then, so that it counts successes and failures from the new status.
         if let Some(check) = check
             && let Some(monitor) = self.monitors.running.get_mut(&id)
             && check.defined == monitor.check.defined
@@ -127,8 +129,8 @@ impl Agent {
         // this check cannot match a new probe. The earlier monitor started at an earlier clock value and sent
         // at most one probe per tick, so its ids are lower.
         let request = HealthRequest::Registered {
-            // Each health machine gets exactly one registration, whose incarnation must be above the initial
-            // value 0.
+            // The `Health` machine accepts a registration only with a higher incarnation than its own, which
+            // starts at 0. Each machine here is registered once, so 1 is enough.
             incarnation: Incarnation(1),
             status: check.status,
             probe: self.clock,
@@ -176,8 +178,9 @@ impl Agent {
 
         let status = health.status().unwrap_or(check.status);
         let has_changed = status != check.status || reported.is_some_and(|(last, _)| last != status);
-        // Store a probe's output only if the probe's result matches the check's status. Until a threshold is
-        // reached the two can differ, and the output would then contradict the status.
+        // Store a probe's output only if the probe's result matches the check's status. The status changes
+        // only after enough consecutive successes or failures. Until then the result can differ from the
+        // status, and the output would then contradict the status.
         let has_new_output = status == result && output != check.output;
         let is_output_due =
             reported.is_none_or(|(_, tick)| tick + host.ticks(OUTPUT_INTERVAL_MS) <= self.clock);

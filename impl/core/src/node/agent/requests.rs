@@ -36,9 +36,9 @@ fn is_local(request: &CatalogRequest, host: &Host) -> bool {
 fn index_for(query: &Query, seen: u64, host: &Host) -> u64 {
     let index = host.catalog.index(query);
 
-    // A key restored from a backup keeps its old index. If the client saw a higher index before the restore,
-    // the restore has undone a change. Return the restored cluster's first index in that case, so that the
-    // client notices the change.
+    // A key restored from a backup keeps its old index. If the client saw a higher index for it in the old
+    // cluster, the key was changed after the backup, and the restore has undone that change. In that case,
+    // return the index at which the restored cluster began, so that the client notices the change.
     let is_undone = index < seen && seen <= host.first_index;
     if is_undone { host.first_index } else { index }
 }
@@ -55,14 +55,15 @@ fn answer(connection: Connection, request: &CatalogRequest, host: &mut Host) {
             // the pages are shared.
             CatalogReply::Executed(host.catalog.clone().apply(host.index, reads))
         }
-        // The callers pass only reads.
+        // Unreachable, because this function is called only for reads.
         _ => return,
     };
     host.reply(connection, reply);
 }
 
 impl Agent {
-    /// Serves a request at once if it can, and otherwise holds it for [`Agent::advance`].
+    /// Serves a request at once if it can, and otherwise queues it until [`Agent::advance`] finds the node
+    /// ready and registered in the catalog.
     pub(super) fn call(&mut self, connection: Connection, request: CatalogRequest, host: &mut Host) {
         match request {
             _ if must_turn_away(&request, host) => host.reply(connection, CatalogReply::Interrupted),

@@ -48,8 +48,9 @@ impl Agent {
     /// Invalidates this server's check results if the catalog lists the server as failed, because its checks
     /// have then not run for an unknown time. Called before the server rejoins the catalog.
     ///
-    /// Does nothing in format 0. In that format the cluster must behave like the oldest release that a member
-    /// may run, so that the restarts of a rolling upgrade change no check.
+    /// Does nothing while the cluster is in format 0, because some members may then run a release that does
+    /// not invalidate results. Behaving like that release ensures that the restarts of a rolling upgrade
+    /// change no check's status.
     pub(super) fn void_results_if_failed(&mut self, host: &mut Host) {
         let own = host.catalog.check(&self.member.node.name, SERVER_CHECK);
         if host.state.format() >= 1 && own.is_some_and(|check| check.status == Status::Critical) {

@@ -1,12 +1,12 @@
-//! Fences the expiries of the leader's catalog timers by leader term. An expiry that a deposed leader
-//! proposed must have no effect, because the new leader may have heard from the server that the expiry would
-//! mark as failed.
+//! Ties each expiry of a catalog timer to the term of the leader that proposed it. An expiry that a deposed
+//! leader proposed must have no effect, because the new leader may have heard from the server that the expiry
+//! would mark as failed.
 //!
-//! [`Operation::Elapse`] carries no ballot, so the fence reuses command deduplication: every release ignores
-//! a command once a command with a higher start number from the same proposer has been executed. All leaders
-//! share one proposer id, and each puts its term number in place of the start number. A leader opens its term
-//! with an empty transaction, and runs timers only after that transaction is executed. Every later leader
-//! then picks a higher term number.
+//! [`Operation::Elapse`] carries no ballot, so stale expiries are rejected by the rule that deduplicates
+//! commands: every release ignores a command once a command with a higher start number from the same proposer
+//! has been executed. All leaders share one proposer id, and each puts its term number in place of the start
+//! number. A leader opens its term with an empty transaction, and runs timers only after that transaction is
+//! executed. Every later leader then picks a higher term number.
 
 use crate::catalog::Operation;
 use crate::node::State;
@@ -39,7 +39,8 @@ impl Term {
         Term { leadership, number: state.timer_term() + 1, next_sequence: 0, queue: VecDeque::new() }
     }
 
-    /// Proposes the empty transaction that opens the term, unless it was already proposed.
+    /// Proposes the empty transaction that records this term's number in the log, unless it was already
+    /// proposed. Once that transaction is executed, timer expiries from earlier terms are ignored.
     pub(super) fn open(&mut self) {
         if self.next_sequence == 0 {
             self.propose(Vec::new());
@@ -66,8 +67,7 @@ impl Term {
 }
 
 impl State {
-    /// The highest term number under which a leader has opened a term for the catalog's timers; 0 if there is
-    /// none.
+    /// The term number of the newest leader that has taken over the catalog's timers; 0 if no leader has.
     #[doc(hidden)]
     pub fn timer_term(&self) -> u32 {
         self.newest_start_of(PROPOSER)

@@ -31,8 +31,8 @@ impl Agent {
     /// Restarts the timer with its full duration, if the catalog lists it as running and this agent is
     /// responsible for it. Otherwise cancels the timer.
     pub(super) fn schedule(&mut self, timer: &Timer, host: &Host) {
-        // Propose the entry that opens the leader's term only now, because that entry is not needed until the
-        // leader has a timer to run.
+        // A leader must record its term number in the log before it runs a timer. Propose that entry here
+        // rather than at the election, so that a leader without timers never writes it.
         if let Some(term) = &mut self.term
             && owner(timer).is_none()
         {
@@ -50,9 +50,9 @@ impl Agent {
         };
 
         let mut ticks = host.ticks(countdown.ms);
-        // Make a server's failure timer longer than `ready_ticks`, after which a partitioned leader pauses
-        // its clock. That leader then never proposes that the other servers have failed. Such proposals would
-        // be harmful, because the next leader could still commit them.
+        // Make a server's failure timer longer than `ready_ticks`. A partitioned leader pauses its timers
+        // after `ready_ticks`, so it then never proposes to mark the servers that it cannot hear as failed.
+        // Such proposals would be harmful, because the next leader could still commit them.
         if let Timer::Server(_) = timer {
             ticks = ticks.max(u64::from(host.config.ready_ticks) + 1);
         }
@@ -66,8 +66,8 @@ impl Agent {
         self.timers.get(timer).is_some_and(|deadline| deadline > self.clock)
     }
 
-    /// Starts the leader's timers once the opening entry of this node's term is executed, and stops them when
-    /// the term ends.
+    /// Starts the timers that only the leader runs, once the entry that records this node's term number is
+    /// executed. Stops them when the node no longer leads.
     pub(super) fn follow_role(&mut self, host: &Host) {
         let leadership = host.leads.then_some(host.leadership);
         if self.term.as_ref().map(|term| term.leadership) != leadership {

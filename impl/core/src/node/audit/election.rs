@@ -2,9 +2,9 @@
 //!
 //! A voter whose disk has lost an entry could form a quorum with a voter that never had the entry, and elect
 //! a leader that lacks it. So a voter that has just started takes part in no election until every other voter
-//! has reviewed its audit statement. Even then, it supports a candidate only if either the candidate or the
-//! voter itself has the most up-to-date log. These restrictions end when the node is ready, or after
-//! [`Config::peer_wait_ticks`](crate::node::Config::peer_wait_ticks).
+//! has checked the state of its disk for lost writes. Even then, it supports a candidate only if either the
+//! candidate or the voter itself has the most up-to-date log. These restrictions end when the node is ready,
+//! or after [`Config::peer_wait_ticks`](crate::node::Config::peer_wait_ticks).
 
 use crate::node::Node;
 use crate::node::message::LogMessage;
@@ -18,8 +18,8 @@ impl Node {
     }
 
     /// Whether this node may vote for `candidate`, which may be the node itself. Just after a start, every
-    /// other voter must have reviewed this node's audit statement, and either this node or the candidate must
-    /// have the most up-to-date log.
+    /// other voter must have checked this node's disk state for lost writes, and either this node or the
+    /// candidate must have the most up-to-date log.
     pub(in crate::node) fn may_elect(&self, candidate: NodeId) -> bool {
         if !self.is_waiting_for_peers() {
             return true;
@@ -46,8 +46,9 @@ impl Node {
     }
 
     /// Whether this node may accept proposals from an existing leader. This node's disk may have lost a
-    /// promise to a newer leader. So just after a start, the node waits for an audit review from every other
-    /// voter that is not known to be disconnected.
+    /// promise to a newer leader. So just after a start, the node waits until the other voters have checked
+    /// its disk state against what they remember. It does not wait for a voter that is known to be
+    /// disconnected.
     fn may_follow(&self) -> bool {
         let is_settled = |voter: NodeId| {
             let contact = self.audit.peers.get(&voter);

@@ -27,7 +27,7 @@ impl Contact {
         self.statement = Some(statement);
 
         // Do not remember the disk state of a quarantined peer. Such a peer does not persist its start
-        // counter, so it reports a start that its disk does not record.
+        // counter, so the counter that it reports is higher than the one on its disk.
         if statement.fault.is_none() {
             let remembered = self.remembered.entry(synced.run.disk).or_insert(synced);
             if synced.follows(remembered) {
@@ -51,7 +51,8 @@ impl Contact {
 }
 
 impl Node {
-    /// Builds a statement about this node's disk and history, which asks the receiver for a review.
+    /// Builds the audit message that describes this node's disk and history, and asks the receiver to check
+    /// them.
     pub(super) fn statement(&self) -> Statement {
         Statement {
             synced: self.synced(),
@@ -136,7 +137,8 @@ impl Node {
         }
     }
 
-    /// Builds the review of the peer's incarnation `run`, whose statement was just recorded.
+    /// Builds the reply to the audit statement that the peer's process `run` has just sent. The reply says
+    /// whether the histories differ, and what this node remembers about the peer's disk.
     fn review(&self, peer: NodeId, run: Run) -> Review {
         let Contact { differs, remembered, .. } = &self.audit.peers[&peer];
 

@@ -11,8 +11,8 @@
 //! * Two nodes whose histories differ ignore each other. A node whose history differs from that of a majority
 //!   of the voters is quarantined.
 //! * A peer that restarts forgets what it knew about other disks, apart from what its own log and promise
-//!   show. As a second defence, a voter that has just started prefers the candidate with the most up-to-date
-//!   log.
+//!   show. A loss can then go undetected. As a defence against that case, a voter that has just started
+//!   prefers the candidate with the most up-to-date log.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -47,8 +47,8 @@ pub(super) struct Audit {
     /// The end of the log that was recovered from disk at startup. It is cleared when the node first becomes
     /// ready.
     recovered_end: Option<Slot>,
-    /// The configuration number, voting status and fault that this node last announced. If any of them
-    /// changes, new statements are sent at once.
+    /// The configuration number, voting status and fault that this node last sent to its peers. If any of
+    /// them changes, the node sends every peer a new audit statement at once.
     announced: (u64, bool, Option<Fault>),
     /// The configuration number, ballot and format of the last `Upgrade` entry that this node proposed. It
     /// prevents duplicate proposals.
@@ -64,14 +64,15 @@ struct Contact {
     /// incarnation arrived.
     statement: Option<Statement>,
     since: u64,
-    /// Whether the peer's current incarnation has reviewed an audit statement of this node's current
-    /// incarnation. A peer whose release has no audit counts as having done so.
+    /// Whether the peer has checked this node's disk state and replied, since either of the two last
+    /// restarted. A peer whose release has no audit counts as having done so.
     has_reviewed: bool,
     /// Whether the peer's current incarnation has a different history from this node.
     differs: bool,
     /// For each of the peer's disks, keyed by epoch: the newest state that the disk is known to have synced.
     remembered: BTreeMap<u64, Synced>,
-    /// Whether to send the peer a statement, which asks for a review, at the end of this input.
+    /// Whether to send the peer an audit statement (this node's disk state and history hash) at the end of
+    /// this input.
     is_due: bool,
 }
 
@@ -90,7 +91,7 @@ impl Contact {
 }
 
 impl Node {
-    /// What this node knows about a connected peer; `None` before that peer's first statement.
+    /// What this node knows about a connected peer; `None` before that peer's first audit message.
     pub fn peer_health(&self, peer: NodeId) -> Option<PeerHealth> {
         let contact = self.audit.peers.get(&peer).filter(|contact| contact.format.is_some())?;
         let Statement { has_vote, fault, .. } = contact.statement?;
@@ -111,7 +112,7 @@ impl Node {
     }
 
     /// Whether this node exchanges protocol messages with `peer`. With the audit on, the peer must have
-    /// reviewed this node, have the same history, and not be quarantined.
+    /// checked this node's disk state, have the same history, and not be quarantined.
     pub(super) fn trusts(&self, peer: NodeId) -> bool {
         !self.is_audited()
             || peer == self.id()
@@ -166,9 +167,9 @@ impl Node {
         let is_waiting = self.is_waiting_for_peers();
 
         for contact in self.audit.peers.values_mut() {
-            // Require a new review from a disconnected peer, because it may return with a different history.
-            // Do this at the tick, not at the disconnect, so that the peer's last messages are still
-            // accepted.
+            // Stop trusting a disconnected peer until the audit exchange is repeated, because the peer may
+            // return with a different history. Do this at the tick, not at the disconnect, so that the peer's
+            // last messages are still accepted.
             if contact.format.is_none() {
                 contact.has_reviewed = false;
             }

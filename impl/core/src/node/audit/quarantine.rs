@@ -26,7 +26,8 @@ impl Node {
     }
 
     /// Steps down, and persists the commit position and the fault, so that a restart neither loses executed
-    /// entries nor ends the quarantine. Format 0 has no record for the fault.
+    /// entries nor ends the quarantine. In format 0 the fault is not persisted, because that format has no
+    /// record type for it.
     pub(in crate::node) fn record_fault(&mut self, fault: Fault, effects: &mut Effects<Node>) {
         self.replica.step_down(None, &mut self.from_log);
         self.replica.record_chosen(&mut self.from_log);

@@ -7,9 +7,9 @@ use crate::node::entry::EntryKind;
 use crate::node::history::FORMAT;
 use quorate_machine::{Effects, NodeId};
 
-/// The number of audit statement periods for which all of a voter's statements must come from its new disk,
-/// before that disk gets the vote. A process that still ran on the old disk would send a statement in every
-/// period, and so restart the wait.
+/// How long the leader waits before it lets a voter vote with a new disk, in multiples of `retry_ticks`. The
+/// wait guards against a second process that still runs on the voter's old disk. Such a process would send an
+/// audit statement every `retry_ticks`, and each of those statements restarts the wait.
 const UNDISPUTED_PERIODS: u64 = 2;
 
 impl Node {

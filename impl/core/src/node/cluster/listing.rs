@@ -1,7 +1,7 @@
 //! Keeps a member's stored client address in line with its own settings. The membership change that replaces
-//! a disk writes all members' addresses to the log. They come from one server's settings, which may be wrong
-//! about the others. So each member corrects its own client address, as long as the cluster still has its
-//! initial members.
+//! a disk writes all members' addresses to the log. Those addresses come from the settings of the server that
+//! proposes the change, which may be wrong about the other servers. So each member corrects its own client
+//! address, as long as the cluster still has its initial members.
 
 use crate::node::Node;
 use crate::node::change::Edit;

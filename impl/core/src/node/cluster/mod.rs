@@ -36,8 +36,9 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The bit that marks the replica id of a node that is not a member of the configuration, or has the wrong
-/// disk. Such a replica never votes: it only learns entries and serves catch-up requests.
+/// The bit that marks the replica id of a node that is not a member of the configuration, or whose disk is
+/// not the one that the configuration allows to vote. Such a replica never votes: it only learns entries and
+/// serves catch-up requests.
 const OUTSIDE: u16 = Membership::MAX_NODES;
 
 /// A node's knowledge of its cluster.
@@ -59,7 +60,7 @@ pub(super) struct Cluster {
     /// The requests for the list of members, each with the tick at which it arrived.
     lists: BTreeMap<Connection, u64>,
     change: Option<Box<requests::Change>>,
-    /// Whether this node was removed, and the new configuration is established without it.
+    /// Whether this node was removed, and the new configuration has committed an entry without it.
     is_released: bool,
     /// Whether this node's stored client address has matched its settings at some time since the node
     /// started.
@@ -137,8 +138,8 @@ impl Node {
         self.replica.leader().map(|replica| self.cluster.node_of(replica))
     }
 
-    /// Whether this node was removed, and the new configuration is established without it. The node may then
-    /// be stopped.
+    /// Whether this node was removed, and the new configuration has committed an entry without it. The node
+    /// may then be stopped.
     pub fn is_released(&self) -> bool {
         self.cluster.is_released
     }
@@ -151,8 +152,8 @@ impl Node {
         self.cluster.membership.as_ref().is_some_and(|membership| membership.has_removed(self.id()))
     }
 
-    /// Whether a stop entry has been executed, but the replica still belongs to the old configuration. Never
-    /// true between inputs.
+    /// Whether a stop entry (a membership change) has been executed, but the replica still belongs to the old
+    /// configuration. Never true between inputs.
     pub(super) fn is_sealed(&self) -> bool {
         self.state.configuration() > self.cluster.configuration()
     }
@@ -183,7 +184,8 @@ impl Node {
         self.deferred.persist(record);
 
         self.replica.succeed(&log_config, replica_id, &disk, &mut self.from_log);
-        // The new replica inherits a shutdown that is in progress.
+        // If the old replica was asked to stop because the server is shutting down, ask the new replica to
+        // stop too.
         if was_stopped {
             self.request_from_replica(paxos::Request::Stop);
         } else if first_candidate == Some(self.id()) && self.may_elect(self.id()) {
@@ -205,8 +207,8 @@ impl Node {
     /// for an election timeout. It is the current leader if that node is still a voter, and otherwise the
     /// first voter.
     fn first_candidate(&self, next: &Membership) -> Option<NodeId> {
-        // Do not campaign if this node is catching up with an even later configuration, because `next` is
-        // then already over.
+        // Do not campaign if this node is catching up with an even later configuration, because `next` has
+        // then already been replaced.
         if self.is_behind() {
             return None;
         }
@@ -241,7 +243,8 @@ impl Node {
         if !self.trusts(sender) || self.abstains_from(sender, &message) {
             return;
         }
-        // A leader has already taken the space for its own proposals.
+        // Reserve disk space only for entries from other nodes. A leader reserved the space for a command in
+        // `admit_forwarded`, before proposing it.
         if sender != self.id() && !self.take_space_for(&message) {
             return;
         }

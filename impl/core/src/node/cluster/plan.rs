@@ -63,7 +63,8 @@ impl Survey<'_> {
             return self.finalize(interim).map(Step::Prepare);
         }
 
-        // A new voter must have caught up. The stop entry binds its vote to the disk that it has reported.
+        // A new voter must have caught up. Record the id of the disk on which it caught up, so that it can
+        // vote only with that disk.
         for member in next.members.iter_mut().filter(|member| begins_voting(member)) {
             member.disk = Some(self.caught_up(member)?.disk);
         }

@@ -53,7 +53,8 @@ impl Node {
         }
     }
 
-    /// Counts one more tick without data from the catch-up source, and abandons the source once it times out.
+    /// Counts one more tick without data from the peer that this node is catching up from, and gives up on
+    /// that peer after a timeout.
     fn expire_silent_source(&mut self) {
         let Some(source) = &mut self.cluster.source else { return };
 
@@ -81,8 +82,8 @@ impl Node {
         }
     }
 
-    /// Returns whether `peer`, which has just sent entries or chunks, is the catch-up source. If so, resets
-    /// the source's timeout.
+    /// Returns whether `peer`, which has just sent entries or chunks, is the peer that this node is catching
+    /// up from. If so, restarts the timeout for that peer.
     pub(super) fn note_catch_up_from(&mut self, peer: NodeId) -> bool {
         match &mut self.cluster.source {
             Some(source) if source.node == peer => {
@@ -126,7 +127,7 @@ impl Node {
 
     /// Answers a progress poll, or records the reply to one. If the peer is in a later configuration, starts
     /// to catch up from that peer. A removed node instead stops serving, once the peer shows that the new
-    /// configuration is established.
+    /// configuration has committed an entry.
     pub(in crate::node) fn receive_report(
         &mut self,
         from: NodeId,

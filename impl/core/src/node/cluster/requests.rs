@@ -1,6 +1,6 @@
 //! Carries out an operator's membership requests, on any node. For a change, the node polls the members,
-//! proposes a stop entry like any other command, and waits until the new configuration is established. If new
-//! voters must first catch up as observers, these steps run twice.
+//! proposes a stop entry like any other command, and waits until the new configuration has committed an
+//! entry. If new voters must first catch up as observers, these steps run twice.
 //!
 //! A *poll* asks a member for its progress. A *stop entry* ends the current configuration, and names the
 //! members of the next. `since` and `polled` are ticks of this node's clock.
@@ -125,7 +125,7 @@ impl Node {
     }
 
     /// Whether a change that an operator or a client requested is in progress. A change that this node
-    /// started by itself does not count, because a requested change may replace it.
+    /// started by itself does not count, because a requested change takes priority and cancels it.
     fn has_requested_change(&self) -> bool {
         self.cluster.change.as_ref().is_some_and(|change| change.connection.client != self.id())
     }
@@ -210,7 +210,8 @@ impl Node {
                 change.phase = Phase::Proposed { next, is_last };
             }
 
-            // Wait for the next configuration, which may be that of a competing change.
+            // Wait until the node enters the next configuration. That may be the proposed configuration, or
+            // the result of a concurrent change that was chosen first.
             Phase::Proposed { next, .. } if current.number < next.number => {}
             Phase::Proposed { next, .. } if current.members != next.members => return Err(Refusal::Conflict),
             Phase::Proposed { is_last, .. } => {
@@ -264,8 +265,9 @@ impl Node {
             edits.iter().any(|edit| matches!(edit, Edit::Replace { peer_addr: Some(_), .. }));
 
         match verdict {
-            // Before moving a replaced server to a new address, wait for a reply from its old address. If the
-            // server still votes there, the replacement is refused.
+            // If a request replaces a server's disk and also changes its address, first give the server time
+            // to answer at its old address. If it answers that it still votes, it has not lost its disk, and
+            // the request is refused.
             Ok(Step::Prepare(_)) if replaces_at_new_address && waited < self.config.retry_ticks.into() => {
                 Ok(None)
             }

@@ -1,4 +1,5 @@
-//! Short labels of a node's messages and entries, for traces. What has no words of its own here keeps its `Debug` text.
+//! Short labels of a node's messages and entries, for traces. A variant for which this module defines no
+//! label is shown as its `Debug` text.
 
 use crate::catalog::{self, Found, Record, Target};
 use crate::lock::{self, Change, Lifetime, Outcome};
@@ -10,10 +11,10 @@ use crate::node::{
 };
 use crate::paxos::{self, Slot, Value};
 
-/// Only this many items of a list are named.
+/// A label shows at most this many items of a list, followed by the number of omitted items.
 const MAX_ITEMS: usize = 3;
 
-/// Longer data is not shown.
+/// A label shows data of up to this many bytes. For longer data, it shows only the length.
 const MAX_DATA_BYTES: usize = 16;
 
 /// The label of a message.
@@ -300,7 +301,7 @@ fn of_target(target: &Target) -> String {
     }
 }
 
-/// A path. Of a sequential node's name, only the last four digits are shown.
+/// The label of a path. The name of a sequential znode is shortened to its last four digits.
 fn path(path: &str) -> String {
     let digits = path.bytes().rev().take_while(u8::is_ascii_digit).count();
     if digits < 10 { path.to_owned() } else { format!("{}…{}", folder(path), &path[path.len() - 4..]) }

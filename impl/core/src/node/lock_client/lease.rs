@@ -17,10 +17,12 @@ const RENEW_PERCENT: u64 = 10;
 const ENDING_PERCENT: u64 = 60;
 
 /// The age at which a lease becomes [`LeaseState::Over`], in percent of the session timeout. It must stay
-/// below 75, because the leader's clock may run up to a third faster than the client's.
+/// below 75, because the leader's clock may run up to a third faster than the client's, and would then expire
+/// the session after 75 % of the timeout on the client's clock.
 const OVER_PERCENT: u64 = 70;
 
-/// The lease on one grant of a lock to a [`LockClient`](super::LockClient).
+/// Tracks how long a [`LockClient`](super::LockClient) may rely on the lock that it holds. Use a new lease
+/// for each acquisition.
 ///
 /// Call [`LockLease::next_request`] and [`LockLease::state`] after each input of the client, and at least
 /// twenty times per session timeout. Times are milliseconds on a monotonic clock.
@@ -106,7 +108,8 @@ impl LockLease {
         self.renewal.filter(|(step, _)| *step == Renewal::Syncing).map(|(_, began_ms)| began_ms)
     }
 
-    /// Whether the lease is in its last renewal period before it becomes [`LeaseState::Ending`].
+    /// Whether the lease will become [`LeaseState::Ending`] within a tenth of the session timeout, unless it
+    /// is renewed.
     pub(in crate::node) fn is_about_to_end<M>(&self, client: &Client<M>, now_ms: u64) -> bool {
         (ENDING_PERCENT - RENEW_PERCENT..ENDING_PERCENT).contains(&self.age_percent(client, now_ms))
     }

@@ -33,8 +33,8 @@ use std::collections::BTreeSet;
 /// assert!(outputs.iter().any(|output| matches!(output, Output::Send { message: Message::Connect(..), .. })));
 /// ```
 ///
-/// A node supports only the queue recipe, not native locks. Acquiring any lock other than a [`Lock::Queue`]
-/// gives [`Notice::Failed`].
+/// A node supports only ZooKeeper's lock recipe, a queue of sequential ephemeral znodes. Acquiring any lock
+/// other than a [`Lock::Queue`] gives [`Notice::Failed`].
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct LockClient {
     client: Client<()>,

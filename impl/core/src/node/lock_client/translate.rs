@@ -30,7 +30,8 @@ pub(super) fn request(request: protocol::ClientRequest) -> ClientRequest {
         protocol::ClientRequest::Sync => ClientRequest::Sync,
         protocol::ClientRequest::Ping => ClientRequest::Ping,
         protocol::ClientRequest::Close => ClientRequest::Close,
-        // The client's other requests are for native locks, which a node does not support.
+        // The client's other requests are for locks that the server itself manages (native locks), which a
+        // node does not support.
         _ => ClientRequest::Refuse(lock::Error::BadArguments.into()),
     }
 }

@@ -84,15 +84,16 @@ impl Forwarding {
         self.kind == RequestKind::Write && self.sent_at.is_some()
     }
 
-    /// The time at which the current attempt times out, unless the route changes first.
+    /// The time at which the current attempt times out, unless the agent's view of the servers (its `Route`)
+    /// changes first.
     pub fn deadline(&self) -> u64 {
         self.attempt_deadline().min(self.lapse_deadline())
     }
 
     /// The time at which a read fails because the agent has lost contact with all servers. It applies once
     /// the contact has been lost for so long that the host's sessions may expire. A lock holder watches its
-    /// key with a blocking read, and must see that read fail before the lock is lost. A new read still gets
-    /// one heartbeat period, in case the servers have just come back.
+    /// key with a blocking read, and must see that read fail before the lock is lost. A read that begins
+    /// after that point still waits for one heartbeat period, in case the servers have just come back.
     fn lapse_deadline(&self) -> u64 {
         if self.kind == RequestKind::Read && self.route.has_lapsed {
             self.started_at + self.route.period_ms
@@ -102,8 +103,8 @@ impl Forwarding {
     }
 
     fn attempt_deadline(&self) -> u64 {
-        // This server did not answer the agent's last call. It may have come back since, so give it the short
-        // timeout of a heartbeat.
+        // This server did not answer the agent's last call. Try it anyway, since it may have recovered, but
+        // wait only as long as for a heartbeat's reply.
         if self.route.silent.contains(&self.server) {
             return self.attempted_at + RESPONSE_TIMEOUT_MS.min(2 * self.route.period_ms);
         }
@@ -113,8 +114,8 @@ impl Forwarding {
         self.sent_at.unwrap_or(self.attempted_at) + wait_ms + RESPONSE_TIMEOUT_MS
     }
 
-    /// Decides whether to keep waiting, try another server or fail. Call it whenever the route changes, and
-    /// at the deadline.
+    /// Decides whether to keep waiting, try another server or fail. Call it whenever the agent's `Route`
+    /// changes, and at the deadline.
     pub fn poll(&mut self, route: &Route, now: u64) -> Next {
         let has_moved = route.preferred != self.route.preferred;
         self.route.clone_from(route);

@@ -169,7 +169,8 @@ impl LockSession {
     /// tries another server. The client's own timeout would not fire, because a server without a quorum still
     /// answers pings.
     fn leave_stalled_server(&mut self, now: u64) {
-        // Two slow servers in a row can use up most of the lease. The rest is then better spent on a third.
+        // When the lease is about to end, wait only a tenth as long for the server. Two slow servers in a row
+        // can use up most of the lease, and the shorter wait leaves time to renew it through a third server.
         let is_urgent = self.lease.is_about_to_end(self.client(), now);
         let limit_ms = self.duration_ms(Timer::Welcome) / if is_urgent { 10 } else { 1 };
         let is_stalled = self.lease.renewing_since().is_some_and(|since| now - since >= limit_ms);

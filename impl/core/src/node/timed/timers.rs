@@ -1,9 +1,9 @@
 //! Decides when the node's timers fire: its tick, and the election, heartbeat and resend timers of Paxos.
 //!
-//! The election timeout is long while the node hears from a leader, so that a slow disk or a long step causes
-//! no election. It becomes short once the node suspects that there is no leader. The short timeout cannot
-//! depose a healthy leader: a campaign needs pre-votes from a quorum, and a voter grants a pre-vote only if
-//! its own election timer has fired since it last heard from the leader.
+//! The election timeout is long while the node hears from a leader, so that a slow disk or a long-running
+//! step of the event loop causes no election. It becomes short once the node suspects that there is no
+//! leader. The short timeout cannot depose a healthy leader: a campaign needs pre-votes from a quorum, and a
+//! voter grants a pre-vote only if its own election timer has fired since it last heard from the leader.
 
 use crate::node::{Config, Node, Notice, Timer, Timing};
 use crate::paxos::{self, ReplicaRole, TimerKind};
@@ -34,8 +34,9 @@ pub struct Timers {
     timing: Timing,
     seed: u64,
     draws: u64,
-    /// The time at which the election timer was armed, and its random factor in thousandths. `None` once the
-    /// timer has been shortened.
+    /// The time at which the election timer was armed, and the random factor (in thousandths) by which
+    /// `election_ms` was multiplied. `None` once the timer has been shortened because the leader is suspected
+    /// to be down.
     election: Option<(u64, u64)>,
     /// The deadline of the last tick that was armed.
     last_tick: u64,
@@ -68,7 +69,8 @@ impl Timers {
         }
     }
 
-    /// Arms a timer. The election timer gets its long timeout.
+    /// Arms a timer. The election timer gets its normal timeout, a random duration between `election_ms` and
+    /// twice `election_ms`.
     pub fn set(&mut self, timer: Timer, now: u64) {
         let deadline = match timer {
             Timer::Tick => {
@@ -100,8 +102,9 @@ impl Timers {
             && let Some((armed_at, factor)) = self.election
             && let Some((_, deadline)) = self.armed.iter_mut().find(|(timer, _)| *timer == ELECTION)
         {
-            // Do not move the deadline earlier than `GRACE_MS` from now. A deadline in the past would look
-            // like a stall, and a deadline that was postponed after a stall must stay postponed.
+            // Do not move the deadline earlier than `GRACE_MS` from now. A deadline in the past would make
+            // `absorb_stall` conclude that the process had stalled, and a deadline that was postponed after a
+            // stall must stay postponed.
             let earliest = (now + GRACE_MS).min(*deadline);
             *deadline = earliest.max(armed_at + election_ms(timing, factor));
         }
@@ -264,7 +267,8 @@ impl Timers {
     }
 }
 
-/// The long election timeout, for a random factor in thousandths.
+/// The normal election timeout: `timing.election_ms` multiplied by the random `factor`, which is given in
+/// thousandths.
 fn election_ms(timing: Timing, factor: u64) -> u64 {
     u64::from(timing.election_ms) * factor / 1_000
 }

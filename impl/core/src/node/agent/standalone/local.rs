@@ -33,12 +33,13 @@ pub(super) struct Local {
     heartbeats: Heartbeats,
     /// The instances and checks whose last registration came from a file.
     pub(super) declared: BTreeSet<Target>,
-    /// The local index of each registration whose tags have yet to reach the cluster, by lower-case instance
-    /// id. Only instances with `tag_override` are listed, because the cluster would otherwise keep its own
-    /// tags for them.
+    /// The service instances whose locally registered tags have yet to reach the cluster. Maps each
+    /// lower-case instance id to the local catalog's index at the registration. Only instances with
+    /// `tag_override` are listed, because for those the cluster normally ignores the tags that the host
+    /// sends.
     pub(super) retagged: BTreeMap<Name, u64>,
-    /// The local index at which an instance was last added to `retagged`. That counts as a change to send to
-    /// the cluster, even if the local catalog stayed the same.
+    /// The local index at which an instance was last added to `retagged`. Such an addition makes the agent
+    /// send its records to the cluster again, even if the local catalog stayed the same.
     pub(super) last_retagged: u64,
     /// The replies and probes that the calling program has yet to take.
     pub(super) effects: Effects<Node>,

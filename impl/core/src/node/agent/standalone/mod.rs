@@ -52,7 +52,7 @@ impl HostConfig {
 /// What a [`HostAgent`] keeps on disk. This is a stored format.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Registrations {
-    /// The instances, and then the checks with their last results.
+    /// The registered service instances, followed by the checks with their last results.
     records: Vec<Record>,
     /// The records that came from definition files, through [`HostAgent::declare`].
     declared: BTreeSet<Target>,
@@ -62,7 +62,7 @@ pub struct Registrations {
 }
 
 impl Registrations {
-    /// The instances, and then the checks.
+    /// The registered service instances, followed by the registered checks.
     pub fn records(&self) -> &[Record] {
         &self.records
     }
@@ -149,19 +149,21 @@ pub struct HostAgent {
     timeout_ms: u64,
     /// The lower-case ids of the checks that have had no new result since the agent restarted or was paused.
     unconfirmed: BTreeSet<Name>,
-    /// The host's stamp: the version of its records in the cluster, which the next inventory must match.
-    /// `None` until a server has reported it.
+    /// The version of the host's records in the cluster. The agent sends it with each update, and the cluster
+    /// refuses the update if the version has changed, as in a compare-and-swap. `None` until a server has
+    /// reported it.
     stamp: Option<u64>,
     /// The version of the local catalog that was last stored on disk. `sent` is the version in the last
     /// inventory that was sent to the cluster.
     stored: Option<u64>,
     sent: u64,
-    /// The version of the local catalog that the cluster has accepted, and the stamp that the cluster
-    /// assigned to it.
+    /// The version of the local catalog that the cluster last accepted, and the cluster's own version number
+    /// (`stamp`) for those records.
     synced: Option<(u64, u64)>,
     refusal: Option<Refusal>,
     is_leaving: bool,
-    /// The milliseconds left until a refused inventory is sent again.
+    /// The milliseconds left until the agent sends its services and checks again, after the cluster has
+    /// refused them.
     backoff_ms: u64,
     /// Whether a TTL may have restarted since the last call of `take_expiries`.
     has_new_expiries: bool,
@@ -359,8 +361,8 @@ impl HostAgent {
                 self.uplink.pass_test();
                 return;
             }
-            // Ignore a heartbeat's status while an inventory is in flight, because it is unknown whether the
-            // status already reflects that inventory.
+            // Ignore the host status in a heartbeat's reply while an update of the host's records (an
+            // inventory) is in flight, because the status could be from before or after that update.
             Some(CatalogReply::Host(Ok(_))) if self.uplink.inventory().is_some() => {}
             Some(CatalogReply::Host(Ok(status))) => self.learn(status),
             Some(CatalogReply::Host(Err(refusal))) => {
@@ -396,8 +398,8 @@ impl HostAgent {
     }
 
     /// Handles a server's outright rejection of a call, for example because the agent's token is invalid.
-    /// This still counts as contact with the cluster, because the server may accept the requests of the
-    /// agent's clients.
+    /// This still counts as contact with the cluster, because the server may still accept the requests that
+    /// the agent forwards for its clients.
     #[doc(hidden)]
     pub fn receive_rejection(&mut self, number: u64) {
         if self.uplink.inventory() == Some(number) {
@@ -506,9 +508,9 @@ impl HostAgent {
             Operation::SyncHost(Inventory::new(Arc::clone(node), records, timeout_ms).into(), stamp)
         };
         let operations = if self.is_leaving {
-            // Send an empty inventory before deleting the catalog node. The inventory verifies that the
-            // catalog node still belongs to this agent. It also changes the host's stamp (version), so that
-            // no delayed inventory can register the host again.
+            // Send an empty inventory before deleting the catalog node. The inventory makes the transaction
+            // fail if the catalog node now belongs to another agent. The inventory also changes the host's
+            // stamp (version), so that no delayed inventory can register the host again.
             vec![sync(Vec::new(), 0), Operation::Delete(Target::Node(node.name.clone()), None)]
         } else {
             vec![sync(self.published_records(), self.timeout_ms)]

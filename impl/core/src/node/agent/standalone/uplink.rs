@@ -1,8 +1,8 @@
 //! Which server a host's agent calls, and when.
 //!
-//! The agent judges whether a server is alive by its replies to heartbeats, which never wait for a disk. An
-//! inventory may take much longer, and the agent keeps waiting for it as long as the server answers
-//! heartbeats.
+//! The agent judges whether a server is alive by its replies to heartbeats, which never wait for a disk. A
+//! call with an *inventory* (the host's services and checks) goes through the log, and may take much longer.
+//! While the server answers heartbeats, the agent waits up to `RESPONSE_TIMEOUT_MS` for that call.
 
 use std::collections::BTreeSet;
 
@@ -10,11 +10,13 @@ use std::collections::BTreeSet;
 const HEARTBEATS: u64 = 10;
 
 /// After this many heartbeat periods without a successful call, the agent assumes that the host's sessions
-/// may be about to expire. The rest of the timeout is a safety margin, because a server still acknowledges
-/// heartbeats for a short time after it is partitioned from the leader.
+/// may be about to expire. The host's timeout is `HEARTBEATS` periods. The remaining periods are a safety
+/// margin, because a server still acknowledges heartbeats for a short time after it is partitioned from the
+/// leader.
 const LAPSE_PERIODS: u64 = 6;
 
-/// A server answers within 7 s even without a quorum. A request that takes this long is considered lost.
+/// The time after which a request to a server is considered lost. It exceeds the 7 s within which a server
+/// answers even without a quorum.
 pub(in crate::node) const RESPONSE_TIMEOUT_MS: u64 = 10_000;
 
 /// A host agent's view of the servers, based on the results of its own calls.
@@ -35,7 +37,7 @@ pub struct Route {
 }
 
 impl Route {
-    /// The route before the first call.
+    /// The initial view of the servers: server 0 is preferred, and no server has failed.
     pub fn new(servers: usize) -> Route {
         Route {
             servers: servers.max(1),
@@ -100,9 +102,9 @@ impl Uplink {
 
     /// Whether the next heartbeat only tests the connection, without keeping the host alive.
     ///
-    /// An agent that gets no replies cannot report its failed checks, so its heartbeats must not keep the
-    /// host alive. Once every server has failed, the agent therefore sends only test heartbeats until its
-    /// server replies.
+    /// If an agent's requests arrive but the replies are lost, the agent cannot report failed checks. Its
+    /// heartbeats must not keep the host alive then, because the catalog would keep showing outdated results.
+    /// Once every server has failed, the agent therefore sends only test heartbeats until its server replies.
     pub(super) fn must_test_connection(&self) -> bool {
         self.is_cut_off() && self.route.silent.contains(&self.target)
     }
@@ -168,8 +170,8 @@ impl Uplink {
         [self.heartbeat, self.inventory()].contains(&Some(number))
     }
 
-    /// Records that a call has succeeded. A successful inventory also abandons a concurrent heartbeat, whose
-    /// reply could carry the host's old stamp.
+    /// Records that a call has succeeded. If the call updated the host's records, any heartbeat in flight is
+    /// abandoned, because its reply could carry the version (stamp) from before the update.
     pub(super) fn succeed(&mut self, number: u64) {
         self.inventory.take_if(|(awaited, _)| *awaited == number);
         self.heartbeat = None;
