@@ -51,6 +51,7 @@ mod history;
 mod ledger;
 mod linearizability;
 mod part;
+#[cfg(feature = "full")]
 pub(crate) mod recorded;
 mod refute;
 mod rules;

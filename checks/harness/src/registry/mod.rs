@@ -55,6 +55,7 @@ mod falsify;
 mod identity;
 mod induction;
 mod last_run;
+#[cfg(feature = "full")]
 pub(crate) mod launcher;
 mod lent;
 mod live;
@@ -63,6 +64,7 @@ mod lockstep_test;
 mod naming;
 mod nearest;
 mod omitted;
+#[cfg(feature = "full")]
 mod proptest_check;
 mod recorded;
 mod result;
@@ -87,6 +89,7 @@ pub(crate) use lent::{Lent, TEST};
 pub use live::Live;
 pub use live_model::{ClaimInfo, LiveModel, Walk};
 pub use lockstep_test::LockstepTest;
+#[cfg(feature = "full")]
 pub use proptest_check::ProptestCheck;
 pub use recorded::Recorded;
 pub use result::{Conclusion, Expect, Judgement, PropertyResult};
@@ -98,6 +101,7 @@ pub use untraced::Untraced;
 
 use crate::escape::file_name;
 use crate::trace::{CheckInfo, digest};
+#[cfg(feature = "full")]
 use crate::validate::Validator;
 use aliases::Aliases;
 use std::sync::Arc;
@@ -131,7 +135,9 @@ pub struct Registry {
     descriptions: Vec<Description>,
     summaries: Vec<Summary>,
     omitted: Vec<String>,
+    #[cfg(feature = "full")]
     pub(crate) validators: Vec<Validator>,
+    #[cfg(feature = "full")]
     launcher: Option<&'static dyn launcher::Launcher>,
 }
 
@@ -150,7 +156,9 @@ impl Registry {
             descriptions: Vec::new(),
             summaries: Vec::new(),
             omitted: Vec::new(),
+            #[cfg(feature = "full")]
             validators: Vec::new(),
+            #[cfg(feature = "full")]
             launcher: None,
         }
     }
@@ -232,6 +240,7 @@ impl Registry {
     }
 
     /// Offers `validator` as `validate --model NAME`. The model of a check is offered without this.
+    #[cfg(feature = "full")]
     pub fn validator(&mut self, name: &str, validator: Validator) -> &mut Self {
         self.validators.push(validator.named(name));
         self
