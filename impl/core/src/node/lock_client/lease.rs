@@ -108,10 +108,10 @@ impl LockLease {
         self.renewal.filter(|(step, _)| *step == Renewal::Syncing).map(|(_, began_ms)| began_ms)
     }
 
-    /// Whether the lease will become [`LeaseState::Ending`] within a tenth of the session timeout, unless it
-    /// is renewed.
-    pub(in crate::node) fn is_about_to_end<M>(&self, client: &Client<M>, now_ms: u64) -> bool {
-        (ENDING_PERCENT - RENEW_PERCENT..ENDING_PERCENT).contains(&self.age_percent(client, now_ms))
+    /// The time until the lease becomes [`LeaseState::Ending`]; `None` if the lease is not valid.
+    pub(in crate::node) fn remaining_ms<M>(&self, client: &Client<M>, now_ms: u64) -> Option<u64> {
+        let ends_ms = self.renewed_ms? + u64::from(client.timeout_ms()) * ENDING_PERCENT / 100;
+        (self.state(client, now_ms) == LeaseState::Valid).then(|| ends_ms.saturating_sub(now_ms))
     }
 
     fn age_percent<M>(&self, client: &Client<M>, now_ms: u64) -> u64 {

@@ -15,6 +15,9 @@ const UNANSWERED: RequestId = RequestId(0);
 /// The pause before the next server is tried.
 const RETRY_MS: u64 = 100;
 
+/// The handshake timeout grows after each of this many consecutive timeouts.
+const MAX_HANDSHAKE_BACKOFFS: u64 = 4;
+
 /// Why a [`LockSession`] gives up waiting for its lock.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
@@ -39,6 +42,8 @@ pub struct LockSession {
     link: Option<(NodeId, Connection)>,
     started_at: u64,
     has_connected: bool,
+    /// The number of handshakes that have timed out since the client was last connected.
+    handshake_timeouts: u64,
     /// The notice (`Free`, `Lost` or `Failed`) with which the client stopped holding or acquiring the lock.
     ending: Option<Notice>,
     /// Whether the client has already tried to create the lock's parent znode on the current connection.
@@ -60,6 +65,7 @@ impl LockSession {
             link: None,
             started_at: now,
             has_connected: false,
+            handshake_timeouts: 0,
             ending: None,
             has_created_folder: false,
             refusal: None,
@@ -125,6 +131,9 @@ impl LockSession {
     pub fn poll(&mut self, now: u64) {
         if let Some((&timer, _)) = self.timers.iter().find(|(_, due)| **due <= now) {
             self.timers.remove(&timer);
+            if timer == Timer::Welcome {
+                self.handshake_timeouts += 1;
+            }
             self.drive(now, |driver, outputs| driver.timer(timer, outputs));
         }
 
@@ -169,11 +178,8 @@ impl LockSession {
     /// tries another server. The client's own timeout would not fire, because a server without a quorum still
     /// answers pings.
     fn leave_stalled_server(&mut self, now: u64) {
-        // When the lease is about to end, wait only a tenth as long for the server. Two slow servers in a row
-        // can use up most of the lease, and the shorter wait leaves time to renew it through a third server.
-        let is_urgent = self.lease.is_about_to_end(self.client(), now);
-        let limit_ms = self.duration_ms(Timer::Welcome) / if is_urgent { 10 } else { 1 };
-        let is_stalled = self.lease.renewing_since().is_some_and(|since| now - since >= limit_ms);
+        let is_stalled =
+            self.lease.renewing_since().is_some_and(|since| now - since >= self.reply_timeout_ms(since));
 
         if is_stalled
             && self.config.servers.len() > 1
@@ -224,11 +230,12 @@ impl LockSession {
                     }
                     self.messages.push((to, message));
                 }
-                Output::SetTimer(timer) => _ = self.timers.insert(timer, now + self.duration_ms(timer)),
+                Output::SetTimer(timer) => _ = self.timers.insert(timer, now + self.duration_ms(timer, now)),
                 Output::CancelTimer(timer) => _ = self.timers.remove(&timer),
                 Output::Reply { id: RENEWAL, response } => self.lease.on_response(&response),
                 Output::Publish(Notice::Connected) => {
                     self.has_connected = true;
+                    self.handshake_timeouts = 0;
                     self.has_created_folder = false;
                 }
                 Output::Publish(notice @ (Notice::Free | Notice::Lost | Notice::Failed)) => {
@@ -239,12 +246,25 @@ impl LockSession {
         }
     }
 
-    /// The duration of each client timer. The client leaves an unresponsive server after a fifth of the
-    /// session timeout, so that it can still renew the lease through another server.
-    fn duration_ms(&self, timer: Timer) -> u64 {
+    /// How long the client waits for the reply to a handshake or a renewal that it sends at the time `sent`.
+    ///
+    /// The timeout starts at a fifth of the session timeout. It grows while handshakes time out, because a
+    /// handshake needs a commit, which slow disks delay at every server. A holder that knows other servers waits
+    /// for at most half of its remaining lease, so that several bad servers in a row leave time for a good one.
+    fn reply_timeout_ms(&self, sent: u64) -> u64 {
+        let backoff_ms = self.timeout_ms() / 10 * self.handshake_timeouts.min(MAX_HANDSHAKE_BACKOFFS);
+        let usual_ms = self.timeout_ms() / 5 + backoff_ms;
+
+        match self.lease.remaining_ms(self.client(), sent) {
+            Some(remaining_ms) if self.config.servers.len() > 1 => usual_ms.min(remaining_ms / 2),
+            _ => usual_ms,
+        }
+    }
+
+    fn duration_ms(&self, timer: Timer, now: u64) -> u64 {
         match timer {
             Timer::Connect => RETRY_MS,
-            Timer::Welcome => self.timeout_ms() / 5,
+            Timer::Welcome => self.reply_timeout_ms(now),
             Timer::Ping => self.timeout_ms() / 10,
         }
     }

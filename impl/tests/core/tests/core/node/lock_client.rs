@@ -147,3 +147,23 @@ fn a_holder_leaves_a_server_that_renews_nothing_unless_it_has_no_other() {
         assert_eq!(session.lease(4_000) == LeaseState::Valid, has_another);
     }
 }
+
+#[test]
+fn the_handshake_timeout_grows_up_to_three_fifths_of_the_session_timeout() {
+    let lock = Lock::Queue { folder: "/lock".to_owned(), data: Vec::new().into() };
+    let config = Config { servers: vec![FOLLOWER], timeout_ms: 15_000, password: [1; 16], lock };
+    let mut session = LockSession::open(&config, CLIENT, 0);
+    let mut sent_at = 0;
+    let mut waits = Vec::new();
+
+    for now in (0..40_000).step_by(100) {
+        session.poll(now);
+        for (_, message) in session.take_messages() {
+            match message {
+                Message::Connect(..) => sent_at = now,
+                _ => waits.push(now - sent_at),
+            }
+        }
+    }
+    assert_eq!(waits, [3_000, 4_500, 6_000, 7_500, 9_000, 9_000]);
+}
