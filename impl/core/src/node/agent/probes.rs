@@ -145,6 +145,15 @@ impl Agent {
         }
     }
 
+    /// Schedules a probe of every check that is not critical for the next tick.
+    pub(super) fn probe_healthy_checks(&mut self) {
+        for (id, monitor) in &self.monitors.running {
+            if monitor.check.status != Status::Critical {
+                self.monitors.timers.set((id.clone(), Timer::Next), self.clock + 1);
+            }
+        }
+    }
+
     /// Fires the monitors' timers that are due.
     pub(super) fn run_monitors(&mut self, host: &mut Host) {
         while let Some(due) = self.monitors.timers.first_due(self.clock) {

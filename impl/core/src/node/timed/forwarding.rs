@@ -1,6 +1,10 @@
 //! Decides to which server a host's agent forwards a client's request, and how long it waits for the reply.
 
-use crate::node::agent::standalone::{RESPONSE_TIMEOUT_MS, Route};
+use crate::node::agent::standalone::Route;
+
+/// The time after which a request to a server is considered lost. It exceeds the 7 s within which a server
+/// answers even without a quorum.
+const RESPONSE_TIMEOUT_MS: u64 = 10_000;
 
 /// Limits retries after an error reply. The agent tries the next server only if the reply arrives at most
 /// this long after the request's `wait` has ended. A request that is not a blocking query has a `wait` of 0.

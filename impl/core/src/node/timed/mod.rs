@@ -14,7 +14,7 @@ mod lock_session;
 pub mod peers;
 mod timers;
 
-pub use super::agent::standalone::Route;
+pub use super::agent::standalone::{INVENTORY_TIMEOUT_MS, Route};
 pub use forwarding::{Forwarding, Next, RequestKind};
 pub use lock_session::{LockFailure, LockSession};
 pub use timers::Timers;

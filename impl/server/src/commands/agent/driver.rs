@@ -14,7 +14,7 @@ use quorate_machine::Connection;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::MissedTickBehavior;
@@ -102,12 +102,16 @@ impl Driver {
         ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
         // Unlike the monotonic clock, the time of day goes on while the host is suspended.
         let mut last_tick = SystemTime::now();
+        let mut last_monotonic_tick = Instant::now();
         let mut batch = Vec::new();
 
         loop {
             tokio::select! {
                 biased;
                 _ = ticks.tick() => {
+                    self.agent.count_missed_ticks(last_monotonic_tick.elapsed().as_millis() as u64);
+                    last_monotonic_tick = Instant::now();
+
                     self.agent.tick(last_tick.elapsed().unwrap_or(tick).as_millis() as u64);
                     last_tick = SystemTime::now();
                     expiries.update(&mut self.agent);

@@ -10,8 +10,10 @@ use axum::body::HttpBody;
 use axum::extract::{Request, State};
 use axum::http::request::Parts;
 use quorate_core::catalog::{Operation, Target, Transaction};
+use quorate_core::node::timed::INVENTORY_TIMEOUT_MS;
 use quorate_core::node::{CatalogReply, CatalogRequest, Consistency};
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::time::Instant;
 
 /// Room for the largest inventory, with the longest output for each check.
@@ -91,7 +93,9 @@ async fn sync_host(api: &Api, scope: &Scope, mut transaction: Transaction) -> An
         });
     }
 
-    let reply = encode(api, api.request(CatalogRequest::Execute(transaction, Consistency::Default)).await)?;
+    let request = CatalogRequest::Execute(transaction, Consistency::Default);
+    let deadline = Instant::now() + Duration::from_millis(INVENTORY_TIMEOUT_MS);
+    let reply = encode(api, api.engine.call(request, deadline).await)?;
     if blocked.is_empty() {
         return Ok(reply);
     }

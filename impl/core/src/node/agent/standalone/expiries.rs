@@ -1,9 +1,13 @@
-//! Saves and restores the expiry times of a host's TTL checks, so that restarting the agent does not extend
-//! them. Times are milliseconds since 1970.
+//! Keeps a restart, a pause or a reload of the agent from extending the TTLs of its checks, which would keep
+//! a dead instance passing. Stored expiry times are milliseconds since 1970.
 
 use super::HostAgent;
-use crate::catalog::{Name, Timer};
+use crate::catalog::{Catalog, Name, Outcome, Timer, Transaction};
 use std::collections::BTreeMap;
+
+/// A TTL that has run out during a pause expires this long after the pause. The agent needs that time to
+/// read the reports that have queued up in its sockets.
+const GRACE_MS: u64 = 500;
 
 impl HostAgent {
     /// Returns the expiry time of each running TTL, by check id, for the calling program to store. Returns
@@ -29,7 +33,7 @@ impl HostAgent {
 
     /// Shortens each running TTL to its `stored` expiry time. `None` means that the stored record is damaged,
     /// and expires all TTLs. Call this after the first [`HostAgent::declare`], because `declare` restarts the
-    /// TTLs.
+    /// TTLs of changed checks.
     #[doc(hidden)]
     pub fn restore_expiries(&mut self, stored: Option<&BTreeMap<Name, u64>>, now_ms: u64) {
         self.local.run(|agent, host| {
@@ -46,4 +50,46 @@ impl HostAgent {
             agent.propose_elapsed(host);
         });
     }
+
+    /// Advances the timers of the checks by the ticks that the process has missed. Call this before each
+    /// [`HostAgent::tick`]. `elapsed_ms` is the time since the previous tick on a monotonic clock, because a
+    /// step of the wall clock must not expire a TTL.
+    #[doc(hidden)]
+    pub fn count_missed_ticks(&mut self, elapsed_ms: u64) {
+        self.local.run(|agent, host| {
+            let missed = (elapsed_ms / u64::from(host.config.tick_ms.max(1))).saturating_sub(1);
+            agent.clock += missed;
+
+            let end_of_grace = agent.clock + host.ticks(GRACE_MS);
+            let due: Vec<Timer> = agent.timers.due_by(end_of_grace).cloned().collect();
+            for timer in due {
+                if let Some(deadline) = agent.timers.get(&timer) {
+                    agent.timers.set(timer, end_of_grace.min(deadline + missed));
+                }
+            }
+        });
+    }
+
+    /// Executes the registrations from the definition files. A check whose definition is unchanged keeps the
+    /// deadlines of its TTL and of its deregistration, which a registration would otherwise restart.
+    pub(super) fn execute_keeping_deadlines(&mut self, transaction: &Transaction) -> Outcome {
+        let old_catalog = self.local.catalog().clone();
+        let old_timers = self.local.agent.timers.clone();
+        let records = self.local.execute(transaction)?;
+
+        for timer in old_timers.keys() {
+            if definition_version(self.local.catalog(), timer) == definition_version(&old_catalog, timer)
+                && let Some(deadline) = old_timers.get(timer)
+            {
+                self.local.agent.timers.set(timer.clone(), deadline);
+            }
+        }
+        Ok(records)
+    }
+}
+
+/// The index at which the definition of the timer's check last changed; `None` if there is no such check.
+fn definition_version(catalog: &Catalog, timer: &Timer) -> Option<u64> {
+    let (Timer::Ttl(node, check) | Timer::Critical(node, check)) = timer else { return None };
+    catalog.check(node, check)?.defined
 }

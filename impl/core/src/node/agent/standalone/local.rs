@@ -24,7 +24,7 @@ const MAX_WEIGHT: u64 = 8 << 20;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Local {
-    agent: Agent,
+    pub(super) agent: Agent,
     config: Config,
     /// Holds the local catalog. The rest of the state is unused.
     state: State,

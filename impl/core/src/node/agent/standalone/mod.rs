@@ -6,8 +6,7 @@ mod expiries;
 mod local;
 mod uplink;
 
-pub(in crate::node) use uplink::RESPONSE_TIMEOUT_MS;
-pub use uplink::Route;
+pub use uplink::{INVENTORY_TIMEOUT_MS, Route};
 
 use super::Agent;
 use super::probes::OUTPUT_INTERVAL_MS;
@@ -195,6 +194,10 @@ impl HostAgent {
         local.declared = stored.declared;
         local.retag(&stored.retagged);
 
+        // Verify the stored results at once. If the probes waited for their intervals, an agent that keeps
+        // restarting would never notice a dead instance.
+        local.agent.probe_healthy_checks();
+
         let mut agent = HostAgent {
             local,
             uplink: Uplink::new(config.servers, config.tick_ms, config.timeout_ms),
@@ -316,7 +319,7 @@ impl HostAgent {
         let removals =
             self.local.declared.difference(&declared).map(|gone| Operation::Delete(gone.clone(), None));
         let operations: Vec<Operation> = removals.chain(registrations).collect();
-        self.local.execute(&operations.into()).map_err(first_refusal)?;
+        self.execute_keeping_deadlines(&operations.into()).map_err(first_refusal)?;
 
         self.local.retag(&retagged);
         self.has_new_expiries = true;

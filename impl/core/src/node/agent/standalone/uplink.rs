@@ -2,7 +2,7 @@
 //!
 //! The agent judges whether a server is alive by its replies to heartbeats, which never wait for a disk. A
 //! call with an *inventory* (the host's services and checks) goes through the log, and may take much longer.
-//! While the server answers heartbeats, the agent waits up to `RESPONSE_TIMEOUT_MS` for that call.
+//! While the server answers heartbeats, the agent waits up to `INVENTORY_TIMEOUT_MS` for that call.
 
 use std::collections::BTreeSet;
 
@@ -15,9 +15,9 @@ const HEARTBEATS: u64 = 10;
 /// leader.
 const LAPSE_PERIODS: u64 = 6;
 
-/// The time after which a request to a server is considered lost. It exceeds the 7 s within which a server
-/// answers even without a quorum.
-pub(in crate::node) const RESPONSE_TIMEOUT_MS: u64 = 10_000;
+/// How long the agent and its server wait for an inventory to commit. A commit can take four syncs of a slow
+/// disk. If the wait were shorter than the commit, the agent would send its inventory again without end.
+pub const INVENTORY_TIMEOUT_MS: u64 = 15_000;
 
 /// A host agent's view of the servers, based on the results of its own calls.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -132,7 +132,7 @@ impl Uplink {
 
         let (number, age_ms) = self.inventory.as_mut()?;
         *age_ms += self.tick_ms;
-        (*age_ms >= RESPONSE_TIMEOUT_MS).then_some(*number)
+        (*age_ms >= INVENTORY_TIMEOUT_MS).then_some(*number)
     }
 
     /// Begins a call with an inventory, unless any call is in flight. Returns the call's sequence number.

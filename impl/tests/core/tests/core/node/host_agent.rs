@@ -150,7 +150,7 @@ fn time_to_fail(servers: [Server; 3], kind: RequestKind, wait_ms: u64) -> u64 {
 #[test]
 fn an_inventory_waits_for_a_slow_commit_but_not_for_a_hung_server() {
     let mut site = Site::new();
-    site.commit_ms = 6_000;
+    site.commit_ms = 12_000;
     site.report(Status::Warning, "");
     site.run(20_000);
     assert_eq!((site.inventories, site.agent.server()), (1, 0));
@@ -211,6 +211,34 @@ fn a_ttl_goes_on_while_the_agent_is_down() {
         site.now += down_ms;
         site.agent = start(site.disk.clone());
         site.agent.restore_expiries((!is_damaged).then_some(&stored), site.now);
+        site.run(left_ms);
+        assert_eq!(site.check().status, Status::Passing);
+        site.run(TICK_MS);
+        assert_eq!(site.check().status, Status::Critical);
+    }
+}
+
+#[test]
+fn a_ttl_goes_on_while_the_files_are_reloaded() {
+    let mut site = Site::new();
+    site.report(Status::Passing, "");
+    for _ in 0..5 {
+        load_file(&mut site.agent);
+        site.run(5_000);
+    }
+
+    assert_eq!(site.check().status, Status::Passing);
+    site.run(TICK_MS);
+    assert_eq!(site.check().status, Status::Critical);
+}
+
+#[test]
+fn a_ttl_goes_on_during_a_pause_but_leaves_time_for_a_queued_report() {
+    for (paused_ms, left_ms) in [(4_000, 21_000), (24_900, 400), (60_000, 400)] {
+        let mut site = Site::new();
+        site.report(Status::Passing, "");
+        site.agent.count_missed_ticks(paused_ms + TICK_MS);
+
         site.run(left_ms);
         assert_eq!(site.check().status, Status::Passing);
         site.run(TICK_MS);

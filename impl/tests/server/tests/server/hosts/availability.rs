@@ -159,3 +159,37 @@ fn a_ttl_that_elapses_while_the_agent_is_down_is_critical_at_its_start() {
     agent.wait_until_ready();
     assert_eq!(["long", "short"].map(|name| passing(&mut client, name)), [1, 0]);
 }
+
+#[test]
+fn a_ttl_elapses_although_the_agent_keeps_reloading_its_files() {
+    let cluster = Cluster::start(1);
+    let (agent, mut client) = start_agent(&cluster, 1, "");
+    agent.write("conf/web.json", json!({"service": reporting("web", "3s")}).to_string());
+
+    for expected in [1, 0] {
+        wait_until("the status to change", || {
+            agent.signal("HUP");
+            passing(&mut client, "web") == expected
+        });
+    }
+}
+
+#[test]
+fn a_ttl_elapses_although_the_agent_is_paused_most_of_the_time() {
+    let cluster = Cluster::start(1);
+    let (agent, mut client) = start_agent(&cluster, 1, "--host-timeout-ms 600000");
+    client.put(REGISTER, reporting("long", "1h"));
+    client.put(REGISTER, reporting("short", "6s"));
+    wait_until("the registration", || passing(&mut client, "short") == 1);
+
+    // The agent runs for too few ticks to count up to the TTL.
+    let has_expired = (0..20).any(|_| {
+        agent.signal("STOP");
+        wait_past(1_000);
+        agent.signal("CONT");
+        wait_past(100);
+        passing(&mut client, "short") == 0
+    });
+    assert!(has_expired);
+    assert_eq!(passing(&mut client, "long"), 1);
+}
