@@ -26,14 +26,14 @@ impl Node {
     }
 
     /// Steps down, and persists the commit position and the fault, so that a restart neither loses executed
-    /// entries nor ends the quarantine. In format 0 the fault is not persisted, because that format has no
-    /// record type for it.
+    /// entries nor ends the quarantine. The fault is not persisted while the cluster can still be rolled back
+    /// to a release of format 0, which cannot read that record.
     pub(in crate::node) fn record_fault(&mut self, fault: Fault, effects: &mut Effects<Node>) {
         self.replica.step_down(None, &mut self.from_log);
         self.replica.record_chosen(&mut self.from_log);
         self.drain_log(effects);
 
-        if self.state.format() > 0 {
+        if self.state.format() > 0 || self.config.is_new_cluster {
             self.deferred.persist(Write::Quarantined(fault));
         }
     }
