@@ -60,6 +60,9 @@ pub(crate) fn plan(setup: Setup, mut random: Random, length: Duration) -> Plan<C
             draw.sometime(Incident::Toggle(setup.client(), Order::Fill, Order::DeleteFill))
         }
     }
+    if draw.one_in(6) {
+        draw.restless_host();
+    }
     draw.plan
 }
 
@@ -171,6 +174,23 @@ impl Draw {
                     self.plan.request(at, host, Order::ToggleFile(instance));
                 }
             }
+        }
+    }
+
+    /// One host is paused, restarted or reloaded again and again, at intervals below its timeouts.
+    fn restless_host(&mut self) {
+        let host = self.pick(&self.setup.hosts());
+        let incident = match self.random.below(3) {
+            0 => Incident::Pause(host),
+            1 => Incident::Toggle(host, Order::Kill, Order::Start),
+            _ => Incident::Request(host, Order::ToggleFile(0)),
+        };
+
+        let mut at = self.time() / 2;
+        for _ in 0..15 {
+            let lasting = self.around(&[3_000]);
+            self.plan.add(at, lasting, incident.clone());
+            at += lasting + self.around(&[700]);
         }
     }
 

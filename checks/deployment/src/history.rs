@@ -14,7 +14,7 @@ pub(crate) const GROWTH_SECONDS: usize = 10;
 pub(crate) struct History {
     pub(crate) jobs: BTreeMap<NodeId, Lock>,
     pub(crate) quarantined: BTreeSet<NodeId>,
-    /// The mishaps of jobs in this second, and in the last. They stay so long that no poll misses one.
+    /// The short-lived violations of this second and of the last. They are kept that long so that no poll misses one.
     mishaps: [Vec<(NodeId, Note)>; 2],
     executed: u64,
     /// At each of the last seconds, newest first: the entries of the log, less the client's writes.
@@ -40,6 +40,8 @@ impl History {
             }
             Note::Executed(entries) => self.executed = self.executed.max(entries),
             Note::Quarantined => _ = self.quarantined.insert(at),
+            Note::StartedSound if self.quarantined.contains(&at) => self.mishaps[0].push((at, note)),
+            Note::StartedSound => {}
             Note::JobStarted(lock) => {
                 for (holder, _) in self.jobs.iter().filter(|(_, held)| **held == lock) {
                     self.mishaps[0].push((*holder, Note::JobOverlapped));

@@ -123,6 +123,8 @@ pub(crate) enum Note {
     Executed(u64),
     /// A quarantine has begun, and all writes up to then are durable.
     Quarantined,
+    /// A server has started, and its disk records no quarantine.
+    StartedSound,
     JobStarted(Lock),
     JobEnded,
     /// A job was told that its lock may be lost.

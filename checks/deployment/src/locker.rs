@@ -39,6 +39,10 @@ impl Locker {
         Locker { setup, session: None, phase: Phase::Idle { until: 0 }, link: None }
     }
 
+    pub(crate) fn is_reconnecting(&self) -> bool {
+        self.session.as_ref().is_some_and(|session| session.has_connected() && !session.is_connected())
+    }
+
     fn open(&mut self, io: &mut Io) {
         let config = Config {
             servers: self.setup.shuffled_servers(&mut io.random),

@@ -3,6 +3,7 @@
 use crate::computer::Computer;
 use crate::history::{GROWTH_SECONDS, History};
 use crate::io::{Lock, Note, Order};
+use crate::locker::Locker;
 use crate::premise::{self, At, Health, SOUND_RATES, bit, members};
 use crate::setup::{INSTANCES, LARGE_METADATA_BYTES, RAISED_QUOTA_BYTES, Setup, instance_name, node_name};
 use crate::view;
@@ -24,6 +25,8 @@ const CONVERGENCE: Duration = Duration::from_secs(30);
 const SUCCESSION: Duration = Duration::from_secs(60);
 
 const SLOWEST_SYNC: Duration = Duration::from_secs(3);
+/// A commit can take four syncs, and a server abandons a handshake after 10 s.
+const SLOWEST_HANDSHAKE_SYNC: Duration = Duration::from_millis(2_500);
 const MAX_GROWTH: i64 = 40;
 
 pub(crate) fn all(setup: Setup) -> Vec<Property> {
@@ -107,6 +110,17 @@ pub(crate) fn all(setup: Setup) -> Vec<Property> {
         )
         .when(|at| was_change_ordered(at) && is_calm(at)),
         Property::new("AV-14", "no acknowledged write is lost", AT_ONCE, keeps_writes),
+        Property::new(
+            "AV-15",
+            "a lock client reconnects within 60 s, even if syncs take 2.5 s",
+            SUCCESSION,
+            has_reconnected,
+        )
+        .when(|at| {
+            Health::allowing_syncs(at, Duration::from_secs(1), SLOWEST_HANDSHAKE_SYNC)
+                .is_calm_for(at, at.node)
+        })
+        .for_each(setup.lockers()),
     ]
 }
 
@@ -257,7 +271,8 @@ fn is_trusted(at: &At) -> Verdict {
 
 fn is_quarantined(at: &At) -> Verdict {
     let lasts = view::node(at.world, at.node).is_some_and(|node| node.fault().is_some() && !node.is_ready());
-    require(lasts, || format!("server {} has left its quarantine", at.node))
+    let has_lapsed = at.world.ghost().has_just_seen(at.node, Note::StartedSound);
+    require(lasts && !has_lapsed, || format!("server {} has left its quarantine", at.node))
 }
 
 fn is_quiet(at: &At) -> Verdict {
@@ -341,4 +356,9 @@ fn has_changed(at: &At) -> Verdict {
 fn keeps_writes(at: &At) -> Verdict {
     let has_lost = view::client(at.world).writers.iter().any(|writer| writer.has_lost_write);
     require(!has_lost, || "a znode has gone back to an earlier version".to_owned())
+}
+
+fn has_reconnected(at: &At) -> Verdict {
+    let is_reconnecting = view::locker(at.world, at.node).is_some_and(Locker::is_reconnecting);
+    require(!is_reconnecting, || format!("no server completes the handshake of node {}", at.node))
 }

@@ -4,6 +4,7 @@ use crate::client::Client;
 use crate::computer::{Computer, Software};
 use crate::history::History;
 use crate::host::Host;
+use crate::locker::Locker;
 use crate::server::Server;
 use quorate_core::catalog::{Query, Status};
 use quorate_core::node::{Node, State};
@@ -25,6 +26,10 @@ pub(crate) fn server(world: &World, id: NodeId) -> Option<&Server> {
 
 pub(crate) fn host(world: &World, id: NodeId) -> Option<&Host> {
     if let Software::Host(host) = &world.machine(id)?.software { Some(host) } else { None }
+}
+
+pub(crate) fn locker(world: &World, id: NodeId) -> Option<&Locker> {
+    if let Software::Locker(locker) = &world.machine(id)?.software { Some(locker) } else { None }
 }
 
 pub(crate) fn node(world: &World, id: NodeId) -> Option<&Node> {

@@ -54,6 +54,26 @@ fn a_dead_instance_stops_passing_although_its_agent_gets_no_reply_in_time() {
 }
 
 #[test]
+fn a_holder_keeps_its_lock_although_a_slow_server_wins_an_election() {
+    assert_passes(720_970_828);
+}
+
+#[test]
+fn a_dead_instance_stops_passing_although_its_agent_keeps_restarting() {
+    assert_passes(2_566_461_273);
+}
+
+#[test]
+fn an_agent_comes_to_rest_although_a_commit_takes_three_slow_syncs() {
+    assert_passes(2_566_461_954);
+}
+
+#[test]
+fn a_quarantine_lasts_on_a_disk_from_before_the_first_format_upgrade() {
+    assert_passes(1_215_780_463);
+}
+
+#[test]
 fn a_seed_always_gives_the_same_run() {
     let run = || Deployment::draw(1, LENGTH / 2).run();
     assert_eq!(run(), run());

@@ -118,6 +118,7 @@ impl Agent {
     /// A tick that is due comes before any other input. Returns the time of the next.
     pub(super) fn tick(&mut self, now: u64) -> u64 {
         if now >= self.ticked_at + self.tick_ms {
+            self.core.count_missed_ticks(now - self.ticked_at);
             self.core.tick(now - self.ticked_at);
             self.ticked_at = now;
         }

@@ -69,6 +69,10 @@ impl Server {
         let quota = |until| if io.now < until { QUOTA_BYTES } else { RAISED_QUOTA_BYTES };
         self.quota_bytes = self.setup.quota_until_ms.map(quota);
         self.engine = Some(Engine::start(&self.config(io), &self.files, io));
+
+        if self.node().is_some_and(|node| node.fault().is_none()) {
+            io.notes.push(Note::StartedSound);
+        }
     }
 
     fn config(&self, io: &mut Io) -> Config {

@@ -1,8 +1,8 @@
 //! A server's ports for clients: ZooKeeper's connections, and the requests of Consul's API.
 
 use crate::io::{Http, Io, Packet, Socket};
-use quorate_core::catalog::Found;
-use quorate_core::node::timed::QUORUM_TIMEOUT_MS;
+use quorate_core::catalog::{Found, Operation};
+use quorate_core::node::timed::{INVENTORY_TIMEOUT_MS, QUORUM_TIMEOUT_MS};
 use quorate_core::node::{BlockingRead, CatalogReply, CatalogRequest, Message};
 use quorate_machine::{Connection, NodeId};
 use std::collections::{BTreeMap, VecDeque};
@@ -104,6 +104,7 @@ impl Ports {
     fn ask(&mut self, call: Call, request: CatalogRequest, io: &Io) {
         let deadline = match &call.read {
             Some((read, end)) if read.is_watching() => *end,
+            _ if is_inventory(&request) => io.now + INVENTORY_TIMEOUT_MS,
             _ => io.now + QUORUM_TIMEOUT_MS,
         };
 
@@ -130,4 +131,9 @@ impl Ports {
             None => io.send(call.from, Packet::Response(call.socket, Some(reply))),
         }
     }
+}
+
+fn is_inventory(request: &CatalogRequest) -> bool {
+    let CatalogRequest::Execute(transaction, _) = request else { return false };
+    matches!(transaction.operations[..], [Operation::SyncHost(..), ..])
 }
