@@ -9,9 +9,9 @@
 //! Paxos sees a suppressed retransmission as a lost message, so safety is unaffected. If a link reorders
 //! messages, some data is sent twice.
 
-use super::Node;
 use super::message::{LogMessage, Marker, Peer};
-use crate::paxos::{Ballot, Message, Slot};
+use super::{Entry, Node};
+use crate::paxos::{Ballot, Message, Slot, Value};
 use quorate_machine::{Effects, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
@@ -136,7 +136,12 @@ impl Lanes {
                 self.entries.admit(first.0..end.0)
             }
             Message::Learn { first, entries, .. } => {
-                let slots = first.0..first.after(entries.len()).0;
+                // The peer discards the entries after a stop entry, and requests them again in its next
+                // configuration. So they must not count as in transit.
+                let is_stop =
+                    |value: &Value<Entry>| matches!(value, Value::Command(entry) if entry.stop().is_some());
+                let stop = entries.iter().position(|entry| is_stop(&entry.value));
+                let slots = first.0..first.after(stop.map_or(entries.len(), |index| index + 1)).0;
                 let Some(unsent) = self.entries.first_unsent(slots) else { return false };
 
                 // If the first entries of the message are omitted because they are in transit, send a marker
