@@ -88,6 +88,8 @@ pub(crate) fn settings() -> Config {
     config.limits.sweep = 1;
     config.timing.election_ms = 5;
     config.timing.sync_limit_ms = 10;
+    config.audit_nonce = Some(0);
+    config.peer_wait_ticks = 1;
     config
 }
 

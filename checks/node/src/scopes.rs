@@ -43,6 +43,11 @@ impl Checked {
             .replace("connections, 0 cut", "client connections that never break");
         text += &format!("; voters: {}, observers: {}, server 0 is elected", log.replicas, log.observers);
         text.extend((!wiring.has_heartbeats).then_some(", nodes send no heartbeats"));
+        if nodes[0].audit_nonce.is_none() {
+            text += ", no audit of disks";
+        } else if !wiring.repeats_statements {
+            text += ", disks are audited only after a start";
+        }
         text.extend(wiring.dead_link.map(|[one, other]| format!(", no link between {one} and {other}")));
         text.extend(
             nodes
@@ -72,15 +77,18 @@ pub const TIERED: &[Tiered] = &[
     (Full, neighbours),
     (Quick, silent),
     (Full, || drift("drift", &[Ping], 7)),
-    (Full, || drift("drift-long", &[Ping, Ping], 9)),
+    (Full, || drift_of("drift-long", unaudited(settings(1, 1)), &[Ping, Ping], 9)),
     (Full, handshake),
     (Full, last_moment),
     (Full, || isolated("isolated", &[], 4)),
     (Full, || isolated("isolated-ping", &[Ping], 5)),
     (Quick, crash),
+    (Full, audited_crash),
     (Full, deletion),
+    (Full, audited_deletion),
     (Full, install),
-    (Full, compaction),
+    (Full, || compaction("compaction", unaudited(settings(1, 1)), |scope| scope)),
+    (Full, || compaction("compaction-audited", settings(1, 1), |scope| scope.lossy(1, 0))),
     (Full, sweep),
 ];
 
@@ -100,25 +108,31 @@ pub(crate) fn role(server: NodeId) -> Role {
     Role { name, ..Role::SERVER }
 }
 
-/// Settings without the optional mechanisms of Paxos, which has its own checks for them.
+/// Settings without the optional mechanisms of Paxos, which has its own checks for them. The audit is on, as in a server, so the
+/// cluster reaches the newest format.
 pub(crate) fn settings(voters: u16, observers: u16) -> Vec<Config> {
     let mut config = Config::new(voters);
     let bare = paxos::Config::bare(voters, 4);
     config.log = paxos::Config { commit_messages: true, queue: 4, reads: 4, observers, ..bare };
     (config.tick_ms, config.min_session_ms, config.max_session_ms) = (1, 4, 4);
     (config.limits.sweep, config.capture_chunks) = (1, 2);
+    config.audit_nonce = Some(0);
+    config.peer_wait_ticks = 0;
     vec![config; usize::from(voters + observers)]
 }
 
-/// Like [`settings`], with the audit on as in a server, so that the cluster reaches the newest format. A scope uses these
-/// unless the statements that its ticks and restarts send would more than double its states.
-pub(crate) fn shipped(voters: u16, observers: u16) -> Vec<Config> {
-    let mut nodes = settings(voters, observers);
+/// Turns the audit off, as it is in the library's default settings. The cluster then stays in format 0.
+pub(crate) fn unaudited(mut nodes: Vec<Config>) -> Vec<Config> {
     for config in &mut nodes {
-        config.audit_nonce = Some(0);
-        config.peer_wait_ticks = 0;
+        config.audit_nonce = None;
     }
     nodes
+}
+
+/// Servers exchange audit statements only after a start. The periodic statements would multiply the states.
+pub(crate) fn with_quiet_audit(mut scope: Bounds) -> Bounds {
+    scope.config.server.wiring.repeats_statements = false;
+    scope
 }
 
 /// Makes a server take a snapshot after every entry.
@@ -146,7 +160,7 @@ fn resuming(within: &[Action]) -> Script<'_> {
 }
 
 pub(crate) fn scope(name: &'static str, nodes: Vec<Config>, scripts: &[Script]) -> Bounds {
-    with_roles(start::scope(name, nodes, scripts))
+    with_quiet_audit(with_roles(start::scope(name, nodes, scripts)))
 }
 
 pub(crate) fn with_roles(scope: Bounds) -> Bounds {
@@ -184,7 +198,7 @@ pub(crate) fn checked(scope: Bounds, says: &'static str, properties: &[Property]
 
 /// A window of three commands, and a batch of two. At a tick the follower forwards its commands again.
 pub fn pipeline(name: &'static str, ticks: u8) -> Checked {
-    let mut nodes = if ticks == 0 { shipped(3, 0) } else { settings(3, 0) };
+    let mut nodes = settings(3, 0);
     nodes.iter_mut().for_each(|config| (config.window, config.retry_ticks, config.log.batch) = (3, 1, 2));
     let script = [Watch, Write, Write, Read, Write, Write, Read];
     checked(
@@ -225,7 +239,7 @@ pub fn moved() -> Checked {
 fn moved_multi() -> Checked {
     let scripts = [at(FOLLOWER, &[Create, Write]), resuming(&[Connect(LEADER), Create])];
     checked(
-        scope("moved-multi", shipped(1, 1), &scripts),
+        scope("moved-multi", settings(1, 1), &scripts),
         "a client sends a multi and a write to an observer, and resumes its session at the leader for another multi",
         &[write_order, replies, reaches_resume],
     )
@@ -235,7 +249,7 @@ fn moved_multi() -> Checked {
 pub fn reread() -> Checked {
     let scripts = [at(LEADER, &[Write]), at(LEADER, &[Read]), resuming(&[Connect(FOLLOWER), Read])];
     checked(
-        scope("reread", shipped(1, 1), &scripts),
+        scope("reread", settings(1, 1), &scripts),
         "a client reads another's write at the leader, and resumes its session at an observer to read again",
         &[write_order, replies, monotonic, durability, reaches_resume],
     )
@@ -256,7 +270,7 @@ pub fn deposed() -> Checked {
     let writer = Script { before: &[Connect(CANDIDATE), Write], within: &[Write], ..Script::default() };
     let scripts = [writer, at(LEADER, &[Sync, Read])];
     checked(
-        with_election(chain(scope("deposed", shipped(3, 0), &scripts))),
+        with_election(chain(scope("deposed", settings(3, 0), &scripts))),
         "a client syncs and reads at the first leader, while another writes at its successor",
         &[write_order, replies, sync, durability],
     )
@@ -265,7 +279,7 @@ pub fn deposed() -> Checked {
 /// Every message arrives once, in any order.
 pub fn answers() -> Checked {
     checked(
-        chain(scope("answers", shipped(3, 0), &[at(FOLLOWER, &[Write, Sync, Read, Sync, Close])]))
+        chain(scope("answers", settings(3, 0), &[at(FOLLOWER, &[Write, Sync, Read, Sync, Close])]))
             .lossy(0, 0),
         "a client of a follower writes, syncs, reads and closes, and no message is lost",
         &[write_order, replies, own_writes, monotonic, close, answered],
@@ -277,7 +291,7 @@ pub fn answers() -> Checked {
 fn neighbours() -> Checked {
     let scripts = [at(FOLLOWER, &[Ping, Close]), at(FOLLOWER, &[Sync, Write, Sync, Read])];
     checked(
-        scope("neighbours", shipped(1, 1), &scripts).fifo(0),
+        scope("neighbours", settings(1, 1), &scripts).fifo(0),
         "one client of an observer pings and closes, while another pipelines a write between two syncs",
         &[replies, answered],
     )
@@ -308,8 +322,13 @@ pub fn paused() -> Checked {
 
 /// Renewals of the lease, which may be late or out of order.
 pub fn drift(name: &'static str, pings: &[Action], leader_ticks: u8) -> Checked {
+    drift_of(name, settings(1, 1), pings, leader_ticks)
+}
+
+fn drift_of(name: &'static str, nodes: Vec<Config>, pings: &[Action], leader_ticks: u8) -> Checked {
+    let ticks = [(LEADER, leader_ticks), (FOLLOWER, leader_ticks - 2)];
     checked(
-        with_bounded_drift(observed(name, &[at(FOLLOWER, pings)], leader_ticks)),
+        with_bounded_drift(with_ticks(scope(name, nodes, &[at(FOLLOWER, pings)]), &ticks)),
         "the client of an observer pings before its session expires, and the clocks drift within their bound",
         &[lease],
     )
@@ -347,9 +366,17 @@ pub fn isolated(name: &'static str, pings: &[Action], leader_ticks: u8) -> Check
 
 /// Replies leave ahead of the barriers of Paxos.
 pub fn crash() -> Checked {
-    let scope = chain(scope("crash", settings(3, 0), &[at(FOLLOWER, &[Write, Read])]));
+    crash_in(scope("crash", unaudited(settings(3, 0)), &[at(FOLLOWER, &[Write, Read])]))
+}
+
+/// As [`crash`], with the audit. Only one message is repeated, because each copy of an audit statement gets a reply of its own.
+fn audited_crash() -> Checked {
+    crash_in(scope("crash-audited", settings(3, 0), &[at(FOLLOWER, &[Write, Read])]).lossy(0, 1))
+}
+
+fn crash_in(scope: Bounds) -> Checked {
     checked(
-        with_crash(scope, &[LEADER, FOLLOWER]),
+        with_crash(chain(scope), &[LEADER, FOLLOWER]),
         "a client writes, and its server or the leader crashes before its disk has everything",
         &[write_order, replies, own_writes, monotonic, durability],
     )
@@ -357,8 +384,17 @@ pub fn crash() -> Checked {
 
 /// Votes and a promise arrive between the chunks of a snapshot.
 pub fn deletion() -> Checked {
-    let nodes = snapshotting(without_confirmations(settings(3, 0)), FOLLOWER);
-    let scope = with_election(chain(scope("deletion", nodes, &[at(FOLLOWER, &[Write])])));
+    deletion_in("deletion", unaudited(settings(3, 0)), |scope| scope)
+}
+
+/// As [`deletion`], with the audit, on links that keep their order.
+fn audited_deletion() -> Checked {
+    deletion_in("deletion-audited", settings(3, 0), |scope| scope.fifo(0))
+}
+
+fn deletion_in(name: &'static str, nodes: Vec<Config>, network: fn(Bounds) -> Bounds) -> Checked {
+    let nodes = snapshotting(without_confirmations(nodes), FOLLOWER);
+    let scope = network(with_election(chain(scope(name, nodes, &[at(FOLLOWER, &[Write])]))));
     checked(
         with_crash(scope, &[FOLLOWER]),
         "a follower with a slow disk takes a snapshot after every entry and crashes, and the leader changes",
@@ -383,14 +419,13 @@ pub fn install() -> Checked {
 }
 
 /// The leader's snapshot is only in memory, so its disk has the whole log.
-pub(crate) fn compaction() -> Checked {
-    let mut nodes = settings(1, 1);
+fn compaction(name: &'static str, mut nodes: Vec<Config>, network: fn(Bounds) -> Bounds) -> Checked {
     for config in &mut nodes {
         config.log.heartbeats = true;
         config.compaction_bytes = 1;
     }
 
-    let scope = scope("compaction", nodes, &[at(FOLLOWER, &[Write])]);
+    let scope = network(scope(name, nodes, &[at(FOLLOWER, &[Write])]));
     let scope = scope.timer(Member::Server(Timer::Log(TimerKind::Heartbeat)), 1);
     checked(
         with_crash(scope, &[LEADER, FOLLOWER]),

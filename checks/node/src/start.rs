@@ -65,8 +65,13 @@ pub(crate) fn servers(world: &State) -> u16 {
 /// Ready servers, led by server 0.
 pub(crate) fn elected(nodes: Vec<node::Config>) -> Cluster<Server> {
     let disks = (0..nodes.len() as u16).map(NodeId).map(Disk::blank).collect();
-    let wiring =
-        Wiring { dead_link: None, reaches_clients: true, has_heartbeats: true, reaches_originals: false };
+    let wiring = Wiring {
+        dead_link: None,
+        reaches_clients: true,
+        has_heartbeats: true,
+        repeats_statements: true,
+        reaches_originals: false,
+    };
     let mut cluster = Cluster::on(Setup { nodes, wiring, crashing: Vec::new(), prepared: Vec::new() }, disks);
     elect(&mut cluster);
     cluster

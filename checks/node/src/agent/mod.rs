@@ -18,7 +18,7 @@ use crate::client::Client;
 use crate::history::History;
 use crate::property::reaches_install;
 use crate::scopes::{
-    CANDIDATE, Checked, FOLLOWER, LEADER, Tiered, chain, checked, role, settings, shipped, snapshotting,
+    CANDIDATE, Checked, FOLLOWER, LEADER, Tiered, chain, checked, role, settings, snapshotting,
     with_election, with_ticks, without_confirmations,
 };
 use crate::server::{Notice, Server};
@@ -144,7 +144,7 @@ fn reads() -> Checked {
         (FOLLOWER, execute(Operation::GetTree(KEY.into()))),
     ];
     checked(
-        chain(Prelude::joined(shipped(3, 0)).scope("agent-reads", calls)),
+        chain(Prelude::joined(settings(3, 0)).scope("agent-reads", calls)),
         "a key is written at the leader, and read at a follower by a query and by a transaction",
         &[fresh, unlogged],
     )
@@ -152,7 +152,7 @@ fn reads() -> Checked {
 
 /// The first leader never hears from its successor.
 fn deposed() -> Checked {
-    let mut prelude = Prelude::joined(shipped(3, 0));
+    let mut prelude = Prelude::joined(settings(3, 0));
     prelude.call(LEADER, put(0));
     let calls = vec![(CANDIDATE, put(1)), (LEADER, read(Consistency::Consistent, 0))];
     checked(
@@ -163,7 +163,7 @@ fn deposed() -> Checked {
 }
 
 fn blocking() -> Checked {
-    let mut nodes = snapshotting(shipped(1, 1), LEADER);
+    let mut nodes = snapshotting(settings(1, 1), LEADER);
     for config in &mut nodes {
         config.log.heartbeats = true;
     }
@@ -180,7 +180,7 @@ fn blocking() -> Checked {
 }
 
 fn moved() -> Checked {
-    let prelude = Prelude::joined(shipped(2, 0));
+    let prelude = Prelude::joined(settings(2, 0));
     let second = prelude.0.machine(LEADER.0).node().zxid().0 + 2;
     let calls = vec![(LEADER, put(0)), (LEADER, put(1)), (FOLLOWER, read(Consistency::Stale, second))];
     checked(
@@ -192,7 +192,7 @@ fn moved() -> Checked {
 
 /// The owner of the check may propose the expiry before it learns of the report.
 fn ttl() -> Checked {
-    let mut prelude = Prelude::joined(shipped(1, 1));
+    let mut prelude = Prelude::joined(settings(1, 1));
     prelude.call(LEADER, define(None));
     let report = Operation::Report {
         node: "1".into(),
@@ -213,7 +213,7 @@ fn renewal() -> Checked {
     let calls = vec![(FOLLOWER, execute(Operation::Renew("s".into())))];
     checked(
         with_ticks(
-            Prelude::joined(shipped(2, 0)).with_session().scope("agent-renewal", calls),
+            Prelude::joined(settings(2, 0)).with_session().scope("agent-renewal", calls),
             &[(LEADER, 3)],
         ),
         "a session of the catalog is renewed at a follower while the leader is about to expire it",
@@ -234,7 +234,7 @@ fn takeover() -> Checked {
 
 /// At the tick, the observer may send the first probe of the new definition.
 fn late_probe() -> Checked {
-    let mut prelude = Prelude::joined(shipped(1, 1));
+    let mut prelude = Prelude::joined(settings(1, 1));
     prelude.call(LEADER, define(Some("/old")));
     let answered = prelude.next_probe();
     prelude.call(FOLLOWER, CatalogRequest::Probed(answered.clone(), Status::Passing, "".into()));

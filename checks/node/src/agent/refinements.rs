@@ -14,8 +14,8 @@ use crate::history::History;
 use crate::operator::Change;
 use crate::refine::Layer;
 use crate::scopes::{
-    CANDIDATE, Checked, FOLLOWER, LEADER, chain, checked, settings, shipped, snapshotting, with_election,
-    with_roles, with_ticks,
+    CANDIDATE, Checked, FOLLOWER, LEADER, chain, checked, settings, snapshotting, with_election, with_roles,
+    with_ticks,
 };
 use crate::server::Server;
 use crate::start::{self, Bounds};
@@ -76,7 +76,7 @@ impl Prelude {
     }
 
     fn pair() -> Prelude {
-        Prelude::new(shipped(1, 1))
+        Prelude::new(settings(1, 1))
     }
 
     /// Servers with every mechanism of Paxos, which can recover from any fault.
@@ -231,7 +231,7 @@ fn crowd() -> Refined {
 }
 
 fn snapshot() -> Refined {
-    let prelude = Prelude::new(snapshotting(shipped(1, 1), LEADER)).populated().watched(FOLLOWER);
+    let prelude = Prelude::new(snapshotting(settings(1, 1), LEADER)).populated().watched(FOLLOWER);
     let prelude = prelude.after_ticks(&[FOLLOWER], 1).calls(LEADER, &[Call::Destroy(0)]);
     let calls = [Call::Deregister { check: 0 }, Call::Probed(0, Critical)];
 
@@ -254,7 +254,7 @@ fn restart() -> Refined {
 }
 
 fn failover() -> Refined {
-    let prelude = Prelude::new(shipped(3, 0)).blocks(FOLLOWER, Topic::Key(0), Stale).calls(FOLLOWER, &[PUT]);
+    let prelude = Prelude::new(settings(3, 0)).blocks(FOLLOWER, Topic::Key(0), Stale).calls(FOLLOWER, &[PUT]);
 
     let scope = with_election(chain(prelude.scope("agent-failover")));
     let says = "the leader of three voters changes, with a write and a blocking query in flight";
@@ -291,7 +291,7 @@ fn removal() -> Refined {
 /// A single server probes a check, and two probes fail and two pass.
 fn probing(name: &'static str, rules: Rules) -> Bounds {
     let results = [Critical, Critical, Passing, Passing].map(|status| Call::Probed(0, status));
-    let prelude = Prelude::new(shipped(1, 0)).after(LEADER, &[register(0, rules)]);
+    let prelude = Prelude::new(settings(1, 0)).after(LEADER, &[register(0, rules)]);
     with_ticks(with_heartbeats(prelude.calls(LEADER, &results).scope(name)), &[(LEADER, 4)])
 }
 
@@ -351,7 +351,7 @@ fn unequal() -> Refined {
         Call::Open { session: 1, ttl: 2, delay: 0 },
         Call::Acquire { key: 0, session: 0 },
     ];
-    let prelude = Prelude::new(shipped(2, 0)).after(LEADER, &sessions).after_ticks(&[LEADER], 1);
+    let prelude = Prelude::new(settings(2, 0)).after(LEADER, &sessions).after_ticks(&[LEADER], 1);
 
     let scope = with_ticks(prelude.calls(LEADER, &[Call::Renew(0)]).scope("agent-unequal"), &[(LEADER, 4)]);
     let says = "two sessions with unequal TTLs expire, one of which is renewed and leaves a lock-delay";

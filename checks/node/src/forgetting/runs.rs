@@ -3,7 +3,7 @@
 use super::property::{
     emptied_voter_returns, has_forked, no_false_accusation, no_false_reply, nodes, one_history_is_served,
 };
-use super::{Forgetful, audited, forgetful};
+use super::{Forgetful, forgetful};
 use crate::history::{History, Mechanism, Party};
 use crate::property::{agreement, durability, replies};
 use crate::random;
@@ -33,7 +33,7 @@ pub(super) fn tiered() -> Vec<(Tier, &'static str, Forgetful, Range<u64>)> {
 fn scope(name: &'static str) -> Bounds {
     let mut config = random::settings();
     config.retry_ticks = 3;
-    random::scope_of(name, audited(vec![config; 3], 1))
+    random::scope_of(name, vec![config; 3])
 }
 
 #[inline]

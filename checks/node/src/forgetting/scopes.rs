@@ -10,7 +10,8 @@ use crate::history::History;
 use crate::members::{Prelude, with_commits};
 use crate::property::Property;
 use crate::scopes::{
-    CANDIDATE, Checked, FOLLOWER, LEADER, chain, role, settings, with_crash, with_election, with_ticks,
+    CANDIDATE, Checked, FOLLOWER, LEADER, chain, role, settings, unaudited, with_crash, with_election,
+    with_ticks,
 };
 use crate::start::{Bounds, Model, State};
 use quorate::world::{CrashLoss, DiskFaults, Member, Role};
@@ -26,7 +27,8 @@ fn scope(name: &'static str, prelude: Prelude, victim: NodeId) -> Bounds {
     scope
 }
 
-fn checked(scope: Bounds, says: &'static str, properties: &[Property]) -> Checked {
+fn checked(mut scope: Bounds, says: &'static str, properties: &[Property]) -> Checked {
+    scope.config.server.wiring.repeats_statements = true;
     Checked { says, model: properties.iter().copied().fold(scope.world(), Model::claim) }
 }
 
@@ -41,7 +43,8 @@ pub(super) fn repeated_start() -> (Checked, DiskFaults) {
         }
     }
 
-    let prelude = Prelude::new(settings(1, 1), None)
+    // The audit would quarantine the server before it executes a command of the forgotten start.
+    let prelude = Prelude::new(unaudited(settings(1, 1)), None)
         .restarting(FOLLOWER)
         .client(&[Connect(FOLLOWER), Write], &[])
         .client(&[], &[Connect(LEADER), Write]);

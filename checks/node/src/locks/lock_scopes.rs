@@ -16,13 +16,13 @@ use crate::operator::Change::Swap;
 use crate::property::{Property, reaches_install, reaches_resume};
 use crate::refine::Layer;
 use crate::scopes::{
-    CANDIDATE, Checked, FOLLOWER, LEADER, chain, role, settings, shipped, snapshotting, with_election,
-    with_ticks, without_confirmations,
+    CANDIDATE, Checked, FOLLOWER, LEADER, chain, role, settings, snapshotting, unaudited, with_election,
+    with_quiet_audit, with_ticks, without_confirmations,
 };
 use crate::start::{Bounds, Model};
 use quorate::world::Member;
 use quorate_core::lock::SessionId;
-use quorate_core::node::Timer;
+use quorate_core::node::{Config, Timer};
 use quorate_core::paxos::TimerKind;
 use quorate_spec::Tier::{self, Deep, Full, Quick};
 
@@ -40,6 +40,7 @@ pub(super) const TIERED: &[Tiered] = &[
     (Full, expired_waiter),
     (Deep, cut),
     (Full, restart),
+    (Full, || restart_of("lock-restart-audited", settings(1, 1), &[])),
     (Full, || install("lock-install", List)),
     (Full, || install("lock-install-create", Create)),
     (Full, failover),
@@ -81,13 +82,8 @@ fn observed() -> Prelude {
     Prelude::with_folder(settings(1, 1))
 }
 
-/// Like [`observed`], with the audit of disks on.
-fn audited() -> Prelude {
-    Prelude::with_folder(shipped(1, 1))
-}
-
 fn handover() -> Refined {
-    let prelude = audited().locker(&[LEADER], Release, Handshake).locker(&[FOLLOWER], Release, Handshake);
+    let prelude = observed().locker(&[LEADER], Release, Handshake).locker(&[FOLLOWER], Release, Handshake);
     let checked = checked(
         prelude.scope("lock"),
         "two clients open sessions at two servers, and each takes the lock and releases it",
@@ -98,7 +94,7 @@ fn handover() -> Refined {
 
 /// The observer's clock stands still, so its client goes on believing that it holds the lock.
 fn expiry() -> Refined {
-    let prelude = audited().short_lived().locker(&[FOLLOWER], Keep, List).locker(&[LEADER], Keep, List);
+    let prelude = observed().short_lived().locker(&[FOLLOWER], Keep, List).locker(&[LEADER], Keep, List);
     let checked = checked(
         with_ticks(prelude.before_expiry().scope("lock-expiry"), &[(LEADER, 1)]),
         "the holder's session expires at any moment, and both it and its successor write with their tokens",
@@ -109,7 +105,7 @@ fn expiry() -> Refined {
 
 /// The holder keeps its session, so only the guard of its write protects the resource.
 fn revoked() -> Refined {
-    let prelude = audited();
+    let prelude = observed();
     let holder = SessionId(prelude.zxid().0 + 1);
     let prelude = prelude.locker(&[FOLLOWER], Keep, List).locker(&[LEADER], Keep, List);
 
@@ -123,7 +119,7 @@ fn revoked() -> Refined {
 
 /// The last client may be woken while the first still holds the lock.
 fn herd() -> Refined {
-    let prelude = Prelude::with_folder(shipped(1, 0))
+    let prelude = Prelude::with_folder(settings(1, 0))
         .locker(&[LEADER], Release, List)
         .locker(&[LEADER], Try, List)
         .locker(&[LEADER], Release, List);
@@ -173,23 +169,30 @@ fn cut() -> Refined {
     (checked, layer(&["LK-S7", "LK-R1", "LK-R4"], &["Create", "Release", "Lose"]))
 }
 
-/// An ordered link may lose messages after a restart, and only ticks would repeat them.
+/// The audit is off, because the leader ignores a heartbeat that overtakes the audit's exchange. Only a tick repeats that
+/// heartbeat, and ticks cannot fire without end in a search.
 fn restart() -> Refined {
-    let prelude = observed().locker(&[LEADER], Release, List).locker(&[FOLLOWER], Release, Create);
-    let mut scope = prelude.unordered_scope("lock-restart").crashes(1);
+    restart_of("lock-restart", unaudited(settings(1, 1)), &[granted_under_fairness])
+}
+
+/// An ordered link may lose messages after a restart, and only ticks would repeat them.
+fn restart_of(name: &'static str, nodes: Vec<Config>, liveness: &[Property]) -> Refined {
+    let prelude =
+        Prelude::with_folder(nodes).locker(&[LEADER], Release, List).locker(&[FOLLOWER], Release, Create);
+    let mut scope = with_quiet_audit(prelude.unordered_scope(name).crashes(1));
     scope.config.server.crashing = vec![FOLLOWER];
 
     let checked = checked(
         scope.idle_timer(Member::Server(Timer::Log(TimerKind::Heartbeat))),
         "the server of the second client restarts at any moment, and the client returns to it",
-        &[own_release, monotonic, granted_under_fairness, reaches_resume],
+        &[&[own_release, monotonic], liveness, &[reaches_resume]].concat(),
     );
     (checked, layer(&["LK-S7", "LK-R1", "LK-R4"], &["Create", "Release", "Lose"]))
 }
 
 /// The snapshot may contain the creation of the client's node, or the deletion that it waits for.
 fn install(name: &'static str, in_flight: InFlight) -> Refined {
-    let prelude = Prelude::with_folder(snapshotting(shipped(1, 1), LEADER))
+    let prelude = Prelude::with_folder(snapshotting(settings(1, 1), LEADER))
         .locker(&[LEADER], Release, List)
         .locker(&[FOLLOWER], Release, in_flight)
         .without(FOLLOWER)
@@ -240,7 +243,10 @@ pub(crate) fn three_clients(name: &'static str, says: &'static str, fault: fn(Bo
         .locker(&[FOLLOWER, CANDIDATE], Release, Create)
         .locker(&[CANDIDATE, LEADER], Release, Create);
 
-    let checked =
-        checked(fault(prelude.scope(name)), says, &[own_release, sequence, monotonic, reaches_resume]);
+    let checked = checked(
+        fault(with_quiet_audit(prelude.scope(name))),
+        says,
+        &[own_release, sequence, monotonic, reaches_resume],
+    );
     (checked, layer(&["LK-S7", "LK-R1", "LK-R4"], &["Create", "Release", "Lose"]))
 }

@@ -8,7 +8,7 @@ use crate::client::Action::{self, Close, Connect};
 use crate::client::tree_action::Target::{Child, Lock, Parent, Sibling};
 use crate::client::tree_action::TreeAction::{Create, Set};
 use crate::members::recovery::{self, ELECTION_TICKS};
-use crate::scopes::{Checked, FOLLOWER, LEADER, Tiered, chain, shipped, with_election, with_ticks};
+use crate::scopes::{Checked, FOLLOWER, LEADER, Tiered, chain, settings, with_election, with_ticks};
 use crate::start::{Bounds, Model, State};
 use quorate_core::lock::{Kind, Lifetime, Node, Tree, Zxid};
 use quorate_core::node::Request;
@@ -24,7 +24,7 @@ const NOW_MS: u64 = TTL_MS;
 
 /// A TTL node, and a container whose only child belongs to a session that closes.
 fn prelude(voters: u16) -> Prelude {
-    let mut nodes = shipped(voters, 0);
+    let mut nodes = settings(voters, 0);
     for config in &mut nodes {
         config.container_ms = 0;
         config.log.resend = true;

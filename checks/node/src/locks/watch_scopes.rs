@@ -12,7 +12,7 @@ use crate::client::tree_action::TreeAction::{
 use crate::operator::Change::Swap;
 use crate::property::{Property, reaches_install, reaches_resume};
 use crate::scopes::{
-    Checked, FOLLOWER, LEADER, Tiered, chain, settings, shipped, snapshotting, with_election, with_ticks,
+    Checked, FOLLOWER, LEADER, Tiered, chain, settings, snapshotting, with_election, with_ticks,
     without_confirmations,
 };
 use crate::start::{Bounds, Model};
@@ -66,7 +66,7 @@ fn checked(scope: Bounds, says: &'static str, properties: &[Property]) -> Checke
 
 /// A client of the leader takes the child through its life.
 fn with_writer(observers: u16) -> Prelude {
-    Prelude::new(shipped(1, observers)).client(&at(LEADER, &[Create(Parent, Persistent)]), &LIFE.map(Tree))
+    Prelude::new(settings(1, observers)).client(&at(LEADER, &[Create(Parent, Persistent)]), &LIFE.map(Tree))
 }
 
 fn one_time() -> Checked {
@@ -102,7 +102,7 @@ fn persistent() -> Checked {
 
 /// One entry removes one ephemeral node, and the second tick removes their container.
 fn expiry() -> Checked {
-    let mut nodes = shipped(1, 1);
+    let mut nodes = settings(1, 1);
     nodes[0].container_ms = 0;
 
     let script = [Watch(Parent, Children), Watch(Child, Data), Watch(Sibling, Exists), Add(Parent, Below)];
@@ -119,7 +119,7 @@ fn expiry() -> Checked {
 }
 
 fn closed() -> Checked {
-    let prelude = Prelude::new(shipped(1, 1)).client(&at(LEADER, &FAMILY), &[Close]);
+    let prelude = Prelude::new(settings(1, 1)).client(&at(LEADER, &FAMILY), &[Close]);
     let script = at(FOLLOWER, &[Rearm(Parent, prelude.zxid())]);
 
     Checked {
@@ -130,7 +130,7 @@ fn closed() -> Checked {
 
 /// The client has seen the creation of the parent, or that of the child.
 fn moved() -> Checked {
-    let prelude = Prelude::new(shipped(1, 1)).client(&at(LEADER, &[Create(Parent, Persistent)]), &[]);
+    let prelude = Prelude::new(settings(1, 1)).client(&at(LEADER, &[Create(Parent, Persistent)]), &[]);
     let before_child = prelude.zxid();
     let changes =
         [Create(Grandchild, Ephemeral), Delete(Grandchild), Set(Child), Recreate(Child), Delete(Child)];
@@ -152,7 +152,7 @@ fn moved() -> Checked {
 
 /// Several entries may be chosen at once, with reads waiting between them.
 fn own_writes() -> Checked {
-    let mut nodes = shipped(2, 0);
+    let mut nodes = settings(2, 0);
     for config in &mut nodes {
         config.log.window = 1;
         config.log.batch = 3;
@@ -190,7 +190,7 @@ fn install() -> Checked {
 }
 
 fn failover() -> Checked {
-    let prelude = Prelude::new(without_confirmations(shipped(3, 0)))
+    let prelude = Prelude::new(without_confirmations(settings(3, 0)))
         .client(&at(FOLLOWER, &FAMILY), &[Close])
         .client(&[Connect(FOLLOWER)], &[Watch(Parent, Children), Watch(Sibling, Data)].map(Tree));
 
@@ -202,7 +202,7 @@ fn failover() -> Checked {
 }
 
 fn members() -> Checked {
-    let prelude = Prelude::new(shipped(1, 1))
+    let prelude = Prelude::new(settings(1, 1))
         .client(&at(LEADER, &FAMILY), &[Close])
         .client(&[Connect(FOLLOWER)], &[Watch(Members, Data), Watch(Parent, Children)].map(Tree))
         .client(&[], &[Change(LEADER, Swap(LEADER, FOLLOWER))]);

@@ -14,8 +14,8 @@ use crate::operator::Change::{Observer, Remove, Replace, Swap, Voter};
 use crate::property::{checkpoint, durability, reaches_install, replies, sync, write_order};
 use crate::refine::members::Witness;
 use crate::scopes::{
-    CANDIDATE, Checked, FOLLOWER, LEADER, chain, checked, role, settings, snapshotting, with_crash,
-    with_election, with_ticks,
+    CANDIDATE, Checked, FOLLOWER, LEADER, chain, checked, role, settings, snapshotting, unaudited,
+    with_crash, with_election, with_ticks,
 };
 use crate::start::Bounds;
 use property::{caught_up, established, quorum, reaches_write};
@@ -164,8 +164,9 @@ fn crash() -> Checked {
 }
 
 /// The follower's snapshot waits behind its vote for the stop entry, which the other two voters choose meanwhile.
+/// With the audit, the scope would have millions of states.
 fn snapshot() -> Checked {
-    let prelude = Prelude::new(snapshotting(settings(3, 0), FOLLOWER), None);
+    let prelude = Prelude::new(snapshotting(unaudited(settings(3, 0)), FOLLOWER), None);
     let mut prelude = prelude.client(&[Connect(FOLLOWER)], &[Action::Ping]);
     prelude.write_unannounced(FOLLOWER);
 
@@ -177,8 +178,8 @@ fn snapshot() -> Checked {
 }
 
 /// Three voters, whose disks a stop entry has named. Server 2 has a client.
-fn named() -> Prelude {
-    Prelude::new(settings(2, 1), None)
+fn named(nodes: Vec<Config>) -> Prelude {
+    Prelude::new(nodes, None)
         .client(&[Action::Change(LEADER, Voter(CANDIDATE, FIRST))], &[])
         .client(&[Connect(CANDIDATE)], &[Read])
 }
@@ -192,14 +193,16 @@ fn with_wipe(mut scope: Bounds) -> Bounds {
 
 fn wiped() -> Checked {
     checked(
-        with_election(with_commits(1, with_wipe(named().scope("wiped")))),
+        with_election(with_commits(1, with_wipe(named(settings(2, 1)).scope("wiped")))),
         "one of three voters campaigns, before or after it has lost its disk and caught up",
         &[],
     )
 }
 
+/// With the audit, the catch-up would need more ticks than a search can hold.
 fn replace() -> Checked {
-    let scope = with_wipe(named().requesting(LEADER, Replace(CANDIDATE)).scope("replace-disk"));
+    let prelude = named(unaudited(settings(2, 1)));
+    let scope = with_wipe(prelude.requesting(LEADER, Replace(CANDIDATE)).scope("replace-disk"));
     checked(
         with_ticks(with_commits(2, scope), &[(CANDIDATE, 1)]),
         "one of three voters loses its disk, catches up, and is replaced",

@@ -3,10 +3,10 @@
 use crate::client::{Action, Client};
 use crate::operator::Change;
 use crate::refine::members::history;
-use crate::scopes::{LEADER, with_roles};
-use crate::server::Server;
+use crate::scopes::{LEADER, with_quiet_audit, with_roles};
+use crate::server::{Server, connected};
 use crate::start::{self, Bounds};
-use quorate_core::node::{Config, Timer};
+use quorate_core::node::{Config, Timer, inspect};
 use quorate_core::paxos::{self, TimerKind};
 use quorate_machine::NodeId;
 use quorate_machine::cluster::{Cluster, Envelope};
@@ -42,6 +42,11 @@ impl Prelude {
             self.cluster.deliver_where(|(_, to, _)| Some(*to) != self.deaf);
             self.cluster.lose_all();
         }
+        if let Some(deaf) = self.deaf {
+            self.reconnect(deaf);
+            self.cluster.lose_all();
+        }
+
         client.script = within.to_vec();
         self.clients.push(client);
         self
@@ -103,9 +108,21 @@ impl Prelude {
     pub(crate) fn restarting(mut self, server: NodeId) -> Prelude {
         self.cluster.crash(server.0, 0);
         self.cluster.restart(server.0);
+        self.reconnect(server);
+        self.cluster.deliver_where(|(_, _, message)| inspect::nonce_of(message).is_some());
+
         self.cluster.timer(LEADER.0, Timer::Log(TimerKind::Heartbeat));
         self.cluster.deliver_all();
         self
+    }
+
+    /// The other servers connect to this one again, after it has restarted or missed messages.
+    fn reconnect(&mut self, server: NodeId) {
+        for peer in self.cluster.nodes().filter(|peer| *peer != server.0) {
+            if self.cluster.config.nodes[usize::from(peer)].audit_nonce.is_some() {
+                self.cluster.ask(peer, connected(server));
+            }
+        }
     }
 
     /// Delivers the messages that `cause` leads to, except those to `receiver`, which it returns.
@@ -143,6 +160,6 @@ impl Prelude {
         let mut scope = with_roles(start::scope_from(name, &self.cluster, self.clients)).lossy(0, 0);
         scope.past = history;
         scope.config.server.wiring.has_heartbeats = false;
-        scope
+        with_quiet_audit(scope)
     }
 }

@@ -72,6 +72,7 @@ pub(crate) fn copy(model: &Model, world: &State) -> Cluster<Server> {
     setup.wiring.dead_link = None;
     setup.wiring.reaches_clients = true;
     setup.wiring.has_heartbeats = true;
+    setup.wiring.repeats_statements = true;
 
     let mut disks = Vec::new();
     let mut prepared = Vec::new();

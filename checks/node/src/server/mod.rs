@@ -8,12 +8,14 @@ use crate::disk::Disk;
 use crate::operator::founders;
 use quorate_core::batch::Batch;
 use quorate_core::lock::SessionId;
-use quorate_core::node::{self, Callers, Entry, MembershipRequest, Message, Node, Request, Timer, Write};
+use quorate_core::node::{
+    self, Callers, Entry, MembershipRequest, Message, Node, Request, Timer, Write, inspect,
+};
 use quorate_core::paxos::{self, Slot, Value};
-use quorate_machine::{Connected, Connection, Effect, Effects, Input, Labelled, Machine, NodeId};
+use quorate_machine::{Connected, Connection, Effect, Effects, Input, Labelled, Machine, NodeId, RequestId};
 use serde::{Deserialize, Serialize};
 use shell::{Shell, Step};
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::Hash;
 use std::sync::Arc;
 
 /// The settings of all servers.
@@ -37,6 +39,9 @@ pub(crate) struct Wiring {
     pub(crate) reaches_clients: bool,
     /// Whether the heartbeats of nodes do.
     pub(crate) has_heartbeats: bool,
+    /// Whether servers that already trust each other keep exchanging audit statements. If not, the network loses those
+    /// statements, and carries only the exchange that follows a start.
+    pub(crate) repeats_statements: bool,
     /// Whether a server knows that the first process of each peer answers at that peer's address.
     pub(crate) reaches_originals: bool,
 }
@@ -91,9 +96,12 @@ pub enum Notice {
 
 /// A hash of a whole state or entry.
 pub(crate) fn digest(value: &impl Hash) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    value.hash(&mut hasher);
-    hasher.finish()
+    quorate::engine::fingerprint(value) as u64
+}
+
+/// Tells a node that it has a new connection to the peer, so that any data in transit is lost.
+pub(crate) fn connected(peer: NodeId) -> Request {
+    Request::PeerFormat(peer, Some(node::FORMAT))
 }
 
 impl Machine for Server {
@@ -136,6 +144,10 @@ impl Machine for Server {
             Input::Start => Input::Start,
             Input::Message { message, .. } if self.refuses_sender(&message) => return,
             Input::Message { from, message } => {
+                // Without repeated statements, only a peer that has restarted begins a new exchange.
+                if !self.wiring.repeats_statements && inspect::reopens_audit(&self.node, from, &message) {
+                    self.handle(Input::Request { id: RequestId(0), request: connected(from) }, effects);
+                }
                 if message.connection().is_some() {
                     effects.publish(Notice::Received(message.clone()));
                 }
@@ -164,8 +176,7 @@ impl Machine for Server {
             self.node.handle(Input::Message { from, message }, &mut own);
         }
         for peer in std::mem::take(&mut self.peers) {
-            let request = Request::PeerFormat(NodeId(peer), Some(node::FORMAT));
-            self.node.handle(Input::Request { id: quorate_machine::RequestId(0), request }, &mut own);
+            self.node.handle(Input::Request { id: RequestId(0), request: connected(NodeId(peer)) }, &mut own);
         }
         // The history must know an entry before it judges a reply that shows it.
         for notice in own.as_slice().iter().filter_map(notice_of) {
@@ -236,7 +247,7 @@ impl Server {
         if self.wiring.reaches_originals {
             callers.reached(Some(0));
         }
-        node::inspect::nonce_of(message).is_some_and(|nonce| !callers.admits(Some(nonce)))
+        inspect::nonce_of(message).is_some_and(|nonce| !callers.admits(Some(nonce)))
     }
 
     fn is_cut_from(&self, peer: NodeId) -> bool {
@@ -253,7 +264,10 @@ impl Server {
                 }
             }
             Effect::Send { to, .. } if self.is_cut_from(to) => {}
-            Effect::Send { message, .. } if !self.wiring.has_heartbeats && is_heartbeat(&message) => {}
+            Effect::Send { message, .. }
+                if !self.wiring.has_heartbeats && inspect::reported(&message).is_some() => {}
+            Effect::Send { to, message }
+                if !self.wiring.repeats_statements && inspect::reopens_audit(&self.node, to, &message) => {}
             Effect::Send { to, message } => effects.send(to, message),
             Effect::Persist(write) => effects.persist(write),
             Effect::Barrier => effects.barrier(),
@@ -262,11 +276,6 @@ impl Server {
             Effect::Reply { .. } | Effect::Publish(_) => {}
         }
     }
-}
-
-/// The kind of a peer's message is private, so it is read from its text.
-fn is_heartbeat(message: &Message) -> bool {
-    message.paxos().is_none() && format!("{message:?}").contains("Heartbeat {")
 }
 
 /// # Panics

@@ -85,11 +85,10 @@ fn settings(voters: u16, observers: u16) -> Vec<Config> {
     nodes
 }
 
-/// Like [`settings`], with the audit on as in a server, so that the cluster reaches the newest format.
-fn upgraded(voters: u16, observers: u16) -> Vec<Config> {
-    let mut nodes = crate::forgetting::audited(settings(voters, observers), 0);
+/// Like [`settings`], but no server repeats a command within a scope.
+fn without_retries(voters: u16, observers: u16) -> Vec<Config> {
+    let mut nodes = settings(voters, observers);
     for config in &mut nodes {
-        // The audit's periodic statements stay out of the search.
         config.retry_ticks = 20;
     }
     nodes

@@ -4,7 +4,7 @@
 
 use super::property::{keeps_silent_clients, releases};
 use super::refine::clock::{Clock, layer_with_queries};
-use super::{ELSEWHERE, LONG, Listed, SHORT, upgraded};
+use super::{ELSEWHERE, LONG, Listed, SHORT, without_retries};
 use crate::client::Action::{Connect, Ping};
 use crate::history::History;
 use crate::members::Prelude;
@@ -35,7 +35,7 @@ fn refining(scope: Bounds, says: &'static str, absent: &[&'static str]) -> (Chec
 
 /// With a timeout of eight ticks, the observer asks two ticks before its lease ends. So an answer can be late, and still count.
 fn query() -> (Checked, Layer) {
-    let mut nodes = upgraded(1, 1);
+    let mut nodes = without_retries(1, 1);
     for config in &mut nodes {
         config.min_session_ms = 8;
         config.max_session_ms = 8;
@@ -52,7 +52,7 @@ fn query() -> (Checked, Layer) {
 
 /// The observer asks at its next tick, and its lease ends at the one after.
 fn ping() -> (Checked, Layer) {
-    let prelude = Prelude::new(upgraded(1, 1), None)
+    let prelude = Prelude::new(without_retries(1, 1), None)
         .session(LONG, &[Connect(FOLLOWER)], &[Ping])
         .ticking(FOLLOWER, 3)
         .ticking(LEADER, 1);
@@ -67,7 +67,7 @@ fn ping() -> (Checked, Layer) {
 /// The answer about the longer timeout arrives on the new connection. The scope begins after the handshake, since ND-S9 does not cover
 /// the old connection of a session whose timeout is shortened.
 fn resume() -> (Checked, Layer) {
-    let mut prelude = Prelude::new(upgraded(1, 1), None)
+    let mut prelude = Prelude::new(without_retries(1, 1), None)
         .session(LONG, &[Connect(FOLLOWER)], &[])
         .ticking(FOLLOWER, 3)
         .resuming(SHORT, &[]);
@@ -83,7 +83,7 @@ fn resume() -> (Checked, Layer) {
 
 /// The first leader must not trust its own deadline without a quorum.
 fn deposed() -> (Checked, Layer) {
-    let prelude = Prelude::new(without_confirmations(upgraded(3, 0)), None)
+    let prelude = Prelude::new(without_confirmations(without_retries(3, 0)), None)
         .session(LONG, &[Connect(LEADER)], &[])
         .ticking(LEADER, 1);
     let scope = with_election(chain(scope("query-deposed", prelude))).fifo(0);
@@ -97,7 +97,7 @@ fn deposed() -> (Checked, Layer) {
 
 /// Three quarters of the longest timeout lie well between the sync limit and the timeout.
 fn limits() -> (Checked, Layer) {
-    let mut nodes = upgraded(2, 0);
+    let mut nodes = without_retries(2, 0);
     for config in &mut nodes {
         config.max_session_ms = 20;
         config.ready_ticks = 3;

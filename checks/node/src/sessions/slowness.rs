@@ -1,7 +1,7 @@
 //! The scopes in which a leader holds commands back for a slow commit, or drops repetitions of data in transit. Neither may lose anything.
 
 use super::property::lives;
-use super::upgraded;
+use super::without_retries;
 use crate::client::Action::{Connect, Write};
 use crate::members::Prelude;
 use crate::scopes::{Checked, LEADER, Tiered, role, snapshotting, with_ticks};
@@ -15,7 +15,7 @@ pub(crate) const TIERED: &[Tiered] = &[(Full, slow_commit), (Full, entries), (Qu
 
 /// A commit that spans three ticks is slow.
 fn slow_commit() -> Checked {
-    let mut nodes = upgraded(2, 0);
+    let mut nodes = without_retries(2, 0);
     for config in &mut nodes {
         config.timing.election_ms = 3;
         config.log.batch = 2;
@@ -42,12 +42,12 @@ fn repeating(name: &'static str, nodes: Vec<Config>, timer: TimerKind) -> Bounds
 fn entries() -> Checked {
     Checked {
         says: "a leader repeats a proposal that is late or lost, and sends a marker behind it",
-        model: repeating("transit-entries", upgraded(2, 0), TimerKind::Resend).world().claim(lives),
+        model: repeating("transit-entries", without_retries(2, 0), TimerKind::Resend).world().claim(lives),
     }
 }
 
 fn chunks() -> Checked {
-    let nodes = snapshotting(upgraded(1, 1), LEADER);
+    let nodes = snapshotting(without_retries(1, 1), LEADER);
     Checked {
         says: "an observer asks again for a snapshot whose chunks are late or lost",
         model: repeating("transit-chunks", nodes, TimerKind::Heartbeat).world().claim(lives),

@@ -93,7 +93,7 @@ fn settings(servers: u16) -> Vec<Config> {
     for joiner in &mut nodes[config.log.replicas.into()..] {
         joiner.has_joined = true;
     }
-    forgetting::audited(nodes, 1)
+    nodes
 }
 
 fn scope(name: &'static str, servers: u16) -> Bounds {

@@ -151,3 +151,9 @@ pub fn nonce_of(message: &Message) -> Option<u64> {
     let Message::Peer(PeerMessage(Peer::Statement(statement))) = message else { return None };
     Some(statement.synced.run.nonce)
 }
+
+/// Whether the message is an audit statement that begins a new exchange with a peer that the node already trusts.
+pub fn reopens_audit(node: &Node, peer: NodeId, message: &Message) -> bool {
+    let Message::Peer(PeerMessage(Peer::Statement(statement))) = message else { return false };
+    statement.review.is_none() && node.trusts(peer)
+}
