@@ -164,39 +164,42 @@ pub(crate) fn map(mut pairs: Vec<(Value, Value)>) -> Value {
 
 /// The canonical text of an ITF value: fields sorted, no spaces. Equal values have equal texts.
 pub fn canonical(tree: &Value) -> String {
-    let mut text = String::new();
+    let mut text = Vec::new();
     write_canonical(tree, &mut text);
-    text
+    String::from_utf8(text).expect("JSON is UTF-8")
 }
 
-fn write_canonical(tree: &Value, text: &mut String) {
+fn write_canonical(tree: &Value, text: &mut Vec<u8>) {
     match tree {
         Value::Array(items) => {
-            text.push('[');
+            text.push(b'[');
             for (index, item) in items.iter().enumerate() {
                 if index > 0 {
-                    text.push(',');
+                    text.push(b',');
                 }
                 write_canonical(item, text);
             }
-            text.push(']');
+            text.push(b']');
         }
-        Value::Object(fields) => {
-            let mut sorted: Vec<_> = fields_of(fields).collect();
-            sorted.sort_by_key(|(name, _)| *name);
-            text.push('{');
-            for (index, (name, value)) in sorted.into_iter().enumerate() {
-                if index > 0 {
-                    text.push(',');
-                }
-                text.push_str(&Value::from(name.as_str()).to_string());
-                text.push(':');
-                write_canonical(value, text);
-            }
-            text.push('}');
-        }
-        leaf => text.push_str(&leaf.to_string()),
+        Value::Object(fields) => write_canonical_record(fields_of(fields).collect(), text),
+        leaf => serde_json::to_writer(text, leaf).expect("writing to memory cannot fail"),
     }
+}
+
+/// Appends the canonical text of a record with these fields.
+pub(super) fn write_canonical_record(mut fields: Vec<(&String, &Value)>, text: &mut Vec<u8>) {
+    fields.sort_by_key(|(name, _)| *name);
+
+    text.push(b'{');
+    for (index, (name, value)) in fields.into_iter().enumerate() {
+        if index > 0 {
+            text.push(b',');
+        }
+        serde_json::to_writer(&mut *text, name).expect("writing to memory cannot fail");
+        text.push(b':');
+        write_canonical(value, text);
+    }
+    text.push(b'}');
 }
 
 /// Escapes a field name that begins with `#`, because ITF reserves such names.

@@ -4,7 +4,7 @@ use super::TraceError;
 use super::format::{ACTION_TAKEN, Harness, PICKS, SOURCE_LINE, Trace};
 use super::live_command;
 use super::states::Frame;
-use super::tree::canonical;
+use super::tree::{fields_of, write_canonical_record};
 use crate::sorting::inserted;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -139,7 +139,8 @@ pub(crate) fn digest(text: &str) -> String {
 
 /// The fingerprint of a state: 16 hex digits of the hash of its canonical text.
 pub(crate) fn fingerprint(vars: &Map<String, Value>) -> String {
-    let own = vars.iter().filter(|(name, _)| *name != ACTION_TAKEN && *name != PICKS);
-    let own: Map<String, Value> = inserted(own.map(|(name, value)| (name.clone(), value.clone())));
-    digest(&canonical(&Value::Object(own)))[..16].to_owned()
+    let own = fields_of(vars).filter(|(name, _)| *name != ACTION_TAKEN && *name != PICKS);
+    let mut text = Vec::new();
+    write_canonical_record(own.collect(), &mut text);
+    blake3::hash(&text).to_hex()[..16].to_owned()
 }
