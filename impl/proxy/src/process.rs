@@ -85,6 +85,8 @@ pub fn main_with_version(
 fn run(command_line: &CommandLine) -> Result<(), Failure> {
     let config = command_line.load().map_err(Failure::BadConfig)?;
     raise_open_file_limit();
+    raise_trim_threshold();
+
     // On one thread no task runs outside `block_on`, so `--check` sends no probe.
     let threads = if command_line.check { 1 } else { config.threads };
     let runtime = build_runtime(threads).map_err(Failure::Other)?;
@@ -120,9 +122,21 @@ fn raise_open_file_limit() {
     }
 }
 
+/// Makes glibc keep up to 2 MiB of freed memory in each heap, instead of 128 KiB. Otherwise it returns the buffers of a
+/// burst of requests to the kernel, and the next burst pays for the page faults.
+///
+/// Freeing a large block raises the threshold to twice its size, as `mallopt(3)` describes. The block is never written.
+fn raise_trim_threshold() {
+    drop(std::hint::black_box(Vec::<u8>::with_capacity(1 << 20)));
+}
+
 fn build_runtime(threads: usize) -> Result<Runtime> {
+    /// How many tasks a busy thread polls before it looks for new I/O. A request takes five polls, so tokio's default
+    /// of 61 would split even a small burst.
+    const EVENT_INTERVAL: u32 = 256;
+
     let mut builder = if threads == 1 { Builder::new_current_thread() } else { Builder::new_multi_thread() };
-    Ok(builder.worker_threads(threads).enable_all().build()?)
+    Ok(builder.worker_threads(threads).event_interval(EVENT_INTERVAL).enable_all().build()?)
 }
 
 /// Serves both ports until SIGTERM or SIGINT, and then drains the clients' connections.
