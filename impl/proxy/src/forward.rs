@@ -141,7 +141,7 @@ fn route_request<'t>(
     }
 
     let authority = headers::validate(request)?;
-    let Some(route) = table.find(authority.host(), request.uri().path()) else {
+    let Some(route) = table.find(&authority, request.uri().path()) else {
         return Err(Refusal::new(StatusCode::NOT_FOUND, "no route matches this host and path"));
     };
     headers::decrement_max_forwards(request)?;

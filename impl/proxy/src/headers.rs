@@ -29,6 +29,9 @@ const FORWARDED_PREFIX: HeaderName = HeaderName::from_static("x-forwarded-prefix
 const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 const KEEP_ALIVE: HeaderName = HeaderName::from_static("keep-alive");
 
+const HTTP: HeaderValue = HeaderValue::from_static("http");
+const HTTPS: HeaderValue = HeaderValue::from_static("https");
+
 /// Whether there is a header of this name. For a head of usual size, comparing all names is faster than hashing one.
 #[inline]
 pub(crate) fn has(headers: &HeaderMap, name: HeaderName) -> bool {
@@ -275,15 +278,15 @@ pub(crate) fn add_forwarding_headers(request: &mut Request<Incoming>, client: &C
         join(headers, FORWARDED_FOR, b", ");
     }
 
-    let scheme = if client.is_tls { "https" } else { "http" };
-    headers.entry(FORWARDED_PROTO).or_insert(HeaderValue::from_static(scheme));
+    let scheme = if client.is_tls { HTTPS } else { HTTP };
+    headers.entry(FORWARDED_PROTO).or_insert(scheme);
 
     let via = match version {
-        Version::HTTP_10 => "1.0 quorated",
-        Version::HTTP_2 => "2 quorated",
-        _ => "1.1 quorated",
+        Version::HTTP_10 => const { HeaderValue::from_static("1.0 quorated") },
+        Version::HTTP_2 => const { HeaderValue::from_static("2 quorated") },
+        _ => const { HeaderValue::from_static("1.1 quorated") },
     };
-    headers.append(VIA, HeaderValue::from_static(via));
+    headers.append(VIA, via);
 }
 
 /// HTTP/2 may split the cookies into several headers, but HTTP/1.1 allows only one.

@@ -1,5 +1,6 @@
 //! Finds the route of a request, at a cost that hardly grows with the number of routes.
 
+use http::uri::Authority;
 use std::{borrow::Cow, collections::BTreeMap};
 
 /// The indices of routes, by their host patterns and prefixes.
@@ -35,16 +36,16 @@ impl Router {
     }
 
     /// Of the routes that match, the one with the longest host, and then with the longest prefix.
-    pub(crate) fn find(&self, host: &str, path: &str) -> Option<usize> {
-        self.find_for_host(host, path).or_else(|| self.any_host.find(path))
+    pub(crate) fn find(&self, authority: &Authority, path: &str) -> Option<usize> {
+        self.find_for_host(authority, path).or_else(|| self.any_host.find(path))
     }
 
-    fn find_for_host(&self, host: &str, path: &str) -> Option<usize> {
+    fn find_for_host(&self, authority: &Authority, path: &str) -> Option<usize> {
         if self.exact_hosts.is_empty() && self.domains.is_empty() {
             return None;
         }
 
-        let mut host = Cow::from(host.trim_end_matches('.'));
+        let mut host = Cow::from(authority.host().trim_end_matches('.'));
         if host.bytes().any(|byte| byte.is_ascii_uppercase()) {
             host.to_mut().make_ascii_lowercase();
         }

@@ -12,6 +12,7 @@ use crate::{
     tls::{self, InstanceTls},
 };
 use anyhow::{Context, Result};
+use http::uri::Authority;
 use std::{
     cmp::Reverse,
     sync::{
@@ -124,7 +125,7 @@ impl Table {
     }
 
     /// The most specific route for a request.
-    pub(crate) fn find(&self, host: &str, path: &str) -> Option<&Route> {
-        self.router.find(host, path).map(|index| &self.routes[index])
+    pub(crate) fn find(&self, authority: &Authority, path: &str) -> Option<&Route> {
+        self.router.find(authority, path).map(|index| &self.routes[index])
     }
 }
