@@ -283,7 +283,7 @@ impl Default for BatchBuffer {
 }
 
 impl BatchBuffer {
-    /// The capacity that is kept from one batch to the next.
+    /// The capacity that is always kept from one batch to the next.
     const KEPT: usize = 1 << 20;
 
     pub(super) fn of(record: &impl Serialize) -> BatchBuffer {
@@ -327,7 +327,8 @@ impl BatchBuffer {
     }
 
     pub(super) fn clear(&mut self) {
+        // Large batches come in series, so the buffer shrinks only after a much smaller one.
+        self.bytes.shrink_to(Self::KEPT.max(self.bytes.len().saturating_mul(16)));
         self.bytes.truncate(BATCH_HEADER);
-        self.bytes.shrink_to(Self::KEPT);
     }
 }

@@ -139,6 +139,8 @@ pub(crate) struct Reservation {
 /// A snapshot whose checkpoint is still to come.
 struct PartialSnapshot {
     file: Appender,
+    /// Each chunk is encoded here, so that the buffer grows only once.
+    buffer: BatchBuffer,
     upto: Slot,
     next_chunk: u32,
     chunk_count: u32,
@@ -355,7 +357,8 @@ impl Storage {
             let Header { owner, snapshot, .. } = *self.segment.header();
             let header = Header::new(owner, Kind::Snapshot, snapshot + 1, self.disk.random()?);
             let file = self.disk.create(header)?;
-            self.snapshot = Some(PartialSnapshot { file, upto, next_chunk: 0, chunk_count });
+            let buffer = BatchBuffer::default();
+            self.snapshot = Some(PartialSnapshot { file, buffer, upto, next_chunk: 0, chunk_count });
         }
 
         let partial = match &mut self.snapshot {
@@ -363,7 +366,8 @@ impl Storage {
             _ => return Err(self.misuse("a snapshot chunk out of order")),
         };
 
-        self.disk.append(&mut partial.file, &mut BatchBuffer::of(write))?;
+        partial.buffer.push(write);
+        self.disk.append(&mut partial.file, &mut partial.buffer)?;
         partial.next_chunk += 1;
         Ok(())
     }
