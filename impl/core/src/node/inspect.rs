@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 pub struct CommandId {
     /// The node that proposed the command.
     pub node: NodeId,
-    /// The epoch of that node's disk.
+    /// The unique id (epoch) of that node's disk.
     pub disk: u64,
     /// The node's start counter on that disk.
     pub start: u32,

@@ -58,9 +58,8 @@ pub(super) struct Head {
     ballot: Ballot,
     /// See [`Limits::sweep`].
     sweep: u32,
-    /// The data for detecting duplicate commands, by node and disk. The value identifies the node's newest
-    /// process that has had a command executed, by its start counter, and gives the sequence number of the
-    /// next command expected from that process.
+    /// Detects duplicate commands. Maps (node, disk id) to (start counter, next expected sequence number).
+    /// Both values belong to the newest process on that disk that has had a command executed.
     proposers: BTreeMap<(NodeId, u64), (u32, u64)>,
     /// Sessions that have ended, and whose ephemeral znodes are not all removed yet.
     ending: BTreeSet<SessionId>,

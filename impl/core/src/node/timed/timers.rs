@@ -204,8 +204,8 @@ impl Timers {
         was_leader
     }
 
-    /// Call this for each notice that the node publishes. Admission as a voter and a membership change both
-    /// trigger an early election, unless the node hears a leader.
+    /// Call this for each notice that the node publishes. A membership change always shortens a follower's
+    /// election timeout. Admission as a voter does so only if the node hears no leader or candidate.
     pub fn noticed(&mut self, notice: &Notice, node: &Node, now: u64) {
         match notice {
             Notice::Log(paxos::Notice::Admitted) => self.retry_election(node, now),
