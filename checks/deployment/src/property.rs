@@ -228,9 +228,12 @@ fn runs_alone(at: &At) -> Verdict {
 fn long_dead(at: &At) -> impl Iterator<Item = u8> {
     let lasting =
         at.plan.incidents.iter().filter(|(span, _)| at.now < span.end && span.start + CONVERGENCE <= at.now);
-    let lasting = lasting.filter(|(span, _)| end_of_pause(at, span.start) + CONVERGENCE <= at.now);
-    let killed = lasting.flat_map(|(_, incident)| match *incident {
-        Incident::Toggle(host, Order::KillInstance(instance), _) if host == at.node => instance..instance + 1,
+    let killed = lasting.flat_map(|(span, incident)| match *incident {
+        Incident::Toggle(host, Order::KillInstance(instance), _)
+            if host == at.node && delivery_time(at, span.start) + CONVERGENCE <= at.now =>
+        {
+            instance..instance + 1
+        }
         Incident::Crash(host) if host == at.node => 0..INSTANCES,
         _ => 0..0,
     });
@@ -241,12 +244,13 @@ fn long_dead(at: &At) -> impl Iterator<Item = u8> {
     })
 }
 
-/// When an order to the host takes effect: at `time`, or at the end of the pauses that the host is in then.
-fn end_of_pause(at: &At, time: Duration) -> Duration {
-    let pause = at.plan.incidents.iter().find(|(span, incident)| {
-        span.contains(&time) && matches!(incident, Incident::Pause(host) if *host == at.node)
+/// When an order that the host gets at `time` takes effect. The order waits while the host is paused or down.
+fn delivery_time(at: &At, time: Duration) -> Duration {
+    let outage = at.plan.incidents.iter().find(|(span, incident)| {
+        span.contains(&time)
+            && matches!(incident, Incident::Pause(host) | Incident::Crash(host) if *host == at.node)
     });
-    pause.map_or(time, |(span, _)| end_of_pause(at, span.end))
+    outage.map_or(time, |(span, _)| delivery_time(at, span.end))
 }
 
 fn hides_the_dead(at: &At) -> Verdict {
