@@ -21,6 +21,8 @@ const AT_ONCE: Duration = Duration::ZERO;
 const RECOVERY: Duration = Duration::from_secs(20);
 /// The time in which the catalog and the membership follow a change.
 const CONVERGENCE: Duration = Duration::from_secs(30);
+/// The time in which a lock client's handshake timeout grows to its maximum, and three more handshakes time out.
+const RECONNECTION: Duration = Duration::from_secs(50);
 /// The time in which a lock passes on. It covers the session of a dead holder, and the lock-delay.
 const SUCCESSION: Duration = Duration::from_secs(60);
 
@@ -112,8 +114,8 @@ pub(crate) fn all(setup: Setup) -> Vec<Property> {
         Property::new("AV-14", "no acknowledged write is lost", AT_ONCE, keeps_writes),
         Property::new(
             "AV-15",
-            "a lock client reconnects within 60 s, even if syncs take 2.5 s",
-            SUCCESSION,
+            "a lock client reconnects within 50 s, even if syncs take 2.5 s",
+            RECONNECTION,
             has_reconnected,
         )
         .when(|at| {
