@@ -131,12 +131,8 @@ fn raise_trim_threshold() {
 }
 
 fn build_runtime(threads: usize) -> Result<Runtime> {
-    /// How many tasks a busy thread polls before it looks for new I/O. A request takes five polls, so tokio's default
-    /// of 61 would split even a small burst.
-    const EVENT_INTERVAL: u32 = 256;
-
     let mut builder = if threads == 1 { Builder::new_current_thread() } else { Builder::new_multi_thread() };
-    Ok(builder.worker_threads(threads).event_interval(EVENT_INTERVAL).enable_all().build()?)
+    Ok(builder.worker_threads(threads).enable_all().build()?)
 }
 
 /// Serves both ports until SIGTERM or SIGINT, and then drains the clients' connections.
