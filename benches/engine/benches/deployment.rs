@@ -7,7 +7,7 @@ use std::time::Duration;
 fn main() {
     // Without `--bench`, this only tests that the benchmark runs.
     let is_measured = std::env::args().any(|argument| argument == "--bench");
-    let (runs, minutes) = if is_measured { (24, &[15, 30, 60, 120][..]) } else { (1, &[1][..]) };
+    let (runs, minutes) = if is_measured { (24, &[60, 120, 240, 480][..]) } else { (1, &[1][..]) };
 
     println!("| servers | simulated seconds for a CPU second | steps for a CPU second |\n|--:|--:|--:|");
     for servers in [3, 5] {
