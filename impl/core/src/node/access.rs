@@ -8,7 +8,8 @@ use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The limit on the identities that a connection may add. Every write stores all of them in its log entry.
+/// The limit on the identities that a connection may add. Every write stores all of the connection's
+/// identities in its log entry.
 const MAX_IDENTITIES: usize = 64;
 
 /// The maximum length of an identity's name, in bytes.
@@ -77,7 +78,7 @@ impl Caller {
     }
 
     /// Returns the request unchanged if the caller has authenticated in one of the `required` schemes, or if
-    /// the request is itself part of an authentication. Otherwise returns a refusal in place of the request.
+    /// the request is itself part of an authentication. Otherwise returns `ClientRequest::Refuse`.
     pub(super) fn admit(&self, request: ClientRequest, required: Schemes) -> ClientRequest {
         let is_authenticating = matches!(
             request,

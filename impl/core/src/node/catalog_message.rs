@@ -15,8 +15,8 @@ pub enum CatalogRequest {
     /// Starts the agent, and describes how this server appears in the catalog. This must be the first
     /// request, and has no reply.
     Start(Arc<Member>),
-    /// Executes a transaction. One that writes goes through the log, and a read-only one is served with the
-    /// given consistency.
+    /// Executes a transaction. A transaction that writes goes through the log, and a read-only transaction is
+    /// served with the given consistency.
     Execute(Transaction, Consistency),
     /// Answers a query.
     Read {

@@ -1,7 +1,7 @@
 //! Replaces a leader whose links are slow or keep stalling, if a quorum of the other voters has fast links.
 //!
 //! The election timeout grows when links are slow, so ordinary elections would never replace such a leader.
-//! Keeping the leader is harmful, because each write and each renewal of a lock crosses the leader's links
+//! Keeping a slow leader is harmful, because each write and each renewal of a lock crosses the leader's links
 //! four times. So a voter *challenges* the leader once the leader has left one of its heartbeats unconfirmed
 //! for `ready_ticks`: at each tick, it asks the other voters for support. A voter gives its support if its
 //! own heartbeat has also waited `ready_ticks`. The challenger campaigns once a quorum supports it, and
@@ -11,7 +11,7 @@
 //!
 //! * If the leader has fast links to a quorum, too few voters support the challenge.
 //! * If all links are slow, the support arrives too late to count.
-//! * If the load would saturate the links of any leader, each voter campaigns at most once. The voter
+//! * If the load is so high that every leader would be slow, each voter campaigns at most once. The voter
 //!   challenges again only after its leader has been fast for `Timing::sync_limit_ms`.
 
 use super::Node;
@@ -35,7 +35,8 @@ pub(super) struct Challenge {
 }
 
 impl Node {
-    /// The number of ticks for which the present leader has left a heartbeat unconfirmed.
+    /// The number of ticks for which this node has been waiting for the current leader to confirm a
+    /// heartbeat.
     fn confirmation_wait(&self) -> u64 {
         let sent = self.heartbeats.unconfirmed_since().unwrap_or(self.now);
         self.now - sent.max(self.challenge.took_over_at)
@@ -89,8 +90,8 @@ impl Node {
         }
     }
 
-    /// Counts a voter's support for the challenge that this node sent at `tick`, and campaigns once a quorum
-    /// supports it.
+    /// Counts a voter's agreement to replace the slow leader, and campaigns once a quorum agrees. `tick` is
+    /// the time at which this node asked for that agreement.
     pub(super) fn count_support(&mut self, from: NodeId, ballot: Ballot, tick: u64) {
         let is_quick = self.now.checked_sub(tick).is_some_and(|round_trip| !self.config.is_slow(round_trip));
         if !is_quick || self.slow_leader() != Some(ballot) {

@@ -33,8 +33,8 @@ pub enum MembershipRequest {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Edit {
-    /// Adds a server. If the server is already a member at the same peer address, this can only promote it to
-    /// a voter or update its client address.
+    /// Adds a server. If the server is already a member at the same peer address, this edit can only promote
+    /// the server to a voter or update its client address.
     Add(Server),
     /// Adds a server, or changes its role and addresses.
     Put(Server),
@@ -90,8 +90,9 @@ pub enum Refusal {
     #[error("a cluster has at most 255 members at a time, and 32,768 in its life")]
     TooMany,
     /// The membership version is not the expected one, or a concurrent change took effect first. A node that
-    /// skips several configurations by installing a snapshot also reports this refusal if the members differ
-    /// from the requested ones. In that case, the requested change may have been one of the skipped ones.
+    /// skips several configurations by installing a snapshot also reports this refusal if the resulting
+    /// membership is not the requested membership. In that case, the change may nevertheless have taken
+    /// effect in a skipped configuration.
     #[error("the membership has changed meanwhile")]
     Conflict,
     /// This node is carrying out another change.
@@ -194,7 +195,7 @@ impl Membership {
                 return Err(Refusal::SameAddress(other.server.id, server.id));
             }
 
-            // A server that stays keeps its node id and disk. A new one takes the next unused node id.
+            // A server that stays keeps its node id and disk. A new server takes the next unused node id.
             let old = self.by_id(server.id);
             let member = match old {
                 Some(old) => Member { server, node: old.node, disk: old.disk },

@@ -120,7 +120,7 @@ pub enum ClientRequest {
     Close,
     /// A placeholder that the calling program submits for an unsupported or invalid request. The node replies
     /// with this error after it has answered the earlier requests. After an unknown opcode or a failed
-    /// authentication, it also closes the connection.
+    /// authentication, the node also closes the connection.
     Refuse(Error),
     /// Changes the membership. Answered by the [`Body::Data`] of `/zookeeper/config`.
     Reconfig(Vec<Edit>),

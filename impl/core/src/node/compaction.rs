@@ -8,7 +8,7 @@
 use super::Node;
 
 /// Between two compactions, the log must grow by at least `state weight / STATE_DIVISOR`. A compaction visits
-/// every page of the state, so this keeps the amortized cost per entry constant.
+/// every page of the state, so this minimum keeps the amortized cost per entry constant.
 const STATE_DIVISOR: u64 = 16;
 
 impl Node {

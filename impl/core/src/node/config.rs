@@ -52,8 +52,8 @@ pub struct Config {
     pub min_session_ms: u32,
     /// The maximum session timeout, in milliseconds. A longer requested timeout is lowered to this value.
     pub max_session_ms: u32,
-    /// How long a confirmed heartbeat keeps the node ready (in contact with a quorum), in ticks from when the
-    /// heartbeat was sent. The period is extended while round trips to the leader are slow.
+    /// How long the node counts as ready (in contact with a quorum) after sending a heartbeat that the leader
+    /// confirms, in ticks. The period is extended while round trips to the leader are slow.
     pub ready_ticks: u32,
     /// The number of ticks that a new connection may wait for its session before it is closed. While a quorum
     /// is reachable, the wait is extended up to `Timing::sync_limit_ms`.
@@ -79,8 +79,8 @@ pub struct Config {
     /// A snapshot is taken once the log has grown by this many bytes since the last snapshot, and also by at
     /// least `snapshot_percent` of the state's size.
     pub snapshot_bytes: u64,
-    /// The log growth that a snapshot requires, in percent of the state's size; see `snapshot_bytes`. At 100,
-    /// snapshots write about as many bytes as the log does.
+    /// How much the log must grow before the next snapshot is taken, in percent of the state's size; see
+    /// `snapshot_bytes`. At 100, snapshots write about as many bytes as the log does.
     pub snapshot_percent: u32,
     /// The number of snapshot chunks that the node writes before it waits for a disk sync. While the log
     /// grows fast, it writes up to 16 times as many.
@@ -131,8 +131,8 @@ pub struct Config {
 pub struct Limits {
     /// The limits of the tree.
     pub tree: lock::Limits,
-    /// The maximum number of ephemeral znodes that one entry removes. A session with more is cleaned up over
-    /// several entries, so that no single entry takes long to execute.
+    /// The maximum number of ephemeral znodes that one entry removes. A session with more ephemeral znodes is
+    /// cleaned up over several entries, so that no single entry takes long to execute.
     pub sweep: u32,
 }
 

@@ -35,8 +35,8 @@ impl DiskSpace {
     }
 
     /// The largest state, in stored bytes, that this disk can still replicate. The ceiling is a sixth above
-    /// `limit`, the size at which writes are refused. This margin lets a node whose disk is slightly smaller
-    /// than its peers' disks keep replicating until the state reaches their `limit`.
+    /// `limit`, the size at which writes are refused. With this margin, a node with a slightly smaller disk
+    /// than its peers can keep replicating until the peers refuse writes too.
     pub(super) fn ceiling(self) -> u64 {
         self.limit() / 6 * 7
     }
@@ -53,8 +53,8 @@ impl DiskSpace {
 pub(super) struct SpaceReport {
     pub(super) space: DiskSpace,
     pub(super) zxid: u64,
-    /// The peak of the node's stored bytes since its last complete snapshot. A peer that catches up from this
-    /// node needs room for that much data.
+    /// The largest size, in stored bytes, that the node's state has had since its last complete snapshot. A
+    /// peer that catches up from this node needs room for that much data.
     pub(super) peak: u64,
     pub(super) is_full: bool,
 }

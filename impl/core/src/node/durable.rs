@@ -67,7 +67,7 @@ impl Write {
 /// is read from the snapshot.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Checkpoint {
-    /// The snapshot reflects every slot before this one.
+    /// The first slot that the snapshot does not cover.
     upto: Slot,
     starts: u32,
     epoch: u64,
@@ -115,7 +115,7 @@ impl Checkpoint {
         }
     }
 
-    /// The snapshot of this checkpoint reflects every slot before this one.
+    /// The first slot that this checkpoint's snapshot does not cover.
     pub fn upto(&self) -> Slot {
         self.upto
     }

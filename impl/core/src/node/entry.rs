@@ -64,8 +64,8 @@ pub(super) struct Proposal {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct ProposerId {
     pub(super) node: NodeId,
-    /// The epoch (unique id) of the node's disk. `start` alone is not unique, because it begins at 1 again on
-    /// a new disk.
+    /// The epoch (unique id) of the node's disk. `start` alone is not unique, because the start counter
+    /// begins at 1 again on a new disk.
     pub(super) disk: u64,
     pub(super) start: u32,
 }

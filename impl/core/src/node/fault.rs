@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Fault {
-    /// The disk has lost synced writes: the given peer has seen a start counter, a promise or a log entry of
-    /// this node that the disk no longer has.
+    /// The disk has lost synced writes. The given peer remembers a start counter, a promise or a log entry of
+    /// this node, which is now missing from the disk.
     Forgotten(NodeId),
     /// The counter of process starts on this disk was rolled back: the log has commands from an earlier run
-    /// of this node that the disk does not record.
+    /// of this node, but the counter does not include that run.
     RepeatedStart,
     /// This node's history differs from that of a majority of the voters. Its disk may hold the only copy of
     /// an acknowledged write.

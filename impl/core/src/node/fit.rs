@@ -53,9 +53,10 @@ impl State {
         self.is_changed_by(&fitted).then_some(fitted)
     }
 
-    /// Returns the version of `record` that adds no data to the catalog. That is `record` itself if it is no
-    /// larger than the stored version. If it is larger, the stored version is kept, though a check still gets
-    /// its new status. Returns `None` if no stored record describes the same catalog node, instance or check.
+    /// Returns the version of `record` that adds no data to the catalog. If `record` is no larger than the
+    /// stored version, it is returned unchanged. Otherwise the stored version is returned, though a check
+    /// still gets its new status. Returns `None` if no stored record describes the same catalog node,
+    /// instance or check.
     fn fit_record(&self, record: &Record) -> Option<Record> {
         let stored = self.catalog.replaced_by(record)?;
         if counted_weight(record) <= counted_weight(stored) {

@@ -217,8 +217,9 @@ impl Node {
         let Phase::Proposed(request, proposed) = &client.phase else { return };
         let deadline = proposed + self.config.lease_ticks(timeout_ms);
 
-        // Close the connection if its lease has already ended, or if the client has seen a zxid beyond this
-        // entry. Such a client comes from another cluster, and would read older data here.
+        // Close the connection if its lease has already ended, or if the client has seen a zxid beyond the
+        // handshake's own log entry. Such a client comes from another cluster, and would read older data
+        // here.
         if deadline <= self.now || request.seen > self.state.zxid() {
             self.close(connection, effects);
             return;
@@ -314,8 +315,8 @@ impl Node {
         }
     }
 
-    /// Whether a handshake that has passed its deadline should get more time. It should if a quorum has
-    /// answered since the handshake was proposed: the commit is then merely slow, and would be no faster
+    /// Whether a handshake that has passed its deadline should get more time. It gets more time if a quorum
+    /// has answered since the handshake was proposed: the commit is then merely slow, and would be no faster
     /// through another node. The total wait is limited by the length of the connection's lease, and by
     /// `Timing::sync_limit_ms`.
     fn awaits_slow_commit(&self, connection: Connection) -> bool {

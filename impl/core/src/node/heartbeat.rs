@@ -13,8 +13,8 @@
 //!
 //! A lease covers three quarters of the time until the leader would expire the session. When the lease of an
 //! idle session is about to end, the heartbeat asks the leader how much time the session has left, without
-//! extending the session. Each answer extends the lease by three quarters of that time, so an idle client
-//! stays connected until about two ticks before its session times out.
+//! extending the session. Each answer extends the lease by three quarters of the session's remaining time, so
+//! an idle client stays connected until about two ticks before its session times out.
 //!
 //! A *round* is one numbered heartbeat. `active` maps each session to the first round that reports its latest
 //! activity. `disk` and `start` identify one incarnation of this node.
@@ -49,7 +49,8 @@ pub(super) struct Heartbeats {
     /// The sessions whose latest activity the leader has not confirmed yet. The value is the sequence number
     /// of the first heartbeat that reports that activity.
     active: BTreeMap<SessionId, u64>,
-    /// The heartbeats whose confirmation has not taken effect, oldest first.
+    /// The heartbeats that are not confirmed yet, or whose confirmation this node has not applied yet, oldest
+    /// first.
     rounds: VecDeque<Round>,
     /// The tick at which the newest confirmed heartbeat was sent.
     #[serde(default)]
@@ -118,8 +119,8 @@ impl Heartbeats {
         self.is_ready() && self.last_contact > tick
     }
 
-    /// The tick since which the node has been waiting for a confirmation. Heartbeats older than the newest
-    /// confirmed one are ignored.
+    /// The tick since which the node has been waiting for the leader to confirm a heartbeat. Heartbeats older
+    /// than the newest confirmed one are ignored.
     pub(super) fn unconfirmed_since(&self) -> Option<u64> {
         let unconfirmed = self.rounds.iter().rev().take_while(|round| round.confirmed.is_none());
         unconfirmed.last().map(|round| round.sent)
@@ -200,7 +201,7 @@ impl Node {
             self.is_ready() && silence >= u64::from(self.config.ready_ticks) + self.heartbeats.lag;
 
         // Disconnect the clients after a long time without a quorum. This node still answers their pings, so
-        // they would otherwise not fail over before their leases end.
+        // the clients would otherwise stay here until their leases end, instead of trying another node.
         if !self.is_ready() && silence >= self.config.sync_limit_ticks() {
             self.release_clients(effects);
         }
@@ -216,8 +217,8 @@ impl Node {
         }
         let Some(leader) = self.state.leader() else { return };
 
-        // A heartbeat may be lost, so a session that is still connected is reported until one of its
-        // heartbeats is confirmed.
+        // A heartbeat may be lost. So keep reporting a connected session until the leader confirms a
+        // heartbeat that lists the session.
         heartbeats.active.retain(|session, first_round| {
             let is_unreported = *first_round == heartbeats.next;
             is_unreported || self.frontend.owners.contains_key(session)
@@ -251,8 +252,9 @@ impl Node {
         callers.map(|caller| caller.session).filter(|id| !self.heartbeats.active.contains_key(id)).collect()
     }
 
-    /// Records the leader's confirmation of a heartbeat. It takes effect once this node has executed the
-    /// slots before `index`. `ended` lists the heartbeat's sessions that the leader did not extend.
+    /// Records the leader's confirmation of a heartbeat. The confirmation takes effect once this node has
+    /// executed the slots before `index`. `ended` lists the heartbeat's sessions that the leader did not
+    /// extend.
     pub(super) fn confirm(
         &mut self,
         id: RoundId,
@@ -262,7 +264,7 @@ impl Node {
         effects: &mut Effects<Node>,
     ) {
         // Ignore a confirmation for an earlier incarnation of this node. Heartbeat numbers restart at 0, so
-        // it could match an unrelated heartbeat.
+        // the old confirmation could match an unrelated heartbeat.
         let is_this_incarnation = id.disk == self.proposer.id.disk && id.start == self.proposer.id.start;
         if !is_this_incarnation {
             return;

@@ -84,9 +84,9 @@ impl History {
         match self.terms.iter().rfind(|term| term.slot <= earlier.applied) {
             Some(term) if term.slot == earlier.applied => term.before != earlier.hash,
             Some(term) => earlier.term != Some(*term),
-            // This history records no leader term that began at or before `earlier`. If `earlier` names such
-            // a term, the two histories differ. The exception is a full `terms` list, from which that term
-            // may have been evicted.
+            // This history records no leader term that began at or before the position `earlier`. If the
+            // other node does record such a term (`earlier.term`), the two histories differ. A full `terms`
+            // list proves nothing, because that term may have been evicted from it.
             None => earlier.term.is_some() && self.terms.len() < MAX_TERMS,
         }
     }

@@ -179,8 +179,9 @@ impl Identity {
         }
     }
 
-    /// The id that is stored for this identity in place of an access list's `auth` entry, which stands for
-    /// all of the caller's identities; `None` for an IP address.
+    /// The id under which an access list stores this identity; `None` for an IP address. When a client
+    /// submits an entry of the scheme `auth`, the entry is replaced by these ids, one for each of the
+    /// client's identities.
     pub(super) fn stored_id(&self) -> Option<String> {
         let name = self.name()?;
         Some(if self.first_format() > 0 { tagged(self.scheme(), name) } else { name.clone() })

@@ -127,8 +127,8 @@ pub fn reported(message: &Message) -> Option<&[SessionId]> {
     }
 }
 
-/// The leader's answer to the heartbeat that it has just received: the milliseconds that each idle session
-/// has left. `effects` are the effects of handling that heartbeat.
+/// The milliseconds that each idle session has left, as the leader reports them in its answer to the
+/// heartbeat that it has just received. `effects` are the effects of handling that heartbeat.
 pub fn remaining<'n>(node: &'n Node, effects: &'n [Effect<Node>]) -> &'n [(SessionId, u32)] {
     if let Some(remaining) = node.term.as_ref().and_then(|term| term.newest_answers()) {
         return remaining;
@@ -152,7 +152,8 @@ pub fn nonce_of(message: &Message) -> Option<u64> {
     Some(statement.synced.run.nonce)
 }
 
-/// Whether the message is an audit statement that begins a new exchange with a peer that the node already trusts.
+/// Whether the message is an audit statement that begins a new exchange with a peer that has already passed
+/// this node's audit.
 pub fn reopens_audit(node: &Node, peer: NodeId, message: &Message) -> bool {
     let Message::Peer(PeerMessage(Peer::Statement(statement))) = message else { return false };
     statement.review.is_none() && node.trusts(peer)

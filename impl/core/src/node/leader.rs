@@ -37,7 +37,7 @@ pub(super) struct Term {
     unswept: BTreeSet<SessionId>,
     /// The heartbeats that are not answered yet, because a quorum must first confirm that this node still
     /// leads. The key is the id of the `Confirm` request that asks the replica for that confirmation. The
-    /// value has the sender, the heartbeat's id, and those of its sessions that have ended.
+    /// value has the sender, the heartbeat's id, and the sessions in the heartbeat that have already ended.
     heartbeats: BTreeMap<u64, (NodeId, RoundId, Vec<SessionId>)>,
     /// For each unanswered heartbeat that asked about idle sessions: the time until each of those sessions
     /// expires. The times are sent with the heartbeat's confirmation. Keyed like `heartbeats`.
@@ -263,7 +263,7 @@ impl Node {
     }
 
     /// Starts the leader's duties: sets a deadline for every session, and for every container and TTL znode
-    /// that is to be removed.
+    /// that qualifies for removal.
     fn activate_term(&mut self) {
         let Some(term) = &mut self.term else { return };
         term.phase = Phase::Executed;

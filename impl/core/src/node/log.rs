@@ -27,8 +27,8 @@ const UNANSWERED: RequestId = RequestId(u64::MAX);
 const CAPTURE_GROWTH_DIVISOR: u64 = 32;
 const MIN_CAPTURE_GROWTH: u64 = 1 << 20;
 
-/// One step of a snapshot writes at most this many times `capture_chunks` chunks. The step is bounded because
-/// log writes wait until its chunks are on disk.
+/// One step of a snapshot writes at most this many batches of `capture_chunks` chunks. The step is bounded
+/// because log writes wait until its chunks are on disk.
 const MAX_CAPTURE_SPEEDUP: u32 = 16;
 
 /// A snapshot that is being written.
@@ -96,8 +96,8 @@ impl Node {
         }
     }
 
-    /// Translates one effect of the replica into the node's. Messages, writes and barriers are deferred to
-    /// the end of the input.
+    /// Translates one effect of the replica into an effect of the node. Messages, writes and barriers are
+    /// deferred to the end of the input.
     fn handle_log_effect(&mut self, effect: Effect<Log>, effects: &mut Effects<Node>) {
         match effect {
             // Send `Alive` at once, ahead of the disk barriers, so that leases and syncs do not wait for a
@@ -107,9 +107,9 @@ impl Node {
                 effects.send(self.cluster.node_of(to), self.tag_paxos(message));
             }
             // Send newly chosen entries to an observer at once, which is safe because a quorum has them on
-            // disk. An observer discards entries that follow a gap in its log, so these entries bypass both
-            // the disk barrier and `send_once`. If they waited at the barrier, later entries could overtake
-            // them and be discarded. The duplicate filter in `send_once` could then suppress the
+            // disk. These entries bypass both the disk barrier and `send_once`. If they waited at the
+            // barrier, later entries could overtake them, and the observer would discard those later entries
+            // because of the gap in its log. The duplicate filter in `send_once` could then suppress the
             // retransmission of the discarded entries.
             Effect::Send { to, message } if self.is_push_to_observer(to, &message) => {
                 effects.send(self.cluster.node_of(to), self.tag_paxos(message));
@@ -148,8 +148,8 @@ impl Node {
             paxos::Notice::Chosen { .. } if self.is_sealed() => return,
             paxos::Notice::Chosen { values, .. } if !self.has_failed => {
                 self.execute_chosen(values, effects);
-                // The leader's confirmation of a heartbeat takes effect only once this node has executed the
-                // log up to the confirmation's index, which may now be the case.
+                // Apply any heartbeat confirmations that were waiting for these entries. A confirmation takes
+                // effect only once this node has executed the log up to the leader's commit index.
                 self.finish_rounds(effects);
             }
             paxos::Notice::Installed { .. } => self.install(effects),
@@ -173,8 +173,9 @@ impl Node {
         }
     }
 
-    /// Executes one slot, and serves the client that sent its command before the next slot executes. So if a
-    /// client pipelines a read and then a write, the read never sees that write.
+    /// Executes one slot. Before the next slot executes, answers the client that sent the command, and serves
+    /// the reads that the client has queued behind it. So if a client pipelines a read and then a write, the
+    /// read never sees that write.
     fn execute(&mut self, value: &Value<Entry>, changes: &mut Vec<Noted>, effects: &mut Effects<Node>) {
         self.keep_hash();
         let applied = self.state.execute(value, changes);

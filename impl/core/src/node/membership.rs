@@ -36,8 +36,8 @@ pub struct Member {
     pub server: Server,
     /// The member's node id, which never changes and is never reused.
     pub node: NodeId,
-    /// The epoch (unique id) of the only disk with which the member may vote. If `None`, the member votes
-    /// with the disk with which it became a voter of the initial configuration.
+    /// The epoch (unique id) of the only disk with which the member may vote. If `None`, the member may vote
+    /// only with the disk that it used as a voter in the initial configuration.
     pub disk: Option<u64>,
 }
 
@@ -102,8 +102,8 @@ impl Membership {
         node.0 < self.next_node && self.by_node(node).is_none()
     }
 
-    /// The contents of `/zookeeper/config`. Client addresses are included only if every member's is known,
-    /// because Curator replaces its whole server list by the addresses that it finds there.
+    /// The contents of `/zookeeper/config`. Client addresses are included only if every member's client
+    /// address is known, because Curator replaces its whole server list by the addresses that it finds there.
     pub fn text(&self) -> String {
         let shows_clients = self.members.iter().all(|member| member.server.client_addr.is_some());
         let mut servers: Vec<&Server> = self.members.iter().map(|member| &member.server).collect();

@@ -101,9 +101,9 @@ impl Message {
         }
     }
 
-    /// Whether the message reports [disk space](super::Config::disk_space). Of the releases with the same
-    /// format version, only some can decode such a report, so the calling program must drop the report unless
-    /// it knows that the peer supports it.
+    /// Whether the message reports [disk space](super::Config::disk_space). A peer's format version does not
+    /// show whether the peer can decode such a report. So the calling program must drop the report unless it
+    /// knows that the peer supports it.
     pub fn is_space_report(&self) -> bool {
         matches!(self, Message::Peer(PeerMessage(Peer::Space(_))))
     }
@@ -146,8 +146,7 @@ pub(super) enum Peer {
     /// since confirmed its leadership. Every write that was acknowledged before the heartbeat is in a slot
     /// below `index`.
     Confirmed { round: RoundId, index: Slot, ended: Vec<SessionId> },
-    /// From a node to itself, after a disk barrier: the record that counts this start of the process is now
-    /// durable.
+    /// From a node to itself, after a disk barrier: the incremented start counter is now durable.
     Started,
     /// From a node to itself: write the next chunks of the snapshot that ends at this slot. All earlier
     /// chunks are on disk.
@@ -161,8 +160,8 @@ pub(super) enum Peer {
     Statement(Box<Statement>),
     /// To the leader: the agent of the host with this lower-case name is alive. Needs format 1.
     HostHeartbeat(crate::catalog::Name),
-    /// The sender's health data. The program that hosts the receiving node reads it, and the node ignores it.
-    /// The receiver must support format 2.
+    /// The sender's health data. The program that hosts the receiving node reads the data; the node itself
+    /// ignores the message. The receiver must support format 2.
     Vitals(Box<Vitals>),
     /// To the leader: a heartbeat that also asks how much time the idle (`silent`) sessions have left. Needs
     /// format 2.
@@ -190,8 +189,8 @@ pub(super) enum Peer {
 /// Sessions, each with the minimum number of milliseconds until the leader expires it.
 pub(super) type Remaining = Box<[(SessionId, u32)]>;
 
-/// A numbered message that is sent behind log entries, or behind snapshot chunks if `is_bulk` is set. The
-/// peer's reply shows that the data sent before the marker is no longer in transit.
+/// A numbered message that is sent after log entries on the same connection, or after snapshot chunks if
+/// `is_bulk` is set. The peer's reply shows that the data sent before the marker is no longer in transit.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Marker {
     pub(super) number: u64,
@@ -210,7 +209,7 @@ impl From<Peer> for Message {
     }
 }
 
-/// Identifies a heartbeat. It is unique for one node, also across restarts and new disks.
+/// Identifies a heartbeat. A node never reuses an id, even after a restart or on a new disk.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct RoundId {
     pub(super) disk: u64,
@@ -257,12 +256,12 @@ pub enum Notice {
     UnreadableSnapshot,
     /// A health check is due.
     Probe(Probe),
-    /// The node has entered this configuration. A removed node also publishes this, so the node may not be
-    /// among the members.
+    /// The node has entered this configuration. A removed node also publishes this notice, so the members do
+    /// not always include the node.
     Reconfigured(Arc<Membership>),
-    /// The cluster has given this node's vote to another disk. The node still considers itself a voter of the
-    /// initial configuration, but has learned from a peer that a later configuration names a different disk
-    /// for it. The node ignores all further input.
+    /// The cluster expects this node to vote with a different disk. The node still considers itself a voter
+    /// of the initial configuration, but has learned from a peer that a later configuration names another
+    /// disk for it. The node ignores all further input.
     Superseded,
     /// The node is quarantined: it no longer votes or serves clients with this disk. The calling program must
     /// fail the catalog requests that are still waiting.

@@ -220,8 +220,8 @@ pub struct Node {
     config: Config,
     replica: Log,
     state: State,
-    /// Whether the node has stopped, because a snapshot was unreadable or the cluster has given this node's
-    /// vote to another disk. The node then ignores every input.
+    /// Whether the node has stopped, because a snapshot was unreadable or the cluster expects this node to
+    /// vote with a different disk. The node then ignores every input.
     has_failed: bool,
     /// The number of ticks since the node started.
     now: u64,
@@ -438,7 +438,7 @@ impl Node {
     }
 
     /// Starts the node, and persists its start counter. No command or heartbeat may carry the counter before
-    /// it is durable, because a restart could otherwise reuse the same value.
+    /// the counter is durable, because a restart could otherwise reuse the same value.
     fn start(&mut self, effects: &mut Effects<Node>) {
         self.note_peak();
         self.start_audit();
@@ -514,8 +514,8 @@ impl Node {
         }
 
         // A replica with a new disk asks to be admitted as a voter when its election timer fires. Each
-        // heartbeat of a leader resets that timer, so it might never fire by itself. Fire it at every tick
-        // instead.
+        // heartbeat of a leader resets that timer, so the timer might never fire by itself. Fire the timer at
+        // every tick instead.
         if !self.replica.is_admitted() {
             self.replica.handle(Input::Timer(paxos::TimerKind::Election), &mut self.from_log);
         }
@@ -570,8 +570,8 @@ impl Node {
                 }
             }
             // Accept a disk space report even from a peer that has not passed the audit yet. A peer sends
-            // this report before its first audit message, so that its free space is known by the time it
-            // counts towards a quorum.
+            // this report before its first audit message, so that its free space is known by the time the
+            // peer counts towards a quorum.
             Peer::Space(report) => self.receive_space_report(from, *report),
             _ if !self.trusts(from) => {}
             Peer::Forward(proposal) if proposal.proposer.node == from => self.admit_forwarded(proposal),

@@ -13,8 +13,8 @@ use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// The leader normally holds a command back until no entry is in flight. After this many commits, it proposes
-/// the command regardless.
+/// The maximum number of commits for which the leader holds a command back in order to batch it. Normally the
+/// command is proposed sooner, once no entry is in flight.
 const MAX_MISSED_COMMITS: u32 = 2;
 
 /// Limits how long the leader waits after a slow commit, to collect more commands for the next batch. The
@@ -30,9 +30,8 @@ pub(super) struct Pacing {
     pub(super) is_slow: bool,
     held: VecDeque<Proposal>,
     missed_commits: u32,
-    /// The number of commands that were in flight or held during the last slow commit. The leader expects as
-    /// many for the next batch, and delays that batch by up to `linger_ticks` ticks while fewer commands have
-    /// arrived.
+    /// The number of commands that were in flight or held during the last slow commit. The leader delays the
+    /// next batch until the same number of commands has arrived, but by at most `linger_ticks` ticks.
     expected: usize,
     linger_ticks: u64,
 }

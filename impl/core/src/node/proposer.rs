@@ -123,8 +123,9 @@ impl Proposer {
         is_oldest && next == Some(self.first + 1)
     }
 
-    /// Whether this process has proposed at least `next` commands. This is the weaker form of
-    /// [`Proposer::accounts_for`] for a snapshot or a peer's log, where only the number of commands is known.
+    /// Whether this process has proposed at least `next` commands. Like [`Proposer::accounts_for`], this
+    /// detects a rolled-back disk. It is used for a snapshot or a peer's log, where only the number of
+    /// commands is known.
     pub(super) fn has_proposed(&self, next: Option<u64>) -> bool {
         next.is_some_and(|next| next <= self.first + self.pending.len() as u64)
     }

@@ -51,8 +51,8 @@ impl State {
         let error = lock::Error::QuotaExceeded;
         match command {
             Command::Write { caller, operation } => {
-                // If the session has expired or moved, let the write fail with that error, which matters more
-                // to the client than the quota.
+                // If the session has expired or moved to another connection, let the write fail with that
+                // error, which matters more to the client than the quota.
                 self.check_connection(caller.session, caller.connection).ok()?;
                 self.grows_tree(&operation.inner).then(|| Applied::Answered(error.into()))
             }

@@ -14,9 +14,9 @@ use super::message::Message;
 use crate::lock::{Password, SessionId};
 use quorate_machine::{Connection, Effects};
 
-/// Derives the id of a local session, which is not in the log, from its password. The id of a replicated
-/// session is a zxid, and this id is above every zxid, so the two cannot collide. Any node can verify the id
-/// against the password.
+/// Derives a local session's id from its password. A local session is not recorded in the log. The id of a
+/// replicated session is a zxid, and a local id is above every zxid, so the two cannot collide. Any node can
+/// verify the id against the password.
 fn local_session(password: &Password) -> SessionId {
     let mut id = [0; 8];
     // 0x7f is the highest first byte that keeps the id positive for clients, which read it as a signed
@@ -41,9 +41,10 @@ impl ClientRequest {
 }
 
 impl Node {
-    /// Whether this node currently accepts read-only connections. It does so if read-only mode is enabled and
-    /// it has no quorum. Even then, it refuses them if it has just started, has no data, is not a member, is
-    /// catching up with a later configuration, is quarantined, or may have served newer data before a crash.
+    /// Whether this node currently accepts read-only connections. That requires that read-only mode is
+    /// enabled and that the node has no quorum. Even then, the node refuses such connections if it has just
+    /// started, has no data, is not a member, is catching up with a later configuration, is quarantined, or
+    /// may have served newer data before a crash.
     pub fn is_read_only(&self) -> bool {
         self.config.read_only
             && !self.is_ready()

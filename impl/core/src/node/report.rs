@@ -22,8 +22,8 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Whether this progress proves that `configuration` has committed an entry of its own, so that the
-    /// servers removed from it may stop.
+    /// Whether this progress proves that `configuration` has committed an entry. From then on, the servers
+    /// that are no longer members may stop.
     pub(super) fn establishes(&self, configuration: u64) -> bool {
         self.configuration > configuration || (self.configuration == configuration && self.is_established)
     }

@@ -73,9 +73,9 @@ impl Proposer {
 
 impl Client {
     /// Checks the connection's next queued request against the disk limit. If the connection has an
-    /// unanswered request, the next one can be held and checked again later. Waiting does less harm than a
-    /// refusal, so the check is stricter in that case: it assumes that each of the `servers` voters has as
-    /// many bytes in flight as this node.
+    /// unanswered request, a request that fails the check is not refused, but held and checked again later.
+    /// Holding a request does little harm, so the check is then more cautious: it assumes that each of the
+    /// `servers` voters has as many bytes in flight as this node.
     pub(super) fn admission(
         &self,
         state: &State,
@@ -226,8 +226,8 @@ impl Node {
         let has_majority_room = voters.get(last_of_majority).is_some_and(|(ceiling, _)| needed <= *ceiling);
 
         // If no majority of the voters has room for the data, this node keeps accepting entries even when it
-        // is short of space, because the quorum may depend on it. It stops only if its disk cannot hold both
-        // the entries that it lacks and a snapshot, since it could not help the quorum then anyway.
+        // is short of space, because the quorum may depend on this node. The node stops only if its disk has
+        // no room for the missing entries plus a snapshot, since it could then not catch up anyway.
         let missing = needed.saturating_sub(own.peak);
         let would_overflow = missing > own.space.free / 8 && needed + missing > own.space.free / 4 * 3;
 
@@ -289,9 +289,9 @@ impl Node {
         }
     }
 
-    /// Reserves disk space for entries of `weight` bytes, and returns whether they may be written now. During
-    /// a snapshot they need twice their size, because the snapshot's checkpoint writes them again. Entries
-    /// for which the disk has no room are dropped, and their sender repeats them.
+    /// Reserves disk space for entries of `weight` bytes, and returns whether they may be written now. While
+    /// a snapshot is being written, the entries need twice their size, because the snapshot's checkpoint
+    /// writes them again. Entries for which the disk has no room are dropped, and their sender repeats them.
     pub(super) fn take_space(&mut self, weight: impl FnOnce() -> u64) -> bool {
         if self.capture.is_none() || self.config.disk_space.is_none() {
             return true;
@@ -323,9 +323,9 @@ impl Node {
         let stored = self.state.stored_bytes();
         self.note_peak();
 
-        // Take a snapshot at once if some node's disk can hold the current data, but could not hold the data
-        // at its peak, before deletions. Deleted data occupies space until the next snapshot, both here and
-        // on a peer that catches up from this node.
+        // Take a snapshot at once if deletions have shrunk the data so that it now fits on a disk that was
+        // too small before. That disk may be this node's or a peer's. Deleted data occupies space until the
+        // next snapshot, both here and on a peer that catches up from this node.
         let mut disks = self.room.reports.values().map(|(_, report)| report.space).chain([space]);
         let has_shrunk = disks.any(|disk| stored <= disk.limit() && self.room.peak > disk.ceiling());
         if has_shrunk { 1 } else { usual.min(space.log_bytes()).max(1) }
@@ -340,9 +340,8 @@ impl Node {
 
         // Postpone the snapshot if this node is catching up, its state is too large for its disk, and a
         // peer's report shows that later entries will delete data. The disk has room for those entries, but
-        // not for a snapshot of the current state. The state can exceed the peak size that the peer reports,
-        // because that peak covers only the time since the peer's last snapshot, whereas the peer also sends
-        // older entries.
+        // not for a snapshot of the current state. The sign of such a deletion is a peer that is ahead in the
+        // log, but whose peak size since its last snapshot is below the size of this node's state.
         let stored = self.state.stored_bytes();
         let has_deleted = |peer: &SpaceReport| peer.zxid > self.zxid().0 && peer.peak < stored;
         let will_shrink = !self.room.is_full && self.room.reports.values().any(|(_, peer)| has_deleted(peer));

@@ -83,7 +83,7 @@ impl Seed {
         let mut all: Vec<_> = all.into_iter().chain(reserved).collect();
 
         // Sorting puts parents before their children. The sort is stable, so if a path occurs twice,
-        // deduplication keeps the imported znode and drops the initial one.
+        // deduplication keeps the imported znode and drops the built-in znode.
         all.sort_by(|(path, ..), (other, ..)| path.cmp(other));
         all.dedup_by(|(path, ..), (other, ..)| path == other);
 

@@ -36,8 +36,8 @@ impl Client {
     fn may_begin(&self) -> bool {
         let Some((_, newest)) = self.begun.back() else { return true };
 
-        // A sync starts only when all earlier requests are answered, because the leader's confirmation is
-        // always taken as the answer to the connection's oldest request.
+        // A sync starts only when all earlier requests are answered, because the node always applies the
+        // leader's confirmation to the connection's oldest unanswered request.
         let is_sync = matches!(self.held.front(), Some((_, ClientRequest::Sync)));
         !is_sync && !newest.blocks_later_requests()
     }
@@ -145,7 +145,8 @@ impl Node {
         }
     }
 
-    /// Answers the oldest request, which has waited for the log or for a sync, and serves those behind it.
+    /// Answers the oldest request, which has waited for the log or for a sync, and serves the requests that
+    /// are queued behind it.
     pub(super) fn reply_and_serve(
         &mut self,
         connection: Connection,

@@ -59,7 +59,7 @@ pub(super) struct Head {
     /// See [`Limits::sweep`].
     sweep: u32,
     /// Detects duplicate commands. Maps (node, disk id) to (start counter, next expected sequence number).
-    /// Both values belong to the newest process on that disk that has had a command executed.
+    /// Both values belong to the newest process on that disk whose commands the state has begun to execute.
     proposers: BTreeMap<(NodeId, u64), (u32, u64)>,
     /// Sessions that have ended, and whose ephemeral znodes are not all removed yet.
     ending: BTreeSet<SessionId>,
@@ -224,8 +224,8 @@ impl State {
         self.head.ending.iter().copied()
     }
 
-    /// The start counter of the newest process that has had a command executed, among the processes with the
-    /// node and disk of `id`; 0 if there is none.
+    /// The highest start counter in any executed command from the node and disk of `id`; 0 if there is no
+    /// such command.
     pub(super) fn newest_start_of(&self, id: ProposerId) -> u32 {
         self.head.proposers.get(&(id.node, id.disk)).map_or(0, |(start, _)| *start)
     }
@@ -265,7 +265,8 @@ impl State {
                 self.end_session(*session, has_expired, changes)
             }
             EntryKind::Sweep { session } if self.head.ending.contains(session) => {
-                // An expiry is announced only once, by the entry that ended the session.
+                // Do not report the session as expired here. If it expired, the entry that ended it has
+                // already reported that.
                 let has_expired = false;
                 self.end_session(*session, has_expired, changes)
             }

@@ -58,8 +58,8 @@ pub(super) struct Run {
     pub(super) nonce: u64,
 }
 
-/// What a node has synced to its disk. On a correct disk these values never go back, so a regression proves
-/// that writes were lost.
+/// What a node has synced to its disk. On a correct disk these values never decrease within a configuration,
+/// so a decrease proves that writes were lost.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Synced {
     pub(super) run: Run,

@@ -58,8 +58,8 @@ impl Survivor {
         later.history.contradicts(&earlier.history.position(earlier.applied))
     }
 
-    /// Merges the unexecuted entries of another node into this one's, keeping the highest ballot for each
-    /// slot. Does nothing if the two nodes have different configurations or histories.
+    /// Merges the unexecuted entries of another node into this node's entries, keeping the highest ballot for
+    /// each slot. Does nothing if the two nodes have different configurations or histories.
     pub fn merge(&mut self, other: &Survivor) {
         if self.configuration != other.configuration || self.differs_from(other) {
             return;
@@ -72,9 +72,9 @@ impl Survivor {
         }
     }
 
-    /// Applies the entries that are stored but not known to be chosen to `state`, up to the first missing
-    /// slot. Returns the number of entries after that gap. They are skipped, because executing them without
-    /// their predecessors would produce a state that never existed.
+    /// Executes on `state` the stored entries that are not known to be chosen, up to the first missing slot.
+    /// Returns the number of entries after that gap. Those entries are skipped, because executing them
+    /// without their predecessors would produce a state that never existed.
     pub fn complete(&self, state: &mut State) -> usize {
         // End the loop after a stop entry (a membership change). Entries that the old configuration accepted
         // after its stop entry must never execute.

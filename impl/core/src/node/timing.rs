@@ -43,7 +43,7 @@ impl Config {
 }
 
 /// Tracks the highest recent value of one latency. It stores the timeout derived from that value (see
-/// `Config::timeout_for`), and forgets the peak once that many ticks have passed.
+/// `Config::timeout_for`), and forgets the peak once that timeout has elapsed.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Peak {
     timeout: u64,

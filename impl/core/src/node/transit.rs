@@ -102,8 +102,8 @@ impl Lane {
     }
 
     /// Returns the sequence number of the marker message to send, if one is due. The sequence number advances
-    /// only if new data was sent since the previous marker. A stalled peer therefore gets repeats of one
-    /// marker, and queues identical replies rather than ever more distinct ones.
+    /// only if new data was sent since the previous marker. A stalled peer therefore gets the same marker
+    /// repeatedly, which bounds the number of distinct replies that it queues.
     fn take_marker(&mut self) -> Option<u64> {
         if !std::mem::take(&mut self.is_marker_due) {
             return None;
@@ -137,7 +137,7 @@ impl Lanes {
             }
             Message::Learn { first, entries, .. } => {
                 // The peer discards the entries after a stop entry, and requests them again in its next
-                // configuration. So they must not count as in transit.
+                // configuration. So those entries must not count as in transit.
                 let is_stop =
                     |value: &Value<Entry>| matches!(value, Value::Command(entry) if entry.stop().is_some());
                 let stop = entries.iter().position(|entry| is_stop(&entry.value));
@@ -145,8 +145,8 @@ impl Lanes {
                 let Some(unsent) = self.entries.first_unsent(slots) else { return false };
 
                 // If the first entries of the message are omitted because they are in transit, send a marker
-                // to find out whether they arrived. The peer cannot use the later entries without those first
-                // ones.
+                // to find out whether they arrived. The peer cannot use the later entries without the omitted
+                // entries.
                 self.entries.is_marker_due |= unsent.start > first.0;
                 *entries = entries.part((unsent.start - first.0) as usize..(unsent.end - first.0) as usize);
                 *first = Slot(unsent.start);
@@ -203,8 +203,8 @@ impl Node {
         let peer = self.cluster.node_of(replica);
 
         // A peer without a vote ignores proposals, and fetches entries once they are chosen. So drop the
-        // proposals that are already chosen. Send the others, without tracking them, because the peer may get
-        // its vote in time to accept them.
+        // proposals that are already chosen. Send the other proposals, without recording them as in transit,
+        // because the peer may become a voter in time to accept them.
         if let Message::Accept { first, values, chosen, .. } = &message
             && self.peer_health(peer).is_some_and(|health| !health.votes)
         {
@@ -235,8 +235,8 @@ impl Node {
         self.send_paxos(replica, message);
     }
 
-    /// Whether the message sends an observer entries up to the end of the chosen prefix. That is true for
-    /// newly chosen entries, and also for the last message of a catch-up.
+    /// Whether `replica` is an observer, and the message carries entries up to the newest chosen slot. That
+    /// is true for a message with newly chosen entries, and also for the last message of a catch-up.
     pub(super) fn is_push_to_observer(&self, replica: NodeId, message: &LogMessage) -> bool {
         let Message::Learn { first, entries, chosen } = message else { return false };
 

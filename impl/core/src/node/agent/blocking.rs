@@ -66,7 +66,7 @@ impl<R: PartialEq> BlockingRead<R> {
         }
 
         // Watch from the index that the node returned, not from the client's. The client's index may be
-        // higher than any that the cluster has issued, and a watch from it would miss changes.
+        // higher than any that the cluster has issued, and a watch from such an index would miss changes.
         self.index = index;
         self.known = Some(response);
         self.is_watching = true;

@@ -32,7 +32,7 @@ pub(in crate::node) struct Host<'h> {
     /// The configuration number and the ballot, which identify the leader's term while this node leads.
     pub(super) leadership: Leadership,
     /// Whether the cluster has ever changed its membership. If so, all members support the catalog, because
-    /// every release with membership changes does.
+    /// every release that can change the membership also has the catalog.
     pub(super) is_reconfigured: bool,
     pub(super) proposer: &'h mut Proposer,
     pub(super) heartbeats: &'h mut Heartbeats,
@@ -44,8 +44,8 @@ impl Host<'_> {
         self.effects.send(connection.client, Message::CatalogReply(connection, reply));
     }
 
-    /// Proposes a transaction on the agent's own behalf, tagged with `number` in place of a client's
-    /// connection.
+    /// Proposes a transaction on the agent's own behalf, rather than for a client. `number` is the
+    /// placeholder connection number under which the outcome is reported.
     pub(super) fn propose(&mut self, number: u32, operations: Vec<Operation>) {
         let connection = Connection { client: self.proposer.id.node, number };
         self.proposer.propose(connection, Command::Catalog(operations.into()));

@@ -32,7 +32,7 @@ pub(super) fn must_turn_away(request: &CatalogRequest, host: &Host) -> bool {
 /// according to this server.
 pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogReply {
     // Refuse a host whose id belongs to a live host with another name, because registering this host would
-    // remove the other one. Refusing the heartbeat is enough to prevent that: to register, an agent needs the
+    // remove the live host. Refusing the heartbeat is enough to prevent that: to register, an agent needs the
     // stamp (the version of its records) from a successful heartbeat.
     if let Some(twin) = host.catalog.live_twin(node, id) {
         return CatalogReply::Host(Err(Refusal::Reserved(twin.clone())));
@@ -49,8 +49,8 @@ pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogR
 
 impl Agent {
     /// If a host's inventory (its services and checks) exceeds the quota or the disk limit, proposes only the
-    /// changes that add no data, and sends the host a refusal. Refuses any other transaction that exceeds the
-    /// disk limit. Returns whether the command was refused.
+    /// changes that add no data, and sends the host a refusal. Any other transaction that exceeds the disk
+    /// limit is refused as a whole. Returns whether the command was refused.
     pub(super) fn refuse_growth(
         &mut self,
         connection: Connection,

@@ -61,8 +61,9 @@ impl State {
 }
 
 impl Message {
-    /// Whether this is a heartbeat that restarts its sender's failure timer in the catalog. Every heartbeat
-    /// does, unless it has the `STALLED` mark, which says that the sender's health checks are paused.
+    /// Whether this is a heartbeat that restarts the timer after which the catalog marks the sender as
+    /// failed. Every heartbeat does, unless it has the `STALLED` mark, which says that the sender's health
+    /// checks are paused.
     #[doc(hidden)]
     pub fn is_sign_of_life(&self) -> bool {
         crate::node::inspect::reported(self).is_some_and(|sessions| !sessions.contains(&STALLED))

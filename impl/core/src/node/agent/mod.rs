@@ -73,7 +73,7 @@ pub(super) struct Agent {
     #[serde(default)]
     trimmed: BTreeMap<Connection, Outcome>,
     /// The catalog as it would be if all entries on disk were chosen. Before a restart, the node may have
-    /// known that those entries are chosen, and served reads from them. So this copy is kept until the node
+    /// known that those entries were chosen, and served reads from them. So this copy is kept until the node
     /// is ready again, to detect reads that would go back in time.
     #[serde(default)]
     unconfirmed: Option<Catalog>,
@@ -119,8 +119,8 @@ impl Node {
         self.drain_log(effects);
     }
 
-    /// Prepends [`STALLED`] to a heartbeat's sessions if the agent is paused because the node is not ready.
-    /// The leader then does not count this server as alive in the catalog.
+    /// Prepends [`STALLED`] to a heartbeat's list of session ids if the agent is paused because the node is
+    /// not ready. The leader then does not count this server as alive in the catalog.
     pub(super) fn mark_if_stalled(&self, sessions: Batch<SessionId>) -> Batch<SessionId> {
         if self.agent.is_none() || self.is_ready() {
             return sessions;
@@ -188,8 +188,8 @@ impl Agent {
         }
     }
 
-    /// Rebuilds the timers and monitors from the whole catalog, and answers the watches whose results may
-    /// have changed. Used when the individual changes are unknown: at startup, and after installing a
+    /// Rebuilds the timers and health monitors from the whole catalog, and answers the watches whose results
+    /// may have changed. Used when the individual changes are unknown: at startup, and after installing a
     /// snapshot.
     pub(super) fn reload(&mut self, host: &mut Host) {
         self.rejoin_unless_alive(host);
@@ -278,8 +278,8 @@ impl Agent {
         if !host.heartbeats.is_ready() {
             self.watches.interrupt(host);
             // Propose a new `Join` once the quorum is back, because the leader may already have proposed an
-            // entry that marks this server as failed, which ends the server's catalog sessions. That entry
-            // either executes before the `Join`, or is made obsolete by the `Join`. In both cases, it cannot
+            // entry that marks this server as failed and ends its catalog sessions. That entry either
+            // executes before the `Join`, or is made obsolete by the `Join`. In both cases, the entry cannot
             // end a session that is opened after the `Join`.
             self.must_join |= self.member.timeout_ms > 0;
             return;

@@ -38,7 +38,8 @@ struct Monitor {
     health: Health,
     /// The probe that is in flight.
     awaited: Option<health::Probe>,
-    /// The status of the last report, which may not be executed yet, and the tick at which it was proposed.
+    /// The status that the agent last proposed to the log for this check, and the tick of that proposal. The
+    /// proposal may not be executed yet.
     reported: Option<(Status, u64)>,
 }
 
@@ -95,8 +96,9 @@ impl Agent {
 
         // Keep the running monitor if the check's definition is unchanged. The exception is a stored status
         // that changes before the monitor has reported anything. Such a change did not come from this
-        // monitor: it was proposed before the server restarted, or it invalidates an old result. Restart the
-        // monitor then, so that it counts successes and failures from the new status.
+        // monitor: either the change was proposed before the server restarted, or the agent has invalidated
+        // an old result. In that case, restart the monitor, so that it counts successes and failures from the
+        // new status.
         if let Some(check) = check
             && let Some(monitor) = self.monitors.running.get_mut(&id)
             && check.defined == monitor.check.defined
@@ -145,7 +147,7 @@ impl Agent {
         }
     }
 
-    /// Schedules a probe of every check that is not critical for the next tick.
+    /// Makes every check that is not critical run its probe at the next tick.
     pub(super) fn probe_healthy_checks(&mut self) {
         for (id, monitor) in &self.monitors.running {
             if monitor.check.status != Status::Critical {
@@ -163,8 +165,8 @@ impl Agent {
         }
     }
 
-    /// Feeds the result of the awaited probe to its monitor, and proposes a report if the status or the
-    /// output has changed.
+    /// Passes a probe's result to the check's monitor, if the monitor is waiting for that probe. Proposes a
+    /// report if the check's status or output has changed.
     pub(super) fn handle_probe_result(
         &mut self,
         probe: &Probe,
@@ -222,8 +224,8 @@ impl Agent {
                 }
                 Effect::SetTimer(timer @ (Timer::Next | Timer::Calm)) => {
                     // The delay between two probes is normally the check's exact interval. The health machine
-                    // computes the delay in three cases: before the first probe, for a check that backs off,
-                    // and for flap damping.
+                    // computes a different delay in three cases: before the first probe, for a check that
+                    // backs off, and for flap damping.
                     let is_steady = timer == Timer::Next && !is_registration && !check.definition.backs_off;
                     let ms =
                         if is_steady { check.definition.interval_ms } else { health.delay_ms(timer, random) };

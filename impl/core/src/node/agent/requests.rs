@@ -36,9 +36,9 @@ fn is_local(request: &CatalogRequest, host: &Host) -> bool {
 fn index_for(query: &Query, seen: u64, host: &Host) -> u64 {
     let index = host.catalog.index(query);
 
-    // A key restored from a backup keeps its old index. If the client saw a higher index for it in the old
-    // cluster, the key was changed after the backup, and the restore has undone that change. In that case,
-    // return the index at which the restored cluster began, so that the client notices the change.
+    // A key restored from a backup keeps its old index. If the client saw a higher index for the key in the
+    // old cluster, the key was changed after the backup, and the restore has undone that change. In that
+    // case, return the index at which the restored cluster began, so that the client notices the change.
     let is_undone = index < seen && seen <= host.first_index;
     if is_undone { host.first_index } else { index }
 }

@@ -1,5 +1,5 @@
-//! The lifetime of check results. Repeating the same result restarts a TTL without a log entry, and results
-//! are invalidated when their catalog node is marked as failed.
+//! The lifetime of check results. If a client reports an unchanged result, the check's TTL restarts without a
+//! log entry. Results are invalidated when their catalog node is marked as failed.
 
 use super::Agent;
 use super::host::{Host, UNANSWERED};
@@ -58,8 +58,8 @@ impl Agent {
         }
     }
 
-    /// Invalidates the results of this agent's checks that `is_stale` selects. Each of them is critical until
-    /// its next result.
+    /// Invalidates the results of this agent's checks that `is_stale` selects. Each selected check is
+    /// critical until its next result.
     pub(super) fn void_results(&mut self, is_stale: impl Fn(&Check) -> bool, host: &mut Host) {
         for (_, check) in host.catalog.query(&Query::NodeChecks(self.member.node.name.clone())).checks {
             if check.defined.is_none() || check.status == Status::Critical || !is_stale(&check) {
@@ -75,7 +75,7 @@ impl Agent {
                 output: VOIDED.into(),
             };
             // Propose each report in its own transaction. The report for a check that was removed meanwhile
-            // is refused, and must not abort the others.
+            // is refused, and must not abort the other reports.
             host.propose(UNANSWERED, vec![report]);
         }
     }

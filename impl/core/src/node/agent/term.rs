@@ -3,10 +3,11 @@
 //! would mark as failed.
 //!
 //! [`Operation::Elapse`] carries no ballot, so stale expiries are rejected by the rule that deduplicates
-//! commands: every release ignores a command once a command with a higher start number from the same proposer
-//! has been executed. All leaders share one proposer id, and each puts its term number in place of the start
-//! number. A leader opens its term with an empty transaction, and runs timers only after that transaction is
-//! executed. Every later leader then picks a higher term number.
+//! commands. Each command carries its proposer's *start number*, which normally counts process starts. Once a
+//! command is executed, every release ignores that proposer's commands with lower start numbers. All leaders
+//! share one proposer id, and each puts its term number in place of the start number. A leader opens its term
+//! with an empty transaction, and runs timers only after that transaction is executed. Every later leader
+//! then picks a higher term number.
 
 use crate::catalog::Operation;
 use crate::node::State;
@@ -16,8 +17,9 @@ use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// The proposer id that all leaders share for timer expiries, with `start` replaced by the term number. No
-/// member has this node id. The value is stored in the log, and must not change.
+/// The template for the proposer id under which a leader proposes timer expiries. Each leader copies it, and
+/// sets the field `start` to its own term number. The node id `u16::MAX` belongs to no real member. Log
+/// entries contain this id, so it must not change.
 const PROPOSER: ProposerId = ProposerId { node: NodeId(u16::MAX), disk: 0, start: 0 };
 
 /// A leader's configuration and ballot.
@@ -56,7 +58,7 @@ impl Term {
         self.next_sequence += 1;
     }
 
-    /// Offers the queued entries to `submit`, until it refuses one.
+    /// Passes the queued entries to `submit` in order, and stops when `submit` returns false.
     pub(super) fn flush(&mut self, at_ms: u64, mut submit: impl FnMut(EntryKind) -> bool) {
         while let Some(proposal) = self.queue.front().cloned()
             && submit(EntryKind::Client { proposal, at_ms })

@@ -32,7 +32,7 @@ impl Agent {
     /// responsible for it. Otherwise cancels the timer.
     pub(super) fn schedule(&mut self, timer: &Timer, host: &Host) {
         // A leader must record its term number in the log before it runs a timer. Propose that entry here
-        // rather than at the election, so that a leader without timers never writes it.
+        // rather than at the election, so that a leader without timers writes no such entry.
         if let Some(term) = &mut self.term
             && owner(timer).is_none()
         {
@@ -51,8 +51,8 @@ impl Agent {
 
         let mut ticks = host.ticks(countdown.ms);
         // Make a server's failure timer longer than `ready_ticks`. A partitioned leader pauses its timers
-        // after `ready_ticks`, so it then never proposes to mark the servers that it cannot hear as failed.
-        // Such proposals would be harmful, because the next leader could still commit them.
+        // after `ready_ticks`, and so before any failure timer elapses. Otherwise that leader would propose
+        // to mark healthy servers as failed, and the next leader could still commit those proposals.
         if let Timer::Server(_) = timer {
             ticks = ticks.max(u64::from(host.config.ready_ticks) + 1);
         }

@@ -20,8 +20,8 @@ pub(super) struct Watches {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Group {
     query: Query,
-    /// The query's index when the newest watcher was added. The catalog's index for a query can rise even
-    /// though the result is unchanged, when tombstones are dropped.
+    /// The query's index when the newest watcher was added. Dropping tombstones can raise a query's index in
+    /// the catalog without changing the query's result.
     index: u64,
     watchers: BTreeSet<Connection>,
 }
@@ -82,9 +82,10 @@ impl Watches {
         self.answer(topic, host);
         let Some(mut key) = Topic::Entry.text_of(topic) else { return };
 
-        // Visit the watched prefixes in descending order, starting at the key. A prefix that matches the key
-        // is answered, which removes its group. If a prefix does not match, truncate the key to the part that
-        // the two have in common, because no remaining match can be longer than that.
+        // Visit the watched prefixes in descending order, starting at the key. If a prefix matches the key,
+        // answer its watchers, which removes the prefix from `groups`. If a prefix does not match, truncate
+        // the key to the part that the two have in common, because no remaining match can be longer than
+        // that.
         while let Some((last, _)) = self.groups.range(..=Topic::Prefix.verbatim(key)).next_back()
             && let Some(prefix) = Topic::Prefix.text_of(last)
         {

@@ -2,9 +2,9 @@
 //!
 //! A voter whose disk has lost an entry could form a quorum with a voter that never had the entry, and elect
 //! a leader that lacks it. So a voter that has just started takes part in no election until every other voter
-//! has checked the state of its disk for lost writes. Even then, it supports a candidate only if either the
-//! candidate or the voter itself has the most up-to-date log. These restrictions end when the node is ready,
-//! or after [`Config::peer_wait_ticks`](crate::node::Config::peer_wait_ticks).
+//! has checked the state of its disk for lost writes. Even then, the restarted voter supports a candidate
+//! only if either the candidate or the voter itself has the most up-to-date log. These restrictions end when
+//! the node is ready, or after [`Config::peer_wait_ticks`](crate::node::Config::peer_wait_ticks).
 
 use crate::node::Node;
 use crate::node::message::LogMessage;
@@ -83,8 +83,9 @@ impl Node {
         }
     }
 
-    /// How up to date this node's log is. The tail covers the executed entries and the accepted entries after
-    /// them, up to the first gap or the first decrease in ballot.
+    /// The end of this node's log, by which nodes compare whose log is more up to date. It includes the
+    /// executed entries and the accepted entries after them, up to the first gap or the first decrease in
+    /// ballot.
     pub(super) fn tail(&self) -> Tail {
         let mut ballot = self.state.ballot();
         let mut end = self.state.applied();

@@ -1,5 +1,5 @@
 //! The audit's message exchange. A node sends a *statement* about its disk and history, and the peer replies
-//! with a *review* of that statement. The reply may ask for a review of the peer in turn.
+//! with a *review* of that statement. The reply may in turn ask the first node to review the peer.
 //!
 //! Of two nodes, only the one that has executed more entries can compare their histories. A reply carries
 //! both the peer's verdict and the peer's own position. So after one round trip, the first node knows whether
@@ -16,7 +16,8 @@ use crate::paxos::{self, Ballot, Slot, Value};
 use quorate_machine::{Effects, NodeId};
 
 impl Contact {
-    /// Records a statement that has arrived at the tick `now`.
+    /// Records the peer's audit statement (a description of its disk and history), which has arrived at the
+    /// tick `now`.
     fn record(&mut self, statement: Statement, now: u64) {
         let synced = statement.synced;
         if self.statement.is_none_or(|earlier| earlier.synced.run != synced.run) {
@@ -36,8 +37,9 @@ impl Contact {
         }
     }
 
-    /// Records that the peer has synced the promise `promised` and a log up to `end`. The facts are recorded
-    /// for the disk with which the peer votes, since only one of its disks can vote in a configuration.
+    /// Records that the peer has synced the promise `promised` and a log up to `end`. Both values are
+    /// attributed to the disk with which the peer votes, because a peer votes with only one disk in each
+    /// configuration.
     fn witness(&mut self, configuration: u64, promised: Ballot, end: Slot) {
         if let Some(Statement { synced, has_vote: true, .. }) = &self.statement
             && synced.configuration == configuration
@@ -95,9 +97,9 @@ impl Node {
         }
     }
 
-    /// Records a peer's statement, and replies if the peer asks for a review. Quarantines this node if the
-    /// peer's review shows that this node's disk has lost writes, or if a majority now has a different
-    /// history.
+    /// Records a peer's audit statement, and replies if the peer asks this node to check the statement.
+    /// Quarantines this node if the peer's review shows that this node's disk has lost writes, or if a
+    /// majority now has a different history.
     pub(in crate::node) fn receive_statement(
         &mut self,
         from: NodeId,
@@ -143,8 +145,8 @@ impl Node {
         let Contact { differs, remembered, .. } = &self.audit.peers[&peer];
 
         // Report no evidence about the peer's disk if the histories differ, or if this node has diverged.
-        // Facts from another history prove nothing about that disk, and could wrongly quarantine a voter that
-        // the majority needs.
+        // Ballots and log positions from another history prove nothing about the peer's disk, and could
+        // wrongly quarantine a voter that the majority needs.
         if *differs || self.fault == Some(Fault::Diverged) {
             return Review { run, differs: *differs, remembered: None, commands: Some(0) };
         }
@@ -173,7 +175,8 @@ impl Node {
         Some(count)
     }
 
-    /// Whether a peer's review proves that this node's disk has lost synced writes.
+    /// Whether `review`, which says what a peer remembers about this node, proves that this node's disk has
+    /// lost synced writes.
     fn has_forgotten(&self, review: &Review) -> bool {
         let has_shrunk = review.remembered.is_some_and(|earlier| !self.synced().follows(&earlier));
         has_shrunk || !self.proposer.has_proposed(review.commands)

@@ -34,8 +34,8 @@ use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The number of recent slots whose history hashes are kept. The history of a peer that lags further behind
-/// is compared only by the hashes at the starts of leader terms.
+/// The number of recent slots whose history hashes are kept. If a peer lags by more slots than this, only the
+/// hashes at the starts of leader terms can be compared.
 const RECENT_HASHES: usize = 1 << 16;
 
 /// The state of the audit. It stays empty while the audit is off.
@@ -60,12 +60,12 @@ pub(super) struct Audit {
 struct Contact {
     /// The newest format that the peer can read; `None` while it is not connected.
     format: Option<u32>,
-    /// The peer's latest statement. `since` is the tick at which the first statement of the peer's current
-    /// incarnation arrived.
+    /// The peer's latest audit statement, which describes its disk and history. `since` is the tick at which
+    /// the first statement of the peer's current incarnation arrived.
     statement: Option<Statement>,
     since: u64,
-    /// Whether the peer has checked this node's disk state and replied, since either of the two last
-    /// restarted. A peer whose release has no audit counts as having done so.
+    /// Whether the peer has checked this node's disk state and replied, since either node last restarted. A
+    /// peer whose release has no audit counts as having replied.
     has_reviewed: bool,
     /// Whether the peer's current incarnation has a different history from this node.
     differs: bool,
@@ -177,8 +177,8 @@ impl Node {
         }
     }
 
-    /// Sends the audit statements that are due. Runs at the end of each input, so that their disk barrier
-    /// delays no other effect.
+    /// Sends the audit statements that are due. Runs at the end of each input, because the statements wait
+    /// behind a disk barrier, which would also delay any later effect.
     pub(super) fn advance_audit(&mut self) {
         if !self.is_audited() {
             return;
@@ -203,7 +203,7 @@ impl Node {
         }
     }
 
-    /// Whether the configuration gives this node's disk a vote.
+    /// Whether the current configuration allows this node to vote with its current disk.
     pub(super) fn has_vote(&self) -> bool {
         self.replica.is_admitted() && !self.replica.is_observer()
     }

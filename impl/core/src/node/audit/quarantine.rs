@@ -27,7 +27,7 @@ impl Node {
 
     /// Steps down, and persists the commit position and the fault, so that a restart neither loses executed
     /// entries nor ends the quarantine. The fault is not persisted while the cluster can still be rolled back
-    /// to a release of format 0, which cannot read that record.
+    /// to a release of format 0, because such a release cannot read the record of a fault.
     pub(in crate::node) fn record_fault(&mut self, fault: Fault, effects: &mut Effects<Node>) {
         self.replica.step_down(None, &mut self.from_log);
         self.replica.record_chosen(&mut self.from_log);

@@ -1,5 +1,5 @@
-//! The leader's audit duties. It raises the cluster's format once every member supports the new one, and
-//! restores the vote of a voter that has lost its disk and caught up on a new one.
+//! The leader's audit duties. It raises the cluster's format once every member supports the newer format. It
+//! also lets a voter that has lost its disk vote again, once that voter has caught up on a new disk.
 
 use super::Contact;
 use crate::node::Node;
@@ -14,8 +14,8 @@ const UNDISPUTED_PERIODS: u64 = 2;
 
 impl Node {
     /// On a leader, proposes an `Upgrade` entry for the newest format that all members support. Except in a
-    /// new cluster, every member must be connected, so that its format is known. Until the upgrade, any
-    /// member can be rolled back to its previous release.
+    /// new cluster, every member must be connected, so that the leader knows which format each member
+    /// supports. Until the upgrade, any member can be rolled back to its previous release.
     pub(in crate::node) fn propose_upgrade(&mut self, effects: &mut Effects<Node>) {
         if self.state.format() >= FORMAT || !self.is_audited() || self.active_term().is_none() {
             return;

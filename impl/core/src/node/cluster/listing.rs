@@ -1,15 +1,15 @@
-//! Keeps a member's stored client address in line with its own settings. The membership change that replaces
-//! a disk writes all members' addresses to the log. Those addresses come from the settings of the server that
-//! proposes the change, which may be wrong about the other servers. So each member corrects its own client
-//! address, as long as the cluster still has its initial members.
+//! Keeps a member's stored client address in line with that member's settings. The membership change that
+//! replaces a disk writes all members' addresses to the log. Those addresses come from the settings of the
+//! server that proposes the change, and those settings may be wrong about the other servers. So each member
+//! corrects its own client address, as long as the cluster still has its initial members.
 
 use crate::node::Node;
 use crate::node::change::Edit;
 use crate::node::membership::Server;
 use quorate_machine::{Connection, Effects};
 
-/// Wildcard and loopback hosts. A server may use one in its own settings, but a remote client cannot reach
-/// the server through it.
+/// Wildcard and loopback hosts. A server may use such a host in its own settings, but a remote client cannot
+/// reach the server through it.
 const LOCAL_HOSTS: [&str; 5] = ["0.0.0.0", "[::]", "127.0.0.1", "[::1]", "localhost"];
 
 impl Node {

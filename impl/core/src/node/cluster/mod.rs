@@ -36,9 +36,9 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The bit that marks the replica id of a node that is not a member of the configuration, or whose disk is
-/// not the one that the configuration allows to vote. Such a replica never votes: it only learns entries and
-/// serves catch-up requests.
+/// The bit that is set in a node's replica id if the node is outside the configuration: either the node is
+/// not a member, or the configuration names a different disk for it. Such a replica never votes: it only
+/// learns entries and serves catch-up requests.
 const OUTSIDE: u16 = Membership::MAX_NODES;
 
 /// A node's knowledge of its cluster.
@@ -175,7 +175,7 @@ impl Node {
 
         // If a snapshot ends at the stop entry, write a checkpoint, which switches the snapshot and the
         // configuration atomically. The disk must never hold a snapshot of the new configuration together
-        // with votes of the old one.
+        // with votes of the old configuration.
         let record = if disk.snapshot_upto() == upto {
             Write::Checkpoint(Box::new(Checkpoint::of(&disk, self.proposer.id.start)))
         } else {
@@ -231,8 +231,8 @@ impl Node {
         }
     }
 
-    /// Passes a message to the replica if it is from the same configuration, or is catch-up between two
-    /// configurations.
+    /// Passes a Paxos message to the replica if the sender is in the same configuration. From another
+    /// configuration, only catch-up messages are passed on.
     pub(super) fn receive_paxos(
         &mut self,
         sender: NodeId,
@@ -266,8 +266,8 @@ impl Node {
         if is_catch_up {
             self.replica.receive_across(from, message, &mut self.from_log);
         } else {
-            // Drop the message, and exchange progress reports with its sender. That tells whichever node is
-            // in the older configuration to catch up.
+            // Drop the message, and exchange progress reports with its sender. From those reports, the node
+            // in the older configuration learns that it must catch up.
             self.poll_once(sender, effects);
         }
     }

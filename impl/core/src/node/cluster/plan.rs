@@ -1,7 +1,7 @@
 //! Decides the next step of a membership change, based on the progress that the members report.
 //!
 //! These rules protect availability, not safety. A configuration without a working quorum could never be
-//! changed again, so the cluster must not enter one.
+//! changed again, so the cluster must not enter such a configuration.
 //!
 //! `current` is the membership in effect, and a *stop entry* is the log entry that replaces it. A `disk` is
 //! the unique id of a member's disk. `Step::Prepare` is an interim configuration, and `Step::Complete` the
@@ -50,7 +50,7 @@ impl Survey<'_> {
         self.check_quorum(self.current).map_err(|_| Refusal::NoQuorum)?;
 
         // A future voter that is new, or has a new address, must catch up before it votes. So first enter an
-        // interim configuration, which lists the server at its new address but gives it no new vote.
+        // interim configuration, which lists the server at its new address but does not yet let it vote.
         let mut arrivals = Vec::new();
         for member in &next.members {
             if begins_voting(member) && !self.keeps_address(member) {

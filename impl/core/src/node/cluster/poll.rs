@@ -1,7 +1,8 @@
 //! Progress polls between nodes. A node that finds a peer in a later configuration catches up from that peer.
 //!
 //! After a membership change, a node keeps polling the members until the new configuration has a leader. A
-//! removed node does so too, because it may be the only node that knows that the stop entry was chosen.
+//! removed node also keeps polling, because it may be the only node that knows that the stop entry was
+//! chosen.
 //!
 //! A *poll* sends this node's progress to a peer, and asks for the peer's. The *source* is the peer from
 //! which this node is catching up. `from_log` collects the Paxos replica's effects until the node handles
@@ -39,8 +40,8 @@ impl Node {
         self.cluster.source.is_some()
     }
 
-    /// Continues any catch-up, and asks the members for their progress while a membership request needs it,
-    /// or while a new configuration has no leader yet.
+    /// Continues any catch-up, and asks the members for their progress while a membership request needs that
+    /// information, or while a new configuration has no leader yet.
     pub(in crate::node) fn tick_cluster(&mut self, effects: &mut Effects<Node>) {
         self.update_client_address(effects);
         self.cluster.alerted.clear();
@@ -126,8 +127,8 @@ impl Node {
     }
 
     /// Answers a progress poll, or records the reply to one. If the peer is in a later configuration, starts
-    /// to catch up from that peer. A removed node instead stops serving, once the peer shows that the new
-    /// configuration has committed an entry.
+    /// to catch up from that peer. If this node was removed, it does not catch up, but stops serving once the
+    /// peer shows that the new configuration has committed an entry.
     pub(in crate::node) fn receive_report(
         &mut self,
         from: NodeId,
@@ -138,8 +139,8 @@ impl Node {
         let Report { progress, expected_disk, polled, is_reply } = report;
 
         // Stop this node if it votes in configuration 0, but the peer's configuration names another disk for
-        // it. Nodes with wiped disks can form a second cluster in configuration 0, and that cluster's log
-        // must never be continued with the original cluster's entries.
+        // it. This node may then belong to a second cluster, which nodes with wiped disks have formed.
+        // Catching up from the peer would append the original cluster's entries to the second cluster's log.
         if local.configuration == 0 && local.votes && expected_disk.is_some_and(|disk| disk != local.disk) {
             self.has_failed = true;
             effects.publish(Notice::Superseded);

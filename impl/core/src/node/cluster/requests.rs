@@ -125,7 +125,8 @@ impl Node {
     }
 
     /// Whether a change that an operator or a client requested is in progress. A change that this node
-    /// started by itself does not count, because a requested change takes priority and cancels it.
+    /// started by itself does not count, because a requested change takes priority and cancels the automatic
+    /// change.
     fn has_requested_change(&self) -> bool {
         self.cluster.change.as_ref().is_some_and(|change| change.connection.client != self.id())
     }
@@ -266,12 +267,12 @@ impl Node {
 
         match verdict {
             // If a request replaces a server's disk and also changes its address, first give the server time
-            // to answer at its old address. If it answers that it still votes, it has not lost its disk, and
-            // the request is refused.
+            // to answer at its old address. If the server reports that it still votes, then it has not lost
+            // its disk, and the request is refused.
             Ok(Step::Prepare(_)) if replaces_at_new_address && waited < self.config.retry_ticks.into() => {
                 Ok(None)
             }
-            // These refusals become final only after the members have had time to answer and to catch up.
+            // Do not refuse the change yet: first give the members time to answer and to catch up.
             Err(Refusal::NoQuorum | Refusal::LosesQuorum { .. }) if waited <= period => Ok(None),
             Err(Refusal::Silent(_) | Refusal::Behind(..)) if waited <= period * CATCH_UP_PERIODS => Ok(None),
             verdict => verdict.map(Some),

@@ -1,10 +1,10 @@
 //! The client-side lease, which determines how long a holder may rely on its lock.
 //!
 //! A ping does not prove that the session is alive, because a node answers pings without asking the leader. A
-//! sync does prove it, because a node answers a sync only after a leader with a quorum has extended the
-//! session. The session then lasts for its whole timeout from the moment at which the sync was *sent*, even
-//! if the connection breaks. A *renewal* of the lease is a sync followed by a read of the holder's lock
-//! znode. The read detects whether another client has deleted that znode.
+//! `sync` request does prove that, because a node answers a sync only after a leader with a quorum has
+//! extended the session. The session then lasts for its whole timeout from the moment at which the sync was
+//! *sent*, even if the connection breaks. A *renewal* of the lease is a sync followed by a read of the
+//! holder's lock znode. The read detects whether another client has deleted that znode.
 
 use crate::lock::client::{Client, Request, Response, SessionState};
 use crate::lock::protocol::Body;
@@ -78,7 +78,7 @@ impl LockLease {
         }
     }
 
-    /// Handles the response to the last request. A renewal whose connection has broken starts over.
+    /// Handles the response to the last request. If the connection has broken, the renewal starts again.
     pub fn on_response(&mut self, response: &Response) {
         let Some((step, began_ms)) = self.renewal.take() else { return };
         let Response::Answer(body) = response else { return };

@@ -28,7 +28,7 @@ pub enum RequestKind {
 pub enum Next {
     /// Keep waiting for the current attempt.
     Wait,
-    /// Abandon the current attempt, and begin one at [`Forwarding::server`].
+    /// Abandon the current attempt, and begin a new attempt at [`Forwarding::server`].
     Attempt,
     /// Give the client an error.
     Fail,
@@ -94,10 +94,11 @@ impl Forwarding {
         self.attempt_deadline().min(self.lapse_deadline())
     }
 
-    /// The time at which a read fails because the agent has lost contact with all servers. It applies once
-    /// the contact has been lost for so long that the host's sessions may expire. A lock holder watches its
-    /// key with a blocking read, and must see that read fail before the lock is lost. A read that begins
-    /// after that point still waits for one heartbeat period, in case the servers have just come back.
+    /// The time at which a read fails because the agent has lost contact with all servers. This deadline
+    /// applies once the contact has been lost for so long that the host's sessions may expire. A lock holder
+    /// watches its key with a blocking read, and must see that read fail before the lock is lost. A read that
+    /// begins after such a long loss of contact still waits for one heartbeat period, in case the servers
+    /// have just come back.
     fn lapse_deadline(&self) -> u64 {
         if self.kind == RequestKind::Read && self.route.has_lapsed {
             self.started_at + self.route.period_ms

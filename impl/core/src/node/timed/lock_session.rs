@@ -15,7 +15,8 @@ const UNANSWERED: RequestId = RequestId(0);
 /// The pause before the next server is tried.
 const RETRY_MS: u64 = 100;
 
-/// The handshake timeout grows after each of this many consecutive timeouts.
+/// The maximum number of times that the handshake timeout is lengthened. It is lengthened each time a
+/// handshake times out.
 const MAX_HANDSHAKE_BACKOFFS: u64 = 4;
 
 /// Why a [`LockSession`] gives up waiting for its lock.
@@ -175,8 +176,8 @@ impl LockSession {
     }
 
     /// Disconnects from a server that has left a lease renewal unanswered for too long, so that the client
-    /// tries another server. The client's own timeout would not fire, because a server without a quorum still
-    /// answers pings.
+    /// tries another server. The client's ping timeout would not detect such a server, because a server
+    /// without a quorum still answers pings.
     fn leave_stalled_server(&mut self, now: u64) {
         let is_stalled =
             self.lease.renewing_since().is_some_and(|since| now - since >= self.reply_timeout_ms(since));
@@ -249,8 +250,9 @@ impl LockSession {
     /// How long the client waits for the reply to a handshake or a renewal that it sends at the time `sent`.
     ///
     /// The timeout starts at a fifth of the session timeout. It grows while handshakes time out, because a
-    /// handshake needs a commit, which slow disks delay at every server. A holder that knows other servers waits
-    /// for at most half of its remaining lease, so that several bad servers in a row leave time for a good one.
+    /// handshake needs a commit, and on slow disks a commit is slow through every server. A lock holder with
+    /// several servers waits for at most half of its remaining lease. It then still has time to reach a
+    /// working server after trying several unresponsive servers.
     fn reply_timeout_ms(&self, sent: u64) -> u64 {
         let backoff_ms = self.timeout_ms() / 10 * self.handshake_timeouts.min(MAX_HANDSHAKE_BACKOFFS);
         let usual_ms = self.timeout_ms() / 5 + backoff_ms;

@@ -40,12 +40,13 @@ pub struct Timers {
     election: Option<(u64, u64)>,
     /// The deadline of the last tick that was armed.
     last_tick: u64,
-    /// The number of short election timeouts since the node last heard from a leader, or a peer connected.
+    /// The number of times that the election timeout has been shortened, which determines the backoff. It is
+    /// reset when the node hears from a leader, and by `retry_election`.
     attempts: u32,
     /// Whether the tick and the election timer were postponed after a stall, and no tick has fired since.
     is_recovering: bool,
     /// Whether the node is hearing from a leader or a candidate. An election timeout or a lost connection to
-    /// the leader clears it.
+    /// the leader clears this flag.
     hears_leader: bool,
     /// Set whenever the node arms its election timer.
     has_armed_election: bool,
@@ -93,8 +94,9 @@ impl Timers {
         self.armed.push((timer, deadline));
     }
 
-    /// Adopts the node's adapted timer durations. A running election timer is rescheduled to the new
-    /// duration, unless it was shortened because the leader is suspected.
+    /// Switches to the timer durations that the node has derived from its measured latencies. A running
+    /// election timer is rescheduled to the new duration, unless it was shortened because the leader is
+    /// suspected to be down.
     pub fn adapt(&mut self, timing: Timing, now: u64) {
         let previous = std::mem::replace(&mut self.timing, timing);
 
@@ -205,7 +207,8 @@ impl Timers {
     }
 
     /// Call this for each notice that the node publishes. A membership change always shortens a follower's
-    /// election timeout. Admission as a voter does so only if the node hears no leader or candidate.
+    /// election timeout. The node's admission as a voter shortens the timeout only if the node hears no
+    /// leader or candidate.
     pub fn noticed(&mut self, notice: &Notice, node: &Node, now: u64) {
         match notice {
             Notice::Log(paxos::Notice::Admitted) => self.retry_election(node, now),

@@ -1,12 +1,13 @@
-//! Keeps a restart, a pause or a reload of the agent from extending the TTLs of its checks, which would keep
-//! a dead instance passing. Stored expiry times are milliseconds since 1970.
+//! Preserves the TTL deadlines of checks when the agent restarts, is paused or reloads its files. If those
+//! events extended the TTLs, a dead service instance could keep looking healthy. Stored expiry times are
+//! milliseconds since 1970.
 
 use super::HostAgent;
 use crate::catalog::{Catalog, Name, Outcome, Timer, Transaction};
 use std::collections::BTreeMap;
 
-/// A TTL that has run out during a pause expires this long after the pause. The agent needs that time to
-/// read the reports that have queued up in its sockets.
+/// If a check's TTL runs out while the process is paused, the check expires this long after the process
+/// resumes. The agent needs that time to read the check results that have queued up in its sockets.
 const GRACE_MS: u64 = 500;
 
 impl HostAgent {
@@ -31,9 +32,9 @@ impl HostAgent {
         Some(expiries)
     }
 
-    /// Shortens each running TTL to its `stored` expiry time. `None` means that the stored record is damaged,
-    /// and expires all TTLs. Call this after the first [`HostAgent::declare`], because `declare` restarts the
-    /// TTLs of changed checks.
+    /// Shortens each running TTL to its `stored` expiry time. If `stored` is `None`, the record on disk was
+    /// damaged, and all TTLs expire. Call this after the first [`HostAgent::declare`], because `declare`
+    /// restarts the TTLs of changed checks.
     #[doc(hidden)]
     pub fn restore_expiries(&mut self, stored: Option<&BTreeMap<Name, u64>>, now_ms: u64) {
         self.local.run(|agent, host| {
@@ -53,7 +54,7 @@ impl HostAgent {
 
     /// Advances the timers of the checks by the ticks that the process has missed. Call this before each
     /// [`HostAgent::tick`]. `elapsed_ms` is the time since the previous tick on a monotonic clock, because a
-    /// step of the wall clock must not expire a TTL.
+    /// jump of the wall clock must not expire a TTL.
     #[doc(hidden)]
     pub fn count_missed_ticks(&mut self, elapsed_ms: u64) {
         self.local.run(|agent, host| {
@@ -70,8 +71,8 @@ impl HostAgent {
         });
     }
 
-    /// Executes the registrations from the definition files. A check whose definition is unchanged keeps the
-    /// deadlines of its TTL and of its deregistration, which a registration would otherwise restart.
+    /// Executes the registrations from the definition files. Registering a check normally restarts its TTL
+    /// and its deregistration timer. Here, a check whose definition is unchanged keeps both deadlines.
     pub(super) fn execute_keeping_deadlines(&mut self, transaction: &Transaction) -> Outcome {
         let old_catalog = self.local.catalog().clone();
         let old_timers = self.local.agent.timers.clone();

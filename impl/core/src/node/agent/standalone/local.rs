@@ -35,8 +35,8 @@ pub(super) struct Local {
     pub(super) declared: BTreeSet<Target>,
     /// The service instances whose locally registered tags have yet to reach the cluster. Maps each
     /// lower-case instance id to the local catalog's index at the registration. Only instances with
-    /// `tag_override` are listed, because for those the cluster normally ignores the tags that the host
-    /// sends.
+    /// `tag_override` are listed, because for such instances the cluster normally ignores the tags that the
+    /// host sends.
     pub(super) retagged: BTreeMap<Name, u64>,
     /// The local index at which an instance was last added to `retagged`. Such an addition makes the agent
     /// send its records to the cluster again, even if the local catalog stayed the same.
@@ -46,7 +46,7 @@ pub(super) struct Local {
 }
 
 impl Local {
-    /// An agent without registrations, whose indexes begin above `index`.
+    /// Creates an agent without registrations. The indexes of its local catalog begin above `index`.
     pub(super) fn new(node: &catalog::Node, tick_ms: u32, index: u64) -> Local {
         let member = Member::new(node.clone(), Service::default(), 0);
         let mut local = Local {
@@ -142,7 +142,7 @@ impl Local {
     }
 }
 
-/// The instances with `tag_override` that these operations register.
+/// The service instances that `operations` register with `tag_override` set.
 pub(super) fn overridable(operations: &[Operation]) -> impl Iterator<Item = &Arc<Service>> {
     operations.iter().filter_map(|operation| match operation {
         Operation::Put(Record::Service(service), _) if service.tag_override => Some(service),

@@ -29,7 +29,7 @@ use uplink::Uplink;
 pub struct HostConfig {
     /// The host's catalog node. It needs a name, and an id that stays the same across restarts.
     pub node: Node,
-    /// The number of servers. The agent begins with server 0.
+    /// The number of servers. The agent calls server 0 first.
     pub servers: usize,
     /// The duration of one tick, in milliseconds.
     pub tick_ms: u32,
@@ -118,7 +118,7 @@ pub enum SyncStatus {
     Current,
     /// The registrations have not reached the cluster yet.
     Pending,
-    /// The last call to every server has failed.
+    /// The agent has tried every server since its last successful call, and all those calls have failed.
     CutOff,
     /// The cluster does not accept the host's name, or has no room for all of its registrations.
     Refused(Refusal),
@@ -156,8 +156,8 @@ pub struct HostAgent {
     /// inventory that was sent to the cluster.
     stored: Option<u64>,
     sent: u64,
-    /// The version of the local catalog that the cluster last accepted, and the cluster's own version number
-    /// (`stamp`) for those records.
+    /// A pair of versions for the records that the cluster last accepted: their version in the local catalog,
+    /// and their version in the cluster (`stamp`).
     synced: Option<(u64, u64)>,
     refusal: Option<Refusal>,
     is_leaving: bool,
@@ -194,8 +194,8 @@ impl HostAgent {
         local.declared = stored.declared;
         local.retag(&stored.retagged);
 
-        // Verify the stored results at once. If the probes waited for their intervals, an agent that keeps
-        // restarting would never notice a dead instance.
+        // Probe at once, because the check results on disk may be outdated. If each probe waited for its
+        // interval, an agent that keeps restarting would never notice a dead instance.
         local.agent.probe_healthy_checks();
 
         let mut agent = HostAgent {
@@ -289,8 +289,8 @@ impl HostAgent {
         if !std::mem::replace(&mut self.is_leaving, true) {
             self.local.run(|agent, host| agent.void_results(|_| true, host));
             self.synced = None;
-            // Reset `sent`, so that the reply to an earlier inventory that is still in flight is not mistaken
-            // for the confirmation that the host has left.
+            // Reset `sent`, so that the reply to an earlier update of the host's records that is still in
+            // flight is not mistaken for the confirmation that the host has left.
             self.sent = 0;
         }
     }
@@ -300,8 +300,8 @@ impl HostAgent {
         self.local.run(|agent, _| agent.cancel(connection));
     }
 
-    /// Applies the registrations from the host's definition files, and removes those that came from files
-    /// earlier but are no longer listed.
+    /// Applies the registrations from the host's definition files, and removes the registrations that came
+    /// from files earlier but are no longer listed.
     ///
     /// # Errors
     /// If any registration is refused. In that case nothing is changed.
@@ -389,8 +389,8 @@ impl HostAgent {
                 self.refusal = Some(first_refusal(refusals));
                 self.backoff_ms = self.timeout_ms / 2;
             }
-            // After any other failure, fetch the host's stamp (version) again and try the next server. The
-            // host's stamp may have changed, or this server may be lagging.
+            // After any other failure, try the next server, and ask it for the version of the host's records
+            // (`stamp`). That version may have changed, or the failed server may be lagging.
             failure => {
                 self.stamp = None;
                 self.uplink.fail(failure.is_some());
@@ -400,9 +400,9 @@ impl HostAgent {
         self.uplink.succeed(number);
     }
 
-    /// Handles a server's outright rejection of a call, for example because the agent's token is invalid.
-    /// This still counts as contact with the cluster, because the server may still accept the requests that
-    /// the agent forwards for its clients.
+    /// Handles a server's outright rejection of a call, for example because the agent's token is invalid. A
+    /// rejection still counts as contact with the cluster, because the server may still accept the requests
+    /// that the agent forwards for its clients.
     #[doc(hidden)]
     pub fn receive_rejection(&mut self, number: u64) {
         if self.uplink.inventory() == Some(number) {
@@ -460,8 +460,8 @@ impl HostAgent {
         }
     }
 
-    /// Starts the next call to a server, if one is due. A changed inventory is sent at once, without waiting
-    /// for the next heartbeat.
+    /// Starts the next call to a server, if one is due. Changes to the host's services and checks are sent at
+    /// once, without waiting for the next heartbeat.
     fn next_call(&mut self) -> Option<(u64, CatalogRequest)> {
         let is_backing_off = self.backoff_ms > 0 && self.sent == self.due_version();
         if let Some(stamp) = self.stamp
@@ -511,9 +511,10 @@ impl HostAgent {
             Operation::SyncHost(Inventory::new(Arc::clone(node), records, timeout_ms).into(), stamp)
         };
         let operations = if self.is_leaving {
-            // Send an empty inventory before deleting the catalog node. The inventory makes the transaction
-            // fail if the catalog node now belongs to another agent. The inventory also changes the host's
-            // stamp (version), so that no delayed inventory can register the host again.
+            // Send an empty inventory (the list of the host's services and checks) before deleting the
+            // catalog node. The inventory makes the transaction fail if the catalog node now belongs to
+            // another agent. The inventory also changes the host's stamp (version), so that no delayed
+            // inventory can register the host again.
             vec![sync(Vec::new(), 0), Operation::Delete(Target::Node(node.name.clone()), None)]
         } else {
             vec![sync(self.published_records(), self.timeout_ms)]
@@ -564,8 +565,8 @@ impl HostAgent {
             .is_some_and(|check| check.status == *status)
     }
 
-    /// The range of local versions that changed only the outputs of checks, and are not sent to the cluster
-    /// yet; `None` if another kind of change has followed.
+    /// The range of local catalog versions whose sending is delayed because they changed only the outputs of
+    /// checks; `None` if another kind of change has followed.
     fn deferral(&self) -> Option<Deferred> {
         self.deferred.filter(|deferred| deferred.last == self.version())
     }

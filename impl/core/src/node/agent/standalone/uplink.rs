@@ -2,7 +2,8 @@
 //!
 //! The agent judges whether a server is alive by its replies to heartbeats, which never wait for a disk. A
 //! call with an *inventory* (the host's services and checks) goes through the log, and may take much longer.
-//! While the server answers heartbeats, the agent waits up to `INVENTORY_TIMEOUT_MS` for that call.
+//! While the server answers heartbeats, the agent waits up to `INVENTORY_TIMEOUT_MS` for the reply to the
+//! inventory.
 
 use std::collections::BTreeSet;
 
@@ -15,8 +16,9 @@ const HEARTBEATS: u64 = 10;
 /// leader.
 const LAPSE_PERIODS: u64 = 6;
 
-/// How long the agent and its server wait for an inventory to commit. A commit can take four syncs of a slow
-/// disk. If the wait were shorter than the commit, the agent would send its inventory again without end.
+/// How long the agent and its server wait for an inventory (the host's services and checks) to be committed
+/// to the log. One commit can take four disk syncs, each of which may be slow. If commits took longer than
+/// this timeout, the agent would resend its inventory for ever.
 pub const INVENTORY_TIMEOUT_MS: u64 = 15_000;
 
 /// A host agent's view of the servers, based on the results of its own calls.
@@ -29,10 +31,11 @@ pub struct Route {
     pub preferred: usize,
     /// The time between two heartbeats.
     pub(in crate::node) period_ms: u64,
-    /// The servers that have not answered their last call.
+    /// The indexes of the unresponsive servers. A server is added when a call from this agent gets no reply,
+    /// and removed when the server next replies.
     pub(in crate::node) silent: BTreeSet<usize>,
-    /// Whether the agent has reached no server for so long that the cluster may have marked the host as
-    /// failed, without the agent knowing.
+    /// Whether the agent has been out of contact with all servers for so long that the cluster may have
+    /// marked the host as failed, without the agent knowing.
     pub(in crate::node) has_lapsed: bool,
 }
 
@@ -56,7 +59,7 @@ pub(super) struct Uplink {
     /// The number of ticks between two heartbeats. A server that does not reply within two periods counts as
     /// failed.
     period: u64,
-    /// The server of the calls in flight, or of the next one.
+    /// The index of the server that the agent is calling, or will call next.
     pub(super) target: usize,
     /// The number of consecutive failed calls.
     failures: usize,
@@ -95,16 +98,18 @@ impl Uplink {
         }
     }
 
-    /// Whether every server has failed since the last success.
+    /// Whether a call to each of the servers has failed since the last successful call.
     pub(super) fn is_cut_off(&self) -> bool {
         self.failures >= self.route.servers
     }
 
-    /// Whether the next heartbeat only tests the connection, without keeping the host alive.
+    /// Whether the next heartbeat only tests the connection, without restarting the host's failure timer in
+    /// the cluster.
     ///
-    /// If an agent's requests arrive but the replies are lost, the agent cannot report failed checks. Its
-    /// heartbeats must not keep the host alive then, because the catalog would keep showing outdated results.
-    /// Once every server has failed, the agent therefore sends only test heartbeats until its server replies.
+    /// If an agent's requests arrive but the replies are lost, the agent cannot report failed checks. The
+    /// cluster must then mark the host as failed, because the catalog would keep showing outdated results. So
+    /// once calls to all servers have failed, the agent sends an unresponsive server only test heartbeats
+    /// until that server replies.
     pub(super) fn must_test_connection(&self) -> bool {
         self.is_cut_off() && self.route.silent.contains(&self.target)
     }
@@ -135,7 +140,8 @@ impl Uplink {
         (*age_ms >= INVENTORY_TIMEOUT_MS).then_some(*number)
     }
 
-    /// Begins a call with an inventory, unless any call is in flight. Returns the call's sequence number.
+    /// Begins a call that sends the host's services and checks, and returns the call's sequence number.
+    /// Returns `None` if another call is in flight.
     pub(super) fn begin_inventory(&mut self) -> Option<u64> {
         if self.heartbeat.is_some() || self.inventory.is_some() {
             return None;
@@ -171,7 +177,7 @@ impl Uplink {
     }
 
     /// Records that a call has succeeded. If the call updated the host's records, any heartbeat in flight is
-    /// abandoned, because its reply could carry the version (stamp) from before the update.
+    /// abandoned, because its reply could carry the records' version from before the update.
     pub(super) fn succeed(&mut self, number: u64) {
         self.inventory.take_if(|(awaited, _)| *awaited == number);
         self.heartbeat = None;
@@ -185,7 +191,7 @@ impl Uplink {
     }
 
     /// Records contact with a server, and restarts the countdown to `Route::has_lapsed`. While a server is
-    /// reachable, the agent's clients can learn from it whether their sessions have ended.
+    /// reachable, the agent's clients can learn from that server whether their sessions have ended.
     pub(super) fn note_contact(&mut self) {
         self.lease = Some(LAPSE_PERIODS * self.period);
         self.route.has_lapsed = false;
