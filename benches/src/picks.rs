@@ -83,7 +83,7 @@ pub fn table<const N: usize>(sizes: [u64; N], peers: &[Peer]) {
         ours.chain(theirs.iter().map(shown)).collect::<Vec<_>>()
     });
     let heads = sizes.map(|hosts| format!("{hosts} hosts")).join(" | ");
-    println!("| nanoseconds per pick: peek, tracked | {heads} |\n|---|{}", "--:|".repeat(N));
+    println!("| ns per pick for quorate's policies: peek, tracked | {heads} |\n|---|{}", "--:|".repeat(N));
     let names = POLICIES.iter().map(|(name, _)| name).chain(peers.iter().map(|(name, _)| name));
     for (row, name) in names.enumerate() {
         println!("| {name} | {} |", columns.each_ref().map(|cells| cells[row].as_str()).join(" | "));

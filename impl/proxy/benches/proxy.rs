@@ -171,7 +171,7 @@ fn main() {
         })
     });
     println!(
-        "| one thread | requests per second | p99, ms | CPU per request, µs | errors: kill | errors: hang |"
+        "| one thread | requests per second | p99, ms | CPU per request, µs | errors if a backend dies | … hangs |"
     );
     println!("|---|--:|--:|--:|--:|--:|");
     for (which, (name, own)) in PROXIES.iter().zip(medians).enumerate() {

@@ -102,7 +102,7 @@ pub(crate) async fn run(plan: Plan, systems: &[System]) -> Result<String> {
         let listings =
             Load { request: Request::List, sessions: 15, keys: plan.parents, key: random_parent, ..READS };
         comparison
-            .measure("large tree: listings of 1,000 children/s, 15 sessions", Work::Requests(listings))
+            .measure("large tree: listings/s of 1,000 children, 15 sessions", Work::Requests(listings))
             .await?;
     }
 
@@ -110,7 +110,7 @@ pub(crate) async fn run(plan: Plan, systems: &[System]) -> Result<String> {
     comparison.add_row("large tree: peak memory of a server, MB", peaks);
 
     // These come last, so that they do not count towards the peak.
-    comparison.measure("writes of 100 kB/s, 15 sessions", Work::Requests(LARGE_WRITES)).await?;
+    comparison.measure("writes/s of 100 kB each, 15 sessions", Work::Requests(LARGE_WRITES)).await?;
     Ok(table::render(&comparison.lines))
 }
 

@@ -67,7 +67,7 @@ pub(crate) async fn run(plan: &Plan) -> Result<String> {
 }
 
 fn render(sizes: &[Figures]) -> String {
-    let mut lines = vec![vec!["quorated with nodes".to_owned()]];
+    let mut lines = vec![vec!["quorated, by number of znodes".to_owned()]];
     lines[0].extend(sizes.iter().map(|size| number(size.nodes as f64)));
     for (label, figure) in ROWS {
         let line = lines.push_mut(vec![label.to_owned()]);

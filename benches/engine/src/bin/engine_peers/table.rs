@@ -80,7 +80,7 @@ fn median(mut values: Vec<f64>) -> f64 {
 /// The table, as Markdown.
 pub(crate) fn text(rows: &[Row]) -> String {
     let mut text = String::from(
-        "| model | engine | threads | states | states / CPU s | CPU | wall s | wall | bytes / state | memory |\n\
+        "| model | engine | threads | states | states / CPU s | CPU speed-up | wall s | wall speed-up | bytes / state | memory |\n\
          |---|---|---:|---:|---:|---:|---:|---:|---:|---:|\n",
     );
     for row in rows {
