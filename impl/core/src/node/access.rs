@@ -60,7 +60,8 @@ impl Caller {
         Ok(())
     }
 
-    /// Returns a copy of the caller without the identities that the log format `format` cannot store.
+    /// Returns a copy of the caller without the identities that version `format` of the log format cannot
+    /// store.
     pub(super) fn in_format(&self, format: u32) -> Caller {
         if self.identities.iter().all(|identity| identity.first_format() <= format) {
             return self.clone();
@@ -94,8 +95,8 @@ impl Caller {
     }
 }
 
-/// A caller, together with the cluster's `skip_acl` setting. The permission checks of reads, writes, watch
-/// events and `reconfig` all use this type.
+/// The inputs of a permission check: the sender of a request, and the cluster's `skip_acl` setting, which
+/// turns the checks off. Reads, writes, watch events and `reconfig` are all checked through this type.
 pub(super) struct Rights<'a> {
     pub(super) caller: &'a Caller,
     pub(super) skips_acl: bool,
@@ -113,8 +114,8 @@ impl Authority for Rights<'_> {
         let is_caller = |holder: &Holder| match holder {
             Holder::Anyone => true,
             Holder::Digest(id) => identities.iter().any(|identity| identity.matches(id)),
-            // `resolve` replaces `Holder::Caller` by concrete identities, so no stored access list contains
-            // it.
+            // `Holder::Caller` is a placeholder for the client that sets an access list. It never occurs
+            // here, because `resolve` replaces it by that client's identities before the list is stored.
             Holder::Caller => false,
         };
 

@@ -5,8 +5,9 @@ use std::collections::VecDeque;
 
 const MAX_CLONES: usize = 8;
 
-/// Decides which process may send messages as one member of the cluster. The program that hosts the node
-/// keeps one `Callers` for each peer, and passes a message to the node only if its sender is admitted.
+/// Decides which process may send messages in the name of a given cluster member, if several claim to be that
+/// member. The program that hosts the node keeps one `Callers` for each peer, and passes a message to the
+/// node only if its sender is admitted.
 ///
 /// ```
 /// use quorate_core::node::Callers;
@@ -41,7 +42,7 @@ impl Callers {
     }
 
     /// Whether a process answers at the member's address. If none does, the program that hosts the node dials
-    /// the address once more before it admits any process.
+    /// the address once more before it accepts messages from any process that claims to be the member.
     pub fn is_reached(&self) -> bool {
         self.member.is_some()
     }

@@ -47,8 +47,9 @@ pub enum CatalogRequest {
         /// The output.
         output: Name,
     },
-    /// Reports that the agent of an application host is alive. The reply is immediate: a node that cannot
-    /// serve hosts replies [`CatalogReply::Interrupted`].
+    /// Reports that the agent of an application host is alive. The node never queues this request. If the
+    /// node cannot serve hosts, for example because it cannot reach the leader, it replies
+    /// [`CatalogReply::Interrupted`].
     HostHeartbeat {
         /// The name of the host's catalog node.
         node: Name,

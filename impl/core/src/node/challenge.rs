@@ -2,9 +2,9 @@
 //!
 //! The election timeout grows when links are slow, so ordinary elections would never replace such a leader.
 //! Keeping a slow leader is harmful, because each write and each renewal of a lock crosses the leader's links
-//! four times. So a voter *challenges* the leader once the leader has left one of its heartbeats unconfirmed
-//! for `ready_ticks`: at each tick, it asks the other voters for support. A voter gives its support if its
-//! own heartbeat has also waited `ready_ticks`. The challenger campaigns once a quorum supports it, and
+//! four times. So a voter *challenges* the leader once it has waited `ready_ticks` for the leader to answer a
+//! heartbeat. At each tick, the challenger asks the other voters for support. A voter gives its support if
+//! its own heartbeat has also waited `ready_ticks`. The challenger campaigns once a quorum supports it, and
 //! counts only replies that arrived quickly.
 //!
 //! The leader must stay whenever a successor would be no better:
@@ -24,13 +24,14 @@ use serde::{Deserialize, Serialize};
 /// A voter's state for challenging a slow leader. It stays at its default while the leader is fast.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Challenge {
-    /// The tick at which the present leader took over from a slow one. Time spent waiting for confirmations
-    /// before this tick does not count when the voter decides whether the present leader is slow.
+    /// The tick at which the present leader took over from a slow one. When this voter measures how long the
+    /// present leader takes to answer a heartbeat, it ignores the time before this tick.
     took_over_at: u64,
     /// The voters that have agreed to replace the slow leader, and whose replies arrived quickly.
     supporters: Tally,
-    /// A cool-down that begins when this voter campaigns against a slow leader. The voter challenges no
-    /// leader until its leader has been fast for this many more ticks.
+    /// The remaining ticks of a cool-down, during which this voter does not try to replace a slow leader. The
+    /// cool-down begins when the voter campaigns against a slow leader, and starts over whenever the current
+    /// leader is slow.
     restraint_ticks: u64,
 }
 
@@ -42,16 +43,18 @@ impl Node {
         self.now - sent.max(self.challenge.took_over_at)
     }
 
-    /// After a leader change, restarts the measurement of the wait for a confirmation. Otherwise the
-    /// heartbeats that a slow predecessor left unconfirmed would make the new leader look slow.
+    /// After a leader change, restarts the measurement of how long the leader takes to confirm this node's
+    /// heartbeats. Otherwise the heartbeats that a slow predecessor left unconfirmed would make the new
+    /// leader look slow.
     pub(super) fn excuse_new_leader(&mut self) {
         if self.config.is_slow(self.confirmation_wait()) {
             self.challenge.took_over_at = self.now;
         }
     }
 
-    /// The ballot of this voter's leader, if that leader is slow. A leader confirms no heartbeat until its
-    /// first entry is executed, so it cannot count as slow before then.
+    /// The ballot of this voter's leader, if that leader is slow to confirm this voter's heartbeats. A new
+    /// leader never counts as slow before the first entry of its term is executed, because it cannot confirm
+    /// heartbeats until then.
     fn slow_leader(&self) -> Option<Ballot> {
         let wait = self.confirmation_wait();
         let is_slow = wait >= self.config.ready_ticks.into() && self.config.is_slow(wait);

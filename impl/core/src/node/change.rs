@@ -2,8 +2,8 @@
 //! a change.
 //!
 //! A *configuration* is one numbered membership. A member has a server `id`, which the operator chooses, and
-//! a `node` id, which is never reused. A member's `disk` is the unique id of the only disk with which it may
-//! vote.
+//! a `node` id, which is never reused. A member's `disk` is the unique id of its disk. A member that loses
+//! that disk has forgotten its votes, so it may not vote until a change records the id of its new disk.
 
 use super::membership::{Member, Membership, Server};
 use super::report::Progress;
@@ -21,15 +21,16 @@ pub enum MembershipRequest {
     /// Gives the node the initial membership (configuration 0), which the log does not record. This must be
     /// the first request, and has no reply.
     Start(Arc<Membership>),
-    /// Lists the members with their progress.
+    /// Changes the membership. Once the node has proposed the change as a log entry, it waits for a quorum to
+    /// commit that entry, with no timeout. From then on, cancelling the request does not undo the change.
     List,
     /// Changes the membership. Once the log entry for the change (the stop entry) is proposed, the reply
     /// waits for a quorum. From then on, cancelling the request does not undo the change.
     Change(Vec<Edit>),
 }
 
-/// One part of a change. All parts take effect together, except that a new voter is first added as an
-/// observer.
+/// One part of a membership change. All parts take effect together. If they add a new voter, a preparatory
+/// step first adds that server as an observer, so that it can catch up.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Edit {
@@ -61,7 +62,8 @@ pub enum Edit {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum MembershipReply {
-    /// This node's configuration, and the progress of the members that answered.
+    /// The membership as this node knows it, and the replication progress of each member that answered this
+    /// node's poll.
     Listed(Arc<Membership>, Vec<(NodeId, Progress)>),
     /// The change is complete, and this is the new membership. The removed servers may now be stopped.
     Changed(Arc<Membership>),
@@ -86,13 +88,16 @@ pub enum Refusal {
     /// No voter would be left.
     #[error("the cluster would have no voter")]
     NoVoter,
-    /// A limit of [`Membership`] is reached.
+    /// The change would exceed the limit on the number of current members, or on the number of members ever
+    /// added. See [`Membership`].
     #[error("a cluster has at most 255 members at a time, and 32,768 in its life")]
     TooMany,
-    /// The membership version is not the expected one, or a concurrent change took effect first. A node that
-    /// skips several configurations by installing a snapshot also reports this refusal if the resulting
-    /// membership is not the requested membership. In that case, the change may nevertheless have taken
-    /// effect in a skipped configuration.
+    /// The membership version differs from the one in `Edit::Expect`, or a concurrent change took effect
+    /// first.
+    ///
+    /// In one case, the change may have taken effect despite this refusal. A node that installs a snapshot
+    /// can skip several configurations, and sees only the last one. It reports a conflict if that one differs
+    /// from the request, even if a skipped configuration matched.
     #[error("the membership has changed meanwhile")]
     Conflict,
     /// This node is carrying out another change.

@@ -14,8 +14,8 @@ use serde::{Deserialize, Serialize};
 pub struct ConnectRequest {
     /// The session to resume; `None` for a new one.
     pub session: Option<SessionId>,
-    /// The password of the session to resume. For a new session, the calling program generates a random
-    /// password.
+    /// The password of the session to resume. For a new session, the program that runs the node must supply a
+    /// random password here.
     pub password: Password,
     /// The timeout that the client asks for, in milliseconds.
     pub timeout_ms: u32,
@@ -27,8 +27,8 @@ pub struct ConnectRequest {
     /// Whether the client accepts a read-only connection.
     #[serde(default)]
     pub read_only: bool,
-    /// The identity from the client's certificate, which the calling program verified when it accepted the
-    /// connection.
+    /// The identity from the client's certificate. The program that runs the node has already verified the
+    /// certificate.
     #[serde(default)]
     pub identity: Option<Box<Identity>>,
     /// The client's IPv6 address, for access lists.
@@ -56,7 +56,7 @@ impl ConnectRequest {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ConnectResponse {
-    /// The connection owns the session.
+    /// The session was opened or resumed, and is now attached to this connection.
     #[non_exhaustive]
     Open {
         /// The session.
@@ -101,7 +101,8 @@ pub enum ClientRequest {
     Sync,
     /// Keeps the session alive.
     Ping,
-    /// Adds an identity that the calling program has verified.
+    /// Adds an identity to the connection. The program that runs the node has already verified the client's
+    /// credentials.
     Authenticate(Identity),
     /// Lists the connection's identities. Answered by [`Body::Identities`].
     WhoAmI,
@@ -118,9 +119,9 @@ pub enum ClientRequest {
     /// Ends the session. The node replies once the session's ephemeral znodes are deleted, and then closes
     /// the connection.
     Close,
-    /// A placeholder that the calling program submits for an unsupported or invalid request. The node replies
-    /// with this error after it has answered the earlier requests. After an unknown opcode or a failed
-    /// authentication, the node also closes the connection.
+    /// Stands in for an unsupported or invalid request, so that its error reply stays in order. The node
+    /// replies with this error after it has answered the connection's earlier requests. After an unknown
+    /// opcode or a failed authentication, the node also closes the connection.
     Refuse(Error),
     /// Changes the membership. Answered by the [`Body::Data`] of `/zookeeper/config`.
     Reconfig(Vec<Edit>),

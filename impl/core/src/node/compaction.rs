@@ -1,19 +1,20 @@
 //! Bounds the size of the in-memory log on a node with a large state.
 //!
-//! A snapshot is written to disk only once the log is as large as the state. By then the log entries,
-//! together with the old values that the previous snapshot keeps alive, would take more memory than the state
-//! itself. So the node also compacts the log with in-memory snapshots, which are cheap because they share
-//! their pages with the state.
+//! A snapshot is written to disk only once the log is as large as the state. Waiting that long to compact the
+//! log would more than double the memory use: the log entries stay in memory, and the previous snapshot still
+//! holds values that have since been overwritten. So the node also compacts the log earlier, with snapshots
+//! that it keeps only in memory. These are cheap, because they are copy-on-write clones of the state.
 
 use super::Node;
 
-/// Between two compactions, the log must grow by at least `state weight / STATE_DIVISOR`. A compaction visits
-/// every page of the state, so this minimum keeps the amortized cost per entry constant.
+/// Between two compactions, the log must grow by at least the state's size divided by this number. A
+/// compaction takes time proportional to the state's size, so this minimum keeps the amortized cost per entry
+/// constant.
 const STATE_DIVISOR: u64 = 16;
 
 impl Node {
-    /// Compacts the log in memory if it has grown enough. `capture_threshold` is the weight of the log at
-    /// which a snapshot is written to disk.
+    /// Compacts the in-memory log if a compaction is due. `capture_threshold` is the size of the log, in
+    /// bytes, at which the node writes a snapshot to disk.
     pub(super) fn compact_if_due(&mut self, capture_threshold: u64) {
         let interval = self.config.compaction_bytes.max(self.state.weight() / STATE_DIVISOR);
         if self.config.compaction_bytes == 0 || capture_threshold <= interval {

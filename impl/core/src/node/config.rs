@@ -7,14 +7,14 @@ use serde::{Deserialize, Serialize};
 
 /// The settings of a node. Start from [`Config::new`], and assign to the fields that differ.
 ///
-/// Settings that affect how entries execute take effect through the log, so that all nodes apply the same
-/// values. Every node of a cluster must have the same `log` and `tick_ms`.
+/// If a setting affects how entries execute, the leader replicates its own value in a log entry, so that all
+/// nodes apply the same value. Every node of a cluster must have the same `log` and `tick_ms`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Config {
-    /// The Paxos settings, including the members of the initial configuration. `reads` must be above 0,
-    /// because the leader handles each heartbeat like a linearizable read: it asks a quorum to confirm that
-    /// it still leads.
+    /// The Paxos settings, including the members of the initial configuration. `log.reads`, the limit on
+    /// reads that wait at the leader, must be above 0. Nodes send the leader heartbeats to keep their
+    /// sessions alive, and the leader handles each of those as a linearizable read.
     pub log: paxos::Config,
     /// The limits that this node sets for the whole cluster when it becomes leader.
     pub limits: Limits,
@@ -22,13 +22,14 @@ pub struct Config {
     /// limit. `None` keeps the cluster's current quota.
     #[serde(default)]
     pub quota_bytes: Option<u64>,
-    /// The default quota of a new cluster. It applies until a leader sets `quota_bytes`. A later leader can
-    /// raise the default quota, but never lowers it.
+    /// The quota on stored data that applies until a leader sets `quota_bytes`. Only a cluster with
+    /// `is_new_cluster` gets this default. If successive leaders have different defaults, the largest one
+    /// applies.
     #[serde(default)]
     pub default_quota_bytes: Option<u64>,
-    /// Whether the cluster is known to have been created by a release that supports format 2. Only such a
-    /// cluster gets `default_quota_bytes`, and switches its log to format 2 without waiting until all members
-    /// are connected.
+    /// Whether the cluster is known to have been created by a release that supports version 2 of the data
+    /// format. Only such a cluster gets `default_quota_bytes`. It also switches to format 2 without waiting
+    /// for every member to connect and report the formats that it supports.
     #[serde(default)]
     pub is_new_cluster: bool,
     /// Whether this node, as leader, writes the initial members (configuration 0) to `/zookeeper/config`.
@@ -44,7 +45,7 @@ pub struct Config {
     pub required_schemes: Schemes,
     /// The period of [`Timer::Tick`](super::Timer::Tick), in milliseconds.
     pub tick_ms: u32,
-    /// The base durations of the Paxos timers. The calling program sets its timers from
+    /// The base durations of the Paxos timers. The program that runs the node sets its timers from
     /// [`Node::timing`](super::Node::timing), which lengthens these durations while disks or links are slow.
     #[serde(default)]
     pub timing: Timing,
@@ -52,8 +53,9 @@ pub struct Config {
     pub min_session_ms: u32,
     /// The maximum session timeout, in milliseconds. A longer requested timeout is lowered to this value.
     pub max_session_ms: u32,
-    /// How long the node counts as ready (in contact with a quorum) after sending a heartbeat that the leader
-    /// confirms, in ticks. The period is extended while round trips to the leader are slow.
+    /// How long the node counts as ready (in contact with a quorum), in ticks. The node sends heartbeats to
+    /// the leader, and the period starts when the last acknowledged one was sent. The period is extended
+    /// while round trips to the leader are slow.
     pub ready_ticks: u32,
     /// The number of ticks that a new connection may wait for its session before it is closed. While a quorum
     /// is reachable, the wait is extended up to `Timing::sync_limit_ms`.
@@ -83,27 +85,32 @@ pub struct Config {
     /// `snapshot_bytes`. At 100, snapshots write about as many bytes as the log does.
     pub snapshot_percent: u32,
     /// The number of snapshot chunks that the node writes before it waits for a disk sync. While the log
-    /// grows fast, it writes up to 16 times as many.
+    /// grows fast, the node writes up to 16 times as many chunks per sync.
     pub capture_chunks: u32,
     /// Between snapshots, the in-memory log is compacted once it has grown by this many bytes, and also by at
     /// least a sixteenth of the state's size. 0 disables compaction.
     #[serde(default)]
     pub compaction_bytes: u64,
-    /// Whether a request for a znode's children, outside a multi-read, is answered by
-    /// [`Body::Listing`](super::Body::Listing), which is faster.
+    /// Whether the names of a znode's children are returned in one buffer, as
+    /// [`Body::Listing`](super::Body::Listing). That is faster than the separate strings of `Body::Children`.
+    /// Multi-reads are not affected.
     #[serde(default)]
     pub packs_listings: bool,
-    /// Whether this node's disk was created to join a running cluster. Such a node never votes in the initial
-    /// configuration. The value must not change for the life of the disk.
+    /// Whether this node was set up to join a running cluster when its disk was initialized. Such a node
+    /// never votes in the initial configuration. The value must stay the same for as long as the node uses
+    /// that disk.
     #[serde(default)]
     pub has_joined: bool,
     /// Whether the node, while it has no quorum, serves reads to clients that accept a read-only connection.
     #[serde(default)]
     pub read_only: bool,
     /// A random number, drawn anew at each start. Setting it enables the audit, which detects disks that have
-    /// lost synced writes: nodes compare their disk states and history hashes, and persist their commit
-    /// position at each tick. With the audit, the node ignores a peer until the calling program has announced
-    /// that peer with [`Request::PeerFormat`](super::Request::PeerFormat).
+    /// lost synced writes.
+    ///
+    /// In the audit, each node checks its disk against what its peers remember of that disk. Nodes also
+    /// compare hashes of their executed entries, and persist their commit index at each tick. The node
+    /// ignores a peer until the program that runs the node has reported that peer's format version with
+    /// [`Request::PeerFormat`](super::Request::PeerFormat).
     #[serde(default)]
     pub audit_nonce: Option<u64>,
     /// Whether a watch event is preceded by [`Message::EventZxid`](super::Message::EventZxid), which gives
@@ -118,8 +125,9 @@ pub struct Config {
     /// new disk. Both that voter and the leader must enable this. Applies only if `audit_nonce` is set.
     #[serde(default)]
     pub auto_replace: bool,
-    /// The space on this node's disk at startup. If it is set, nodes exchange their disk space, and refuse
-    /// writes that add data if those writes could fill their disks. Requires `audit_nonce`.
+    /// The used and free space on this node's disk at startup. If it is set, nodes report their disk space to
+    /// each other. They then refuse a write that adds data, unless a majority of the voters has room for it.
+    /// Requires `audit_nonce`.
     #[serde(default)]
     pub disk_space: Option<DiskSpace>,
 }
@@ -137,8 +145,8 @@ pub struct Limits {
 }
 
 impl Default for Limits {
-    /// The byte limits are far above any real request, because the wire protocol's frame size already limits
-    /// requests.
+    /// Returns the default limits. Those on the size of paths and data are deliberately too high to matter,
+    /// because the wire protocol's frame size already limits requests.
     fn default() -> Limits {
         let bytes = 1 << 30;
         let count = u32::MAX;
@@ -162,8 +170,8 @@ pub struct Timing {
     pub heartbeat_ms: u32,
     /// The time after which a leader repeats an unacknowledged proposal.
     pub resend_ms: u32,
-    /// The minimum election timeout. The calling program draws each timeout at random between this value and
-    /// twice this value.
+    /// The minimum election timeout. The program that runs the node draws each timeout at random between this
+    /// value and twice this value.
     pub election_ms: u32,
     /// The upper bound on the timeouts that adapt to slow disks and links. After this time, a node without a
     /// quorum disconnects its clients, and a leader that cannot commit steps down. The effective value is at
@@ -187,7 +195,8 @@ pub enum ConfigError {
     /// The named setting is 0, but must be at least 1.
     #[error("{0} must be at least 1")]
     Zero(&'static str),
-    /// The minimum session timeout exceeds the maximum, or is too short for a lease to be renewed in time.
+    /// The minimum session timeout exceeds the maximum, or is so short that a node could not renew a session
+    /// with the leader in time.
     #[error("session timeouts must satisfy {least} ms <= minimum <= maximum, got {min} ms and {max} ms")]
     #[non_exhaustive]
     SessionTimeouts {
@@ -282,10 +291,13 @@ impl Config {
         u64::from(timeout_ms.div_ceil(self.tick_ms.max(1))) + 1
     }
 
-    /// The length of a connection's lease, in ticks from the sending of its last confirmed heartbeat. The
-    /// node closes the connection when the lease ends. The lease is three quarters of the session timeout,
-    /// and the last quarter is a margin for clock drift. An idle client pings after a third of the timeout.
-    /// That leaves about 40 % of the timeout for renewing the lease, which is enough for an election.
+    /// The length of a connection's lease, in ticks. The lease is the time for which the session is certain
+    /// not to expire, and the node closes the connection when it ends. It is measured from when the node sent
+    /// the session's last heartbeat that the leader has acknowledged.
+    ///
+    /// The lease is three quarters of the session timeout, and the last quarter is a margin for clock drift.
+    /// An idle client pings after a third of the timeout. That leaves about 40 % of the timeout for renewing
+    /// the lease, so the connection can survive a leader election.
     pub(super) fn lease_ticks(&self, timeout_ms: u32) -> u64 {
         u64::from(timeout_ms / self.tick_ms.max(1)) * 3 / 4
     }

@@ -3,8 +3,9 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The maximum number of bytes reserved for entries in flight. They need extra space because the checkpoint
-/// record that completes a snapshot contains a second copy of them.
+/// The maximum disk space, in bytes, that is reserved for log entries in flight while a snapshot is written.
+/// Those entries are stored twice: in the log, and again in the checkpoint record that completes the
+/// snapshot.
 const MAX_SLACK: u64 = 64 << 20;
 
 /// The disk space that is available for a node's log and snapshots, in bytes.
@@ -34,9 +35,10 @@ impl DiskSpace {
         (self.usable() / 8 * 3).min(self.free / 4 * 3)
     }
 
-    /// The largest state, in stored bytes, that this disk can still replicate. The ceiling is a sixth above
-    /// `limit`, the size at which writes are refused. With this margin, a node with a slightly smaller disk
-    /// than its peers can keep replicating until the peers refuse writes too.
+    /// The largest state, in bytes as counted by `State::stored_bytes`, at which a node with this disk still
+    /// accepts entries from the leader. It is a sixth above `limit`, the size at which client writes are
+    /// refused. With this margin, a node whose disk is slightly smaller than its peers' disks keeps
+    /// replicating until the peers reach their own `limit`.
     pub(super) fn ceiling(self) -> u64 {
         self.limit() / 6 * 7
     }
@@ -53,8 +55,8 @@ impl DiskSpace {
 pub(super) struct SpaceReport {
     pub(super) space: DiskSpace,
     pub(super) zxid: u64,
-    /// The largest size, in stored bytes, that the node's state has had since its last complete snapshot. A
-    /// peer that catches up from this node needs room for that much data.
+    /// The highest value of `State::stored_bytes` on this node since its last complete snapshot. A peer that
+    /// catches up from this node needs room for that much data.
     pub(super) peak: u64,
     pub(super) is_full: bool,
 }

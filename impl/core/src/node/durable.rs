@@ -17,34 +17,38 @@ use std::sync::Arc;
 
 type LogDurable = paxos::Durable<Entry, Chunk>;
 
-/// One record of the disk.
+/// One record that a node writes to its disk.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Write {
-    /// A record of the Paxos replica. The calling program writes [`paxos::Write::Epoch`] to an empty disk
-    /// before the first start.
+    /// A record of the Paxos replica. Before the first start, the program that runs the node gives the empty
+    /// disk a unique id by writing [`paxos::Write::Epoch`].
     ///
-    /// The chunks of a snapshot ([`paxos::Write::Chunk`]) take effect only once their checkpoint is written,
-    /// because recovery ignores an unfinished snapshot. So the calling program may write chunks to a separate
-    /// file, which must be durable before the checkpoint is. A chunk with index 0 begins a new snapshot.
+    /// The chunks of a snapshot ([`paxos::Write::Chunk`]) take effect only once a `Checkpoint` record
+    /// completes the snapshot, because recovery ignores an unfinished snapshot. So the program may write
+    /// chunks to a separate file, which must be durable before the checkpoint is. A chunk with index 0 begins
+    /// a new snapshot.
     Log(paxos::Write<Entry, Chunk>),
     /// The node has started this many times.
     Started(u32),
-    /// Completes the snapshot whose chunks were written last, and repeats all other durable state. Once this
-    /// record is durable, all earlier records except those chunks may be deleted.
+    /// Marks the most recently written snapshot as complete, and holds a copy of all durable state outside
+    /// the snapshot. Once this record is durable, all earlier records except that snapshot's chunks may be
+    /// deleted.
     Checkpoint(Box<Checkpoint>),
-    /// The node has entered a new configuration. Applying this record drops the old configuration's promise
-    /// and votes, and the log after the stop entry.
+    /// The node has entered a new configuration. Applying this record drops the old configuration's Paxos
+    /// promise and votes. It also truncates the log after the entry that changed the membership (the stop
+    /// entry).
     #[non_exhaustive]
     Configured {
         /// The slot after the stop entry. Every earlier slot is chosen.
         upto: Slot,
-        /// Whether the node may vote with this disk in the new configuration.
+        /// Whether the node may vote in the new configuration.
         admitted: bool,
         /// The configuration.
         membership: Arc<Membership>,
     },
-    /// The node is quarantined, and writes no further records to this disk.
+    /// The node is quarantined: it has stopped voting and serving, because its disk cannot be trusted. It
+    /// writes no further records to this disk.
     Quarantined(Fault),
 }
 
@@ -183,9 +187,9 @@ impl Durable {
 
     /// Applies one disk record to the durable state.
     ///
-    /// A checkpoint replaces all earlier state except the snapshot's chunks, so deleting the earlier records
-    /// does not change the result. If chunks are missing, the durable state gets an empty snapshot, which the
-    /// node reports as unreadable.
+    /// A checkpoint record replaces all earlier state, and takes its snapshot from the chunk records before
+    /// it. So deleting any other earlier record does not change the result. If any of the snapshot's chunks
+    /// is missing, the snapshot is left empty, and the node then reports it as unreadable.
     pub(super) fn apply(&mut self, write: &Write) {
         match write {
             Write::Log(write) => self.log.apply(write),

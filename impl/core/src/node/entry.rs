@@ -40,13 +40,13 @@ pub(super) enum EntryKind {
     /// wall-clock time `at_ms`.
     Reap { path: String, at_ms: u64 },
     /// Raises the version of the stored format that the cluster uses. It is proposed once every member can
-    /// read `format`. The first `Upgrade` entry also starts the running hash of the executed entries, and its
-    /// `ballot` seeds that hash.
+    /// read `format`. From the first `Upgrade` entry on, each node also keeps a running hash of the entries
+    /// that it executes, in order to detect divergence. That entry's `ballot` seeds the hash.
     Upgrade { ballot: Ballot, format: u32 },
-    /// Replaces a setting of the cluster. Needs format 2.
+    /// Replaces a setting of the cluster. Requires version 2 or later of the stored format.
     Set(Setting),
-    /// Writes the initial members to `/zookeeper/config`. It is ignored in any configuration but 0. Needs
-    /// format 2.
+    /// Writes the initial members to `/zookeeper/config`. The entry is ignored once the membership has
+    /// changed. Requires version 2 or later of the stored format.
     ListMembers { text: String, at_ms: u64 },
 }
 
@@ -64,8 +64,8 @@ pub(super) struct Proposal {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct ProposerId {
     pub(super) node: NodeId,
-    /// The epoch (unique id) of the node's disk. `start` alone is not unique, because the start counter
-    /// begins at 1 again on a new disk.
+    /// The unique id of the node's disk. `start`, which counts the node's process starts, is not unique by
+    /// itself, because it begins at 1 again on a new disk.
     pub(super) disk: u64,
     pub(super) start: u32,
 }

@@ -19,16 +19,18 @@ impl State {
         let node = Record::Node(Arc::clone(&inventory.node));
         self.catalog.replaced_by(&node)?;
         let Some(Record::Node(node)) = self.fit_record(&node) else {
-            // The host's catalog node has a new address or id, and the quota leaves no room for its larger
-            // record. The stored instances belong to the old address or id, so remove them all.
+            // The host's address or id has changed, and the quota leaves no room for the new, larger record
+            // of the host. The service instances in the catalog would still refer to the old address or id,
+            // so remove them all.
             let is_empty = self.catalog.records_of(&inventory.node.name).is_empty();
             return (!is_empty).then(|| Inventory { records: Vec::new(), ..inventory.clone() });
         };
 
         let mut records: Vec<Record> =
             inventory.records.iter().filter_map(|record| self.fit_record(record)).collect();
-        // A host's agent lists a service instance twice in a row if the instance's tags must overwrite those
-        // in the cluster. Keep the first copy, which is the one that overwrites the tags.
+        // To overwrite a service instance's tags in the catalog, a host's agent lists the instance twice in a
+        // row: first with `tag_override` off, then with it on. Keep the first copy, because only that one
+        // overwrites the tags.
         records.dedup_by_key(|record| record.target());
 
         // Drop any other duplicates, which would count against the quota twice.
@@ -53,10 +55,10 @@ impl State {
         self.is_changed_by(&fitted).then_some(fitted)
     }
 
-    /// Returns the version of `record` that adds no data to the catalog. If `record` is no larger than the
-    /// stored version, it is returned unchanged. Otherwise the stored version is returned, though a check
-    /// still gets its new status. Returns `None` if no stored record describes the same catalog node,
-    /// instance or check.
+    /// Returns a substitute for `record` that does not grow the catalog. That is `record` itself, if it is no
+    /// larger than the stored record that it replaces. Otherwise it is the stored record, updated with the
+    /// new status in the case of a health check. Returns `None` if no stored record describes the same host,
+    /// service instance or check.
     fn fit_record(&self, record: &Record) -> Option<Record> {
         let stored = self.catalog.replaced_by(record)?;
         if counted_weight(record) <= counted_weight(stored) {

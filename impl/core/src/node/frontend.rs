@@ -33,8 +33,9 @@ pub(super) struct Frontend {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Client {
     pub(super) phase: Phase,
-    /// The requests that are started but not yet answered, oldest first, each with its xid. The first one is
-    /// waiting for its log entry to be executed or, if it is a `sync`, for the leader's confirmation.
+    /// The requests that are started but not yet answered, oldest first, each with its xid (the client's
+    /// request id). The first one is waiting for its log entry to be executed or, if it is a `sync`, for this
+    /// node to catch up with the leader's commit index.
     pub(super) begun: VecDeque<(i32, Step)>,
     /// The requests that are not started yet. They wait for the handshake, or for a request in `begun` that
     /// must finish first.
@@ -63,7 +64,8 @@ pub(super) enum Step {
     /// A request to close the session. It waits until its log entry is executed and all of the session's
     /// ephemeral znodes are removed.
     Close,
-    /// A sync that waits for the leader's confirmation, or a `reconfig` that waits for its membership change.
+    /// A `sync` that waits for this node to catch up with the leader's commit index, or a `reconfig` that
+    /// waits for its membership change.
     Sync,
     /// A request that is served from the local state once all earlier requests are answered.
     Local(ClientRequest),
@@ -106,7 +108,8 @@ impl Frontend {
 }
 
 impl Node {
-    /// Begins the handshake of a new connection. A second handshake closes the connection.
+    /// Begins the handshake of a new connection. If the client has already sent a handshake on this
+    /// connection, closes the connection instead.
     pub(super) fn connect(
         &mut self,
         connection: Connection,
@@ -201,10 +204,11 @@ impl Node {
         }
     }
 
-    /// Completes a handshake. `generation` is the sequence number of this connection within its session.
+    /// Completes a handshake. `generation` numbers the successive connections of a session.
     ///
-    /// The first lease is measured from the tick at which the handshake was proposed. That is safe, because
-    /// the leader starts the session's timeout later, when it executes the entry.
+    /// The connection gets a lease, during which its session is certain not to expire. The lease is measured
+    /// from the tick at which the handshake was proposed. That is safe, because the leader starts the
+    /// session's timeout only later, when it executes the handshake's log entry.
     fn complete_handshake(
         &mut self,
         connection: Connection,
@@ -217,9 +221,9 @@ impl Node {
         let Phase::Proposed(request, proposed) = &client.phase else { return };
         let deadline = proposed + self.config.lease_ticks(timeout_ms);
 
-        // Close the connection if its lease has already ended, or if the client has seen a zxid beyond the
-        // handshake's own log entry. Such a client comes from another cluster, and would read older data
-        // here.
+        // Close the connection if its lease has already ended. Also close it if the client has seen a zxid
+        // beyond the log entry of this handshake. That zxid must come from another cluster, and the client
+        // would read older data here than it has already seen.
         if deadline <= self.now || request.seen > self.state.zxid() {
             self.close(connection, effects);
             return;
@@ -229,8 +233,9 @@ impl Node {
         self.frontend.owners.insert(session, connection);
         self.frontend.leases.set(connection, deadline);
 
-        // Renew the lease with the next heartbeat, without waiting for a request. The client sends its first
-        // ping only after a third of the session timeout, and the first lease may be nearly over by then.
+        // Mark the session as active, so that this node's next heartbeat to the leader renews the lease. The
+        // client sends its first ping only after a third of the session timeout, and the lease could be
+        // nearly over by then.
         self.heartbeats.note_activity(session);
         effects.send(
             connection.client,
@@ -279,9 +284,9 @@ impl Node {
         self.extend_lease(id, sent, u32::MAX);
     }
 
-    /// Extends a session's lease, given that the session had at least `remaining_ms` left at the tick `sent`.
-    /// `remaining_ms` is capped at the session's current timeout, because the client may since have resumed
-    /// the session with a shorter timeout.
+    /// Extends a session's lease, given that the session cannot expire within `remaining_ms` of the tick
+    /// `sent`, at which this node sent a heartbeat to the leader. `remaining_ms` is capped at the session's
+    /// current timeout, because the client may since have resumed the session with a shorter timeout.
     pub(super) fn extend_lease(&mut self, id: SessionId, sent: u64, remaining_ms: u32) {
         let Some(connection) = self.frontend.owners.get(&id) else { return };
         let Some(session) = self.state.session(id) else { return };
@@ -315,10 +320,10 @@ impl Node {
         }
     }
 
-    /// Whether a handshake that has passed its deadline should get more time. It gets more time if a quorum
-    /// has answered since the handshake was proposed: the commit is then merely slow, and would be no faster
-    /// through another node. The total wait is limited by the length of the connection's lease, and by
-    /// `Timing::sync_limit_ms`.
+    /// Whether a handshake that has passed its deadline should get more time. It does if this node has been
+    /// in contact with a quorum since it proposed the handshake. The commit is then merely slow, and would be
+    /// no faster if the client tried another node. The total wait is limited by the length of the
+    /// connection's lease, and by `Timing::sync_limit_ms`.
     fn awaits_slow_commit(&self, connection: Connection) -> bool {
         let Some(client) = self.frontend.clients.get(&connection) else { return false };
         let Phase::Proposed(request, proposed) = &client.phase else { return false };

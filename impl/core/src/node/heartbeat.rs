@@ -1,15 +1,16 @@
 //! Heartbeats from a node to the leader. One heartbeat reports all sessions that were recently active on the
 //! node. The leader's confirmation of a heartbeat has three effects:
 //!
-//! * It renews the leases of the reported sessions. This is safe because the leader restarted their timeouts
-//!   after the heartbeat was sent, and no newer leader existed at that time. So none of those sessions can
-//!   expire until a full timeout after the heartbeat was sent.
-//! * It answers the sync requests that arrived before the heartbeat was sent.
+//! * It renews the leases of the reported sessions. A *lease* is the period in which a session is certain not
+//!   to expire. The renewal is safe because the leader restarted the sessions' timeouts after the heartbeat
+//!   was sent, and no newer leader existed at that time. So none of those sessions can expire until a full
+//!   timeout after the heartbeat was sent.
+//! * It answers the clients' `sync` requests that arrived before the heartbeat was sent.
 //! * It shows that this node is in contact with a quorum, and therefore *ready* for new sessions.
 //!
-//! A confirmation takes effect only once this node has executed the log up to the index in the confirmation.
-//! So a lagging node loses its clients just as a partitioned node does, and a read is never staler than the
-//! length of its connection's lease.
+//! A confirmation takes effect only once this node has executed the log up to the leader's commit index,
+//! which the confirmation carries. So a lagging node loses its clients just as a partitioned node does, and a
+//! read is never staler than the length of its connection's lease.
 //!
 //! A lease covers three quarters of the time until the leader would expire the session. When the lease of an
 //! idle session is about to end, the heartbeat asks the leader how much time the session has left, without
@@ -39,10 +40,10 @@ const QUERY_FORMAT: u32 = 2;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Heartbeats {
-    /// Whether this process's start counter is on disk. No heartbeat is sent until then, because heartbeat
-    /// ids contain the counter.
+    /// Whether the start counter, which the node increments each time it starts, is synced to disk. No
+    /// heartbeat is sent until then, because heartbeat ids contain the counter.
     is_started: bool,
-    /// Whether to send a heartbeat at the end of this input.
+    /// Whether to send a heartbeat once the node has handled the current message, timer or request.
     is_wanted: bool,
     /// The sequence number of the next heartbeat.
     next: u64,
@@ -55,12 +56,14 @@ pub(super) struct Heartbeats {
     /// The tick at which the newest confirmed heartbeat was sent.
     #[serde(default)]
     last_contact: u64,
-    /// Whether the newest confirmed heartbeat is at least `ready_ticks` old, but the node still counts as
-    /// ready because slow round trips have lengthened its timeout. Updated at each tick.
+    /// Whether the newest confirmed heartbeat is at least `ready_ticks` old, yet the node still counts as
+    /// ready (in contact with a quorum). This happens on slow links, where the node waits longer than
+    /// `ready_ticks` for a confirmation. Updated at each tick.
     #[serde(default)]
     is_overdue: bool,
-    /// The round-trip time of the newest confirmed heartbeat, in ticks, capped at `ready_ticks`; 0 if that
-    /// round trip was not slow.
+    /// The extra ticks to wait before the link to the leader counts as stalled. This is the round-trip time
+    /// of the newest confirmed heartbeat, capped at `ready_ticks`. It is 0 unless that round trip was slow
+    /// according to `Config::is_slow`.
     #[serde(default)]
     lag: u64,
     /// Whether, at the last tick, `ready_ticks + lag` had passed without a confirmed heartbeat. The link to
@@ -69,8 +72,8 @@ pub(super) struct Heartbeats {
     is_stalled: bool,
     /// The tick at which the node stops being ready; `None` while the node is not ready.
     ready_until: Option<u64>,
-    /// The connections that wait for a sync, each with the sequence number of the first heartbeat sent after
-    /// the sync request.
+    /// The connections with an unanswered `sync` request. Each is paired with the sequence number of the
+    /// first heartbeat sent after its request.
     pub(super) syncs: VecDeque<(u64, Connection)>,
 }
 
@@ -90,8 +93,8 @@ struct Round {
 }
 
 impl Heartbeats {
-    /// Creates a state that always reports contact with a quorum. The agent on an application host uses it,
-    /// because that agent serves a local catalog and needs no quorum.
+    /// Creates a heartbeat state that always reports contact with a quorum. The Consul-compatible agent on an
+    /// application host uses this state, because that agent serves a local catalog and needs no quorum.
     pub(super) fn always_ready() -> Heartbeats {
         Heartbeats { ready_until: Some(u64::MAX), ..Heartbeats::default() }
     }
@@ -119,8 +122,8 @@ impl Heartbeats {
         self.is_ready() && self.last_contact > tick
     }
 
-    /// The tick since which the node has been waiting for the leader to confirm a heartbeat. Heartbeats older
-    /// than the newest confirmed one are ignored.
+    /// The tick at which the oldest unconfirmed heartbeat was sent. A heartbeat does not count if the leader
+    /// has confirmed a later one.
     pub(super) fn unconfirmed_since(&self) -> Option<u64> {
         let unconfirmed = self.rounds.iter().rev().take_while(|round| round.confirmed.is_none());
         unconfirmed.last().map(|round| round.sent)
@@ -144,7 +147,7 @@ impl Heartbeats {
         self.active.insert(session, self.next);
     }
 
-    /// Makes the connection wait for the confirmation of the next heartbeat.
+    /// Queues a client's `sync` request, which is answered once the leader has confirmed the next heartbeat.
     pub(super) fn begin_sync(&mut self, connection: Connection) {
         self.syncs.push_back((self.next, connection));
 
@@ -237,8 +240,8 @@ impl Node {
         effects.send(leader, heartbeat.into());
     }
 
-    /// The idle sessions whose leases are about to end. On a fast network, a client that pings on schedule is
-    /// never among them.
+    /// The idle sessions whose leases are about to end. The next heartbeat asks the leader how much time they
+    /// have left. On a fast network, a session whose client pings on schedule is never among them.
     fn silent_sessions(&self) -> Box<[SessionId]> {
         if self.state.format() < QUERY_FORMAT {
             return Box::default();
@@ -278,8 +281,12 @@ impl Node {
         }
     }
 
-    /// Applies the newest confirmation whose commit index this node has reached: renews leases, answers syncs
-    /// and extends readiness. Earlier heartbeats then need no confirmation of their own.
+    /// Completes a heartbeat that the leader has confirmed: renews the leases of its sessions, answers the
+    /// waiting `sync` requests, and keeps the node ready.
+    ///
+    /// A heartbeat can complete only once this node has executed the log up to the commit index in the
+    /// leader's confirmation. If several heartbeats qualify, the newest completes, and all older ones are
+    /// dropped.
     pub(super) fn finish_rounds(&mut self, effects: &mut Effects<Node>) {
         let finished = self.heartbeats.take_finished_round(self.state.applied());
         let Some(Round { number, sent, sessions, confirmed: Some((_, ended)), remaining }) = finished else {
@@ -310,13 +317,12 @@ impl Node {
         self.extend_readiness(sent, effects);
     }
 
-    /// Answers the syncs that were requested before the heartbeat with the sequence number `confirmed` was
-    /// sent.
+    /// Answers the clients' `sync` requests that arrived before heartbeat number `confirmed` was sent.
     fn answer_syncs(&mut self, confirmed: u64, effects: &mut Effects<Node>) {
         while let Some((_, connection)) = self.heartbeats.syncs.pop_front_if(|(round, _)| *round <= confirmed)
         {
-            // The connection belongs to either the session front end or the catalog's agent. Notify both,
-            // since each ignores a connection that it does not know.
+            // The connection belongs to either the session front end (ZooKeeper clients) or the agent (Consul
+            // clients). Notify both, since each ignores a connection that it does not know.
             self.reply_and_serve(connection, super::Body::Done, effects);
             self.with_agent(effects, |agent, host| agent.confirm(connection, host));
         }
@@ -328,8 +334,8 @@ impl Node {
         }
     }
 
-    /// Keeps the node ready until `ready_ticks` after the tick `sent`, at which a confirmed heartbeat was
-    /// sent. The period is longer if round trips are slow.
+    /// Keeps the node ready until the tick `sent + ready_ticks`, or longer if round trips to the leader are
+    /// slow. `sent` is the tick at which the node sent the heartbeat that the leader has confirmed.
     fn extend_readiness(&mut self, sent: u64, effects: &mut Effects<Node>) {
         let until = sent + u64::from(self.latencies.adapt(self.config.ready_ticks));
         if until <= self.now {

@@ -2,8 +2,8 @@
 //! diverged.
 //!
 //! The hash is the CRC-32 of the entries' stored encoding, from the first `Upgrade` entry on. It detects
-//! accidents, not forgeries. [`History`] is a stored format, and its encoding is positional. Never reorder or
-//! change a field, or change how the hash is computed.
+//! accidents, not forgeries. [`History`] is a stored format, and its fields are encoded by position, not by
+//! name. Never reorder or change a field, or change how the hash is computed.
 
 use super::entry::{Entry, EntryKind};
 use crate::paxos::{Slot, Value};
@@ -24,9 +24,9 @@ pub(super) struct History {
     /// empty.
     pub(super) format: u32,
     pub(super) hash: u32,
-    /// The running hash at the entry with which hashing began, and at the first entry of each later leader.
-    /// Histories diverge at a leader change, so comparing these hashes reveals a divergence even after the
-    /// log is compacted.
+    /// The running hash at the start of each recent leader term. The first hashed entry also counts as the
+    /// start of a term. Histories diverge at a leader change, so comparing these hashes reveals a divergence
+    /// even after the log is compacted.
     terms: Vec<TermStart>,
 }
 
@@ -73,20 +73,21 @@ impl History {
         }
     }
 
-    /// The current position of this history, which has executed the slots before `applied`.
+    /// The current position of this history, given that the node has executed the slots before `applied`.
     pub(super) fn position(&self, applied: Slot) -> Position {
         Position { applied, hash: self.hash, term: self.terms.last().copied() }
     }
 
-    /// Whether this history has diverged from that of a node at the position `earlier`, as far as the hashes
-    /// at the starts of leader terms can show.
+    /// Whether this history has diverged from that of another node, which has reached the position `earlier`.
+    /// Only the hashes at the starts of leader terms are compared, so `false` does not prove that the
+    /// histories agree.
     pub(super) fn contradicts(&self, earlier: &Position) -> bool {
         match self.terms.iter().rfind(|term| term.slot <= earlier.applied) {
             Some(term) if term.slot == earlier.applied => term.before != earlier.hash,
             Some(term) => earlier.term != Some(*term),
             // This history records no leader term that began at or before the position `earlier`. If the
-            // other node does record such a term (`earlier.term`), the two histories differ. A full `terms`
-            // list proves nothing, because that term may have been evicted from it.
+            // other node does record such a term (`earlier.term`), the two histories differ. That conclusion
+            // does not hold if `terms` is full, because the term may have been evicted from the list.
             None => earlier.term.is_some() && self.terms.len() < MAX_TERMS,
         }
     }

@@ -1,8 +1,8 @@
 //! The identities of clients, and the entries of access lists that name them.
 //!
-//! The tree stores the ids of four schemes in the single variant [`Holder::Digest`]. The forms are
-//! unambiguous: ignoring trailing colons, a digest id has exactly one colon, an IPv4 range has none, and the
-//! other forms have at least two.
+//! The znode tree stores the ids of four authentication schemes as strings, all in the variant
+//! [`Holder::Digest`]. The string shows which scheme it belongs to. Ignoring trailing colons, a digest id has
+//! exactly one colon, an IPv4 range has none, and the other forms have at least two.
 //!
 //! | scheme | stored as | since format |
 //! |---|---|---|
@@ -180,7 +180,7 @@ impl Identity {
     }
 
     /// The id under which an access list stores this identity; `None` for an IP address. When a client
-    /// submits an entry of the scheme `auth`, the entry is replaced by these ids, one for each of the
+    /// submits an access list entry of the scheme `auth`, that entry expands to the stored ids of all the
     /// client's identities.
     pub(super) fn stored_id(&self) -> Option<String> {
         let name = self.name()?;

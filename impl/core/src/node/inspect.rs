@@ -20,9 +20,9 @@ pub struct CommandId {
     pub node: NodeId,
     /// The unique id (epoch) of that node's disk.
     pub disk: u64,
-    /// The node's start counter on that disk.
+    /// The node's start counter, which counts how often the node has started with that disk.
     pub start: u32,
-    /// The command's position among the commands of that incarnation, from 0.
+    /// The command's sequence number, which restarts at 0 each time the node starts.
     pub sequence: u64,
 }
 
@@ -40,10 +40,10 @@ pub struct Preview {
     pub state: State,
     /// Whether the value begins a leader's term.
     pub begins_term: bool,
-    /// The id of the client command that the value executes; `None` for a duplicate or out-of-order command,
-    /// and for any other entry.
+    /// The id of the client command that was executed. `None` if the value is not a client command, or if the
+    /// command was skipped as a duplicate or as out of order.
     pub command: Option<CommandId>,
-    /// For a handshake: the negotiated timeout.
+    /// The negotiated session timeout, if the command opens or resumes a session.
     pub timeout_ms: Option<u32>,
     /// For a close command: the session to close.
     pub closes: Option<SessionId>,
@@ -85,7 +85,7 @@ pub struct Leadership {
     pub heartbeats: u64,
 }
 
-/// A view of the node's leadership; `None` unless the node leads and its first entry is executed.
+/// A view of the node's leadership; `None` unless the node leads and has executed its term's first entry.
 pub fn leadership(node: &Node) -> Option<Leadership> {
     node.term.as_ref()?.leadership(node.state.configuration())
 }
@@ -96,13 +96,15 @@ pub fn has_room(node: &Node, proposed: usize) -> bool {
     proposed < node.config.reaps_per_tick as usize && node.replica.admit(expiry.weight()).is_ok()
 }
 
-/// Whether the node leads, and holds new commands back because its last commit was slow.
+/// Whether the node is the leader, and is delaying new commands to batch them because its last commit was
+/// slow.
 pub fn is_pacing(node: &Node) -> bool {
     node.term.as_ref().is_some_and(|term| term.pacing.is_slow)
 }
 
-/// Whether the node leads, and has had no heartbeat confirmed for `ready_ticks`, but still counts as ready
-/// because slow round trips have lengthened its timeout. The catalog's timers are paused in this state.
+/// Whether the node is a leader whose contact with a quorum is overdue: no quorum has confirmed its
+/// leadership for `ready_ticks`. Such a node still counts as ready, because it waits longer while round trips
+/// are slow. The catalog's timers are paused in this state.
 pub fn is_overdue_leader(node: &Node) -> bool {
     node.heartbeats.is_overdue() && leadership(node).is_some()
 }
@@ -127,14 +129,14 @@ pub fn reported(message: &Message) -> Option<&[SessionId]> {
     }
 }
 
-/// The milliseconds that each idle session has left, as the leader reports them in its answer to the
-/// heartbeat that it has just received. `effects` are the effects of handling that heartbeat.
+/// The leader's answer to a heartbeat that asked about idle sessions: the milliseconds until each of them
+/// expires. `node` must be the leader and must have just handled that heartbeat, producing `effects`.
 pub fn remaining<'n>(node: &'n Node, effects: &'n [Effect<Node>]) -> &'n [(SessionId, u32)] {
     if let Some(remaining) = node.term.as_ref().and_then(|term| term.newest_answers()) {
         return remaining;
     }
 
-    // A sole voter confirms the heartbeat at once, so its answer is already among the effects.
+    // A leader that is the only voter confirms a heartbeat at once, so its answer is already in `effects`.
     for effect in effects {
         if let Effect::Send { message: Message::Peer(PeerMessage(message)), .. } = effect
             && let Peer::QueryConfirmed { remaining, .. } = message
@@ -152,8 +154,8 @@ pub fn nonce_of(message: &Message) -> Option<u64> {
     Some(statement.synced.run.nonce)
 }
 
-/// Whether the message is an audit statement that begins a new exchange with a peer that has already passed
-/// this node's audit.
+/// Whether the message starts a new audit with a peer that this node already trusts. In an audit, two nodes
+/// exchange descriptions of their disks (statements) to detect lost writes.
 pub fn reopens_audit(node: &Node, peer: NodeId, message: &Message) -> bool {
     let Message::Peer(PeerMessage(Peer::Statement(statement))) = message else { return false };
     statement.review.is_none() && node.trusts(peer)

@@ -1,13 +1,13 @@
 //! The leader's duties: proposing forwarded commands, handling heartbeats, expiring sessions, and removing
 //! containers and TTL znodes.
 //!
-//! A leader starts these duties when its first entry is executed. From then on, the `Expire` entries of
-//! earlier leaders are ignored, and every session's timeout starts again in full.
+//! A leader starts these duties once it has executed the first log entry of its term. From then on, the
+//! `Expire` entries of earlier leaders are ignored, and every session's timeout starts again in full.
 //!
-//! A `Term` is the state of one leader term, and is *active* once that first entry is executed. Its
-//! `sessions` are deadlines in ticks, and its `nodes` are deadlines in milliseconds. To *reap* is to remove a
-//! container or TTL znode. A *sweep* removes the next batch of an ended session's ephemeral znodes. `submit`
-//! returns whether the replica accepted the entry.
+//! A `Term` is the state of one leader term, and is *active* once that first entry is executed.
+//! `Term::sessions` holds the sessions' expiry deadlines, in ticks. `Term::nodes` holds the znodes' removal
+//! deadlines, in milliseconds. To *reap* is to remove a container or TTL znode. A *sweep* removes the next
+//! batch of an ended session's ephemeral znodes. `submit` returns whether the replica accepted the entry.
 
 use super::Node;
 use super::deadlines::Deadlines;
@@ -52,7 +52,7 @@ pub(super) struct Term {
     pub(super) pacing: Pacing,
 }
 
-/// The progress of a leader's first entry, `Lead`.
+/// The progress of the `Lead` entry, which is the first entry that a new leader proposes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Phase {
     Elected,
@@ -87,8 +87,8 @@ impl Term {
         })
     }
 
-    /// The times until idle sessions expire, which the leader will send when it confirms the newest
-    /// heartbeat. `None` if that heartbeat asked about no session, or is already confirmed.
+    /// The time that each idle session has left, which the leader will send in its answer to the newest
+    /// heartbeat. `None` if that heartbeat asked about no session, or is already answered.
     pub(super) fn newest_answers(&self) -> Option<&Remaining> {
         self.remaining.get(&self.next_request.checked_sub(1)?)
     }
@@ -116,7 +116,7 @@ impl Node {
         }
     }
 
-    /// The term, if this node leads and its first entry is executed.
+    /// The current term, if this node leads and has executed that term's first entry.
     pub(super) fn active_term(&mut self) -> Option<&mut Term> {
         self.term.as_mut().filter(|term| term.phase == Phase::Executed)
     }
@@ -143,8 +143,8 @@ impl Node {
         }
     }
 
-    /// Handles a node's heartbeat, which reports the active `sessions`, and asks how much time the idle
-    /// (`silent`) sessions have left.
+    /// Handles a heartbeat from a node. `sessions` lists that node's active sessions. `silent` lists idle
+    /// sessions for which that node wants to know the time until expiry.
     pub(super) fn receive_heartbeat(
         &mut self,
         from: NodeId,
@@ -200,8 +200,8 @@ impl Node {
         self.replica.handle(Input::Request { id, request: paxos::Request::Confirm }, &mut self.from_log);
     }
 
-    /// Confirms a heartbeat to its sender, if the replica's response says that a quorum still follows this
-    /// leader.
+    /// Handles the result of the leadership check that a heartbeat triggered. If a quorum still follows this
+    /// leader, sends a confirmation to the heartbeat's sender.
     pub(super) fn answer_heartbeat(
         &mut self,
         id: RequestId,

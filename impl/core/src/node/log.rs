@@ -2,9 +2,10 @@
 //! effects.
 //!
 //! `from_log` collects the Paxos replica's effects until the node handles them. `deferred` holds the node's
-//! effects until the end of the input. The log is *sealed* once a stop entry, which ends its configuration,
-//! is executed. A *capture* is a snapshot being written, of the slots before `upto`. `has_failed` means that
-//! the node has stopped, for example because a snapshot was unreadable.
+//! effects until the node has finished handling the current input. A *stop entry* changes the membership, and
+//! so ends a configuration. That configuration's log is *sealed* once the stop entry is executed. A *capture*
+//! is a snapshot that is being written. It covers the slots before `upto`. `has_failed` means that the node
+//! has stopped, for example because a snapshot was unreadable.
 
 use super::durable::{Checkpoint, Write};
 use super::entry::{Entry, EntryKind};
@@ -19,16 +20,16 @@ use crate::paxos::{self, Slot, Value};
 use quorate_machine::{Effect, Effects, Input, Machine, RequestId, Weigh};
 use serde::{Deserialize, Serialize};
 
-/// The request id for requests to the replica whose responses are ignored.
+/// The id that the node gives a request to the Paxos replica when it does not need the response.
 const UNANSWERED: RequestId = RequestId(u64::MAX);
 
-/// The node tries to finish writing a snapshot before the log has grown by
-/// `state weight / CAPTURE_GROWTH_DIVISOR`, or by [`MIN_CAPTURE_GROWTH`] if that is more.
+/// Sets how fast a snapshot is written. The node tries to finish the snapshot before the log has grown by the
+/// state's size in bytes divided by this value, or by [`MIN_CAPTURE_GROWTH`] bytes if that is more.
 const CAPTURE_GROWTH_DIVISOR: u64 = 32;
 const MIN_CAPTURE_GROWTH: u64 = 1 << 20;
 
-/// One step of a snapshot writes at most this many batches of `capture_chunks` chunks. The step is bounded
-/// because log writes wait until its chunks are on disk.
+/// A snapshot is written in steps of at most `MAX_CAPTURE_SPEEDUP * capture_chunks` chunks. The limit is
+/// needed because log writes must wait until a step's chunks are on disk.
 const MAX_CAPTURE_SPEEDUP: u32 = 16;
 
 /// A snapshot that is being written.
@@ -43,9 +44,9 @@ impl Capture {
     /// The number of chunks to write in the next step, given that the log has grown by `growth` bytes since
     /// the snapshot began.
     ///
-    /// The faster the log grows, the larger the step. The checkpoint that completes the snapshot repeats all
-    /// entries added since the snapshot began, and blocks writes meanwhile. So the snapshot must finish
-    /// before many entries accumulate.
+    /// The faster the log grows, the larger the step. A snapshot ends with a checkpoint record, which holds a
+    /// copy of every entry added since the snapshot began. Other writes wait while that record is written. So
+    /// the snapshot must finish before many entries accumulate.
     fn step_size(&self, growth: u64, least: u32) -> u32 {
         let allowed_growth = (self.state.weight() / CAPTURE_GROWTH_DIVISOR).max(MIN_CAPTURE_GROWTH);
         let due = u64::from(self.state.chunks()) * growth.min(allowed_growth) / allowed_growth;
@@ -72,8 +73,8 @@ impl Node {
 
     /// Handles the replica's effects until none are left, including those that the handling itself produces.
     ///
-    /// Messages to clients are emitted at once, ahead of the replica's disk barriers. That is safe because
-    /// they reveal only chosen entries, which a quorum already has on disk.
+    /// Messages to clients are emitted at once, without waiting for the replica's writes to be synced. That
+    /// is safe because these messages reveal only chosen entries, which a quorum already has on disk.
     pub(super) fn drain_log(&mut self, effects: &mut Effects<Node>) {
         while !self.from_log.as_slice().is_empty() {
             let mut taken = std::mem::take(&mut self.from_log);
@@ -87,8 +88,8 @@ impl Node {
                 // Reuse the buffer's allocation.
                 self.from_log = taken;
 
-                // If a stop entry was executed, switch to the next configuration's replica, now that all
-                // effects of the old replica are handled.
+                // If a stop entry (a membership change) was executed, switch to the next configuration's
+                // replica, now that all effects of the old replica are handled.
                 if self.is_sealed() {
                     self.enter_configuration(effects);
                 }
@@ -97,26 +98,27 @@ impl Node {
     }
 
     /// Translates one effect of the replica into an effect of the node. Messages, writes and barriers are
-    /// deferred to the end of the input.
+    /// deferred until the node has finished handling the current input.
     fn handle_log_effect(&mut self, effect: Effect<Log>, effects: &mut Effects<Node>) {
         match effect {
-            // Send `Alive` at once, ahead of the disk barriers, so that leases and syncs do not wait for a
-            // slow disk. `Alive` only tells the leader that this replica has promised no higher ballot, which
-            // stays true even if a crash loses unsynced writes.
+            // Send `Alive` at once, ahead of the disk barriers, so that lease renewals and clients' `sync`
+            // requests do not wait for a slow disk. `Alive` only tells the leader that this replica has
+            // promised no higher ballot, which stays true even if a crash loses unsynced writes.
             Effect::Send { to, message: message @ paxos::Message::Alive { .. } } => {
                 effects.send(self.cluster.node_of(to), self.tag_paxos(message));
             }
-            // Send newly chosen entries to an observer at once, which is safe because a quorum has them on
-            // disk. These entries bypass both the disk barrier and `send_once`. If they waited at the
-            // barrier, later entries could overtake them, and the observer would discard those later entries
-            // because of the gap in its log. The duplicate filter in `send_once` could then suppress the
-            // retransmission of the discarded entries.
+            // Send newly chosen entries to an observer without waiting for the local disk. This is safe
+            // because a quorum already has the entries on disk.
+            //
+            // Waiting would let later entries arrive first. The observer would discard those because of the
+            // gap in its log. `send_once` could then suppress their retransmission, because it would consider
+            // them still in transit. So bypass `send_once` too.
             Effect::Send { to, message } if self.is_push_to_observer(to, &message) => {
                 effects.send(self.cluster.node_of(to), self.tag_paxos(message));
             }
             Effect::Send { to, message } => self.send_once(to, message),
-            // The snapshot belongs to a later configuration, so `enter_configuration` will write its
-            // checkpoint.
+            // Write no checkpoint yet for a snapshot from a later configuration. `enter_configuration` writes
+            // the checkpoint when the node switches to that configuration.
             Effect::Persist(paxos::Write::Snapshot { .. }) if self.has_later_snapshot() => {}
             Effect::Persist(paxos::Write::Snapshot { .. }) => {
                 let checkpoint = Checkpoint::of(self.replica.durable(), self.proposer.id.start);
@@ -141,10 +143,11 @@ impl Node {
         membership.is_some_and(|membership| membership.number > self.cluster.configuration())
     }
 
-    /// Acts on a notice of the replica, and passes it on to the calling program.
+    /// Handles an event that the Paxos replica reports, such as newly chosen entries or an installed
+    /// snapshot. Then passes the event on to the program that hosts the node.
     fn handle_log_notice(&mut self, mut notice: paxos::Notice<Entry>, effects: &mut Effects<Node>) {
         match &mut notice {
-            // Drop the entries that the old configuration chose after its stop entry.
+            // Drop the entries that follow a stop entry (a membership change) in the old configuration's log.
             paxos::Notice::Chosen { .. } if self.is_sealed() => return,
             paxos::Notice::Chosen { values, .. } if !self.has_failed => {
                 self.execute_chosen(values, effects);
@@ -173,9 +176,9 @@ impl Node {
         }
     }
 
-    /// Executes one slot. Before the next slot executes, answers the client that sent the command, and serves
-    /// the reads that the client has queued behind it. So if a client pipelines a read and then a write, the
-    /// read never sees that write.
+    /// Executes one slot, and answers the client that sent the slot's command. Then serves that client's
+    /// reads that were waiting for the command. These reads run before the next slot executes, so they never
+    /// see a write that the client sent after them.
     fn execute(&mut self, value: &Value<Entry>, changes: &mut Vec<Noted>, effects: &mut Effects<Node>) {
         self.keep_hash();
         let applied = self.state.execute(value, changes);
@@ -220,9 +223,9 @@ impl Node {
         self.heartbeats.send_soon();
     }
 
-    /// Replaces the state by a snapshot from a peer, and closes every client connection. The replies and
-    /// watch events of the skipped entries are unknown, so the clients must reconnect and set their watches
-    /// again.
+    /// Replaces the state by a snapshot from a peer, and closes every client connection. The snapshot makes
+    /// the node skip entries, so it cannot produce their replies and watch events. The clients must reconnect
+    /// and set their watches again.
     fn install(&mut self, effects: &mut Effects<Node>) {
         self.close_all(effects);
         self.capture = None;
@@ -253,8 +256,8 @@ impl Node {
         self.resend_to_leader();
     }
 
-    /// Begins a snapshot once the log has grown in proportion to the size of the state. This keeps the
-    /// amortized snapshot cost per entry constant as the state grows.
+    /// Begins a snapshot if the log has grown enough since the last one. The threshold is proportional to the
+    /// size of the state, which keeps the amortized snapshot cost per entry constant as the state grows.
     pub(super) fn capture_if_due(&mut self) {
         let proportional = self.state.weight() / 100 * u64::from(self.config.snapshot_percent);
         let mut threshold = self.capture_threshold(proportional.max(self.config.snapshot_bytes).max(1));

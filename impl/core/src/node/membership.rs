@@ -1,6 +1,7 @@
 //! The members of a cluster.
 //!
-//! These types are a stored format, and their encoding is positional. Never reorder or change a field.
+//! These types are a stored format, and their fields are encoded by position, not by name. Never reorder or
+//! change a field.
 
 use crate::lock::Zxid;
 use crate::paxos::{self, quorum::Quorums};
@@ -36,8 +37,9 @@ pub struct Member {
     pub server: Server,
     /// The member's node id, which never changes and is never reused.
     pub node: NodeId,
-    /// The epoch (unique id) of the only disk with which the member may vote. If `None`, the member may vote
-    /// only with the disk that it used as a voter in the initial configuration.
+    /// The unique id (epoch) of the disk that is registered for this member. The member may vote only while
+    /// it runs on that disk. If `None`, it may vote only while it runs on the disk that it had as a voter of
+    /// the initial configuration.
     pub disk: Option<u64>,
 }
 
@@ -126,9 +128,9 @@ impl Membership {
     }
 
     /// The contents of `/zookeeper/config` for the initial configuration; `None` if a peer address is not of
-    /// the form `HOST:PORT`. The addresses come from one server's settings, where that server may be listed
-    /// under a wildcard such as `0.0.0.0`. In that case all client addresses are omitted, so that no client
-    /// tries to connect to the wildcard.
+    /// the form `HOST:PORT`. The addresses come from the settings of a single server, which may give its own
+    /// address as a wildcard such as `0.0.0.0`. In that case all client addresses are omitted, so that no
+    /// client tries to connect to the wildcard.
     pub(super) fn initial_text(&self) -> Option<String> {
         let mut shown = self.clone();
         for Member { server, .. } in &mut shown.members {
@@ -140,7 +142,8 @@ impl Membership {
         Some(shown.text())
     }
 
-    /// Whether a cluster can run with these members. Checked for every membership from a disk or a peer.
+    /// Whether a cluster can run with these members. The node checks this whenever it reads a membership from
+    /// disk or receives one from a peer.
     pub(super) fn is_valid(&self) -> bool {
         let is_unique = |(index, member): (usize, &Member)| {
             let earlier = &self.members[..index];
@@ -154,7 +157,8 @@ impl Membership {
             && self.members.iter().enumerate().all(is_unique)
     }
 
-    /// Returns the Paxos settings `log`, adjusted to these members and with majority quorums.
+    /// Returns a copy of the Paxos settings `log` that has this membership's numbers of voters and observers,
+    /// and uses majority quorums.
     pub(super) fn configure(&self, log: paxos::Config) -> paxos::Config {
         let replicas = self.voters().count() as u16;
         let observers = self.members.len() as u16 - replicas;

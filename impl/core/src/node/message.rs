@@ -23,7 +23,7 @@ pub(super) type LogMessage = paxos::Message<Entry, Chunk>;
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Message {
-    /// Between the Paxos replicas of two nodes, in configuration 0.
+    /// A message between the Paxos replicas of two nodes, before the cluster's first membership change.
     Paxos(paxos::Message<Entry, Chunk>),
     /// Any other message between nodes.
     Peer(PeerMessage),
@@ -58,12 +58,12 @@ pub enum Message {
     Event(Connection, Change),
     /// In either direction: the connection has ended.
     Closed(Connection),
-    /// From a catalog client: a request, which is the only one on its connection. The client's node id must
-    /// differ from every member's.
+    /// From a client of the Consul catalog: a request. Each such request uses its own connection. The
+    /// `NodeId` that identifies the client must not be that of a cluster member.
     CatalogCall(Connection, Box<CatalogRequest>),
     /// To a catalog client: the reply, which ends the connection.
     CatalogReply(Connection, CatalogReply),
-    /// From an operator: a membership request, which is the only one on its connection.
+    /// From an operator: a membership request. Each such request uses its own connection.
     MembershipCall(Connection, Box<MembershipRequest>),
     /// To an operator: the reply to a membership request, which ends the connection.
     MembershipReply(Connection, Box<MembershipReply>),
@@ -101,9 +101,9 @@ impl Message {
         }
     }
 
-    /// Whether the message reports [disk space](super::Config::disk_space). A peer's format version does not
-    /// show whether the peer can decode such a report. So the calling program must drop the report unless it
-    /// knows that the peer supports it.
+    /// Whether the message reports [disk space](super::Config::disk_space). The calling program must drop
+    /// such a message unless it knows that the peer's release can decode it. The node cannot tell that from
+    /// the peer's format version.
     pub fn is_space_report(&self) -> bool {
         matches!(self, Message::Peer(PeerMessage(Peer::Space(_))))
     }
@@ -119,7 +119,7 @@ impl Message {
         if let Message::Peer(PeerMessage(Peer::Vitals(vitals))) = self { Some(vitals) } else { None }
     }
 
-    /// For a message between Paxos replicas: the sender's configuration, and the message.
+    /// The sender's configuration number and the inner Paxos message; `None` if this is not a Paxos message.
     pub fn paxos(&self) -> Option<(u64, &paxos::Message<Entry, Chunk>)> {
         match self {
             Message::Paxos(message) => Some((0, message)),
@@ -142,9 +142,9 @@ pub(super) enum Peer {
     Forward(Proposal),
     /// To the leader: the clients of these sessions are alive.
     Heartbeat { round: RoundId, sessions: Batch<SessionId> },
-    /// From the leader: it has extended the heartbeat's sessions, except the `ended` ones, and a quorum has
-    /// since confirmed its leadership. Every write that was acknowledged before the heartbeat is in a slot
-    /// below `index`.
+    /// From the leader: the answer to a heartbeat. The leader has restarted the timeouts of the reported
+    /// sessions, except the `ended` ones. After that, a quorum confirmed that it still leads. Every write
+    /// that was acknowledged before the heartbeat is in a slot below `index`.
     Confirmed { round: RoundId, index: Slot, ended: Vec<SessionId> },
     /// From a node to itself, after a disk barrier: the incremented start counter is now durable.
     Started,
@@ -153,12 +153,14 @@ pub(super) enum Peer {
     Capture(Slot),
     /// A message between Paxos replicas, with the sender's configuration number.
     Paxos(u64, Box<LogMessage>),
-    /// A progress poll or its reply. The two nodes may be in different configurations.
+    /// Asks a peer how far it has executed the log, or answers that query. The two nodes may be in different
+    /// configurations.
     Report(Box<Report>),
-    /// A description of the sender's disk and executed history, with which nodes detect lost writes (the
-    /// audit). The receiver may be in any configuration, but must support format 1.
+    /// An audit message, which describes the sender's disk and executed history. Nodes use it to detect lost
+    /// writes. The receiver may be in any configuration, but must support format 1.
     Statement(Box<Statement>),
-    /// To the leader: the agent of the host with this lower-case name is alive. Needs format 1.
+    /// To the leader: the Consul-compatible agent on an application host is alive. The field is the host's
+    /// name, in lower case. Needs format 1.
     HostHeartbeat(crate::catalog::Name),
     /// The sender's health data. The program that hosts the receiving node reads the data; the node itself
     /// ignores the message. The receiver must support format 2.
@@ -189,8 +191,9 @@ pub(super) enum Peer {
 /// Sessions, each with the minimum number of milliseconds until the leader expires it.
 pub(super) type Remaining = Box<[(SessionId, u32)]>;
 
-/// A numbered message that is sent after log entries on the same connection, or after snapshot chunks if
-/// `is_bulk` is set. The peer's reply shows that the data sent before the marker is no longer in transit.
+/// A numbered message with which a node learns whether earlier data is still in transit to a peer. The marker
+/// follows log entries on the same connection, or snapshot chunks if `is_bulk` is set. Once the peer replies
+/// to the marker, that data has either arrived or been lost.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Marker {
     pub(super) number: u64,
@@ -234,8 +237,8 @@ pub enum Request {
     /// Reports whether a connected peer runs an old release that does not support membership changes.
     Outdated(NodeId, bool),
     /// Reports that a peer has connected, with the [`FORMAT`](super::FORMAT) of its release. `None` reports
-    /// that the peer has disconnected. A peer without [`Config::audit_nonce`](super::Config::audit_nonce)
-    /// counts as format 0.
+    /// that the peer has disconnected. Report format 0 for a peer that has not set
+    /// [`Config::audit_nonce`](super::Config::audit_nonce).
     PeerFormat(NodeId, Option<u32>),
     /// Replaces [`Config::disk_space`](super::Config::disk_space) by a new measurement.
     DiskSpace(DiskSpace),
@@ -245,7 +248,8 @@ pub enum Request {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Notice {
-    /// A notice of the Paxos replica. If it reports chosen entries, the node has already executed them.
+    /// An event from the node's Paxos replica. If the event reports chosen entries, the node has already
+    /// executed them.
     Log(paxos::Notice<Entry>),
     /// [`Node::is_ready`](super::Node::is_ready) has changed to this value.
     Ready(bool),
@@ -254,17 +258,17 @@ pub enum Notice {
     Expired(SessionId),
     /// A snapshot, from the disk or from a peer, is not a valid state. The node ignores all further input.
     UnreadableSnapshot,
-    /// A health check is due.
+    /// A health check in the Consul catalog is due to be run.
     Probe(Probe),
-    /// The node has entered this configuration. A removed node also publishes this notice, so the members do
-    /// not always include the node.
+    /// The node has switched to this membership. If the change removed the node itself, the node still
+    /// publishes this notice, but is not among the members.
     Reconfigured(Arc<Membership>),
-    /// The cluster expects this node to vote with a different disk. The node still considers itself a voter
-    /// of the initial configuration, but has learned from a peer that a later configuration names another
-    /// disk for it. The node ignores all further input.
+    /// The node has stopped, because its disk is not the one that the cluster has registered for it. This can
+    /// happen after the disk was wiped. The node was acting as a voter of the initial configuration, until a
+    /// peer in a later configuration reported the registered disk's id. The node ignores all further input.
     Superseded,
-    /// The node is quarantined: it no longer votes or serves clients with this disk. The calling program must
-    /// fail the catalog requests that are still waiting.
+    /// The node is quarantined: it neither votes nor serves clients for as long as it runs on its current
+    /// disk. The calling program must fail the catalog requests that are still waiting.
     Quarantined(Fault),
 }
 

@@ -16,8 +16,8 @@
 //!
 //! * An *input* is one message, timer or request that the node handles. A *tick* is its periodic timer.
 //! * A node is *ready* while it is in contact with a quorum and has caught up with the leader.
-//! * A *configuration* is one numbered membership. A *stop entry* is the log entry that ends a configuration
-//!   and names the members of the next.
+//! * A *configuration* is one numbered version of the cluster's membership. A *stop entry* is the log entry
+//!   that ends a configuration and names the members of the next.
 //! * The *format* is the version of the entries, disk records and messages that a cluster uses.
 //! * The *start counter* on a disk counts the starts of the node's process. Each start begins a new
 //!   *incarnation*.
@@ -38,13 +38,13 @@
 //!   [`Timing::sync_limit_ms`], it closes that session's connection.
 //! * A node closes a connection before the connection's session can expire on another node. This assumes
 //!   bounded clock drift: three of this node's ticks never take longer than four of the leader's. A paused
-//!   process breaks that assumption; then only fencing tokens protect a lock. If the session is resumed with
-//!   a shorter timeout, the guarantee covers only the new connection, not the one that it replaces.
+//!   process breaks that assumption; then only fencing tokens protect a lock. If a client resumes its session
+//!   on a new connection with a shorter timeout, the session may expire before the old connection is closed.
 //! * These guarantees hold across membership changes. A read-only connection is guaranteed only monotonic
 //!   reads.
 //! * A client never gets the result of another command as its reply, even if the disk has lost synced writes.
 //! * The result of executing an entry depends only on the log, not on local settings: each leader writes its
-//!   [`Limits`] into its first entry.
+//!   [`Limits`] into the first log entry of its term.
 //! * Once a [`Write::Checkpoint`] is durable, all earlier records may be deleted, except the chunks of that
 //!   checkpoint's snapshot.
 //!
@@ -220,8 +220,8 @@ pub struct Node {
     config: Config,
     replica: Log,
     state: State,
-    /// Whether the node has stopped, because a snapshot was unreadable or the cluster expects this node to
-    /// vote with a different disk. The node then ignores every input.
+    /// Whether the node has stopped, and ignores every input. It stops if a snapshot is unreadable, or if its
+    /// disk is not the one that the cluster has registered for it (see `Notice::Superseded`).
     has_failed: bool,
     /// The number of ticks since the node started.
     now: u64,
@@ -258,8 +258,8 @@ pub struct Node {
     /// The Paxos replica's effects that the node has not handled yet. Empty between inputs.
     #[serde(skip)]
     from_log: Effects<Log>,
-    /// Effects that are emitted last, at the end of an input, so that their disk barriers do not delay
-    /// replies to clients. Empty between inputs.
+    /// Effects that are held back until the node has finished handling an input. They include disk barriers,
+    /// which would delay any client reply that was emitted after them. Empty between inputs.
     #[serde(skip)]
     deferred: Effects<Node>,
 }
@@ -428,8 +428,8 @@ impl Node {
         self.proposer.len()
     }
 
-    /// Queues the audit messages that are due to peers, and then emits the effects that were held back in
-    /// `deferred` until the end of the input.
+    /// Finishes handling an input: queues any audit messages that must be sent now, and then emits the
+    /// effects that were held back in `deferred`.
     fn finish_input(&mut self, effects: &mut Effects<Node>) {
         self.advance_audit();
         for effect in self.deferred.drain() {
@@ -437,8 +437,9 @@ impl Node {
         }
     }
 
-    /// Starts the node, and persists its start counter. No command or heartbeat may carry the counter before
-    /// the counter is durable, because a restart could otherwise reuse the same value.
+    /// Starts the node, and persists its incremented start counter. The ids of commands and heartbeats
+    /// contain this counter, so none may be sent until the counter is durable. Otherwise the node could reuse
+    /// an id after a crash.
     fn start(&mut self, effects: &mut Effects<Node>) {
         self.note_peak();
         self.start_audit();
@@ -506,8 +507,8 @@ impl Node {
         if self.is_audited() {
             self.tick_audit();
             self.replace_emptied_voter(effects);
-            // Persist the commit position at each tick, except on a slow disk, where syncing this record
-            // would delay the acceptance of the next entry.
+            // Persist the commit position at each tick, unless the disk is slow. On a slow disk, the extra
+            // sync would delay the write of the next log entry.
             if !self.latencies.has_slow_disk() {
                 self.replica.record_chosen(&mut self.from_log);
             }
@@ -545,8 +546,8 @@ impl Node {
         }
     }
 
-    /// Dispatches a message from another node, or one that this node has sent to itself behind a disk
-    /// barrier.
+    /// Dispatches a message from another node or from this node itself. A node sends itself messages to learn
+    /// when its earlier writes are on disk.
     fn receive_from_peer(&mut self, from: NodeId, message: Peer, effects: &mut Effects<Node>) {
         let is_from_self = from == self.id();
 
@@ -562,16 +563,16 @@ impl Node {
             Peer::Capture(upto) if is_from_self => self.continue_capture(upto, effects),
 
             // The remaining messages are accepted only from members. A non-member may not know that it was
-            // removed, so send it a progress poll. The configuration number in the poll tells the non-member
-            // that it has missed a membership change.
+            // removed, so send it a `Peer::Report`. The configuration number in that report tells the
+            // non-member that it has missed a membership change.
             _ if !self.is_member(from) => {
                 if self.cluster.configuration() > 0 {
                     self.poll_once(from, effects);
                 }
             }
-            // Accept a disk space report even from a peer that has not passed the audit yet. A peer sends
-            // this report before its first audit message, so that its free space is known by the time the
-            // peer counts towards a quorum.
+            // Accept a disk space report even from a peer that has not passed the audit (the check for lost
+            // writes) yet. A peer sends this report before its first audit message, so that its free space is
+            // known by the time the peer counts towards a quorum.
             Peer::Space(report) => self.receive_space_report(from, *report),
             _ if !self.trusts(from) => {}
             Peer::Forward(proposal) if proposal.proposer.node == from => self.admit_forwarded(proposal),

@@ -10,8 +10,8 @@ use quorate_machine::Connection;
 const ITEM_BYTES: u64 = 32;
 /// The assumed size of one access list entry, in bytes.
 const GRANT_BYTES: u64 = 128;
-/// The maximum length of a list whose items are all measured. The size of a longer list is extrapolated from
-/// its first item.
+/// The size of a list with up to this many items is estimated by adding up all the items. The size of a
+/// longer list is extrapolated from its first item.
 const MEASURED_ITEMS: u32 = 512;
 
 impl Node {
@@ -86,7 +86,8 @@ impl Node {
         self.capture.is_some()
     }
 
-    /// The number of syncs and consistent reads that wait for the leader's confirmation.
+    /// The number of `sync` requests and consistent catalog reads that are waiting for the leader to confirm
+    /// a heartbeat from this node.
     pub fn pending_syncs(&self) -> usize {
         self.heartbeats.syncs.len()
     }

@@ -12,8 +12,8 @@ pub(super) const CONFIG: &str = RESERVED[1];
 pub(super) const RESERVED: [&str; 3] = ["/zookeeper", "/zookeeper/config", "/zookeeper/quota"];
 
 /// One write operation. Invalid arguments do not make a constructor fail: they produce an operation that
-/// fails when it is executed. `None` as data is ZooKeeper's null, and `None` as a version matches every
-/// version.
+/// fails when it is executed. In the constructors, `data: None` stands for ZooKeeper's null data, and
+/// `expected: None` matches every version of the znode.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Operation {
     pub(super) inner: lock::Operation,
@@ -99,11 +99,12 @@ impl Operation {
     }
 }
 
-/// Prepares the path of a create or delete for the tree. Returns `None` if ZooKeeper would reject the path
-/// before looking up its parent.
+/// Adjusts the path of a create or delete, so that an invalid path fails with the same error as in ZooKeeper.
+/// Returns `None` if ZooKeeper would reject the path before looking up its parent.
 ///
-/// ZooKeeper validates the rest of a path only after it has found the parent. So a relative path such as
-/// `a/b` must fail because its parent is missing, not because it is malformed.
+/// ZooKeeper first checks only that a path has a slash and no NUL character. It validates the path fully
+/// after it has found the parent. So a relative path such as `a/b` must fail because its parent is missing,
+/// not because it is malformed.
 fn child_path(path: String) -> Option<String> {
     if path.contains('\0') {
         return None;

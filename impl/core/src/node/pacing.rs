@@ -3,8 +3,8 @@
 //! A client sends its next write just after its previous write commits. If the next disk sync has already
 //! begun by then, the write waits for that sync to end, and then for a sync of its own. So while commits are
 //! slow, the leader holds commands back until the clients that it has just answered have sent their next
-//! writes, and proposes them all together. The proposers' flow-control windows bound the number of held
-//! commands.
+//! writes, and proposes them all together. The number of held commands is bounded, because each node limits
+//! how many of its commands are in flight.
 
 use super::Node;
 use super::entry::{Entry, EntryKind, Proposal};
@@ -13,8 +13,8 @@ use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// The maximum number of commits for which the leader holds a command back in order to batch it. Normally the
-/// command is proposed sooner, once no entry is in flight.
+/// A command that the leader holds back for batching is proposed at the latest after this many commits of
+/// earlier entries. Normally the command is proposed sooner, once no entry is in flight.
 const MAX_MISSED_COMMITS: u32 = 2;
 
 /// Limits how long the leader waits after a slow commit, to collect more commands for the next batch. The
@@ -23,15 +23,15 @@ const LINGER_DIVISOR: u64 = 4;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Pacing {
-    /// The oldest uncommitted slot at the last tick, and the number of ticks for which it had been the
-    /// oldest.
+    /// The oldest uncommitted slot as of the last tick, and the number of ticks since it became the oldest.
+    /// When the slot commits, that number is taken as the commit latency.
     oldest: Option<(Slot, u64)>,
     /// Whether the last commit was slow, and the log has not been idle since.
     pub(super) is_slow: bool,
     held: VecDeque<Proposal>,
     missed_commits: u32,
-    /// The number of commands that were in flight or held during the last slow commit. The leader delays the
-    /// next batch until the same number of commands has arrived, but by at most `linger_ticks` ticks.
+    /// The expected size of the next batch: the number of commands that were in flight or held back during
+    /// the last slow commit. The leader waits up to `linger_ticks` ticks for this many commands to arrive.
     expected: usize,
     linger_ticks: u64,
 }
@@ -65,8 +65,8 @@ impl Node {
                     pacing.expected = in_flight + pacing.held.len();
                 }
 
-                // Resign if nothing has committed for `Timing::sync_limit_ms`. The leader's ordinary quorum
-                // check does not notice that the followers' disks hang, because followers answer that check
+                // Resign if nothing has committed for `Timing::sync_limit_ms`. The followers' disks may be
+                // hanging. The leader's ordinary quorum check cannot detect that, because followers answer it
                 // without a disk sync.
                 if ticks + 1 >= self.config.sync_limit_ticks() && self.config.log.quorum_check {
                     self.replica.resign(&mut self.from_log);
@@ -89,8 +89,8 @@ impl Node {
     }
 
     /// Proposes the commands that were held back for group commit, as one batch, and starts timing the oldest
-    /// slot in flight. While a slow commit is still in flight, the commands stay held instead, but for at
-    /// most `MAX_MISSED_COMMITS` commits.
+    /// slot in flight. If commits are slow and earlier entries are still in flight, the batch is postponed.
+    /// It waits for at most `MAX_MISSED_COMMITS` commits.
     fn begin_group(&mut self) {
         let Some(term) = &mut self.term else { return };
         let Pacing { is_slow, mut held, mut missed_commits, .. } = std::mem::take(&mut term.pacing);

@@ -1,7 +1,8 @@
 //! Cluster-wide settings that affect how entries execute. They go through the log, so that they change at the
 //! same slot on every node. They need format 2.
 //!
-//! [`Setting`] is a stored format, and its encoding is positional: append new variants.
+//! [`Setting`] is a stored format, and its variants are encoded by position. Add new variants only at the
+//! end.
 
 use serde::{Deserialize, Serialize};
 use std::mem::discriminant;

@@ -2,8 +2,8 @@
 //!
 //! Commands have sequence numbers, and the state executes a command only if it has the next number expected
 //! from its proposer. So the proposer can safely resend all unexecuted commands at any time. It does so for
-//! each new leader, and when no command has been executed for a while. The node learns each result by
-//! executing the entry itself, so no reply is stored or sent.
+//! each new leader, and when no command has been executed for a while. The node learns a command's result
+//! when it executes that log entry, so the leader neither stores nor sends a reply.
 //!
 //! `pending` has the commands not yet executed, and `first` is the sequence number of the oldest. The first
 //! `forwarded` of them were sent to the leader; `rewind` marks them as unsent. `stalled` counts the ticks
@@ -17,7 +17,7 @@ use quorate_machine::{Connection, Effects, NodeId, Weigh};
 use serde::{Deserialize, Serialize};
 use std::{collections::VecDeque, sync::Arc};
 
-/// The interval between two retries doubles at most this many times.
+/// The interval between two resends of the pending commands doubles at most this many times.
 const MAX_DOUBLINGS: u32 = 3;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -27,15 +27,15 @@ pub(super) struct Proposer {
     first: u64,
     /// The commands that are not yet executed, each with the connection that waits for it.
     pending: VecDeque<(Connection, Arc<Command>)>,
-    /// The number of pending commands that were sent to the leader since the last retry. `forwarded_bytes` is
-    /// their total weight.
+    /// The number of pending commands that have been sent to the leader. `rewind` resets it to 0, so that all
+    /// are sent again. `forwarded_bytes` is the approximate size of the sent commands.
     forwarded: usize,
     forwarded_bytes: u64,
     /// The number of ticks since a command was last executed or resent. `retries` counts the resends since a
     /// command was last executed.
     stalled: u32,
     retries: u32,
-    /// The weight of the pending commands.
+    /// The approximate total size of the pending commands, in bytes.
     #[serde(default)]
     pub(super) pending_bytes: u64,
     /// See [`Node::disk_limit`].
@@ -62,7 +62,7 @@ impl Proposer {
         self.pending.len()
     }
 
-    /// The operations of the catalog that are not yet executed.
+    /// The catalog operations in the pending commands.
     pub(super) fn catalog_operations(&self) -> impl Iterator<Item = &Operation> {
         self.pending.iter().flat_map(|(_, command)| match &**command {
             Command::Catalog(transaction) => &transaction.operations[..],
@@ -70,8 +70,8 @@ impl Proposer {
         })
     }
 
-    /// Removes and returns the oldest pending transaction. This is for the agent of an application host,
-    /// which has no log and executes its transactions itself.
+    /// Removes and returns the oldest pending transaction. This is for a Consul agent that runs outside the
+    /// servers. Such an agent has no log, and executes its transactions itself.
     pub(super) fn take_transaction(&mut self) -> Option<(Connection, Transaction)> {
         let (connection, command) = self.pending.pop_front()?;
         self.pending_bytes -= command.weight();
@@ -111,8 +111,9 @@ impl Proposer {
 
     /// Checks that every command executed under this proposer's id was proposed by this process. `next` is
     /// the sequence number that the state expects from this proposer after executing `value`. A false result
-    /// means that the start counter on disk was rolled back: the log has commands from an earlier process
-    /// that used the same start number or a higher one.
+    /// means that the disk was rolled back. The id includes a counter of process starts, which is stored on
+    /// disk. After a rollback, the log can have commands from an earlier process whose counter was the same
+    /// or higher.
     pub(super) fn accounts_for(&self, value: &Value<Entry>, next: Option<u64>) -> bool {
         if next == Some(self.first) {
             return true;
@@ -123,9 +124,9 @@ impl Proposer {
         is_oldest && next == Some(self.first + 1)
     }
 
-    /// Whether this process has proposed at least `next` commands. Like [`Proposer::accounts_for`], this
-    /// detects a rolled-back disk. It is used for a snapshot or a peer's log, where only the number of
-    /// commands is known.
+    /// Whether this process has proposed at least `next` commands, which is how many a snapshot or a peer's
+    /// log attributes to it. If not, this node's disk was rolled back. Unlike [`Proposer::accounts_for`],
+    /// this check does not need the commands themselves.
     pub(super) fn has_proposed(&self, next: Option<u64>) -> bool {
         next.is_some_and(|next| next <= self.first + self.pending.len() as u64)
     }

@@ -2,7 +2,7 @@
 //! data.
 //!
 //! These rules decide how entries execute, so they are part of the stored format and must not change. The
-//! same holds for the functions that compute the weights of the state and of commands.
+//! same holds for the functions that compute the weights (approximate sizes) of the state and of commands.
 
 use super::client::Body;
 use super::entry::Command;
@@ -12,8 +12,8 @@ use crate::lock::{self, Create, acl_weight};
 use quorate_machine::Weigh;
 use std::sync::Arc;
 
-/// A check's output is exempt from the quota up to this length, so that a cluster at its quota still records
-/// health results.
+/// A health check's output is exempt from the quota up to this length, so that a cluster at its quota still
+/// records health results.
 pub(super) const FREE_OUTPUT_BYTES: usize = 8192;
 
 /// Creating a catalog session or releasing a lock is exempt from the quota, if the operation weighs at most
@@ -51,8 +51,9 @@ impl State {
         let error = lock::Error::QuotaExceeded;
         match command {
             Command::Write { caller, operation } => {
-                // If the session has expired or moved to another connection, let the write fail with that
-                // error, which matters more to the client than the quota.
+                // If the session has expired or moved to another connection, let the write fail with
+                // `SessionExpired` or `SessionMoved`. Those errors matter more to the client than the quota
+                // error.
                 self.check_connection(caller.session, caller.connection).ok()?;
                 self.grows_tree(&operation.inner).then(|| Applied::Answered(error.into()))
             }
@@ -92,8 +93,8 @@ impl State {
         }
     }
 
-    /// Like [`State::grows_tree`], for the catalog. A server's registration in the catalog and a check's
-    /// result never count as growth.
+    /// Like [`State::grows_tree`], for the catalog. Registering one of the cluster's own servers never counts
+    /// as growth. Nor does recording the result of a health check.
     fn grows_catalog(&self, operation: &catalog::Operation) -> bool {
         let record = match operation {
             catalog::Operation::Put(Record::Session(_), _) | catalog::Operation::Release(..)
@@ -124,8 +125,8 @@ impl State {
     }
 }
 
-/// A record's size, as used to decide whether a write adds data. It excludes a key's lock holder, and the
-/// first `FREE_OUTPUT_BYTES` of a check's output.
+/// A record's size, as used to decide whether a write adds data. It excludes the id of the session that has
+/// locked a key, and the first `FREE_OUTPUT_BYTES` of a check's output.
 pub(super) fn counted_weight(record: &Record) -> u64 {
     let free_bytes = match record {
         Record::Check(check) => check.output.len().min(FREE_OUTPUT_BYTES),

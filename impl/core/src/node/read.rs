@@ -8,8 +8,8 @@ use crate::lock::{self, Authority, Error, Permissions};
 use quorate_machine::Weigh;
 
 impl Body {
-    /// Converts a packed `Listing` into `Children`, which has one `String` for each name. Any other body is
-    /// returned unchanged.
+    /// Converts a `Listing`, which has all child names in one buffer, into `Children`, which has one `String`
+    /// for each name. Any other body is returned unchanged.
     pub(super) fn unpacked(self) -> Body {
         match self {
             Body::Listing(names, stat) => Body::Children(names.into(), stat),

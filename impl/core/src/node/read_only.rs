@@ -43,8 +43,9 @@ impl ClientRequest {
 impl Node {
     /// Whether this node currently accepts read-only connections. That requires that read-only mode is
     /// enabled and that the node has no quorum. Even then, the node refuses such connections if it has just
-    /// started, has no data, is not a member, is catching up with a later configuration, is quarantined, or
-    /// may have served newer data before a crash.
+    /// started, has no data, is not a member, is catching up with a membership change, or is quarantined. It
+    /// also refuses them after a restart, for as long as its state may be older than the state that it served
+    /// before.
     pub fn is_read_only(&self) -> bool {
         self.config.read_only
             && !self.is_ready()
@@ -57,7 +58,7 @@ impl Node {
     }
 
     /// In read-only mode, completes the waiting handshakes as read-only connections. Also persists the commit
-    /// position, so that a restart does not lose state that clients have read.
+    /// index, so that a restart does not lose state that clients have read.
     pub(super) fn tick_read_only(&mut self, effects: &mut Effects<Node>) {
         if self.is_read_only() {
             self.replica.record_chosen(&mut self.from_log);

@@ -33,22 +33,23 @@ pub(super) struct Room {
     reports: BTreeMap<NodeId, (u64, SpaceReport)>,
     /// See [`SpaceReport::peak`].
     pub(super) peak: u64,
-    /// The value of `peak` when the snapshot in progress began. The node keeps reporting at least this value,
-    /// because peers catch up from the previous snapshot until the new one is complete.
+    /// The value of `peak` when the snapshot in progress began. Until that snapshot is complete, peers still
+    /// catch up from the previous one. So the peak in this node's disk space reports must not yet fall below
+    /// this value.
     pub(super) previous_peak: u64,
     is_full: bool,
     /// The tick at which this node began to transfer its leadership because its disk is too small. The node
     /// stops accepting entries (becomes full) after the transfer.
     yielding_since: Option<u64>,
-    /// The state's approximate size in bytes and the disk's free bytes when a snapshot was last found too
-    /// large for the disk.
+    /// Set when a snapshot turns out too large for the disk. Holds the state's approximate size and the
+    /// disk's free space at that time, both in bytes.
     too_large: Option<(u64, u64)>,
     /// While a snapshot is being written: the free bytes that remain for further entries.
     #[serde(default)]
     spare: u64,
-    /// The bytes of entries that the last measurement of the disk may have missed. Index 0 counts the entries
-    /// written since that measurement. Index 1 counts the entries written between the last two measurements,
-    /// which may still have been buffered during the last one.
+    /// The size in bytes of the log entries that the last measurement of free disk space may not reflect.
+    /// Index 0 counts the entries written since that measurement. Index 1 counts the entries written between
+    /// the last two measurements, which may still have been buffered during the last one.
     #[serde(default)]
     unmeasured: [u64; 2],
 }
@@ -72,10 +73,11 @@ impl Proposer {
 }
 
 impl Client {
-    /// Checks the connection's next queued request against the disk limit. If the connection has an
-    /// unanswered request, a request that fails the check is not refused, but held and checked again later.
-    /// Holding a request does little harm, so the check is then more cautious: it assumes that each of the
-    /// `servers` voters has as many bytes in flight as this node.
+    /// Checks the connection's next queued request against the disk limit. If the connection has no request
+    /// in progress, a request that exceeds the limit is refused. Otherwise it stays queued, and is checked
+    /// again later. A delay does less harm than a refusal, so the second case uses a stricter check. That
+    /// check assumes that every voter has as many bytes of pending writes as this node. `servers` is the
+    /// number of voters.
     pub(super) fn admission(
         &self,
         state: &State,
@@ -227,7 +229,7 @@ impl Node {
 
         // If no majority of the voters has room for the data, this node keeps accepting entries even when it
         // is short of space, because the quorum may depend on this node. The node stops only if its disk has
-        // no room for the missing entries plus a snapshot, since it could then not catch up anyway.
+        // no room for the entries that it lacks plus a snapshot, since it could then not catch up anyway.
         let missing = needed.saturating_sub(own.peak);
         let would_overflow = missing > own.space.free / 8 && needed + missing > own.space.free / 4 * 3;
 
@@ -263,7 +265,8 @@ impl Node {
         self.review_room();
     }
 
-    /// Counts the entries in a disk record as used space, until a measurement of the disk includes them.
+    /// Counts the log entries in `write` as used disk space, until a measurement of the free space reflects
+    /// them.
     pub(super) fn charge_disk(&mut self, write: &paxos::Write<Entry, Chunk>) {
         self.room.unmeasured[0] += match write {
             _ if self.config.disk_space.is_none() => 0,
@@ -274,8 +277,8 @@ impl Node {
     }
 
     /// The bytes to subtract from the measured free space when deciding whether a snapshot fits on the disk.
-    /// They cover entries that were written after that measurement, and unexecuted entries, which the
-    /// snapshot's checkpoint writes again.
+    /// They cover the entries that this measurement may have missed. They also cover the unexecuted entries,
+    /// because the checkpoint record that follows a snapshot stores a second copy of them.
     fn claimed_bytes(&self) -> u64 {
         let slots = self.replica.durable().log.iter_from(self.state.applied().0);
         let unexecuted = slots.filter_map(|(_, held)| held).map(|(_, value)| value.weight());
@@ -290,8 +293,9 @@ impl Node {
     }
 
     /// Reserves disk space for entries of `weight` bytes, and returns whether they may be written now. While
-    /// a snapshot is being written, the entries need twice their size, because the snapshot's checkpoint
-    /// writes them again. Entries for which the disk has no room are dropped, and their sender repeats them.
+    /// a snapshot is being written, the entries need twice their size, because the checkpoint record that
+    /// follows the snapshot stores a second copy of them. Entries for which the disk has no room are dropped,
+    /// and their sender retransmits them.
     pub(super) fn take_space(&mut self, weight: impl FnOnce() -> u64) -> bool {
         if self.capture.is_none() || self.config.disk_space.is_none() {
             return true;
@@ -331,17 +335,17 @@ impl Node {
         if has_shrunk { 1 } else { usual.min(space.log_bytes()).max(1) }
     }
 
-    /// Whether a snapshot of the current state fits on the disk. The state's weight overestimates small
-    /// records, so if the weight exceeds the available space, the exact encoded size is computed. Computing
-    /// that size is costly. So if the exact size is too large as well, it is computed again only once the
-    /// weight or the free space has changed by a sixteenth.
+    /// Whether a snapshot of the current state fits on the disk. The check first uses `State::weight`, a
+    /// cheap estimate that is too high for small records. If the estimate does not fit, the check computes
+    /// the exact encoded size, which is costly. If that size does not fit either, the answer is cached until
+    /// the estimate has shrunk or the free space has grown by about 6 %.
     pub(super) fn has_room_for_snapshot(&mut self) -> bool {
         let Some(space @ DiskSpace { free, .. }) = self.config.disk_space else { return true };
 
         // Postpone the snapshot if this node is catching up, its state is too large for its disk, and a
         // peer's report shows that later entries will delete data. The disk has room for those entries, but
-        // not for a snapshot of the current state. The sign of such a deletion is a peer that is ahead in the
-        // log, but whose peak size since its last snapshot is below the size of this node's state.
+        // not for a snapshot of the current state. A report shows a deletion if the peer is ahead in the log,
+        // and its state has been smaller than this node's current state ever since its last snapshot.
         let stored = self.state.stored_bytes();
         let has_deleted = |peer: &SpaceReport| peer.zxid > self.zxid().0 && peer.peak < stored;
         let will_shrink = !self.room.is_full && self.room.reports.values().any(|(_, peer)| has_deleted(peer));

@@ -135,8 +135,8 @@ impl Seed {
         &self.0
     }
 
-    /// The records that initialize a new disk with this seed and the given epoch: the chunks of a snapshot,
-    /// and the checkpoint to write after them.
+    /// The records that initialize a new disk with this seed: the chunks of a snapshot, and the checkpoint to
+    /// write after them. `epoch` becomes the disk's unique id.
     ///
     /// # Panics
     /// If `epoch` is 0.
@@ -174,8 +174,8 @@ impl State {
 }
 
 impl AclEntry {
-    /// Converts the entry to the form that the tree stores; `None` unless it is a valid entry of the scheme
-    /// `world`, `digest`, `ip`, `sasl` or `x509`.
+    /// Converts this ACL entry to the form that the tree stores; `None` unless it is a valid entry of the
+    /// scheme `world`, `digest`, `ip`, `sasl` or `x509`.
     pub fn to_grant(&self) -> Option<Grant> {
         let grants = stored_acl(std::slice::from_ref(self));
         grants.iter().find(|grant| grant.to != Holder::Caller).cloned()

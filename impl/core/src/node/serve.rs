@@ -1,8 +1,9 @@
 //! Serves the requests of one connection in order.
 //!
 //! A write is proposed as soon as it arrives, even if earlier requests are unanswered. A read waits until all
-//! earlier requests are answered, and is then served before the next entry executes. A sync, an
-//! authentication, a refused request, a `reconfig` or a close blocks all later requests until it is answered.
+//! earlier requests are answered, and is then served before the next entry executes. Each of the following
+//! blocks all later requests until it is answered: `sync`, `reconfig`, `close`, an authentication, and a
+//! request that is to be refused.
 //!
 //! A request waits in the queue `held` until it is started, and then in the queue `begun` until it is
 //! answered. Its `xid` is the id that the client chose for it, which the reply repeats.
@@ -36,15 +37,15 @@ impl Client {
     fn may_begin(&self) -> bool {
         let Some((_, newest)) = self.begun.back() else { return true };
 
-        // A sync starts only when all earlier requests are answered, because the node always applies the
-        // leader's confirmation to the connection's oldest unanswered request.
+        // A `sync` request starts only when all earlier requests are answered. When a sync completes, the
+        // node replies to the connection's oldest unanswered request, so that request must be the sync.
         let is_sync = matches!(self.held.front(), Some((_, ClientRequest::Sync)));
         !is_sync && !newest.blocks_later_requests()
     }
 
     /// Takes the oldest unanswered request with its xid, if it can be answered from the local state.
     fn take_local_request(&mut self, required: Schemes) -> Option<(i32, ClientRequest)> {
-        // A read-only connection proposes nothing, so all its requests are local.
+        // A read-only connection proposes nothing, so all its requests are answered from the local state.
         if let Phase::ReadOnly(caller, _) = &self.phase {
             let (xid, request) = self.held.pop_front()?;
             return Some((xid, caller.admit(request, required).without_quorum()));
@@ -145,7 +146,7 @@ impl Node {
         }
     }
 
-    /// Answers the oldest request, which has waited for the log or for a sync, and serves the requests that
+    /// Sends `body` as the reply to the connection's oldest unanswered request. Then serves the requests that
     /// are queued behind it.
     pub(super) fn reply_and_serve(
         &mut self,

@@ -34,8 +34,8 @@ impl Node {
 
         for entry in entries {
             if !self.submit(entry) {
-                // The replica's queue is full. The node proposes the settings again after its next input, and
-                // duplicate entries are harmless.
+                // The Paxos replica's queue of proposals is full. The node proposes the settings again after
+                // its next input, and duplicate entries are harmless.
                 self.drain_log(effects);
                 return;
             }

@@ -1,9 +1,9 @@
 //! The replicated state, and how each entry changes it.
 //!
-//! A *proposer* is one incarnation of a node, identified by node, disk and start count. A `connection` here
-//! is the sequence number of a connection within its session. An *ending* session has ended, but still has
-//! ephemeral znodes. A *sweep* removes the next batch of an ended session's ephemeral znodes. A *stop entry*
-//! changes the membership. `changes` collects the changes to znodes, which fire watches.
+//! A *proposer* is one incarnation of a node, identified by node, disk and start count. A session numbers its
+//! successive connections from 0, and `connection` here is such a number. An *ending* session has ended, but
+//! still has ephemeral znodes. A *sweep* removes the next batch of an ended session's ephemeral znodes. A
+//! *stop entry* changes the membership. `changes` collects the changes to znodes, which fire watches.
 
 use super::access::{Caller, Rights};
 use super::client::Body;
@@ -54,12 +54,13 @@ pub(super) struct Head {
     /// The offset that is added to a slot number to give its zxid. It lets a restored or imported cluster
     /// continue the zxids of its source. No log entry changes it.
     zxid_offset: u64,
-    /// The ballot of the newest leader whose first entry is executed.
+    /// The ballot of the latest leader. It changes when the entry that begins a leader's term is executed.
     ballot: Ballot,
     /// See [`Limits::sweep`].
     sweep: u32,
     /// Detects duplicate commands. Maps (node, disk id) to (start counter, next expected sequence number).
-    /// Both values belong to the newest process on that disk whose commands the state has begun to execute.
+    /// Each restart of a node raises its start counter. Both values are replaced when the first command with
+    /// a higher start counter is executed.
     proposers: BTreeMap<(NodeId, u64), (u32, u64)>,
     /// Sessions that have ended, and whose ephemeral znodes are not all removed yet.
     ending: BTreeSet<SessionId>,
@@ -80,7 +81,7 @@ pub(super) enum Applied {
     Ended { session: SessionId, is_gone: bool, has_expired: bool },
     /// The result of a write, or the refusal of any command.
     Answered(Body),
-    /// The outcome of a transaction of the catalog, and its changes.
+    /// The outcome of a catalog transaction, and the changes that it made to the catalog.
     Catalog(catalog::Outcome, Vec<catalog::Change>),
 }
 
@@ -164,7 +165,8 @@ impl State {
         self.history.format
     }
 
-    /// Whether a leader has recorded [`Config::is_new_cluster`](super::Config::is_new_cluster).
+    /// Whether the log records that the cluster was created by a release that supports format 2. A leader
+    /// records this if its [`Config::is_new_cluster`](super::Config::is_new_cluster) is set.
     pub fn is_new_cluster(&self) -> bool {
         self.policy.has(Setting::NewCluster)
     }
@@ -188,7 +190,8 @@ impl State {
         self.membership.as_ref()
     }
 
-    /// The newest leader of this configuration whose first entry is executed.
+    /// The latest leader of the current configuration. It changes when the entry that begins a leader's term
+    /// is executed.
     pub fn leader(&self) -> Option<NodeId> {
         if self.head.ballot == Ballot::ZERO {
             return None;
@@ -224,8 +227,8 @@ impl State {
         self.head.ending.iter().copied()
     }
 
-    /// The highest start counter in any executed command from the node and disk of `id`; 0 if there is no
-    /// such command.
+    /// The highest start counter (which counts a node's process starts) among the executed commands that came
+    /// from the same node and disk as `id`; 0 if there is no such command.
     pub(super) fn newest_start_of(&self, id: ProposerId) -> u32 {
         self.head.proposers.get(&(id.node, id.disk)).map_or(0, |(start, _)| *start)
     }
@@ -287,8 +290,8 @@ impl State {
             }
             // `History::append` has already applied the new format.
             EntryKind::Upgrade { .. } => Applied::Nothing,
-            // The entry is obsolete: since it was proposed, a newer leader has taken over, or its session has
-            // reconnected or ended.
+            // The entry is obsolete: since it was proposed, a newer leader has taken over, or the session
+            // that it names has reconnected or ended.
             EntryKind::Lead { .. } | EntryKind::Expire { .. } | EntryKind::Sweep { .. } => Applied::Nothing,
         }
     }
@@ -370,8 +373,8 @@ impl State {
         password: &Password,
         timeout_ms: u32,
     ) -> Result<Applied, lock::Error> {
-        // An ended session stays in the tree until all of its ephemeral znodes are removed, so `attach` alone
-        // would accept it.
+        // An ended session stays in the tree until all of its ephemeral znodes are removed, so without this
+        // check `attach` would let a client resume it.
         if self.session(session).is_none() {
             return Err(lock::Error::SessionExpired);
         }

@@ -1,42 +1,45 @@
-//! The messages of the audit, in which nodes describe their disks and histories to each other.
+//! The messages of the audit, which detects disks that have lost synced writes. In these messages, nodes tell
+//! each other what they have synced and which entries they have executed.
 
 use super::fault::Fault;
 use super::history::Position;
 use crate::paxos::{Ballot, Slot};
 use serde::{Deserialize, Serialize};
 
-/// What a node knows about the disk and the history of a peer.
+/// What a node knows about a peer's disk and its history of executed entries.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct PeerHealth {
-    /// Whether the peer votes.
+    /// Whether the peer may vote and is not quarantined.
     pub votes: bool,
-    /// Whether the peer's history differs from this node's.
+    /// Whether the peer's history of executed entries differs from this node's.
     pub differs: bool,
     /// The reason why the peer is quarantined.
     pub fault: Option<Fault>,
 }
 
-/// A node's description of its own disk and history, for the audit. It is sent only after all the state that
-/// it describes is durable.
+/// A node's description of what it has synced and executed, which its peers check to detect lost writes. It
+/// is sent only after all the state that it describes is durable.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Statement {
     pub(super) synced: Synced,
     pub(super) position: Position,
     pub(super) tail: Tail,
-    /// Whether the sender may vote with its current disk in its configuration.
+    /// Whether the sender may vote. This is false for an observer, and for a node whose new disk the cluster
+    /// has not yet accepted.
     pub(super) has_vote: bool,
-    /// Whether the sender is a voter that has caught up on a new disk, and asks the leader to restore its
-    /// vote automatically.
+    /// Whether the sender asks the leader to restore its right to vote. A voter loses that right when its
+    /// disk is replaced. If `auto_replace` is set, it asks once it has caught up.
     pub(super) wants_vote: bool,
     pub(super) fault: Option<Fault>,
-    /// Set only in a reply: the result of checking the statement that the receiver sent earlier.
+    /// Set only if this statement is a reply to a peer's statement. Holds the result of checking the peer's
+    /// statement.
     pub(super) review: Option<Review>,
     pub(super) wants_reply: bool,
 }
 
-/// A node's answer to a peer's audit statement. It says whether their histories differ, and what the node
-/// remembers about the peer's disk.
+/// A node's answer to a peer's audit statement. It says whether the two nodes have executed different
+/// entries, and what the node remembers about the peer's disk.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Review {
     /// The process whose statement this review answers.

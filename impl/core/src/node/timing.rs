@@ -36,7 +36,9 @@ impl Config {
         ticks > 1 && MARGIN * ticks * u64::from(self.tick_ms) > u64::from(self.timing.election_ms)
     }
 
-    /// The adapted timeout for a measured latency, in ticks; 0 if the latency is not slow.
+    /// Derives a timeout from a measured latency, both in ticks. The timeout is `MARGIN` times the latency,
+    /// but at most `sync_limit_ticks`. Returns 0 if `is_slow` is false, so that the configured timeout
+    /// applies.
     fn timeout_for(&self, ticks: u64) -> u64 {
         if self.is_slow(ticks) { self.sync_limit_ticks().min(MARGIN * ticks) } else { 0 }
     }
@@ -75,14 +77,15 @@ impl Peak {
     }
 }
 
-/// The latencies that a node has measured. Each peak stays 0 while no measurement is slow.
+/// The latencies that a node has measured. Each `Peak` stays 0 until a measurement is high enough to count as
+/// slow (see `Config::is_slow`).
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Latencies {
     pub(super) round_trip: Peak,
     pub(super) commit: Peak,
     sync: Peak,
-    /// The tick at which the current measurement of a disk sync began; `None` once its `Synced` message has
-    /// arrived.
+    /// The tick at which the node began to time a disk sync. It is reset to `None` when the sync completes,
+    /// which the node learns from a `Synced` message that it sends to itself.
     syncing_since: Option<u64>,
 }
 
@@ -95,8 +98,8 @@ impl Latencies {
         self.syncing_since = None;
     }
 
-    /// Returns the configured timeout `ticks`, or the adapted timeout for heartbeat round trips if that is
-    /// longer.
+    /// Lengthens the configured timeout `ticks` if the network is slow. Returns the greater of `ticks` and
+    /// the timeout derived from the longest recent round-trip time of a heartbeat.
     pub(super) fn adapt(&self, ticks: u32) -> u32 {
         ticks.max(self.round_trip.timeout as u32)
     }
@@ -145,7 +148,8 @@ impl Node {
     }
 
     /// Starts to measure how long the disk takes to sync the writes issued so far, unless a measurement is in
-    /// progress. Runs last in a tick, so that its barrier delays no other effect.
+    /// progress. The measurement issues a barrier, which holds back later effects until the disk has synced.
+    /// So this function runs last in a tick.
     pub(super) fn measure_sync(&mut self) {
         if self.latencies.syncing_since.is_none() {
             self.latencies.syncing_since = Some(self.now);

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
-/// The first format that supports marker messages.
+/// The first version of the message format that supports marker messages.
 const MARKER_FORMAT: u32 = 2;
 
 /// The maximum number of in-transit ranges that are remembered for one peer and one kind of data. Data in
@@ -91,8 +91,8 @@ impl Lane {
         self.ranges.push_back((sent, self.last_marker));
     }
 
-    /// Returns whether `range` should be sent, which is the case unless all of it is already in transit. If
-    /// so, records it as sent.
+    /// Returns false if all of `range` is already in transit. Otherwise records `range` as sent, and returns
+    /// true.
     fn admit(&mut self, range: Range<u64>) -> bool {
         let is_new = self.first_unsent(range.clone()).is_some();
         if is_new {
@@ -123,10 +123,10 @@ impl Lanes {
             Message::Accept { first, values, chosen, .. } => {
                 let end = first.after(values.len());
 
-                // Do not retransmit a proposal that is already chosen while other entries are in transit to
-                // this peer. When one proposal is lost, Paxos retransmits it and all later proposals. Only
-                // the first of these retransmissions is needed, because it makes the peer request all the
-                // chosen entries that it lacks.
+                // While any entries are in transit to this peer, drop retransmissions of chosen proposals.
+                // When one proposal is lost, Paxos retransmits it and all later proposals. Only the first of
+                // these retransmissions is needed, because it makes the peer request all the chosen entries
+                // that it lacks.
                 if end <= self.proposed.min(*chosen) && !self.entries.ranges.is_empty() {
                     self.entries.is_marker_due = true;
                     return false;
@@ -136,8 +136,8 @@ impl Lanes {
                 self.entries.admit(first.0..end.0)
             }
             Message::Learn { first, entries, .. } => {
-                // The peer discards the entries after a stop entry, and requests them again in its next
-                // configuration. So those entries must not count as in transit.
+                // The peer discards the entries after a stop entry (a membership change), and requests them
+                // again in its next configuration. So those entries must not count as in transit.
                 let is_stop =
                     |value: &Value<Entry>| matches!(value, Value::Command(entry) if entry.stop().is_some());
                 let stop = entries.iter().position(|entry| is_stop(&entry.value));
@@ -169,7 +169,8 @@ impl Lanes {
 
 impl Transit {
     /// Forgets the data in transit to a peer that has just connected or disconnected, because that data is
-    /// lost. `format` is the peer's format, or `None` after a disconnect.
+    /// lost. `format` is the version of the message format that the peer supports, or `None` after a
+    /// disconnect.
     pub(super) fn reset(&mut self, peer: NodeId, format: Option<u32>) {
         if format >= Some(MARKER_FORMAT) {
             self.peers.insert(peer, Lanes::default());
@@ -202,7 +203,7 @@ impl Node {
     pub(super) fn send_once(&mut self, replica: NodeId, mut message: LogMessage) {
         let peer = self.cluster.node_of(replica);
 
-        // A peer without a vote ignores proposals, and fetches entries once they are chosen. So drop the
+        // A non-voting peer ignores proposals, and fetches entries once they are chosen. So drop the
         // proposals that are already chosen. Send the other proposals, without recording them as in transit,
         // because the peer may become a voter in time to accept them.
         if let Message::Accept { first, values, chosen, .. } = &message
@@ -214,9 +215,9 @@ impl Node {
             return;
         }
 
-        // Suppress retransmissions only to a peer that has passed the audit. Until the two nodes have
-        // exchanged their first audit messages, the peer discards Paxos messages, so retransmissions must get
-        // through.
+        // Suppress retransmissions only to a peer that has passed the audit (the check for lost disk writes).
+        // Until the two nodes have exchanged their first audit messages, the peer discards Paxos messages, so
+        // retransmissions must get through.
         if self.trusts(peer)
             && let Some(lanes) = self.transit.peers.get_mut(&peer)
         {

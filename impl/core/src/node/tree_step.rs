@@ -1,5 +1,5 @@
-//! Classifies what each entry does to the tree, so that a server's run can be recorded as a trace. Not a
-//! stable interface.
+//! Classifies what each entry does to the tree, so that a server's execution can be recorded as a trace. This
+//! module is not a stable interface.
 
 use super::client::Body;
 use super::entry::{Command, Entry, EntryKind};
@@ -21,7 +21,7 @@ pub enum TreeStep<'a> {
     Expire(SessionId),
     /// The entry began a leader's term.
     Lead,
-    /// The entry removed the container at this path.
+    /// The entry removed the container znode at this path.
     Reap(&'a str),
     /// The entry is a write: its session, its operations and its result.
     Write(SessionId, &'a [Operation], Body),

@@ -70,7 +70,7 @@ impl Node {
     }
 
     /// Restores the watches of a client that has reconnected. A one-time watch whose znode has changed since
-    /// `seen` fires at once.
+    /// `seen`, the last zxid that the client saw, fires at once.
     ///
     /// As in ZooKeeper, a persistent watch reports nothing that happened while its client was disconnected.
     pub(super) fn set_watches(

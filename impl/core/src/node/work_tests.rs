@@ -17,8 +17,8 @@ fn steps(work: impl FnOnce()) -> u64 {
     STEPS.get() - before
 }
 
-/// Counts the work steps when each of `sessions` sessions requests a lock twice, and then all leave in a
-/// scattered order by releasing, cancelling or ending the session.
+/// Returns the cost, as counted in `STEPS`, of this scenario: each of `sessions` sessions requests the same
+/// lock twice. Then, in a shuffled order, each session releases the lock, cancels its request, or ends.
 fn join_and_leave(sessions: u64, capacity: u32) -> u64 {
     let (mut locks, settled) = (Locks::default(), &mut Vec::new());
     let acquire =

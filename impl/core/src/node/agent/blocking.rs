@@ -37,8 +37,8 @@ impl<R: PartialEq> BlockingRead<R> {
         BlockingRead { query, consistency, index: seen, known: None, is_watching: false }
     }
 
-    /// The next request to send to the node. `cached` is the index of a response that the calling program has
-    /// cached, or 0.
+    /// The next request to send to the node. If the calling program has cached a response to this query,
+    /// `cached` is that response's catalog index. Otherwise `cached` is 0.
     pub fn request(&self, cached: u64) -> CatalogRequest {
         let query = self.query.clone();
         if self.is_watching {
@@ -48,8 +48,8 @@ impl<R: PartialEq> BlockingRead<R> {
         }
     }
 
-    /// Whether the next request is a watch, which waits for a change. Otherwise it is a plain read, which
-    /// waits at most for a quorum.
+    /// Whether the next request is a watch, which waits for a change. Otherwise it is a plain read, which may
+    /// wait for a quorum but never for a change.
     pub fn is_watching(&self) -> bool {
         self.is_watching
     }
@@ -79,8 +79,9 @@ impl<R: PartialEq> BlockingRead<R> {
         self.is_watching = false;
     }
 
-    /// Ends the read at its deadline, and returns the unchanged response. Returns `None` if no watch was
-    /// active, because the response may then be out of date.
+    /// Ends the read because its wait time has run out. Returns the query's latest catalog index, and the
+    /// response that the client already has. Returns `None` if the read was not watching for changes, because
+    /// that response may then be out of date.
     pub fn time_out(self) -> Option<(u64, R)> {
         if !self.is_watching {
             return None;

@@ -9,12 +9,13 @@ use crate::node::proposer::Proposer;
 use crate::node::{Config, Message, Node, State};
 use quorate_machine::{Connection, Effects};
 
-/// The placeholder connection number for the `Join` proposal that registers this server in the catalog. The
-/// agent recognizes the proposal's outcome by this number.
+/// The connection number under which the agent proposes the `Join` that registers this server in the catalog.
+/// Every proposal names a connection, but a `Join` has no client. The agent recognizes the outcome of its
+/// `Join` by this number.
 pub(super) const JOIN: u32 = 1;
 
-/// The placeholder connection number for a proposal that the agent makes by itself, and whose outcome it
-/// ignores.
+/// The connection number for the agent's own proposals whose outcome it ignores. Every proposal names a
+/// connection, but no client waits for these proposals.
 pub(super) const UNANSWERED: u32 = 0;
 
 /// The parts of a node that its agent borrows for one step.
@@ -24,8 +25,8 @@ pub(in crate::node) struct Host<'h> {
     pub(super) catalog: &'h Catalog,
     /// The index of the last executed entry.
     pub(super) index: u64,
-    /// The catalog index of this cluster's first log slot. Lower indexes come from the backup from which the
-    /// cluster was restored.
+    /// The catalog index of this cluster's first log slot. A cluster that was restored from a backup can
+    /// contain lower indexes, which the original cluster issued.
     pub(super) first_index: u64,
     /// Whether the node leads, and has executed all entries of earlier leaders.
     pub(super) leads: bool,
@@ -44,8 +45,8 @@ impl Host<'_> {
         self.effects.send(connection.client, Message::CatalogReply(connection, reply));
     }
 
-    /// Proposes a transaction on the agent's own behalf, rather than for a client. `number` is the
-    /// placeholder connection number under which the outcome is reported.
+    /// Proposes a transaction on the agent's own behalf, rather than for a client. `number` is `JOIN` or
+    /// `UNANSWERED`, and takes the place of a client's connection number.
     pub(super) fn propose(&mut self, number: u32, operations: Vec<Operation>) {
         let connection = Connection { client: self.proposer.id.node, number };
         self.proposer.propose(connection, Command::Catalog(operations.into()));

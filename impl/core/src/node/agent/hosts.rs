@@ -1,5 +1,5 @@
 //! The server's side of the protocol with the agents on application hosts. Any ready server accepts a host's
-//! heartbeat and relays it to the leader, which keeps the host's deadline in memory.
+//! heartbeat and relays it to the leader, which restarts the host's failure timer without writing to the log.
 
 use super::Agent;
 use super::host::Host;
@@ -11,8 +11,8 @@ use crate::node::state::Applied;
 use quorate_machine::Connection;
 use smol_str::StrExt;
 
-/// Whether this server must reject a request from a host's agent, because the cluster is still in format 0
-/// (which has no host agents) or this server's messages no longer reach the leader.
+/// Whether this server must reject a request from a host's agent. It must if the cluster still uses log
+/// format 0, which does not support host agents, or if this server's messages no longer reach the leader.
 ///
 /// Checking `is_ready` would not be enough. On slow links, a partitioned server can stay ready for as long as
 /// the host's failure timeout. The leader would then mark the host as failed before the host's agent had
@@ -31,9 +31,9 @@ pub(super) fn must_turn_away(request: &CatalogRequest, host: &Host) -> bool {
 /// Relays a host's heartbeat to the leader if the catalog lists the host as alive. Returns the host's status
 /// according to this server.
 pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogReply {
-    // Refuse a host whose id belongs to a live host with another name, because registering this host would
-    // remove the live host. Refusing the heartbeat is enough to prevent that: to register, an agent needs the
-    // stamp (the version of its records) from a successful heartbeat.
+    // Refuse the heartbeat if a live host with another name has the same id. Registering the sender would
+    // remove that live host. Without a successful heartbeat the sender cannot register, because a
+    // registration must include a version number (`stamp`) from the heartbeat's reply.
     if let Some(twin) = host.catalog.live_twin(node, id) {
         return CatalogReply::Host(Err(Refusal::Reserved(twin.clone())));
     }
@@ -48,9 +48,11 @@ pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogR
 }
 
 impl Agent {
-    /// If a host's inventory (its services and checks) exceeds the quota or the disk limit, proposes only the
-    /// changes that add no data, and sends the host a refusal. Any other transaction that exceeds the disk
-    /// limit is refused as a whole. Returns whether the command was refused.
+    /// Refuses a transaction for which the cluster has no room, and returns whether it was refused.
+    ///
+    /// A host's inventory (its services and checks) is refused if it exceeds the quota or the disk limit, but
+    /// those of its changes that add no data are still proposed. Any other transaction is checked here only
+    /// against the disk limit, and is refused as a whole.
     pub(super) fn refuse_growth(
         &mut self,
         connection: Connection,
@@ -68,8 +70,8 @@ impl Agent {
         let Some(Applied::Catalog(refused, _)) = refusal else { return false };
 
         // `fit_inventory` finds the changes that add data by comparing the inventory with this server's copy
-        // of the host's records. That works only if the copy has the stamp (version) that the request names.
-        // If the stamps differ, make the host's agent retry.
+        // of the host's records. The comparison is valid only if that copy is the version that the host's
+        // agent expects (`stamp`). If the versions differ, make the host's agent retry.
         let status = host.catalog.host_status(&inventory.node.name, &inventory.node.id);
         if !status.is_ok_and(|status| status.stamp == *stamp) {
             host.reply(connection, CatalogReply::Interrupted);

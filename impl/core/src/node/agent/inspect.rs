@@ -13,7 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 #[non_exhaustive]
 pub struct AgentStatus {
-    /// The leader's term number; `None` unless this agent is running the leader's timers.
+    /// The term number under which this agent runs the timers for sessions, lock-delays and liveness; `None`
+    /// if it is not running them. Only the leader's agent runs those timers.
     pub term: Option<u32>,
     /// The timers that the agent is running, and that have not elapsed yet.
     pub timers: BTreeSet<Timer>,
@@ -48,8 +49,8 @@ impl Node {
 }
 
 impl State {
-    /// The catalog transaction that `value` would execute in the next slot, with the node that proposed it.
-    /// Returns `None` for any other entry, and for a duplicate or out-of-order command.
+    /// Returns the proposing node and the catalog transaction of `value`, which is assumed to be the next log
+    /// entry. Returns `None` for any other entry, and for a duplicate or out-of-order command.
     #[doc(hidden)]
     pub fn transaction_of<'v>(&self, value: &'v Value<Entry>) -> Option<(NodeId, &'v Transaction)> {
         let Value::Command(Entry(EntryKind::Client { proposal, .. })) = value else { return None };
@@ -61,9 +62,8 @@ impl State {
 }
 
 impl Message {
-    /// Whether this is a heartbeat that restarts the timer after which the catalog marks the sender as
-    /// failed. Every heartbeat does, unless it has the `STALLED` mark, which says that the sender's health
-    /// checks are paused.
+    /// Whether this message is a heartbeat that keeps its sender listed as alive in the catalog. A heartbeat
+    /// with the `STALLED` mark does not count, because the sender's health checks are paused.
     #[doc(hidden)]
     pub fn is_sign_of_life(&self) -> bool {
         crate::node::inspect::reported(self).is_some_and(|sessions| !sessions.contains(&STALLED))

@@ -7,8 +7,8 @@
 //!   itself there by proposing a *join*.
 //! * The agent's clock advances only while the node is ready. Clients cannot renew sessions or TTL checks
 //!   without a quorum, so time without a quorum must not expire them. The node's health checks are also
-//!   paused during that time, so their results go stale. The node's heartbeats then do not keep the leader
-//!   from marking the node as failed in the catalog.
+//!   paused during that time, so their results go stale. So the leader may mark such a node as failed in the
+//!   catalog, even if its heartbeats still arrive.
 //!
 //! `Host` is the agent's view of its node. The node is *ready* while it is in contact with a quorum. A
 //! request is *held* until the node is ready and has joined the catalog. A *monitor* runs the probes of one
@@ -63,7 +63,7 @@ pub(super) struct Agent {
     is_joining: bool,
     /// The requests that wait until the node is ready and has joined the catalog.
     held: BTreeMap<Connection, CatalogRequest>,
-    /// The reads that wait for the leader's confirmation.
+    /// The reads that wait for the leader to confirm that this node's state is up to date.
     confirming: BTreeMap<Connection, CatalogRequest>,
     /// The connections whose transactions are proposed but not yet executed.
     proposed: BTreeSet<Connection>,
@@ -72,9 +72,9 @@ pub(super) struct Agent {
     /// changes are executed.
     #[serde(default)]
     trimmed: BTreeMap<Connection, Outcome>,
-    /// The catalog as it would be if all entries on disk were chosen. Before a restart, the node may have
-    /// known that those entries were chosen, and served reads from them. So this copy is kept until the node
-    /// is ready again, to detect reads that would go back in time.
+    /// A copy of the catalog, built at startup, that includes the log entries on disk that are not known to
+    /// be chosen. The node may have served reads from those entries before it restarted. So until the node is
+    /// ready, a read waits if this copy has a newer result than the node's actual catalog.
     #[serde(default)]
     unconfirmed: Option<Catalog>,
     watches: Watches,
@@ -277,16 +277,17 @@ impl Agent {
     pub(super) fn tick(&mut self, host: &mut Host) {
         if !host.heartbeats.is_ready() {
             self.watches.interrupt(host);
-            // Propose a new `Join` once the quorum is back, because the leader may already have proposed an
-            // entry that marks this server as failed and ends its catalog sessions. That entry either
-            // executes before the `Join`, or is made obsolete by the `Join`. In both cases, the entry cannot
-            // end a session that is opened after the `Join`.
+            // Register this server again with a `Join` once the quorum is back. The leader may already have
+            // proposed an entry that marks this server as failed and ends its catalog sessions. That entry
+            // either executes before the `Join`, or is made obsolete by the `Join`. In both cases, the entry
+            // cannot end a session that is opened after the `Join`.
             self.must_join |= self.member.timeout_ms > 0;
             return;
         }
 
-        // Pause the clock on a leader that no quorum has confirmed for `ready_ticks`. Such a leader may be
-        // partitioned, and must not mark the other servers as failed just because it cannot hear them.
+        // Pause the agent's clock if this node leads, but no quorum has confirmed its leadership for
+        // `ready_ticks`. Such a leader may be partitioned, and must not mark the other servers as failed just
+        // because it cannot hear them.
         if host.leads && host.heartbeats.is_overdue() {
             return;
         }
@@ -309,7 +310,8 @@ impl Agent {
     /// Returns a member that may be unable to read the catalog's entries. An observer that has never
     /// connected is ignored, because no quorum depends on it.
     fn unsupported_member(&self, host: &Host) -> Option<NodeId> {
-        // Every release that can change the membership also has the catalog.
+        // After a membership change, all members are known to support the catalog, because every release that
+        // supports membership changes also supports the catalog.
         if host.is_reconfigured {
             return None;
         }

@@ -1,9 +1,8 @@
 //! Runs the HTTP, TCP and gRPC checks of this node. Each check has a [`Health`] machine that decides its
 //! status, and only changed results are written to the log.
 //!
-//! A *monitor* is a check together with its `Health` machine. Its `awaited` is the probe in flight, and
-//! `reported` has the status and tick of its last proposed report. `Timer::Next` starts a probe, and
-//! `Timer::Calm` ends flap damping. `Host` is the agent's view of its node.
+//! A *monitor* is a check together with its `Health` machine. It has two timers: `Timer::Next` starts the
+//! next probe, and `Timer::Calm` ends flap damping. `Host` is the agent's view of its node.
 
 use super::Agent;
 use super::host::{Host, UNANSWERED};
@@ -44,15 +43,17 @@ struct Monitor {
 }
 
 impl Monitors {
-    /// Forgets which status was last proposed for the check `id`. When the check's status in the catalog next
-    /// changes, `update_monitor` then restarts the check's monitor from that status.
+    /// Forgets which status was last proposed for the check `id`. As a result, `update_monitor` assumes that
+    /// the next status change in the catalog did not come from the check's probes, and restarts the check's
+    /// monitor with the new status.
     pub(super) fn forget_report(&mut self, id: &str) {
         if let Some(monitor) = self.running.get_mut(&id.to_ascii_lowercase_smolstr()) {
             monitor.reported = None;
         }
     }
 
-    /// For each running check: its id, its status according to its probes, and whether a report was proposed.
+    /// For each running check: its id, its status according to its probes, and whether the agent has proposed
+    /// a result for it to the log.
     pub(super) fn statuses(&self) -> impl Iterator<Item = (&Name, Status, bool)> {
         let running = self.running.iter();
         running.filter_map(|(id, monitor)| Some((id, monitor.health.status()?, monitor.reported.is_some())))
@@ -76,7 +77,8 @@ fn health_config(definition: &Definition) -> health::Config {
 }
 
 impl Agent {
-    /// Updates the monitor of every check that is in the catalog for this node, or is running.
+    /// Starts, restarts or stops monitors, so that they match the checks that the catalog lists for this
+    /// node.
     pub(super) fn reload_monitors(&mut self, host: &mut Host) {
         let listed = host.catalog.query(&Query::NodeChecks(self.member.node.name.clone())).checks;
         let mut ids: Vec<Name> = listed.iter().map(|(_, check)| check.id.clone()).collect();
@@ -94,11 +96,10 @@ impl Agent {
         // Probe only a check that this agent runs (`defined` is set) and that has an interval.
         let check = check.filter(|check| check.defined.is_some() && check.definition.interval_ms > 0);
 
-        // Keep the running monitor if the check's definition is unchanged. The exception is a stored status
-        // that changes before the monitor has reported anything. Such a change did not come from this
-        // monitor: either the change was proposed before the server restarted, or the agent has invalidated
-        // an old result. In that case, restart the monitor, so that it counts successes and failures from the
-        // new status.
+        // Keep the running monitor unless the check's definition has changed, or something other than this
+        // monitor has changed the check's status. The latter is the case if the status changes while
+        // `reported` is `None`: either the change was proposed before the server restarted, or the agent has
+        // invalidated an old result. A new monitor then counts successes and failures from the new status.
         if let Some(check) = check
             && let Some(monitor) = self.monitors.running.get_mut(&id)
             && check.defined == monitor.check.defined

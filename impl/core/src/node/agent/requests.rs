@@ -1,5 +1,5 @@
 //! The agent's reads and writes. A write goes through the log. A read that must be fresh waits until the
-//! leader confirms a heartbeat, as a ZooKeeper sync does.
+//! leader confirms that this node is up to date, like a ZooKeeper `sync`.
 //!
 //! `Host` is the agent's view of its node. `host.index` is the index of the local state, `seen` the newest
 //! index that the client has seen, and `cached` the index of a result that the caller already has.
@@ -28,7 +28,7 @@ fn is_local(request: &CatalogRequest, host: &Host) -> bool {
     };
 
     // If the client has seen a higher index than this node has, either this node lags or the index is from
-    // another cluster. Such a read must wait for the leader's confirmation.
+    // another cluster. Such a read must wait for the leader to confirm that this node is up to date.
     is_fresh_enough && seen <= host.index
 }
 
@@ -52,7 +52,7 @@ fn answer(connection: Connection, request: &CatalogRequest, host: &mut Host) {
         },
         CatalogRequest::Execute(reads, _) => {
             // Apply the reads to a clone, because `apply` needs a mutable catalog. Cloning is cheap, since
-            // the pages are shared.
+            // the catalog is copy-on-write.
             CatalogReply::Executed(host.catalog.clone().apply(host.index, reads))
         }
         // Unreachable, because this function is called only for reads.

@@ -37,8 +37,8 @@ impl Agent {
         self.call(connection, CatalogRequest::Execute(vec![report].into(), Consistency::Default), host);
     }
 
-    /// Whether the check's stored result is certain to be the latest: the agent is serving, and no newer
-    /// report can be queued or in flight.
+    /// Whether the catalog is certain to hold the latest result of the check `id`. That requires that this
+    /// server is ready and registered in the catalog, and that no newer result can be queued or in flight.
     fn is_settled(&self, id: &str, host: &Host) -> bool {
         let is_report = |operation: &Operation| matches!(operation, Operation::Report { check, .. } if check.eq_ignore_ascii_case(id));
         let is_serving = host.heartbeats.is_ready() && !self.must_join && !self.is_joining;
@@ -48,9 +48,9 @@ impl Agent {
     /// Invalidates this server's check results if the catalog lists the server as failed, because its checks
     /// have then not run for an unknown time. Called before the server rejoins the catalog.
     ///
-    /// Does nothing while the cluster is in format 0, because some members may then run a release that does
-    /// not invalidate results. Behaving like that release ensures that the restarts of a rolling upgrade
-    /// change no check's status.
+    /// Does nothing while the cluster uses log format 0, because some members may then run a release that
+    /// does not invalidate results. This way, restarting the servers for a rolling upgrade does not change
+    /// the status of any check.
     pub(super) fn void_results_if_failed(&mut self, host: &mut Host) {
         let own = host.catalog.check(&self.member.node.name, SERVER_CHECK);
         if host.state.format() >= 1 && own.is_some_and(|check| check.status == Status::Critical) {

@@ -4,10 +4,12 @@
 //!
 //! [`Operation::Elapse`] carries no ballot, so stale expiries are rejected by the rule that deduplicates
 //! commands. Each command carries its proposer's *start number*, which normally counts process starts. Once a
-//! command is executed, every release ignores that proposer's commands with lower start numbers. All leaders
-//! share one proposer id, and each puts its term number in place of the start number. A leader opens its term
-//! with an empty transaction, and runs timers only after that transaction is executed. Every later leader
-//! then picks a higher term number.
+//! command is executed, the state machine ignores that proposer's commands with lower start numbers. Older
+//! releases follow this rule too.
+//!
+//! All leaders propose expiries under one shared proposer id, and each uses its term number as the start
+//! number. A leader opens its term with an empty transaction, and runs timers only after that transaction is
+//! executed. Every later leader then picks a higher term number.
 
 use crate::catalog::Operation;
 use crate::node::State;
@@ -22,7 +24,7 @@ use std::collections::VecDeque;
 /// entries contain this id, so it must not change.
 const PROPOSER: ProposerId = ProposerId { node: NodeId(u16::MAX), disk: 0, start: 0 };
 
-/// A leader's configuration and ballot.
+/// Identifies a leader's term by the configuration number and the leader's ballot.
 pub(super) type Leadership = (u64, Ballot);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]

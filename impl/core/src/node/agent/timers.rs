@@ -14,8 +14,8 @@ use crate::catalog::{Name, Operation, Timer};
 use crate::lock::SessionId;
 use quorate_machine::NodeId;
 
-/// A pseudo session id. A node puts it first in a heartbeat to say that its health checks are paused. No real
-/// session has this id, so older releases accept it without harm.
+/// A pseudo session id. A node puts it first in a heartbeat's list of session ids to say that its health
+/// checks are paused. No real session has this id, so older releases accept it without harm.
 pub(super) const STALLED: SessionId = SessionId(0);
 
 /// The name of the catalog node whose agent runs the timer; `None` if the leader runs it.
@@ -51,8 +51,9 @@ impl Agent {
 
         let mut ticks = host.ticks(countdown.ms);
         // Make a server's failure timer longer than `ready_ticks`. A partitioned leader pauses its timers
-        // after `ready_ticks`, and so before any failure timer elapses. Otherwise that leader would propose
-        // to mark healthy servers as failed, and the next leader could still commit those proposals.
+        // after `ready_ticks`, and that must happen before any failure timer elapses. Otherwise that leader
+        // would propose to mark healthy servers as failed, and the next leader could still commit those
+        // proposals.
         if let Timer::Server(_) = timer {
             ticks = ticks.max(u64::from(host.config.ready_ticks) + 1);
         }

@@ -20,8 +20,9 @@ pub(super) struct Watches {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Group {
     query: Query,
-    /// The query's index when the newest watcher was added. Dropping tombstones can raise a query's index in
-    /// the catalog without changing the query's result.
+    /// The query's catalog index when the newest watcher was added. Earlier watchers may have seen a lower
+    /// index for the same result, because dropping tombstones can raise the index without changing the
+    /// result.
     index: u64,
     watchers: BTreeSet<Connection>,
 }

@@ -2,9 +2,9 @@
 //!
 //! A voter whose disk has lost an entry could form a quorum with a voter that never had the entry, and elect
 //! a leader that lacks it. So a voter that has just started takes part in no election until every other voter
-//! has checked the state of its disk for lost writes. Even then, the restarted voter supports a candidate
-//! only if either the candidate or the voter itself has the most up-to-date log. These restrictions end when
-//! the node is ready, or after [`Config::peer_wait_ticks`](crate::node::Config::peer_wait_ticks).
+//! has checked the restarted voter's disk state for lost writes. Even then, the restarted voter supports a
+//! candidate only if either the candidate or the voter itself has the most up-to-date log. These restrictions
+//! end when the node is ready, or after [`Config::peer_wait_ticks`](crate::node::Config::peer_wait_ticks).
 
 use crate::node::Node;
 use crate::node::message::LogMessage;
@@ -46,9 +46,9 @@ impl Node {
     }
 
     /// Whether this node may accept proposals from an existing leader. This node's disk may have lost a
-    /// promise to a newer leader. So just after a start, the node waits until the other voters have checked
-    /// its disk state against what they remember. It does not wait for a voter that is known to be
-    /// disconnected.
+    /// promise to a newer leader. So just after a start, the node waits until the other voters have compared
+    /// its disk state with the state that it reported to them earlier. It does not wait for a voter that is
+    /// known to be disconnected.
     fn may_follow(&self) -> bool {
         let is_settled = |voter: NodeId| {
             let contact = self.audit.peers.get(&voter);
@@ -59,7 +59,7 @@ impl Node {
     }
 
     /// Whether this node must ignore a Paxos message: either the node's disk is full, or the node has just
-    /// started and may not yet give the vote that the message asks for.
+    /// started and must hear from the other voters before it votes, campaigns or accepts entries.
     pub(in crate::node) fn abstains_from(&self, sender: NodeId, message: &LogMessage) -> bool {
         match message {
             _ if self.is_full() => true,
@@ -70,8 +70,8 @@ impl Node {
         }
     }
 
-    /// Passes a timer to the replica. An election timeout starts no campaign while this node's disk is full,
-    /// or while it must still wait for its peers after a start.
+    /// Passes an expired timer to the Paxos replica. An election timeout starts no campaign while this node's
+    /// disk is full, or while it must still wait for its peers after a start.
     pub(in crate::node) fn fire_log_timer(&mut self, kind: TimerKind) {
         let would_campaign =
             kind == TimerKind::Election && self.has_vote() && self.replica.standing() != ReplicaRole::Leader;
@@ -83,9 +83,9 @@ impl Node {
         }
     }
 
-    /// The end of this node's log, by which nodes compare whose log is more up to date. It includes the
-    /// executed entries and the accepted entries after them, up to the first gap or the first decrease in
-    /// ballot.
+    /// The end position of this node's log. Nodes compare these positions to find the most up-to-date log.
+    /// The position covers all executed entries. It also covers the accepted entries after them, but stops at
+    /// a gap, or at an entry with a lower ballot than the previous entry.
     pub(super) fn tail(&self) -> Tail {
         let mut ballot = self.state.ballot();
         let mut end = self.state.applied();

@@ -2,8 +2,8 @@
 //! with a *review* of that statement. The reply may in turn ask the first node to review the peer.
 //!
 //! Of two nodes, only the one that has executed more entries can compare their histories. A reply carries
-//! both the peer's verdict and the peer's own position. So after one round trip, the first node knows whether
-//! the histories differ, whichever node is ahead.
+//! both the result of the peer's comparison, and the peer's own log position and history hash. So after one
+//! round trip, the first node knows whether the histories differ, whichever node is ahead.
 
 use super::Contact;
 use crate::node::Node;
@@ -27,8 +27,8 @@ impl Contact {
         }
         self.statement = Some(statement);
 
-        // Do not remember the disk state of a quarantined peer. Such a peer does not persist its start
-        // counter, so the counter that it reports is higher than the one on its disk.
+        // Do not remember the disk state of a quarantined peer. Such a peer increments its count of process
+        // starts without persisting it. After its next restart, its disk would seem to have lost that write.
         if statement.fault.is_none() {
             let remembered = self.remembered.entry(synced.run.disk).or_insert(synced);
             if synced.follows(remembered) {
@@ -37,9 +37,10 @@ impl Contact {
         }
     }
 
-    /// Records that the peer has synced the promise `promised` and a log up to `end`. Both values are
-    /// attributed to the disk with which the peer votes, because a peer votes with only one disk in each
-    /// configuration.
+    /// Records that the peer has synced a promise for the ballot `promised`, and its log up to the slot
+    /// `end`. Paxos messages do not name the sender's disk, so the values are recorded for the disk in the
+    /// peer's latest audit statement. That is safe if the statement shows that the peer votes in
+    /// `configuration`, because a voter that replaces its disk cannot vote again until a later configuration.
     fn witness(&mut self, configuration: u64, promised: Ballot, end: Slot) {
         if let Some(Statement { synced, has_vote: true, .. }) = &self.statement
             && synced.configuration == configuration
@@ -85,7 +86,8 @@ impl Node {
         self.deferred.send(to, Peer::Statement(Box::new(statement)).into());
     }
 
-    /// Records what a Paxos `Promise` or `Accepted` message proves that its sender has synced to disk.
+    /// Records the ballot and log position from a peer's Paxos `Promise` or `Accepted` message. The peer
+    /// sends these messages only after a sync, so they prove what its disk must contain.
     pub(in crate::node) fn witness(&mut self, from: NodeId, message: &LogMessage) {
         let (promised, end) = match message {
             paxos::Message::Promise { ballot, .. } => (*ballot, Slot(0)),
@@ -97,9 +99,9 @@ impl Node {
         }
     }
 
-    /// Records a peer's audit statement, and replies if the peer asks this node to check the statement.
-    /// Quarantines this node if the peer's review shows that this node's disk has lost writes, or if a
-    /// majority now has a different history.
+    /// Records a peer's audit statement (a description of its disk and history), and replies if the peer asks
+    /// this node to check the statement. Quarantines this node if the message shows that this node's disk has
+    /// lost writes, or if a majority now has a different history.
     pub(in crate::node) fn receive_statement(
         &mut self,
         from: NodeId,
@@ -139,14 +141,15 @@ impl Node {
         }
     }
 
-    /// Builds the reply to the audit statement that the peer's process `run` has just sent. The reply says
-    /// whether the histories differ, and what this node remembers about the peer's disk.
+    /// Builds the reply to a peer's audit statement. `run` identifies the incarnation of the peer that sent
+    /// the statement. The reply says whether the two nodes' histories differ, and what this node remembers
+    /// about the peer's disk.
     fn review(&self, peer: NodeId, run: Run) -> Review {
         let Contact { differs, remembered, .. } = &self.audit.peers[&peer];
 
-        // Report no evidence about the peer's disk if the histories differ, or if this node has diverged.
-        // Ballots and log positions from another history prove nothing about the peer's disk, and could
-        // wrongly quarantine a voter that the majority needs.
+        // Report no evidence about the peer's disk if the histories differ, or if this node's history differs
+        // from the majority's. Ballots and log positions from another history prove nothing about the peer's
+        // disk, and could wrongly quarantine a voter that the majority needs.
         if *differs || self.fault == Some(Fault::Diverged) {
             return Review { run, differs: *differs, remembered: None, commands: Some(0) };
         }
@@ -155,8 +158,9 @@ impl Node {
         Review { run, differs: false, remembered: remembered.get(&run.disk).copied(), commands }
     }
 
-    /// Counts the commands of the proposer `id` in this node's log, for [`Review::commands`]. Unexecuted
-    /// entries are included, so that a peer with a rolled-back disk detects the rollback before it votes.
+    /// Counts the commands of the proposer `id` in this node's log, for [`Review::commands`]. If the count is
+    /// higher than the proposer itself remembers, the proposer's disk was rolled back. Unexecuted entries are
+    /// included, so that the proposer detects the rollback before it votes.
     fn commands_of(&self, id: ProposerId) -> Option<u64> {
         let mut count = self.state.next_sequence(id)?;
 
@@ -198,8 +202,9 @@ impl Node {
         }
     }
 
-    /// Quarantines this node if a majority of the voters has a different history. A voter with a new disk is
-    /// not counted, because it has only copied its history from another node.
+    /// Quarantines this node if a majority of the voters has a different history. A voter that has lost its
+    /// disk and not yet regained its right to vote is not counted, because it has only copied its history
+    /// from another node.
     fn yield_to_majority(&mut self, effects: &mut Effects<Node>) {
         let contacts = self.voters().filter_map(|voter| self.audit.peers.get(&voter));
         let opposed = contacts.filter(|contact| contact.differs && contact.has_vote()).count();

@@ -5,9 +5,10 @@
 //! loss. Each node sends its peers a *statement* about its disk and its history, and each peer replies with a
 //! *review*. A node exchanges protocol messages with a peer only after that peer has reviewed it.
 //!
-//! * A node is *quarantined* if its disk lacks something that a peer remembers. Peers remember only synced
-//!   values that never decrease, and the node compares them with its current disk. So message delay, message
-//!   loss and ordinary crashes never cause a false alarm.
+//! * A node is *quarantined* if its disk lacks something that a peer remembers. Peers remember only values
+//!   that the node has synced and that never decrease, such as its promised ballot. The node compares those
+//!   values with its current disk. So message delay, message loss and ordinary crashes never cause a false
+//!   alarm.
 //! * Two nodes whose histories differ ignore each other. A node whose history differs from that of a majority
 //!   of the voters is quarantined.
 //! * A peer that restarts forgets what it knew about other disks, apart from what its own log and promise
@@ -34,21 +35,24 @@ use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The number of recent slots whose history hashes are kept. If a peer lags by more slots than this, only the
-/// hashes at the starts of leader terms can be compared.
+/// The number of recent slots for which the node keeps the hash of its executed log, to compare histories
+/// with a lagging peer. If a peer lags by more slots than this, the node can compare only the hashes from the
+/// start of each leader's term.
 const RECENT_HASHES: usize = 1 << 16;
 
 /// The state of the audit. It stays empty while the audit is off.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Audit {
     peers: BTreeMap<NodeId, Contact>,
-    /// The history hash before each of the most recently executed slots, newest first.
+    /// For each recently executed slot, the hash of all log entries before that slot. The newest slot is
+    /// first.
     recent: VecDeque<u32>,
     /// The end of the log that was recovered from disk at startup. It is cleared when the node first becomes
     /// ready.
     recovered_end: Option<Slot>,
-    /// The configuration number, voting status and fault that this node last sent to its peers. If any of
-    /// them changes, the node sends every peer a new audit statement at once.
+    /// What this node last told its peers: its configuration number, whether it may vote, and the reason for
+    /// its quarantine, if any. If any of these changes, the node sends every peer a new audit statement at
+    /// once.
     announced: (u64, bool, Option<Fault>),
     /// The configuration number, ballot and format of the last `Upgrade` entry that this node proposed. It
     /// prevents duplicate proposals.
@@ -58,18 +62,19 @@ pub(super) struct Audit {
 /// What a node knows about one peer.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 struct Contact {
-    /// The newest format that the peer can read; `None` while it is not connected.
+    /// The newest version of the log format that the peer can read; `None` while it is not connected.
     format: Option<u32>,
     /// The peer's latest audit statement, which describes its disk and history. `since` is the tick at which
     /// the first statement of the peer's current incarnation arrived.
     statement: Option<Statement>,
     since: u64,
     /// Whether the peer has checked this node's disk state and replied, since either node last restarted. A
-    /// peer whose release has no audit counts as having replied.
+    /// peer that runs a release from before the disk audit was added counts as having replied.
     has_reviewed: bool,
     /// Whether the peer's current incarnation has a different history from this node.
     differs: bool,
-    /// For each of the peer's disks, keyed by epoch: the newest state that the disk is known to have synced.
+    /// The newest state that the peer is known to have synced, for each disk that it has used. The key is the
+    /// epoch number that identifies the disk.
     remembered: BTreeMap<u64, Synced>,
     /// Whether to send the peer an audit statement (this node's disk state and history hash) at the end of
     /// this input.
@@ -119,8 +124,8 @@ impl Node {
             || self.audit.peers.get(&peer).is_some_and(Contact::is_trusted)
     }
 
-    /// Whether this node's state may have been newer before the restart than it is now. That is possible
-    /// while the recovered log has entries that are not yet known to be chosen.
+    /// Whether this node may have executed more entries before its restart than it has executed now. That is
+    /// possible while the log that it recovered from disk has entries that are not yet known to be chosen.
     pub(super) fn may_have_known_more(&self) -> bool {
         self.audit.recovered_end.is_some_and(|end| end > self.state.applied())
     }
@@ -131,8 +136,8 @@ impl Node {
         }
     }
 
-    /// Records that a peer has connected and supports `format`. `None` records that the peer has
-    /// disconnected.
+    /// Records that a peer has connected and can read log formats up to version `format`. A `format` of
+    /// `None` records that the peer has disconnected.
     pub(super) fn note_format(&mut self, peer: NodeId, format: Option<u32>) {
         if !self.is_audited() || peer == self.id() {
             return;
@@ -177,8 +182,9 @@ impl Node {
         }
     }
 
-    /// Sends the audit statements that are due. Runs at the end of each input, because the statements wait
-    /// behind a disk barrier, which would also delay any later effect.
+    /// Sends the pending audit statements, which describe this node's disk and history to its peers. A
+    /// statement is sent only after all earlier disk writes are synced, and any effect queued after it must
+    /// wait too. So this function runs at the end of each input.
     pub(super) fn advance_audit(&mut self) {
         if !self.is_audited() {
             return;
@@ -203,7 +209,8 @@ impl Node {
         }
     }
 
-    /// Whether the current configuration allows this node to vote with its current disk.
+    /// Whether this node may vote in the current configuration. An observer may not. Nor may a node that has
+    /// lost its disk, until a membership change admits its new disk.
     pub(super) fn has_vote(&self) -> bool {
         self.replica.is_admitted() && !self.replica.is_observer()
     }

@@ -13,7 +13,7 @@ impl Node {
     }
 
     /// Quarantines this node, and closes its client connections. If the node is already quarantined, the
-    /// first fault is kept.
+    /// original reason (`fault`) is kept.
     pub(in crate::node) fn quarantine(&mut self, fault: Fault, effects: &mut Effects<Node>) {
         if self.fault.is_some() {
             return;
@@ -25,9 +25,10 @@ impl Node {
         effects.publish(Notice::Quarantined(fault));
     }
 
-    /// Steps down, and persists the commit position and the fault, so that a restart neither loses executed
-    /// entries nor ends the quarantine. The fault is not persisted while the cluster can still be rolled back
-    /// to a release of format 0, because such a release cannot read the record of a fault.
+    /// Makes a quarantined node step down, and persists its commit position and the reason for the quarantine
+    /// (`fault`). A restart then neither loses executed entries nor ends the quarantine. The reason is not
+    /// persisted while the cluster can still be downgraded to a release that reads only log format 0, because
+    /// such a release could not read that record.
     pub(in crate::node) fn record_fault(&mut self, fault: Fault, effects: &mut Effects<Node>) {
         self.replica.step_down(None, &mut self.from_log);
         self.replica.record_chosen(&mut self.from_log);
@@ -78,8 +79,9 @@ impl Node {
             Message::Peer(PeerMessage(Peer::Statement(statement))) => {
                 self.receive_statement(from, *statement, effects)
             }
-            // Accept replies to this node's own progress polls, but answer no polls, so that no membership
-            // change counts this node as available.
+            // Members poll each other for their progress in the log. A quarantined node accepts replies to
+            // its own polls. It ignores the polls of other nodes, so that no membership change counts it as
+            // available.
             Message::Peer(PeerMessage(Peer::Report(report))) if report.is_reply => {
                 self.record_reply(from, &report)
             }

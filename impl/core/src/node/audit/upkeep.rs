@@ -1,5 +1,6 @@
-//! The leader's audit duties. It raises the cluster's format once every member supports the newer format. It
-//! also lets a voter that has lost its disk vote again, once that voter has caught up on a new disk.
+//! The leader's audit duties. The leader upgrades the cluster's log format once every member supports a newer
+//! version. It also restores the voting right of a member that has lost its disk, once that member has a new
+//! disk and has caught up.
 
 use super::Contact;
 use crate::node::Node;
@@ -7,14 +8,15 @@ use crate::node::entry::EntryKind;
 use crate::node::history::FORMAT;
 use quorate_machine::{Effects, NodeId};
 
-/// How long the leader waits before it lets a voter vote with a new disk, in multiples of `retry_ticks`. The
-/// wait guards against a second process that still runs on the voter's old disk. Such a process would send an
-/// audit statement every `retry_ticks`, and each of those statements restarts the wait.
+/// How long the leader waits before it restores the right to vote of a voter whose disk was replaced, in
+/// multiples of `retry_ticks`. The wait guards against a second process that still runs on the voter's old
+/// disk. Such a process would send an audit statement every `retry_ticks`, and each of those statements
+/// restarts the wait.
 const UNDISPUTED_PERIODS: u64 = 2;
 
 impl Node {
-    /// On a leader, proposes an `Upgrade` entry for the newest format that all members support. Except in a
-    /// new cluster, every member must be connected, so that the leader knows which format each member
+    /// On a leader, proposes an `Upgrade` entry for the newest log format that all members support. Except in
+    /// a new cluster, every member must be connected, so that the leader knows which format each member
     /// supports. Until the upgrade, any member can be rolled back to its previous release.
     pub(in crate::node) fn propose_upgrade(&mut self, effects: &mut Effects<Node>) {
         if self.state.format() >= FORMAT || !self.is_audited() || self.active_term().is_none() {
@@ -37,15 +39,15 @@ impl Node {
         let members = (0..log.replicas + log.observers).map(|replica| self.cluster.node_of(NodeId(replica)));
         let mut peers = members.filter(|member| *member != self.id());
 
-        // In a new cluster, assume that an absent member supports format 2, because no member has ever run an
-        // older release.
+        // In a new cluster, assume that a member that is not connected supports log format 2, because no
+        // member of such a cluster has ever run a release from before that format.
         let if_absent = if self.config.is_new_cluster { 2 } else { 0 };
         let format_of = |peer| self.audit.peers.get(&peer).and_then(|contact| contact.format);
         peers.all(|peer| format_of(peer).unwrap_or(if_absent) >= format)
     }
 
-    /// Whether this node is a voter that has caught up on a new disk, and should ask the leader to restore
-    /// its vote automatically.
+    /// Whether this node should ask the leader to restore its right to vote, which it lost when its disk was
+    /// replaced. The node asks once it has caught up, and only if `auto_replace` is on.
     pub(super) fn wants_vote(&self) -> bool {
         let has_new_disk = !self.has_vote() && (self.replica.is_refused() || self.replica.is_observer());
         has_new_disk
@@ -54,8 +56,8 @@ impl Node {
             && self.voters().any(|voter| voter == self.id())
     }
 
-    /// On a leader, starts the membership change that restores the vote of a voter with a new disk, if that
-    /// voter asks for it. The membership change itself checks that a majority is healthy.
+    /// On a leader, starts a membership change for a voter whose disk was replaced, and that asks to be
+    /// allowed to vote again. The membership change itself checks that a majority is healthy.
     pub(in crate::node) fn replace_emptied_voter(&mut self, effects: &mut Effects<Node>) {
         if !self.config.auto_replace || self.state.format() == 0 || self.active_term().is_none() {
             return;

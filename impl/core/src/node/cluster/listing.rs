@@ -1,7 +1,10 @@
-//! Keeps a member's stored client address in line with that member's settings. The membership change that
-//! replaces a disk writes all members' addresses to the log. Those addresses come from the settings of the
-//! server that proposes the change, and those settings may be wrong about the other servers. So each member
-//! corrects its own client address, as long as the cluster still has its initial members.
+//! Corrects this node's client address in the replicated membership, if it differs from the address in this
+//! node's own settings.
+//!
+//! The two can differ after a lost disk is replaced. That membership change writes the addresses of all
+//! members to the log. It takes them from the settings of the proposing server, which may be wrong about the
+//! other servers. So each member corrects its own address, unless a server has been added to or removed from
+//! the cluster since its creation.
 
 use crate::node::Node;
 use crate::node::change::Edit;
@@ -13,9 +16,9 @@ use quorate_machine::{Connection, Effects};
 const LOCAL_HOSTS: [&str; 5] = ["0.0.0.0", "[::]", "127.0.0.1", "[::1]", "localhost"];
 
 impl Node {
-    /// Starts a membership change if this node's stored client address differs from its settings. Once the
-    /// two have matched, they are not compared again until the next restart, so that this node does not undo
-    /// an operator's later change.
+    /// Starts a membership change that corrects this node's client address, if the replicated membership and
+    /// the node's settings disagree about it. Once the two have agreed, they are not compared again until the
+    /// next restart, so that this node does not undo an operator's later change.
     pub(super) fn update_client_address(&mut self, effects: &mut Effects<Node>) {
         let is_idle = self.is_ready() && self.cluster.change.is_none();
         if !self.config.lists_members || self.cluster.is_listed || !is_idle {

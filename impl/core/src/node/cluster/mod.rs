@@ -6,10 +6,11 @@
 //!   votes.
 //! * Commands that the old instance accepted or chose after its stop entry are dropped, and their proposers
 //!   resend them.
-//! * A Paxos message is accepted only in the configuration in which it was sent. The exception is catch-up
-//!   from a later configuration.
-//! * The stop entry names the disk with which each voter may vote. It can safely name a new, empty disk,
-//!   because a new Paxos instance starts without promises or votes.
+//! * A Paxos message is accepted only in the configuration in which it was sent. The exception is catch-up:
+//!   a lagging node may fetch entries from a peer that is already in a later configuration.
+//! * The stop entry records the unique id of each voter's disk, and a server may vote only while it has that
+//!   disk. The entry can safely name the replacement for a lost disk, because a new Paxos instance starts
+//!   without promises or votes.
 //!
 //! Source: Lamport, Malkhi & Zhou, *Reconfiguring a State Machine* (2010).
 //!
@@ -36,15 +37,16 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The bit that is set in a node's replica id if the node is outside the configuration: either the node is
-/// not a member, or the configuration names a different disk for it. Such a replica never votes: it only
-/// learns entries and serves catch-up requests.
+/// The bit that is set in a node's Paxos replica id if the node is outside the configuration. Either the node
+/// is not a member, or its disk's id differs from the id that the configuration records, as it does after the
+/// loss of a disk. Such a replica never votes: it only learns entries and serves catch-up requests.
 const OUTSIDE: u16 = Membership::MAX_NODES;
 
 /// A node's knowledge of its cluster.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Cluster {
-    /// The configuration of the replica; `None` for configuration 0.
+    /// The membership with which this node's Paxos replica runs; `None` while that is still the initial
+    /// membership (configuration 0).
     membership: Option<Arc<Membership>>,
     /// The initial membership (configuration 0), as given by `MembershipRequest::Start`.
     initial: Option<Arc<Membership>>,
@@ -62,8 +64,8 @@ pub(super) struct Cluster {
     change: Option<Box<requests::Change>>,
     /// Whether this node was removed, and the new configuration has committed an entry without it.
     is_released: bool,
-    /// Whether this node's stored client address has matched its settings at some time since the node
-    /// started.
+    /// Whether the node has found, since it started, that its client address in the replicated membership
+    /// needs no correction. If so, it does not check the address again.
     #[serde(default)]
     is_listed: bool,
 }
@@ -104,8 +106,8 @@ impl Cluster {
         NodeId(replica.0 & !OUTSIDE)
     }
 
-    /// The replica id for this node itself. If its disk is not the one that the configuration names, the node
-    /// gets a non-member's id, and so cannot vote.
+    /// The Paxos replica id of this node. The configuration records the id of each voter's disk. If this
+    /// node's disk has another id, the node gets a non-member's replica id, and so cannot vote.
     pub(super) fn own_replica(
         &self,
         config: &Config,
@@ -115,11 +117,11 @@ impl Cluster {
         let has_expected_disk = match &self.membership {
             Some(membership) => match membership.by_node(node).and_then(|member| member.disk) {
                 Some(epoch) => epoch == disk.epoch,
-                // The configuration names no disk for this node, so its disk may vote only if it was admitted
-                // as a voter in configuration 0.
+                // The configuration records no disk id for this node. So the node may vote only if its peers
+                // already accepted its current disk in the initial configuration.
                 None => disk.may_vote(),
             },
-            // A disk that was created to join a running cluster never votes in configuration 0.
+            // A node that was set up to join a running cluster never votes in the initial configuration.
             None => !config.has_joined,
         };
 
@@ -152,14 +154,16 @@ impl Node {
         self.cluster.membership.as_ref().is_some_and(|membership| membership.has_removed(self.id()))
     }
 
-    /// Whether a stop entry (a membership change) has been executed, but the replica still belongs to the old
-    /// configuration. Never true between inputs.
+    /// Whether a stop entry (a membership change) has been executed, but the Paxos replica still belongs to
+    /// the old configuration. This state is brief: the node switches configurations before it handles its
+    /// next input.
     pub(super) fn is_sealed(&self) -> bool {
         self.state.configuration() > self.cluster.configuration()
     }
 
-    /// Ends the current Paxos instance after its stop entry: records the new configuration on disk, and
-    /// starts a replica for it.
+    /// Switches to the next configuration, after the log entry that changes the membership (the stop entry)
+    /// has been executed. Records the new configuration on disk, and replaces the Paxos replica with one for
+    /// the new members.
     pub(super) fn enter_configuration(&mut self, effects: &mut Effects<Node>) {
         let membership = self.state.membership.clone().expect("a stop entry sets the membership");
         let first_candidate = self.first_candidate(&membership);
@@ -173,9 +177,10 @@ impl Node {
         let admitted = log_config.members().votes(replica_id);
         let disk = old_disk.successor(upto, admitted);
 
-        // If a snapshot ends at the stop entry, write a checkpoint, which switches the snapshot and the
-        // configuration atomically. The disk must never hold a snapshot of the new configuration together
-        // with votes of the old configuration.
+        // If the latest snapshot includes the stop entry, that snapshot already belongs to the new
+        // configuration. In that case, write a checkpoint record, which installs the snapshot and drops the
+        // old configuration's votes in one atomic step. The disk must never hold both that snapshot and those
+        // votes.
         let record = if disk.snapshot_upto() == upto {
             Write::Checkpoint(Box::new(Checkpoint::of(&disk, self.proposer.id.start)))
         } else {
@@ -218,7 +223,7 @@ impl Node {
         Some(if still_votes { leader } else { next.members[0].node })
     }
 
-    /// Sends a message of the replica, tagged with its configuration.
+    /// Sends a Paxos message to the replica `to`, tagged with the number of this node's configuration.
     pub(super) fn send_paxos(&mut self, to: NodeId, message: LogMessage) {
         let message = self.tag_paxos(message);
         self.deferred.send(self.cluster.node_of(to), message);
@@ -243,8 +248,8 @@ impl Node {
         if !self.trusts(sender) || self.abstains_from(sender, &message) {
             return;
         }
-        // Reserve disk space only for entries from other nodes. A leader reserved the space for a command in
-        // `admit_forwarded`, before proposing it.
+        // Reserve disk space for the entries in the message, and drop the message if they do not fit. A
+        // leader's message to itself is exempt, because `admit_forwarded` has already reserved its space.
         if sender != self.id() && !self.take_space_for(&message) {
             return;
         }

@@ -26,7 +26,7 @@ pub(super) enum Step {
 /// The current membership and the members' reported progress, from which the next step is decided.
 pub(super) struct Survey<'s> {
     pub(super) current: &'s Membership,
-    /// The members that have recently answered.
+    /// The progress of each member that has recently answered a poll.
     pub(super) replies: &'s [(NodeId, Progress)],
     /// A member counts as caught up once it has executed the entry with this zxid.
     pub(super) goal: Zxid,
@@ -63,8 +63,8 @@ impl Survey<'_> {
             return self.finalize(interim).map(Step::Prepare);
         }
 
-        // A new voter must have caught up. Record the id of the disk on which it caught up, so that it can
-        // vote only with that disk.
+        // A new voter must have caught up. Record the id of its disk in the membership, so that the server
+        // cannot vote if it later loses that disk and restarts with an empty one.
         for member in next.members.iter_mut().filter(|member| begins_voting(member)) {
             member.disk = Some(self.caught_up(member)?.disk);
         }
@@ -105,7 +105,8 @@ impl Survey<'_> {
         }
     }
 
-    /// Whether the member is reachable, has caught up, and has the disk with which it may vote.
+    /// Whether the member can count towards a quorum: it is reachable, has caught up, and has not lost its
+    /// disk.
     fn is_available(&self, member: &Member) -> bool {
         let Ok(progress) = self.caught_up(member) else { return false };
         let has_expected_disk = match member.disk {
@@ -119,7 +120,7 @@ impl Survey<'_> {
         self.current.by_node(member.node).is_some_and(|current| current.server.is_voter)
     }
 
-    /// The epoch of the member's disk, if the member has reported that it votes with that disk.
+    /// The unique id of the member's disk, if the member has reported that it is currently able to vote.
     fn voting_disk(&self, member: &Member) -> Option<u64> {
         let progress = self.progress(member)?;
         progress.votes.then_some(progress.disk)

@@ -102,7 +102,8 @@ impl Node {
         }
     }
 
-    /// Sends a progress poll to every other member, except those whose release cannot read a poll.
+    /// Asks every other member for its progress, except members that run a release too old to understand the
+    /// request.
     pub(super) fn poll_members(&self, effects: &mut Effects<Node>) {
         let Some(membership) = self.cluster.current_membership() else { return };
 
@@ -138,9 +139,10 @@ impl Node {
         let local = self.progress();
         let Report { progress, expected_disk, polled, is_reply } = report;
 
-        // Stop this node if it votes in configuration 0, but the peer's configuration names another disk for
-        // it. This node may then belong to a second cluster, which nodes with wiped disks have formed.
-        // Catching up from the peer would append the original cluster's entries to the second cluster's log.
+        // Stop this node if it votes in the initial configuration, but the peer's membership records a
+        // different disk id for this node. This node's disk was then wiped or replaced, and it may have
+        // formed a second cluster with other wiped nodes. Catching up from the peer would append the original
+        // cluster's entries to the second cluster's log.
         if local.configuration == 0 && local.votes && expected_disk.is_some_and(|disk| disk != local.disk) {
             self.has_failed = true;
             effects.publish(Notice::Superseded);
@@ -171,8 +173,9 @@ impl Node {
         }
     }
 
-    /// Ends the service of a removed node. It first answers any pending membership request, and then closes
-    /// all client connections, so that the clients fail over to other servers.
+    /// Stops serving clients, because this node was removed from the cluster. First answers any pending
+    /// membership request, and then closes all client connections, so that the clients fail over to other
+    /// servers.
     fn release(&mut self, effects: &mut Effects<Node>) {
         self.cluster.is_released = true;
         self.advance_requests(effects);

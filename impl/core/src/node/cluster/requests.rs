@@ -38,12 +38,12 @@ enum Phase {
     /// The node has been asking the members for their progress since the tick `since`. `goal` is the node's
     /// zxid at that tick, which a member must reach to count as caught up.
     Polling { since: u64, goal: Zxid },
-    /// The stop entry for the configuration `next` is proposed. `is_last` is false if `next` is only an
-    /// interim configuration.
+    /// The node has proposed the log entry that switches to the configuration `next`. `is_last` is false if
+    /// `next` is only an interim configuration, in which new voters catch up before they vote.
     Proposed { next: Arc<Membership>, is_last: bool },
-    /// The proposed configuration has begun at the zxid `version`, and the node waits until that
-    /// configuration is established, that is, has committed an entry. If other changes follow meanwhile, the
-    /// node waits for the newest configuration instead.
+    /// The proposed configuration took effect at the zxid `version`. The node now waits until an entry is
+    /// committed in that configuration. If the membership changes again meanwhile, the node waits for a
+    /// commit in the newest configuration instead.
     Entered { version: Zxid, is_last: bool },
 }
 
@@ -113,8 +113,9 @@ impl Node {
         Ok(())
     }
 
-    /// Begins the membership change that lets `voter` vote with its new disk, unless another change is in
-    /// progress. The node starts this change itself, so no operator gets a reply.
+    /// Begins a membership change that restores the voting right of `voter`, which has lost its disk and now
+    /// has a new one. Does nothing if another change is in progress. The node starts this change itself, so
+    /// no operator gets a reply.
     pub(in crate::node) fn begin_replacement(&mut self, voter: NodeId, effects: &mut Effects<Node>) {
         if self.cluster.change.is_none()
             && let Some(member) = self.cluster.current_membership().and_then(|current| current.by_node(voter))
@@ -142,8 +143,9 @@ impl Node {
         self.poll_members(effects);
     }
 
-    /// Answers each request to list the members, once all members have reported their progress or the wait
-    /// has timed out. Also advances the membership change. Runs at the end of each input.
+    /// Answers each request to list the members, once all members have reported their progress or the request
+    /// has timed out. Also advances any membership change in progress. The node calls this after each input
+    /// that it handles.
     pub(in crate::node) fn advance_requests(&mut self, effects: &mut Effects<Node>) {
         if self.cluster.change.is_none() && self.cluster.lists.is_empty() {
             return;
@@ -225,8 +227,9 @@ impl Node {
             Phase::Entered { .. } if !self.progress().is_established => {}
             Phase::Entered { is_last: true, .. } => return Ok(true),
             Phase::Entered { version, .. } => {
-                // The interim configuration has changed the membership version. Update the expected version,
-                // so that the final step does not report a conflict.
+                // The first step of this change, the interim configuration, has itself raised the membership
+                // version. Update the version that the request expects, so that the final step does not
+                // mistake the first one for a concurrent change.
                 for edit in change.edits.iter_mut().filter(|edit| matches!(edit, Edit::Expect(_))) {
                     *edit = Edit::Expect(*version);
                 }
@@ -239,8 +242,8 @@ impl Node {
 
     /// Decides the next step of a membership change, from the progress that the members have reported since
     /// the tick `since`. Returns `None` while further replies could still change the decision. A member
-    /// counts as caught up once it has executed both the entry with the zxid `goal` and the stop entry that
-    /// began `current`.
+    /// counts as caught up once it has executed the log up to the zxid `goal`, and has entered the
+    /// configuration `current`.
     fn decide(
         &self,
         edits: &[Edit],

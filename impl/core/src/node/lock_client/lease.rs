@@ -10,7 +10,8 @@ use crate::lock::client::{Client, Request, Response, SessionState};
 use crate::lock::protocol::Body;
 use crate::lock::{Answer, Query};
 
-/// The age at which a lease is renewed, in percent of the session timeout.
+/// The age at which a lease is renewed, in percent of the session timeout. A lease's age is the time since
+/// its last successful renewal began.
 const RENEW_PERCENT: u64 = 10;
 
 /// The age at which a lease becomes [`LeaseState::Ending`], in percent of the session timeout.
@@ -24,8 +25,8 @@ const OVER_PERCENT: u64 = 70;
 /// Tracks how long a [`LockClient`](super::LockClient) may rely on the lock that it holds. Use a new lease
 /// for each acquisition.
 ///
-/// Call [`LockLease::next_request`] and [`LockLease::state`] after each input of the client, and at least
-/// twenty times per session timeout. Times are milliseconds on a monotonic clock.
+/// Call [`LockLease::next_request`] and [`LockLease::state`] whenever the client has handled a message, timer
+/// or request, and at least twenty times per session timeout. Times are milliseconds on a monotonic clock.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct LockLease {
     /// When the last successful renewal began.
@@ -57,8 +58,8 @@ pub enum LeaseState {
 }
 
 impl LockLease {
-    /// Returns the next request of a renewal, if one is due. Pass the request to the client, and its response
-    /// to [`LockLease::on_response`].
+    /// Returns the next request that is needed to renew the lease, if one is due. Pass the request to the
+    /// client, and the client's response to [`LockLease::on_response`].
     pub fn next_request<M>(&mut self, client: &Client<M>, now_ms: u64) -> Option<Request> {
         let path = client.held_path()?;
         if self.is_revoked || client.standing() != SessionState::Connected {
@@ -78,7 +79,8 @@ impl LockLease {
         }
     }
 
-    /// Handles the response to the last request. If the connection has broken, the renewal starts again.
+    /// Handles the response to the request that `next_request` last returned. If the connection has broken,
+    /// the renewal of the lease starts again.
     pub fn on_response(&mut self, response: &Response) {
         let Some((step, began_ms)) = self.renewal.take() else { return };
         let Response::Answer(body) = response else { return };
@@ -103,7 +105,8 @@ impl LockLease {
         }
     }
 
-    /// The time at which the current renewal sent its sync; `None` unless that sync is still unanswered.
+    /// The time at which the lease renewal in progress sent its `sync` request; `None` unless that request is
+    /// still unanswered.
     pub(in crate::node) fn renewing_since(&self) -> Option<u64> {
         self.renewal.filter(|(step, _)| *step == Renewal::Syncing).map(|(_, began_ms)| began_ms)
     }

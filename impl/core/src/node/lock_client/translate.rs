@@ -1,5 +1,5 @@
-//! Translates requests and replies between the lock client and a node. The file ends with `Message`
-//! constructors, for a program that decodes a node's replies from the network.
+//! Translates requests and replies between the lock client and a node. Also defines constructors with which a
+//! client program builds a `Message` from a reply that it has read from the network.
 
 use crate::lock::{self, Answer, Operations, Output, Query, ServiceOutput, SessionId, Zxid, protocol};
 use crate::node::client::{Body, ClientRequest, ConnectResponse, Error, Read};
@@ -75,7 +75,7 @@ pub(super) fn body(body: Body, is_write: bool) -> Option<protocol::Body> {
 }
 
 impl Message {
-    /// A [`Message::Connected`] that gives the connection this session.
+    /// Builds a [`Message::Connected`], which tells the client that its handshake succeeded with `session`.
     pub fn opened(connection: Connection, session: SessionId, timeout_ms: u32) -> Message {
         Message::Connected(connection, ConnectResponse::Open { session, timeout_ms })
     }

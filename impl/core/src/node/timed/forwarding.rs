@@ -6,8 +6,9 @@ use crate::node::agent::standalone::Route;
 /// answers even without a quorum.
 const RESPONSE_TIMEOUT_MS: u64 = 10_000;
 
-/// Limits retries after an error reply. The agent tries the next server only if the reply arrives at most
-/// this long after the request's `wait` has ended. A request that is not a blocking query has a `wait` of 0.
+/// Limits retries after a server replies that it has no quorum. The agent tries the next server only if that
+/// reply arrives within this period. For a blocking query, the period begins when the query's `wait` ends.
+/// For any other request, it begins with the first attempt.
 const RETRY_PERIOD_MS: u64 = 5_000;
 
 /// What an agent must know about a request to forward it.
@@ -94,11 +95,11 @@ impl Forwarding {
         self.attempt_deadline().min(self.lapse_deadline())
     }
 
-    /// The time at which a read fails because the agent has lost contact with all servers. This deadline
-    /// applies once the contact has been lost for so long that the host's sessions may expire. A lock holder
-    /// watches its key with a blocking read, and must see that read fail before the lock is lost. A read that
-    /// begins after such a long loss of contact still waits for one heartbeat period, in case the servers
-    /// have just come back.
+    /// The time at which a read fails because the agent has lost contact with all servers. There is no such
+    /// deadline until the outage has lasted so long that the host's sessions may expire. Reads must then
+    /// fail, because a lock holder watches its key with a blocking read, and needs a warning before it loses
+    /// the lock. Every read still gets one heartbeat period from its start, in case the servers have just
+    /// come back.
     fn lapse_deadline(&self) -> u64 {
         if self.kind == RequestKind::Read && self.route.has_lapsed {
             self.started_at + self.route.period_ms
@@ -109,7 +110,7 @@ impl Forwarding {
 
     fn attempt_deadline(&self) -> u64 {
         // This server did not answer the agent's last call. Try it anyway, since it may have recovered, but
-        // wait only as long as for a heartbeat's reply.
+        // wait for at most two heartbeat periods.
         if self.route.silent.contains(&self.server) {
             return self.attempted_at + RESPONSE_TIMEOUT_MS.min(2 * self.route.period_ms);
         }

@@ -1,4 +1,5 @@
-//! The session of `quorated lock`: the lock client with its timers, and the renewals of its lease.
+//! The session of the `quorated lock` command. It drives the lock client, fires the client's timers, and
+//! renews the lock's lease.
 
 use crate::lock::client::{Client, Config, Lock, Notice, Request, SessionState, Timer};
 use crate::lock::{self, Create, Grant, Lifetime, Operation, Operations};
@@ -45,7 +46,7 @@ pub struct LockSession {
     has_connected: bool,
     /// The number of handshakes that have timed out since the client was last connected.
     handshake_timeouts: u64,
-    /// The notice (`Free`, `Lost` or `Failed`) with which the client stopped holding or acquiring the lock.
+    /// Why the client stopped holding or acquiring the lock: `Free`, `Lost` or `Failed`.
     ending: Option<Notice>,
     /// Whether the client has already tried to create the lock's parent znode on the current connection.
     has_created_folder: bool,
@@ -144,8 +145,8 @@ impl LockSession {
         }
     }
 
-    /// Restarts the acquisition if the client has stopped trying. If the attempt failed, first creates the
-    /// lock's parent znodes.
+    /// Tries again to acquire the lock, if the previous attempt has ended. If that attempt ended with
+    /// `Failed`, the lock's parent znodes may be missing, so they are created first.
     ///
     /// # Errors
     /// If no session was opened in time, or the cluster refused a request in a way that a retry cannot fix.
@@ -250,9 +251,9 @@ impl LockSession {
     /// How long the client waits for the reply to a handshake or a renewal that it sends at the time `sent`.
     ///
     /// The timeout starts at a fifth of the session timeout. It grows while handshakes time out, because a
-    /// handshake needs a commit, and on slow disks a commit is slow through every server. A lock holder with
-    /// several servers waits for at most half of its remaining lease. It then still has time to reach a
-    /// working server after trying several unresponsive servers.
+    /// handshake needs a commit, and switching servers does not help if slow disks delay that commit. If the
+    /// client holds the lock and knows several servers, the timeout is at most half of the remaining lease.
+    /// That leaves time to reach a working server, even after several unresponsive ones.
     fn reply_timeout_ms(&self, sent: u64) -> u64 {
         let backoff_ms = self.timeout_ms() / 10 * self.handshake_timeouts.min(MAX_HANDSHAKE_BACKOFFS);
         let usual_ms = self.timeout_ms() / 5 + backoff_ms;

@@ -30,8 +30,8 @@ pub const SERVER_TIMEOUT_MS: u32 = 10_000;
 /// The default session timeout of `quorated lock`.
 pub const LOCK_SESSION_MS: u32 = 15_000;
 
-/// The default settings of a server in a cluster. The caller sets a new `audit_nonce` at each start of the
-/// server.
+/// The default settings of a server in a cluster. The caller must set `audit_nonce` to a new random number
+/// each time the server starts.
 pub fn server_config(voters: u16) -> Config {
     Config {
         lists_members: true,

@@ -24,8 +24,8 @@ const GRACE_MS: u64 = 500;
 
 const ELECTION: Timer = Timer::Log(TimerKind::Election);
 
-/// The timers of one [`Node`]. The calling program also reports connection events and notices here, because
-/// those events and notices can shorten the election timeout.
+/// The timers of one [`Node`]. The program that runs the node must tell `Timers` when a peer connects or
+/// disconnects, and when the node publishes a `Notice`. These events can shorten the election timeout.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Timers {
     /// The armed timers with their deadlines.
@@ -38,17 +38,18 @@ pub struct Timers {
     /// `election_ms` was multiplied. `None` once the timer has been shortened because the leader is suspected
     /// to be down.
     election: Option<(u64, u64)>,
-    /// The deadline of the last tick that was armed.
+    /// The deadline with which the tick timer was last armed.
     last_tick: u64,
-    /// The number of times that the election timeout has been shortened, which determines the backoff. It is
-    /// reset when the node hears from a leader, and by `retry_election`.
+    /// The number of times that the short election timeout has been used. That timeout backs off
+    /// exponentially as this count grows. The count is reset when the node hears from a leader, and by
+    /// `retry_election`.
     attempts: u32,
     /// Whether the tick and the election timer were postponed after a stall, and no tick has fired since.
     is_recovering: bool,
     /// Whether the node is hearing from a leader or a candidate. An election timeout or a lost connection to
     /// the leader clears this flag.
     hears_leader: bool,
-    /// Set whenever the node arms its election timer.
+    /// Whether the node has armed its election timer since the last call of `before_messages`.
     has_armed_election: bool,
 }
 
@@ -104,9 +105,9 @@ impl Timers {
             && let Some((armed_at, factor)) = self.election
             && let Some((_, deadline)) = self.armed.iter_mut().find(|(timer, _)| *timer == ELECTION)
         {
-            // Do not move the deadline earlier than `GRACE_MS` from now. A deadline in the past would make
-            // `absorb_stall` conclude that the process had stalled, and a deadline that was postponed after a
-            // stall must stay postponed.
+            // When the deadline moves closer, keep it at least `GRACE_MS` in the future. A deadline in the
+            // past would make `absorb_stall` conclude that the process had stalled, and a deadline that was
+            // postponed after a stall must stay postponed.
             let earliest = (now + GRACE_MS).min(*deadline);
             *deadline = earliest.max(armed_at + election_ms(timing, factor));
         }
@@ -191,7 +192,8 @@ impl Timers {
         }
     }
 
-    /// Call this when a peer has connected. If the node hears no leader, it soon tries an election.
+    /// Call this when a peer has connected. If the node is not hearing from a leader, it soon starts an
+    /// election.
     pub fn peer_connected(&mut self, node: &Node, now: u64) {
         self.retry_election(node, now);
     }
@@ -207,8 +209,8 @@ impl Timers {
     }
 
     /// Call this for each notice that the node publishes. A membership change always shortens a follower's
-    /// election timeout. The node's admission as a voter shortens the timeout only if the node hears no
-    /// leader or candidate.
+    /// election timeout. The notice `Admitted`, which says that the node may now vote, shortens it only if
+    /// the node is not hearing from a leader or a candidate.
     pub fn noticed(&mut self, notice: &Notice, node: &Node, now: u64) {
         match notice {
             Notice::Log(paxos::Notice::Admitted) => self.retry_election(node, now),
@@ -229,8 +231,8 @@ impl Timers {
         }
     }
 
-    /// Shortens a follower's election timeout. A candidate or a leader keeps the long timeout, because the
-    /// replies that it awaits need disk syncs.
+    /// Shortens a follower's election timeout. A candidate or a leader keeps the long timeout, because its
+    /// peers must sync their disks before they reply to it.
     fn suspect_leader(&mut self, node: &Node, now: u64) {
         let replica = node.replica();
         if replica.standing() != ReplicaRole::Follower {

@@ -12,7 +12,7 @@ const GRACE_MS: u64 = 500;
 
 impl HostAgent {
     /// Returns the expiry time of each running TTL, by check id, for the calling program to store. Returns
-    /// `None` if no TTL can have restarted since the last call.
+    /// `None` if there is nothing new to store, because no TTL has restarted since the last call.
     #[doc(hidden)]
     pub fn take_expiries(&mut self, now_ms: u64) -> Option<BTreeMap<Name, u64>> {
         if !std::mem::take(&mut self.has_new_expiries) {
@@ -32,9 +32,9 @@ impl HostAgent {
         Some(expiries)
     }
 
-    /// Shortens each running TTL to its `stored` expiry time. If `stored` is `None`, the record on disk was
-    /// damaged, and all TTLs expire. Call this after the first [`HostAgent::declare`], because `declare`
-    /// restarts the TTLs of changed checks.
+    /// Makes each check's TTL expire no later than the time that was saved for it before the restart
+    /// (`stored`). Pass `None` if the saved times are damaged: all TTLs then expire at once. Call this after
+    /// the first [`HostAgent::declare`], because `declare` restarts the TTLs of changed checks.
     #[doc(hidden)]
     pub fn restore_expiries(&mut self, stored: Option<&BTreeMap<Name, u64>>, now_ms: u64) {
         self.local.run(|agent, host| {
@@ -52,9 +52,9 @@ impl HostAgent {
         });
     }
 
-    /// Advances the timers of the checks by the ticks that the process has missed. Call this before each
-    /// [`HostAgent::tick`]. `elapsed_ms` is the time since the previous tick on a monotonic clock, because a
-    /// jump of the wall clock must not expire a TTL.
+    /// Advances the timers of the checks by the ticks that the process missed while it was paused. Call this
+    /// before each [`HostAgent::tick`]. `elapsed_ms` is the time since the previous tick on a monotonic
+    /// clock, because a jump of the wall clock must not expire a TTL.
     #[doc(hidden)]
     pub fn count_missed_ticks(&mut self, elapsed_ms: u64) {
         self.local.run(|agent, host| {

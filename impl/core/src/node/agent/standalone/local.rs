@@ -33,13 +33,13 @@ pub(super) struct Local {
     heartbeats: Heartbeats,
     /// The instances and checks whose last registration came from a file.
     pub(super) declared: BTreeSet<Target>,
-    /// The service instances whose locally registered tags have yet to reach the cluster. Maps each
-    /// lower-case instance id to the local catalog's index at the registration. Only instances with
-    /// `tag_override` are listed, because for such instances the cluster normally ignores the tags that the
-    /// host sends.
+    /// The service instances whose tags were set on this host, and must still overwrite the tags in the
+    /// cluster. Only instances with `tag_override` need this, because the cluster normally ignores the tags
+    /// that a host sends for them. The key is the lower-case instance id, and the value is the local
+    /// catalog's index when the tags were set.
     pub(super) retagged: BTreeMap<Name, u64>,
-    /// The local index at which an instance was last added to `retagged`. Such an addition makes the agent
-    /// send its records to the cluster again, even if the local catalog stayed the same.
+    /// The local catalog's index when an instance was last added to `retagged`. Raising this value makes the
+    /// agent send the host's services and checks to the cluster again, even if they are unchanged.
     pub(super) last_retagged: u64,
     /// The replies and probes that the calling program has yet to take.
     pub(super) effects: Effects<Node>,

@@ -42,13 +42,13 @@ pub struct HostConfig {
 }
 
 impl HostConfig {
-    /// The production settings.
+    /// Creates the default settings: a tick of 100 ms, and a failure timeout of 10 s.
     pub fn new(node: Node, servers: usize) -> HostConfig {
         HostConfig { node, servers, tick_ms: 100, timeout_ms: 10_000, first_index: 1 }
     }
 }
 
-/// What a [`HostAgent`] keeps on disk. This is a stored format.
+/// What a [`HostAgent`] keeps on disk. The serialized form must stay compatible across releases.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Registrations {
     /// The registered service instances, followed by the checks with their last results.
@@ -97,9 +97,10 @@ pub enum HostEffect {
     Reply(Connection, CatalogReply),
     /// Carries out a probe.
     Probe(Probe),
-    /// Sends a request to a server. The calling program passes the reply to [`HostAgent::receive`]. Earlier
-    /// calls may be abandoned, with one exception: a heartbeat should not cancel a transaction in flight.
-    /// Otherwise every commit that takes longer than one heartbeat period would be retried needlessly.
+    /// Sends a request to a server. The calling program passes the reply to [`HostAgent::receive`]. When it
+    /// starts a call, the program may cancel earlier calls that are still in flight. But if the new call is a
+    /// heartbeat, the program should let a pending transaction finish. Otherwise every commit that takes
+    /// longer than one heartbeat period would be retried needlessly.
     Call {
         /// The sequence number that identifies the call.
         number: u64,
@@ -152,12 +153,13 @@ pub struct HostAgent {
     /// refuses the update if the version has changed, as in a compare-and-swap. `None` until a server has
     /// reported it.
     stamp: Option<u64>,
-    /// The version of the local catalog that was last stored on disk. `sent` is the version in the last
-    /// inventory that was sent to the cluster.
+    /// The version of the local catalog that was last stored on disk. `sent` is the version that was last
+    /// sent to the cluster.
     stored: Option<u64>,
     sent: u64,
-    /// A pair of versions for the records that the cluster last accepted: their version in the local catalog,
-    /// and their version in the cluster (`stamp`).
+    /// Identifies the last update of the host's services and checks that the cluster accepted. The first
+    /// number is the local catalog's version that was sent. The second is the version that the cluster
+    /// assigned (`stamp`).
     synced: Option<(u64, u64)>,
     refusal: Option<Refusal>,
     is_leaving: bool,
@@ -220,7 +222,8 @@ impl HostAgent {
     /// Handles a local client's request about this host's service instances and checks, or the result of a
     /// probe.
     pub fn call(&mut self, connection: Connection, mut request: CatalogRequest) {
-        // The local catalog is the source of truth for this host, so no read needs a leader's confirmation.
+        // The local catalog is the source of truth for this host, so every read can be answered without
+        // contacting the cluster.
         if let CatalogRequest::Read { consistency, .. } | CatalogRequest::Execute(_, consistency) =
             &mut request
         {
@@ -229,8 +232,9 @@ impl HostAgent {
 
         let confirmed = match &request {
             CatalogRequest::Report { check, .. } => Some(check),
-            // A failed probe does not count as a new result, because the check keeps its old status until the
-            // failure threshold is reached.
+            // After a failed probe, the check stays in `unconfirmed`. Its status may still date from before
+            // the agent's restart or pause, because the status changes only when the failure threshold is
+            // reached.
             CatalogRequest::Probed(probe, status, _) if *status != Status::Critical => Some(&probe.check.id),
             _ => None,
         };
@@ -289,8 +293,8 @@ impl HostAgent {
         if !std::mem::replace(&mut self.is_leaving, true) {
             self.local.run(|agent, host| agent.void_results(|_| true, host));
             self.synced = None;
-            // Reset `sent`, so that the reply to an earlier update of the host's records that is still in
-            // flight is not mistaken for the confirmation that the host has left.
+            // An earlier update of the host's records may still be in flight. Reset `sent`, so that
+            // `has_left` does not mistake the reply to that update for the reply to the request to leave.
             self.sent = 0;
         }
     }
@@ -400,9 +404,9 @@ impl HostAgent {
         self.uplink.succeed(number);
     }
 
-    /// Handles a server's outright rejection of a call, for example because the agent's token is invalid. A
-    /// rejection still counts as contact with the cluster, because the server may still accept the requests
-    /// that the agent forwards for its clients.
+    /// Handles a server's outright rejection of a call, for example because the agent's token is invalid. The
+    /// call counts as failed, but the agent still considers the cluster reachable, because the server may
+    /// still accept the requests that the agent forwards for its clients.
     #[doc(hidden)]
     pub fn receive_rejection(&mut self, number: u64) {
         if self.uplink.inventory() == Some(number) {
@@ -512,9 +516,9 @@ impl HostAgent {
         };
         let operations = if self.is_leaving {
             // Send an empty inventory (the list of the host's services and checks) before deleting the
-            // catalog node. The inventory makes the transaction fail if the catalog node now belongs to
-            // another agent. The inventory also changes the host's stamp (version), so that no delayed
-            // inventory can register the host again.
+            // catalog node. If the catalog node now belongs to another agent, the cluster refuses the
+            // inventory, and so aborts the deletion. Otherwise the inventory changes the version of the
+            // host's records, so that a delayed earlier update cannot register the host again.
             vec![sync(Vec::new(), 0), Operation::Delete(Target::Node(node.name.clone()), None)]
         } else {
             vec![sync(self.published_records(), self.timeout_ms)]
@@ -529,7 +533,8 @@ impl HostAgent {
                 // Strip the check's definition. Only this agent runs the check, and its HTTP headers may
                 // contain secrets.
                 Record::Check(check) => Arc::make_mut(check).definition = Arc::default(),
-                // Send an instance twice if its tags must overwrite those in the cluster. The first copy has
+                // Send an instance twice if its tags must overwrite those in the cluster, because the cluster
+                // ignores the tags of an instance that is sent with `tag_override` on. The first copy has
                 // `tag_override` off, so the cluster takes its tags. The second copy turns the flag back on,
                 // and keeps those tags.
                 Record::Service(service)
@@ -556,7 +561,7 @@ impl HostAgent {
         self.synced.is_some_and(|(version, _)| version == self.due_version())
     }
 
-    /// Whether the request reports the status that its check already has.
+    /// Whether the request is a result for a TTL check that leaves the check's status unchanged.
     fn keeps_status(&self, request: &CatalogRequest) -> bool {
         let CatalogRequest::Report { check, status, .. } = request else { return false };
         self.local
@@ -565,8 +570,8 @@ impl HostAgent {
             .is_some_and(|check| check.status == *status)
     }
 
-    /// The range of local catalog versions whose sending is delayed because they changed only the outputs of
-    /// checks; `None` if another kind of change has followed.
+    /// The newest versions of the local catalog, if they changed only the outputs of checks and so need not
+    /// be sent to the cluster yet. Returns `None` once any other change has been made.
     fn deferral(&self) -> Option<Deferred> {
         self.deferred.filter(|deferred| deferred.last == self.version())
     }
@@ -577,7 +582,7 @@ impl HostAgent {
         self.deferral().map_or_else(|| self.version(), |deferred| deferred.first)
     }
 
-    /// The local index of the last change of an instance or a check.
+    /// The version of the local catalog: the index at which a service instance or a check last changed.
     fn version(&self) -> u64 {
         let catalog = self.local.catalog();
         catalog.index(&Query::Services).max(catalog.index(&Query::Checks)).max(self.local.last_retagged)

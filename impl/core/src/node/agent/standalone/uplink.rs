@@ -11,9 +11,9 @@ use std::collections::BTreeSet;
 const HEARTBEATS: u64 = 10;
 
 /// After this many heartbeat periods without a successful call, the agent assumes that the host's sessions
-/// may be about to expire. The host's timeout is `HEARTBEATS` periods. The remaining periods are a safety
-/// margin, because a server still acknowledges heartbeats for a short time after it is partitioned from the
-/// leader.
+/// may be about to expire. The cluster marks the host as failed only after `HEARTBEATS` periods. The
+/// difference is a safety margin, because a server still acknowledges heartbeats for a short time after it is
+/// partitioned from the leader.
 const LAPSE_PERIODS: u64 = 6;
 
 /// How long the agent and its server wait for an inventory (the host's services and checks) to be committed
@@ -72,10 +72,11 @@ pub(super) struct Uplink {
     inventory: Option<(u64, u64)>,
     /// The ticks until the next heartbeat is due.
     pause: u64,
-    /// The number of ticks for which the agent has been waiting for any reply from the server; `None` if it
-    /// is not waiting.
+    /// How many ticks the agent has waited without getting a reply from the server; `None` if it is not
+    /// waiting for one.
     silence: Option<u64>,
-    /// The number of ticks until `Route::has_lapsed` is set; `None` before the first contact with a server.
+    /// The number of ticks until the agent must assume that the cluster may have marked the host as failed
+    /// (`Route::has_lapsed`). It is `None` before the first contact with a server.
     lease: Option<u64>,
 }
 
@@ -106,10 +107,10 @@ impl Uplink {
     /// Whether the next heartbeat only tests the connection, without restarting the host's failure timer in
     /// the cluster.
     ///
-    /// If an agent's requests arrive but the replies are lost, the agent cannot report failed checks. The
-    /// cluster must then mark the host as failed, because the catalog would keep showing outdated results. So
-    /// once calls to all servers have failed, the agent sends an unresponsive server only test heartbeats
-    /// until that server replies.
+    /// If an agent's requests arrive but the replies are lost, the agent cannot report failed checks, because
+    /// each update needs a version number from an earlier reply. The cluster must then mark the host as
+    /// failed, or the catalog would keep showing outdated results. So once calls to all servers have failed,
+    /// the agent sends only test heartbeats to an unresponsive server, until that server replies.
     pub(super) fn must_test_connection(&self) -> bool {
         self.is_cut_off() && self.route.silent.contains(&self.target)
     }
@@ -190,8 +191,9 @@ impl Uplink {
         self.route.silent.remove(&self.target);
     }
 
-    /// Records contact with a server, and restarts the countdown to `Route::has_lapsed`. While a server is
-    /// reachable, the agent's clients can learn from that server whether their sessions have ended.
+    /// Records that a server has replied, and restarts the countdown after which the agent fails its clients'
+    /// forwarded reads (`Route::has_lapsed`). Failing those reads warns lock holders that their sessions may
+    /// expire. No such warning is needed while the clients can ask a server.
     pub(super) fn note_contact(&mut self) {
         self.lease = Some(LAPSE_PERIODS * self.period);
         self.route.has_lapsed = false;
