@@ -140,15 +140,18 @@ fn summary() {
     );
     let widest = race(PICKS, vec![picking(Policy::LeastRequests, Policy::EXACT as u64, name)])[0];
     println!(
-        "\nLeast requests is slowest at {} hosts, the largest set that it scans in full: {widest:.0} ns.",
+        "\nThe least-requests policy scans every host in a set of up to {} hosts, which takes up to {widest:.0} ns.",
         Policy::EXACT
     );
     println!(
-        "A health check takes {:.0} ns per input, or {:.0} ns if its driver frees its buffers.",
+        "A health check's state machine takes {:.0} ns per timer or probe result, or {:.0} ns if buffers are not reused.",
         check_cost(PICKS, false),
         check_cost(PICKS, true)
     );
-    println!("A retryable request, including its pick and its timers, takes {:.0} ns.", request_cost(PICKS));
+    println!(
+        "Picking a host and managing the timers for one retryable request takes {:.0} ns.",
+        request_cost(PICKS)
+    );
     threads::summary();
     misses::summary();
     queueing::summary(&POLICIES);

@@ -20,17 +20,17 @@ so this measures the protocol's own CPU time. All libraries batch. Figures are m
 ";
 
 const LOG: &str = "
-Millions of commands decided per second, by the number in flight. In brackets: the speed-up of quorate over that
-row in the same run. `shared` commands are reference-counted; `owned` ones are copied.
+The table gives millions of commands decided per second, by the number of commands in flight. The brackets say how
+many times faster quorate was than that row. `shared` commands are reference-counted; `owned` ones are copied.
 
 | | commands | 1 in flight | 64 in flight | 256 in flight |
 |---|---|---|---|---|
 ";
 
 const SERVER: &str = "
-Millions of commands per second that are deduplicated by the client table, executed on all three servers and
-answered. In brackets: the percentage of the bare log's throughput in the same run, first for plain commands, then
-for the server's log records (a command with its client id and two sequence numbers).
+The next table adds the work of a server: each command is deduplicated, executed on all three servers, and answered.
+It gives millions of commands per second. The brackets give that rate as a percentage of two rows above: first
+`quorate`, then `quorate, records of a server`, whose entries also carry a client id and two sequence numbers.
 
 | | commands | 1 in flight | 64 in flight | 256 in flight |
 |---|---|---|---|---|

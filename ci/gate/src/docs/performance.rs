@@ -24,7 +24,6 @@ pub(crate) const MAIN: Page = Page {
         ("engine", "cargo run --release --bin engine_peers"),
         ("paxos", "cargo bench --bench paxos -- --summary"),
         ("lock", "cargo bench --bench lock -- --summary"),
-        ("balance", "cargo bench --bench balance -- --summary"),
     ],
 };
 
@@ -34,6 +33,7 @@ pub(crate) const HTTP: Page = Page {
     benches: &[
         ("consul", "cargo bench --bench peers -- consul"),
         ("proxy", "cargo bench --bench proxy -- --summary"),
+        ("balance", "cargo bench --bench balance -- --summary"),
     ],
 };
 
