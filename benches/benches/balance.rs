@@ -3,8 +3,8 @@
 //! retryable request.
 //!
 //! `cargo bench --bench balance -- --brief` prints only the picks among 1,000 hosts.
-//! `-- --summary` prints the tables of `docs/reference/performance.md`.
-//! `-- --scenarios` prints the simulation of `docs/reference/performance-http.md`.
+//! `-- --summary` prints the tables of `docs/reference/performance-http.md`.
+//! `-- --scenarios` prints the simulation on the same page.
 //! Otherwise criterion runs the benches, and `-- --test` runs each once.
 
 mod misses;

@@ -61,7 +61,7 @@ pub(crate) enum Command {
         /// Measure first. Use an idle machine.
         #[arg(long)]
         measure: bool,
-        /// Write docs/reference/performance-http.md instead: Consul's API and the proxy.
+        /// Write docs/reference/performance-http.md instead: Consul's API, the proxy and the balancer.
         #[arg(long)]
         http: bool,
     },

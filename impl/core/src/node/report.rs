@@ -60,7 +60,7 @@ pub struct Vitals {
     pub is_stopping: bool,
     /// Whether the server is receiving a snapshot.
     pub is_receiving: bool,
-    /// How long a disk sync has recently taken, in milliseconds.
+    /// The reason why the server is quarantined, if it is.
     pub fault: Option<Fault>,
     /// The recent duration of one disk sync, in milliseconds.
     pub sync_ms: u64,

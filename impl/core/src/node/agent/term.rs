@@ -1,11 +1,11 @@
-//! Ties each expiry of a catalog timer to the term of the leader that proposed it. An expiry that a deposed
-//! leader proposed must have no effect, because the new leader may have heard from the server that the expiry
-//! would mark as failed.
+//! Makes the timer expiries of a deposed leader ineffective. The leader times each server's heartbeats, and
+//! proposes an expiry to mark a silent server as failed. A new leader may since have received a heartbeat from
+//! that server, so the old leader's expiry must be ignored.
 //!
 //! [`Operation::Elapse`] carries no ballot, so stale expiries are rejected by the rule that deduplicates
 //! commands. Each command carries its proposer's *start number*, which normally counts process starts. Once a
 //! command is executed, the state machine ignores that proposer's commands with lower start numbers. Older
-//! releases follow this rule too.
+//! releases follow this rule too, so the mechanism also works during a rolling upgrade.
 //!
 //! All leaders propose expiries under one shared proposer id, and each uses its term number as the start
 //! number. A leader opens its term with an empty transaction, and runs timers only after that transaction is
