@@ -21,11 +21,10 @@ pub enum MembershipRequest {
     /// Gives the node the initial membership (configuration 0), which the log does not record. This must be
     /// the first request, and has no reply.
     Start(Arc<Membership>),
+    /// Lists the members with their progress.
+    List,
     /// Changes the membership. Once the node has proposed the change as a log entry, it waits for a quorum to
     /// commit that entry, with no timeout. From then on, cancelling the request does not undo the change.
-    List,
-    /// Changes the membership. Once the log entry for the change (the stop entry) is proposed, the reply
-    /// waits for a quorum. From then on, cancelling the request does not undo the change.
     Change(Vec<Edit>),
 }
 

@@ -263,7 +263,7 @@ impl Node {
     }
 
     /// Starts the leader's duties: sets a deadline for every session, and for every container and TTL znode
-    /// that qualifies for removal.
+    /// that is to be removed, now or later.
     fn activate_term(&mut self) {
         let Some(term) = &mut self.term else { return };
         term.phase = Phase::Executed;

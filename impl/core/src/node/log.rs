@@ -152,7 +152,8 @@ impl Node {
             paxos::Notice::Chosen { values, .. } if !self.has_failed => {
                 self.execute_chosen(values, effects);
                 // Apply any heartbeat confirmations that were waiting for these entries. A confirmation takes
-                // effect only once this node has executed the log up to the leader's commit index.
+                // effect only once this node has executed the log up to the commit index that the
+                // confirmation carries.
                 self.finish_rounds(effects);
             }
             paxos::Notice::Installed { .. } => self.install(effects),

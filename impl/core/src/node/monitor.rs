@@ -86,8 +86,8 @@ impl Node {
         self.capture.is_some()
     }
 
-    /// The number of `sync` requests and consistent catalog reads that are waiting for the leader to confirm
-    /// a heartbeat from this node.
+    /// The number of `sync` requests and catalog reads that are waiting for the leader to confirm a heartbeat
+    /// from this node.
     pub fn pending_syncs(&self) -> usize {
         self.heartbeats.syncs.len()
     }

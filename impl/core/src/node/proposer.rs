@@ -70,8 +70,8 @@ impl Proposer {
         })
     }
 
-    /// Removes and returns the oldest pending transaction. This is for a Consul agent that runs outside the
-    /// servers. Such an agent has no log, and executes its transactions itself.
+    /// Removes and returns the oldest pending transaction. This is for the Consul-compatible agent on an
+    /// application host. Such an agent has no log, and executes its transactions itself.
     pub(super) fn take_transaction(&mut self) -> Option<(Connection, Transaction)> {
         let (connection, command) = self.pending.pop_front()?;
         self.pending_bytes -= command.weight();

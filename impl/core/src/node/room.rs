@@ -74,10 +74,10 @@ impl Proposer {
 
 impl Client {
     /// Checks the connection's next queued request against the disk limit. If the connection has no request
-    /// in progress, a request that exceeds the limit is refused. Otherwise it stays queued, and is checked
-    /// again later. A delay does less harm than a refusal, so the second case uses a stricter check. That
-    /// check assumes that every voter has as many bytes of pending writes as this node. `servers` is the
-    /// number of voters.
+    /// in progress, a request that adds data and exceeds the limit is refused. Otherwise it stays queued, and
+    /// is checked again later. A delay does less harm than a refusal, so the second case uses a stricter
+    /// check. That check assumes that every voter has as many bytes of pending writes as this node. `servers`
+    /// is the number of voters.
     pub(super) fn admission(
         &self,
         state: &State,
@@ -345,7 +345,9 @@ impl Node {
         // Postpone the snapshot if this node is catching up, its state is too large for its disk, and a
         // peer's report shows that later entries will delete data. The disk has room for those entries, but
         // not for a snapshot of the current state. A report shows a deletion if the peer is ahead in the log,
-        // and its state has been smaller than this node's current state ever since its last snapshot.
+        // and its state has been smaller than this node's current state ever since its last snapshot. This
+        // node's state can exceed the peer's reported peak because the peer also sends entries from before
+        // that snapshot.
         let stored = self.state.stored_bytes();
         let has_deleted = |peer: &SpaceReport| peer.zxid > self.zxid().0 && peer.peak < stored;
         let will_shrink = !self.room.is_full && self.room.reports.values().any(|(_, peer)| has_deleted(peer));

@@ -79,9 +79,9 @@ impl<R: PartialEq> BlockingRead<R> {
         self.is_watching = false;
     }
 
-    /// Ends the read because its wait time has run out. Returns the query's latest catalog index, and the
-    /// response that the client already has. Returns `None` if the read was not watching for changes, because
-    /// that response may then be out of date.
+    /// Ends the read because its wait time has run out. Returns the catalog index of the node's last reply,
+    /// and the response that the client already has. Returns `None` if the read was not watching for changes,
+    /// because that response may then be out of date.
     pub fn time_out(self) -> Option<(u64, R)> {
         if !self.is_watching {
             return None;

@@ -59,7 +59,7 @@ impl Node {
     }
 
     /// Whether this node must ignore a Paxos message: either the node's disk is full, or the node has just
-    /// started and must hear from the other voters before it votes, campaigns or accepts entries.
+    /// started and may not yet support this candidate (`may_elect`) or follow a leader (`may_follow`).
     pub(in crate::node) fn abstains_from(&self, sender: NodeId, message: &LogMessage) -> bool {
         match message {
             _ if self.is_full() => true,

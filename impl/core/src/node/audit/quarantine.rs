@@ -13,7 +13,7 @@ impl Node {
     }
 
     /// Quarantines this node, and closes its client connections. If the node is already quarantined, the
-    /// original reason (`fault`) is kept.
+    /// original reason is kept, and `fault` is ignored.
     pub(in crate::node) fn quarantine(&mut self, fault: Fault, effects: &mut Effects<Node>) {
         if self.fault.is_some() {
             return;

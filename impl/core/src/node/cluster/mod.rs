@@ -106,8 +106,8 @@ impl Cluster {
         NodeId(replica.0 & !OUTSIDE)
     }
 
-    /// The Paxos replica id of this node. The configuration records the id of each voter's disk. If this
-    /// node's disk has another id, the node gets a non-member's replica id, and so cannot vote.
+    /// The Paxos replica id of this node. If this node's disk is not the one that the configuration expects,
+    /// the node gets a non-member's replica id, and so cannot vote.
     pub(super) fn own_replica(
         &self,
         config: &Config,
@@ -249,7 +249,8 @@ impl Node {
             return;
         }
         // Reserve disk space for the entries in the message, and drop the message if they do not fit. A
-        // leader's message to itself is exempt, because `admit_forwarded` has already reserved its space.
+        // leader's message to itself is exempt, because `admit_forwarded` reserves the space for a command
+        // before the leader proposes it.
         if sender != self.id() && !self.take_space_for(&message) {
             return;
         }

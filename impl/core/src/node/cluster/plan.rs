@@ -50,7 +50,8 @@ impl Survey<'_> {
         self.check_quorum(self.current).map_err(|_| Refusal::NoQuorum)?;
 
         // A future voter that is new, or has a new address, must catch up before it votes. So first enter an
-        // interim configuration, which lists the server at its new address but does not yet let it vote.
+        // interim configuration, which lists the server at its new address but gives it no new vote: a
+        // current voter stays a voter, and any other server is an observer.
         let mut arrivals = Vec::new();
         for member in &next.members {
             if begins_voting(member) && !self.keeps_address(member) {

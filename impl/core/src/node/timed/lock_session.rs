@@ -17,7 +17,7 @@ const UNANSWERED: RequestId = RequestId(0);
 const RETRY_MS: u64 = 100;
 
 /// The maximum number of times that the handshake timeout is lengthened. It is lengthened each time a
-/// handshake times out.
+/// handshake times out, and reset when the client connects.
 const MAX_HANDSHAKE_BACKOFFS: u64 = 4;
 
 /// Why a [`LockSession`] gives up waiting for its lock.
