@@ -74,6 +74,11 @@ fn a_quarantine_lasts_on_a_disk_from_before_the_first_format_upgrade() {
 }
 
 #[test]
+fn a_proposal_that_a_stalled_connection_loses_is_resent_promptly() {
+    assert_passes(3_815_776_514);
+}
+
+#[test]
 fn a_seed_always_gives_the_same_run() {
     let run = || Deployment::draw(1, LENGTH / 2).run();
     assert_eq!(run(), run());

@@ -496,7 +496,7 @@ impl Node {
         self.tick_read_only(effects);
         self.close_overdue(effects);
         self.tick_heartbeats(effects);
-        self.proposer.tick(self.latencies.adapt(self.config.retry_ticks));
+        self.proposer.tick(self.latencies.adapt_retry(self.config.retry_ticks));
         self.tick_pacing();
         self.propose_due();
         self.with_agent(effects, Agent::tick);

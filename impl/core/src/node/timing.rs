@@ -6,12 +6,15 @@
 //!
 //! | timeout | round trip of a heartbeat | own sync | commit by a quorum |
 //! |---|---|---|---|
-//! | readiness, retries, a follower's wait for its leader | yes | | |
+//! | readiness, a follower's wait for its leader | yes | | |
 //! | an election in progress | yes | yes | |
 //! | a leader's quorum check | yes | | yes |
 //!
 //! A leader's timeouts ignore the latency of its own disk. Otherwise a hanging disk would lengthen the very
 //! timeout after which the leader steps down.
+//!
+//! Retransmission timeouts follow the latest round trip instead of the peak. A stalled connection raises the
+//! peak, and then loses messages when it is reset. Those must be resent as soon as the link is fast again.
 
 use super::message::Peer;
 use super::{Config, Node, Timing};
@@ -50,14 +53,15 @@ impl Config {
 pub(super) struct Peak {
     timeout: u64,
     ticks_left: u64,
-    /// The timeout derived from the latest measurement that was lower than the peak. It replaces `timeout`
-    /// when the peak expires.
-    successor: u64,
+    /// The timeout derived from the latest measurement. If it is lower than `timeout`, it becomes the next
+    /// peak when this peak expires.
+    #[serde(alias = "successor")]
+    latest: u64,
 }
 
 impl Peak {
     fn of(timeout: u64) -> Peak {
-        Peak { timeout, ticks_left: timeout, successor: 0 }
+        Peak { timeout, ticks_left: timeout, latest: timeout }
     }
 
     pub(super) fn record(&mut self, ticks: u64, config: &Config) {
@@ -65,13 +69,14 @@ impl Peak {
         if timeout >= self.timeout {
             *self = Peak::of(timeout);
         } else {
-            self.successor = timeout;
+            self.latest = timeout;
         }
     }
 
     fn tick(&mut self) {
         match self.ticks_left {
-            0 => *self = Peak::of(self.successor),
+            0 if self.latest < self.timeout => *self = Peak::of(self.latest),
+            0 => *self = Peak::default(),
             _ => self.ticks_left -= 1,
         }
     }
@@ -103,11 +108,16 @@ impl Latencies {
     pub(super) fn adapt(&self, ticks: u32) -> u32 {
         ticks.max(self.round_trip.timeout as u32)
     }
+
+    /// Like `adapt`, for a retransmission timeout, which depends only on the latest round-trip time.
+    pub(super) fn adapt_retry(&self, ticks: u32) -> u32 {
+        ticks.max(self.round_trip.latest as u32)
+    }
 }
 
 impl Node {
     /// The timer durations of [`Config::timing`], extended to suit the measured latencies of links and disks.
-    /// When the returned election timeout changes, the calling program must also reschedule the election
+    /// When the returned election or resend timeout changes, the calling program must also reschedule the
     /// timer that is already running.
     pub fn timing(&self) -> Timing {
         let Latencies { round_trip, commit, sync, .. } = &self.latencies;
@@ -126,7 +136,7 @@ impl Node {
 
         Timing {
             heartbeat_ms: settings.heartbeat_ms,
-            resend_ms: settings.resend_ms.max(network_ms),
+            resend_ms: settings.resend_ms.max(round_trip.latest as u32 * self.config.tick_ms),
             // Cap the election timeout at half `sync_limit_ms`, because the calling program multiplies it by
             // a random factor of up to 2.
             election_ms: slowest_ms.clamp(settings.election_ms, settings.election_ms.max(sync_limit_ms / 2)),

@@ -23,6 +23,7 @@ const STALL_MS: u64 = 250;
 const GRACE_MS: u64 = 500;
 
 const ELECTION: Timer = Timer::Log(TimerKind::Election);
+const RESEND: Timer = Timer::Log(TimerKind::Resend);
 
 /// The timers of one [`Node`]. The program that runs the node must tell `Timers` when a peer connects or
 /// disconnects, and when the node publishes a `Notice`. These events can shorten the election timeout.
@@ -88,7 +89,7 @@ impl Timers {
                 self.election = Some((now, factor));
                 now + election_ms(self.timing, factor)
             }
-            Timer::Log(TimerKind::Resend) => now + u64::from(self.timing.resend_ms),
+            RESEND => now + u64::from(self.timing.resend_ms),
             _ => now + u64::from(self.timing.heartbeat_ms),
         };
         self.cancel(timer);
@@ -97,9 +98,13 @@ impl Timers {
 
     /// Switches to the timer durations that the node has derived from its measured latencies. A running
     /// election timer is rescheduled to the new duration, unless it was shortened because the leader is
-    /// suspected to be down.
+    /// suspected to be down. A running resend timer fires within the new resend timeout.
     pub fn adapt(&mut self, timing: Timing, now: u64) {
         let previous = std::mem::replace(&mut self.timing, timing);
+
+        if let Some((_, deadline)) = self.armed.iter_mut().find(|(timer, _)| *timer == RESEND) {
+            *deadline = (now + u64::from(timing.resend_ms)).min(*deadline);
+        }
 
         if previous.election_ms != timing.election_ms
             && let Some((armed_at, factor)) = self.election
@@ -349,6 +354,20 @@ mod tests {
         timers.hasten_election(100);
         timers.adapt(slow, 100);
         assert_eq!(timers.pop_due(200), Some(ELECTION));
+    }
+
+    #[test]
+    fn a_running_resend_timer_is_shortened_only_when_the_links_become_faster() {
+        let mut timers = Timers::new(&Config::new(3), 7, 0);
+        let slow = Timing { resend_ms: 10_000, ..Timing::default() };
+
+        timers.adapt(slow, 0);
+        timers.set(RESEND, 0);
+        timers.adapt(slow, 100);
+        assert_eq!(timers.next_deadline(), Some(10_000));
+
+        timers.adapt(Timing::default(), 200);
+        assert_eq!(timers.next_deadline(), Some(450));
     }
 
     #[test]

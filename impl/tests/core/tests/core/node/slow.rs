@@ -1,6 +1,6 @@
 //! Slow disks, slow links and silent clients, in virtual time.
 
-use crate::node::cluster::{create_with, data};
+use crate::node::cluster::{create_with, data, set};
 use crate::node::timed::Timed;
 use quorate_core::lock::Lifetime;
 use quorate_core::node::{ClientRequest, Config, FORMAT, Timing};
@@ -82,6 +82,32 @@ fn timeouts_follow_the_round_trips_and_return_to_their_settings() {
     cluster.latency_ms = 0;
     cluster.run(12_000);
     assert_eq!(cluster.node(follower).timing(), Timing::default());
+}
+
+#[test]
+fn a_lost_write_is_resent_promptly_once_slow_links_are_fast_again() {
+    // The leader's write loses its proposal, and the follower's is lost on its way to the leader.
+    for role in 0..2 {
+        let mut cluster = cluster();
+        let node = cluster.roles()[role];
+        let client = cluster.connect(node, 40_000);
+
+        for latency_ms in [200, 400, 700] {
+            cluster.latency_ms = latency_ms;
+            cluster.run(8_000);
+        }
+        assert!(cluster.node(node).timing().resend_ms > 4_000, "slow links need no early resend");
+
+        cluster.latency_ms = 0;
+        cluster.run(1_000);
+        cluster.host(node).is_cut_off = true;
+        cluster.send(client, set("/", data(b"")));
+        cluster.run(50);
+        cluster.reconnect();
+
+        let written_ms = cluster.run_until(|cluster| cluster.writes == 1);
+        assert!(written_ms <= 1_000, "{written_ms} ms in role {role}");
+    }
 }
 
 /// Makes links slower in steps to which the timeouts adapt, so that no election timer fires. Each ends with 900 ms.
