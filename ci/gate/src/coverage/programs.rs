@@ -31,6 +31,7 @@ pub(super) struct Programs {
     /// A checksum of the core's source, to which the line numbers in the programs refer.
     checksum: u32,
     pub quorate: Program,
+    pub deployment: Program,
     pub tests: Vec<Program>,
 }
 
@@ -60,9 +61,13 @@ impl Programs {
             ))?;
             Ok(executables(root, &fs::read(root.join(messages))?, is_test))
         };
-        let quorate = cargo("build --bin quorate", false)?.pop().context("cargo built no program")?;
+        let mut build = |name: &str| {
+            cargo(&format!("build --bin {name}"), false)?.pop().context("cargo built no program")
+        };
+        let quorate = build("quorate")?;
+        let deployment = build("quorate-deployment")?;
         let tests = cargo(&format!("test --no-run {TEST_PACKAGES}"), true)?;
-        let programs = Programs { checksum: checksum(sources), quorate, tests };
+        let programs = Programs { checksum: checksum(sources), quorate, deployment, tests };
         fs::write(root.join(DIRECTORY).join("programs.json"), serde_json::to_string_pretty(&programs)?)?;
         Ok(programs)
     }

@@ -18,6 +18,9 @@ const WITHOUT_CORE: [&str; 2] = ["calibration", "foreign"];
 /// The kinds of check that visit every state of their scope. Any other kind counts as sampled.
 pub(super) const EXHAUSTIVE: [&str; 3] = ["exhaustive", "refinement", "inductive"];
 
+/// The simulated hour that `cargo test` runs too.
+const TIMED_RUNS: &str = "--from 24 --hours 1";
+
 /// One process.
 pub(super) struct Run {
     name: String,
@@ -57,6 +60,13 @@ impl Plan {
         let (scopes, notes) = scopes(&fs::read_to_string(job.root.join(baseline.output()))?, is_quick)?;
         ensure!(!scopes.is_empty(), "found no check in {}", baseline.output());
         let mut runs: Vec<Run> = programs.tests.iter().flat_map(Run::of_test).collect();
+        runs.push(Run {
+            name: "deployment".to_owned(),
+            evidence: Evidence::Sampled,
+            program: programs.deployment.path.clone(),
+            directory: ".".to_owned(),
+            arguments: TIMED_RUNS.to_owned(),
+        });
         for Scope { protocol, name, evidence, needs_quick } in scopes {
             let tier = if needs_quick { "--quick" } else { "" };
             // The counters are atomic, so the threads of one process would contend for them.
@@ -87,7 +97,7 @@ impl Plan {
 
     /// The output of each run of `quorate check`.
     pub(super) fn outputs(&self, root: &Path) -> Result<Vec<String>> {
-        let checks = self.runs.iter().filter(|run| run.evidence <= Evidence::Sampled);
+        let checks = self.runs.iter().filter(|run| run.program == self.baseline.program);
         checks.map(|run| Ok(fs::read_to_string(root.join(run.output()))?)).collect()
     }
 }
@@ -108,7 +118,7 @@ impl Run {
         ]
     }
 
-    /// The part of the step `coverage` that has this run: its protocol, or `test`.
+    /// The part of the step `coverage` that has this run: its protocol, `deployment` or `test`.
     pub(super) fn part(&self) -> &str {
         self.name.split('-').next().unwrap_or_default()
     }

@@ -1,0 +1,59 @@
+//! The adaptive policy avoids a host that is slow or fails, and no other.
+
+use proptest::collection::vec;
+use quorate_core::balance::{Change, Config, Dispatcher, Ending, Host};
+use quorate_core_tests::strategies::{check, one_of};
+use std::time::Duration;
+
+const TICKS: u32 = 12;
+
+/// Sends requests one at a time, and returns the first host's share of them, where 1 is a fair share.
+///
+/// The other hosts answer after each of `latencies_ms` in turn. The first takes `slowdown` times as long, and
+/// ends each attempt with `ending`.
+fn share_of_first(hosts: u64, latencies_ms: &[u64], slowdown: u64, ending: Ending) -> f64 {
+    let mut dispatcher = Dispatcher::new(Config { ejection: None, ..Config::without_panic() }).unwrap();
+    let all: Vec<Host> = (1..=hosts).map(|id| Host::new(id, 1)).collect();
+    let first = all[0].id;
+    dispatcher.publisher().publish(&[Change::Hosts(all)]);
+
+    let mut picks = 0;
+    for tick in 0..TICKS {
+        for (key, ms) in (0..).zip(latencies_ms.repeat(hosts as usize)) {
+            let attempt = dispatcher.assign(u64::into(key), &[], |_| true).unwrap();
+            let is_first = attempt.host() == first;
+            picks += u32::from(is_first);
+
+            let (ending, ms) = if is_first { (ending, ms * slowdown) } else { (Ending::Answered, ms) };
+            dispatcher.report_timed(&attempt, ending, Duration::from_millis(ms), tick * 1_000);
+        }
+        dispatcher.publisher().tick();
+    }
+
+    f64::from(picks) / f64::from(TICKS) / latencies_ms.len() as f64
+}
+
+#[test]
+fn a_host_that_is_less_than_twice_as_slow_as_the_others_keeps_its_share() {
+    check(50, &[], (2..8u64, vec(20..40u64, 10..30)), |(hosts, latencies_ms)| {
+        let share = share_of_first(hosts, &latencies_ms, 1, Ending::Answered);
+        assert!((0.99..1.01).contains(&share), "a share of {share}");
+    });
+}
+
+#[test]
+fn a_much_slower_host_loses_most_of_its_share() {
+    check(50, &[], (2..8u64, vec(20..40u64, 10..30), 10..100u64), |(hosts, latencies_ms, slowdown)| {
+        let share = share_of_first(hosts, &latencies_ms, slowdown, Ending::Answered);
+        assert!(share < 0.25, "a share of {share}");
+    });
+}
+
+#[test]
+fn a_host_that_fails_at_once_loses_most_of_its_share() {
+    let endings = one_of(&[Ending::Throttled, Ending::ServerError, Ending::Unreached]);
+    check(50, &[], (2..8u64, vec(20..40u64, 10..30), endings), |(hosts, latencies_ms, ending)| {
+        let share = share_of_first(hosts, &latencies_ms, 0, ending);
+        assert!(share < 0.25, "a share of {share}");
+    });
+}
