@@ -304,3 +304,34 @@ fn a_first_start_beyond_the_bound_is_not_withheld() {
     let slow = &expected(&case, None);
     agrees(&case, Reference { slow, quick: slow }).unwrap();
 }
+
+#[test]
+fn a_close_that_is_in_flight_at_a_cut_follows_the_messages_of_the_next_connection() {
+    let row = |advances, ops: &[Op]| Row { advances, chooses: false, closes: false, ops: ops.to_vec() };
+    let send = Op::Send { to: 1, message: 1 };
+
+    // After its first message, the server publishes on a close, and sets a timer on a second message.
+    let mut server = vec![row(false, &[]); 2 * CAUSES];
+    server[2] = row(true, &[]);
+    server[CAUSES + 1] = row(false, &[Op::Publish(0)]);
+    server[CAUSES + 2] = row(false, &[Op::Set(0)]);
+
+    // The client sends at its start, and again on a new connection when its timer fires.
+    let mut client = vec![row(false, &[]); 2 * CAUSES];
+    client[0] = row(false, &[Op::Set(0), send]);
+    client[3] = row(true, &[send]);
+
+    for (crashes, cuts) in [(1, 0), (0, 1), (1, 1)] {
+        let case = Case {
+            tables: vec![server.clone(), client.clone()],
+            net: Net::Monotone,
+            paces: [Pace::Budget; 2],
+            budgets: Budgets { timers: [1, 0, 0], crashes, cuts, ..Budgets::default() },
+            flags: vec![Flag::Reconnects, Flag::Connections, Flag::Client],
+            forbidden: 1,
+        };
+        for max in 0..3 {
+            deviations::agrees(&case, max).unwrap();
+        }
+    }
+}

@@ -94,7 +94,7 @@ pub(super) struct State {
     nodes: Vec<Node>,
     notice: Option<u8>,
     left: Budgets,
-    network: Network,
+    pub(super) network: Network,
     /// Timer 0 of the first node waits for timer 1 of the second.
     waits: BTreeSet<(usize, usize)>,
     pauses: usize,
