@@ -34,7 +34,7 @@ fn share_of_first(hosts: u64, latencies_ms: &[u64], slowdown: u64, ending: Endin
 }
 
 #[test]
-fn a_host_that_is_less_than_twice_as_slow_as_the_others_keeps_its_share() {
+fn a_host_with_latencies_like_the_others_keeps_its_share() {
     check(50, &[], (2..8u64, vec(20..40u64, 10..30)), |(hosts, latencies_ms)| {
         let share = share_of_first(hosts, &latencies_ms, 1, Ending::Answered);
         assert!((0.99..1.01).contains(&share), "a share of {share}");
