@@ -20,6 +20,8 @@ const FORMAT_1: &str = "473da84db6edfa741e9caec42743dc9e7849f40c";
 const FORMAT_2: &str = "3603b1d441574af90d9b87a0d31e8a888c119ccc";
 const FORMAT_3: &str = "566ad80f248fc8545e346b15aa75ee0926af4df4";
 
+const REFUSED_BY_PEER: &str = "it runs a release that cannot read this cluster's log";
+
 fn main() {
     let selected = std::env::args().nth(1);
     let is_selected = |name| selected.as_deref().is_none_or(|selected| selected == name);
@@ -50,7 +52,7 @@ fn main() {
 
     if is_selected("format-1") {
         let old = release("QUORATE_FORMAT_1_RELEASE", FORMAT_1);
-        a_rolling_upgrade_under_load_loses_no_write_and_no_session(&old);
+        format_1_cannot_rejoin_after_a_rolling_upgrade(&old);
         jvm_flags_do_not_disturb_a_rolling_upgrade(&old);
         old_directories_and_backups_open(&old);
         println!("A rolling upgrade from format 1 has kept its writes, sessions and access control");
@@ -62,7 +64,7 @@ fn main() {
         assert!(cluster[0].metric("quorate_quota_bytes") > Some(0));
         cluster[0].stop();
         cluster[0].spawn_with(Command::new(&old));
-        cluster[1].wait_for_log("it runs a release that cannot read this cluster's log");
+        cluster[1].wait_for_log(REFUSED_BY_PEER);
 
         old_directories_and_backups_open(&old);
         an_old_quarantine_lasts(&old);
@@ -137,6 +139,35 @@ fn jvm_flags_do_not_disturb_a_rolling_upgrade(old: &Path) {
 fn a_rolling_upgrade_under_load_loses_no_write_and_no_session(old: &Path) {
     let mut cluster = roll_under_load(old);
     assert_eq!(cluster[0].metric("quorate_quota_bytes"), Some(0));
+    the_old_release_refuses_the_upgraded_data(old, &mut cluster[0]);
+}
+
+/// An upgrade from format 1 writes one record that the old release cannot read: the log entry that lists the
+/// members. Once a snapshot has replaced that entry, the old release can open the directory, so its peers
+/// must refuse it. A quota is also stored in snapshots, so the old release always refuses a directory with one.
+fn format_1_cannot_rejoin_after_a_rolling_upgrade(old: &Path) {
+    let mut cluster = roll_under_load(old);
+    assert_eq!(cluster[0].metric("quorate_quota_bytes"), Some(0));
+
+    // These writes cause many snapshots.
+    for _ in 0..100 {
+        Rest::new(cluster[0].http_addr()).put("kv/filler", &"x".repeat(10_000));
+    }
+    cluster[0].stop();
+    cluster[0].spawn_with(Command::new(old));
+    cluster[1].wait_for_log(REFUSED_BY_PEER);
+
+    let quota = "quota_bytes = 100000000\n";
+    for server in &mut cluster.servers {
+        server.stop();
+        server.edit_config(|config| format!("{quota}{config}"));
+        server.spawn();
+    }
+    wait_until_all_vote(&cluster);
+    wait_until("the quota", || cluster[0].metric("quorate_quota_bytes") > Some(0));
+
+    // The old release does not know this setting.
+    cluster[0].edit_config(|config| config.replace(quota, ""));
     the_old_release_refuses_the_upgraded_data(old, &mut cluster[0]);
 }
 
