@@ -110,6 +110,25 @@ fn a_lost_write_is_resent_promptly_once_slow_links_are_fast_again() {
     }
 }
 
+#[test]
+fn a_follower_forwards_a_write_only_once_over_slow_links() {
+    let mut cluster = cluster();
+    let [leader, follower, _] = cluster.roles();
+    let client = cluster.connect(follower, 40_000);
+
+    for latency_ms in [200, 400, 700] {
+        cluster.latency_ms = latency_ms;
+        cluster.run(8_000);
+    }
+
+    cluster.host(leader).received_bytes = 0;
+    cluster.send(client, set("/", data(&[7; 100_000])));
+    cluster.run_until(|cluster| cluster.writes == 1);
+
+    let bytes = cluster.host(leader).received_bytes;
+    assert!((100_000..200_000).contains(&bytes), "{bytes} bytes");
+}
+
 /// Makes links slower in steps to which the timeouts adapt, so that no election timer fires. Each ends with 900 ms.
 fn slow_down(cluster: &mut Timed, links: &[[u16; 2]]) {
     for _ in 0..3 {
