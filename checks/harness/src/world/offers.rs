@@ -241,13 +241,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         for id in self.ids() {
             let node = world.node(id);
             if node.driver().is_some() && may_crash(id) && !world.is_starting() {
-                // `crash_takes` is what a crash may destroy: the memory (`Crash`), the disk (`Wipe`), or either.
-                if self.scope().crash_takes != CrashLoss::Disk {
+                // `crash_loss` is what a crash may destroy: the memory (`Crash`), the disk (`Wipe`), or either.
+                if self.scope().crash_loss() != CrashLoss::Disk {
                     for keep in 0..=node.unsynced().len() {
                         events.push(Event::Crash { node: id, keep });
                     }
                 }
-                if self.scope().crash_takes != CrashLoss::Memory {
+                if self.scope().crash_loss() != CrashLoss::Memory {
                     events.push(Event::Wipe { node: id });
                 }
             }

@@ -2,7 +2,7 @@
 //!
 //! A *stream* is an ordered connection between a client and a server. A *monotone* network keeps every other message for
 //! redelivery; a *lossy* one removes what it delivers. An *endless* timer has no budget. `world.left` holds the remaining
-//! budgets, `split` the partition, and `down` the failed links. The scope's `crash_takes` is what a crash may destroy.
+//! budgets, `split` the partition, and `down` the failed links. The scope's `crash_loss` is what a crash may destroy.
 //! The *interner* lets equal parts of worlds share an allocation, and caches operations on them by *serial* number.
 
 use super::{
@@ -156,10 +156,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             Event::Sync { .. } => node.next_sync().is_some(),
             Event::Crash { keep, .. } => {
-                let takes_memory = scope.crash_takes != CrashLoss::Disk || node.past.pending().is_some();
+                let takes_memory = scope.crash_loss() != CrashLoss::Disk || node.past.pending().is_some();
                 takes_memory && scope.may_crash(id) && is_up && *keep <= node.unsynced().len()
             }
-            Event::Wipe { .. } => scope.crash_takes != CrashLoss::Memory && scope.may_crash(id) && is_up,
+            Event::Wipe { .. } => scope.crash_loss() != CrashLoss::Memory && scope.may_crash(id) && is_up,
             Event::CrashDuring { event, .. } => {
                 let runs = is_up || matches!(**event, Event::Restart { .. });
                 scope.may_crash(id) && runs && self.possible(world, event)

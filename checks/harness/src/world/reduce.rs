@@ -144,7 +144,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         builder.requests = requests;
         // Whether a crash may interrupt a step, and whether it destroys the memory, the disk, or either.
         builder.crash_within = scope.crash_within;
-        builder.crash_takes = scope.crash_takes;
+        builder.crash_takes = scope.crash_loss();
         // Foretold crashes are assigned to replicas in advance. Otherwise all replicas draw on one budget.
         builder.shares_crashes = !scope.foretold;
         builder.max_steps = self.max_local_steps;

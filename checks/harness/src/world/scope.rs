@@ -131,7 +131,8 @@ pub struct Scope<M: Machine, G = ()> {
     pub foretold: bool,
     /// Whether a replica may also crash while it handles an input, between two of the resulting outputs.
     pub crash_within: bool,
-    /// The data that a crash destroys. A crash between two outputs destroys only the memory.
+    /// The data that a crash destroys. A crash between two outputs destroys only the memory, so with
+    /// `crash_within`, [`CrashLoss::Disk`] acts like [`CrashLoss::Either`].
     pub crash_takes: CrashLoss,
     /// The initial contents of a disk. A replica gets a new disk at its first start, and after each crash
     /// that destroys its disk.
@@ -273,6 +274,15 @@ impl<M: Machine, G> Scope<M, G> {
     /// Whether this node may crash.
     pub(super) fn may_crash(&self, id: NodeId) -> bool {
         self.role_of(id).crashes
+    }
+
+    /// What a crash between two steps may destroy. A crash within a step keeps the disk, and if the step has
+    /// had no effect yet, the search represents that crash as one before the step.
+    pub(super) fn crash_loss(&self) -> CrashLoss {
+        match self.crash_takes {
+            CrashLoss::Disk if self.crash_within => CrashLoss::Either,
+            loss => loss,
+        }
     }
 
     /// The index of a node among the nodes of its role.

@@ -43,7 +43,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         // A crash breaks FIFO links, which then lose messages.
         let can_break = scope.is_fifo() && can_crash && scope.replicas > 1;
 
-        // `crash_takes` is what a crash may destroy, `crash_within` lets it interrupt a step, and `comeback` says when the
+        // `crash_loss` is what a crash may destroy, `crash_within` lets it interrupt a step, and `comeback` says when the
         // node restarts. A first start that is shown as a step is a restart too.
         let possible = [
             (scope.replicas > 1, "deliver"),
@@ -55,8 +55,8 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             (scope.timer_budgets().iter().any(|budget| *budget > 0), "timer"),
             (!scope.requests.is_empty() || scope.clients.is_some(), "request"),
             (scope.persistence == Persistence::Asynchronous, "sync"),
-            (scope.crashes > 0 && scope.crash_takes != CrashLoss::Disk, "crash"),
-            (scope.crashes > 0 && scope.crash_takes != CrashLoss::Memory, "wipe"),
+            (scope.crashes > 0 && scope.crash_loss() != CrashLoss::Disk, "crash"),
+            (scope.crashes > 0 && scope.crash_loss() != CrashLoss::Memory, "wipe"),
             (scope.crashes > 0 && scope.crash_within, "crash-during"),
             ((can_crash && scope.comeback == RestartPolicy::Later) || self.shows_start(), "restart"),
             (scope.has_connections() && scope.cuts > 0, "cut"),

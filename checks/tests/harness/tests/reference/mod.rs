@@ -335,3 +335,29 @@ fn a_close_that_is_in_flight_at_a_cut_follows_the_messages_of_the_next_connectio
         }
     }
 }
+
+#[test]
+fn a_crash_can_interrupt_a_timer_reset_in_a_scope_with_disk_loss() {
+    let row = |ops: &[Op]| Row { advances: false, chooses: false, closes: false, ops: ops.to_vec() };
+
+    let mut sender = vec![row(&[]); 2 * CAUSES];
+    sender[0] = row(&[Op::Send { to: 1, message: 0 }]);
+
+    // The receiver's timer is armed from its start, so the message changes nothing.
+    let mut receiver = vec![row(&[]); 2 * CAUSES];
+    receiver[0] = row(&[Op::Write(0), Op::Set(0)]);
+    receiver[1] = row(&[Op::Set(0)]);
+
+    let case = Case {
+        tables: vec![sender, receiver],
+        net: Net::Monotone,
+        paces: [Pace::Budget; 2],
+        budgets: Budgets { crashes: 1, ..Budgets::default() },
+        flags: vec![Flag::AfterStart, Flag::BetweenOutputs, Flag::LosesDisk, Flag::AlwaysLosesDisk],
+        forbidden: 1,
+    };
+
+    let slow = &expected(&case, None);
+    agrees(&case, Reference { slow, quick: slow }).unwrap();
+    deviations::agrees(&case, 1).unwrap();
+}

@@ -259,7 +259,8 @@ impl State {
             if !view.unsynced.is_empty() {
                 events.push(Event::Sync(node));
             }
-            if self.may_crash(case, node) && !case.has(Flag::AlwaysLosesDisk) {
+            let may_keep_disk = !case.has(Flag::AlwaysLosesDisk) || case.has(Flag::BetweenOutputs);
+            if self.may_crash(case, node) && may_keep_disk {
                 events.extend((0..=view.unsynced.len()).map(|keep| Event::Crash { node, keep }));
             }
             if self.may_crash(case, node) && case.has(Flag::LosesDisk) {
