@@ -147,17 +147,17 @@ impl<M: Machine> Stream<M> {
         self.is_cut && self.ends().contains(&end) && self.under_way_to(end).is_some()
     }
 
-    /// Whether the connection is intact and a cut would have an effect.
-    pub(super) fn may_be_cut(&self) -> bool {
+    /// Whether the connection is intact and a cut would have an effect. `close_matters` says whether it
+    /// counts as an effect to replace a close message with the notice of a cut.
+    pub(super) fn may_be_cut(&self, close_matters: bool) -> bool {
         if self.is_cut {
             return false;
         }
 
         match (&self.to_server, &self.to_client) {
             (Some(_), Some(_)) => true,
-            // One end has closed, so the last queued message is its close message. A cut matters only if other
-            // messages are queued too.
-            (Some(queue), None) | (None, Some(queue)) => queue.len() > 1,
+            // One end has closed, so the last queued message is its close message.
+            (Some(queue), None) | (None, Some(queue)) => close_matters || queue.len() > 1,
             (None, None) => false,
         }
     }
@@ -247,8 +247,13 @@ impl<M: Checkable> Connections<M> {
     }
 
     /// The connections after `connection` is cut; `None` if it cannot be cut.
-    pub(super) fn cut(&self, connection: Connection, streams: Streams<M>) -> Option<Connections<M>> {
-        if !self.stream(connection)?.may_be_cut() {
+    pub(super) fn cut(
+        &self,
+        connection: Connection,
+        streams: Streams<M>,
+        close_matters: bool,
+    ) -> Option<Connections<M>> {
+        if !self.stream(connection)?.may_be_cut(close_matters) {
             return None;
         }
 

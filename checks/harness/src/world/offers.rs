@@ -207,7 +207,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             && world.left.cuts > 0
         {
             for stream in connections.streams() {
-                if stream.may_be_cut() {
+                if stream.may_be_cut(self.lost_close_matters(world)) {
                     events.push(Event::Cut { connection: stream.connection() });
                 }
             }

@@ -1,6 +1,6 @@
 //! Compares searches with a bound on deviations with the runs of the reference simulator within that bound.
 
-use super::case::{CLOSED, Case, Flag, connection_of};
+use super::case::{CLOSED, Case, Flag, Pace, connection_of, on_connection};
 use super::expected::Expected;
 use super::findings::{Findings, Method};
 use super::simulator::{Event, State, Step};
@@ -28,21 +28,18 @@ fn place(step: &Step) -> [usize; 4] {
     }
 }
 
-/// Whether the event is a second way for a node to learn of a close, which has only one place in the default order.
-/// A close is a message on an intact connection, and a notice on a cut one.
-fn repeats_a_close(state: &State, event: Event) -> bool {
-    let connections = &state.network.connections;
-    let is_close = |message: u8| message % 10 == CLOSED;
-    match event {
-        Event::Deliver(packet) => connection_of(packet.message)
-            .is_some_and(|number| is_close(packet.message) && connections[&number].is_cut),
-        Event::Cut(number) => connections[&number]
-            .unread
-            .iter()
-            .flatten()
-            .all(|unread| unread.front().copied().is_some_and(is_close)),
-        _ => false,
+/// Whether the event is a cut that only moves a close to a later place in the default order.
+fn only_delays_a_close(case: &Case, state: &State, event: Event) -> bool {
+    let Event::Cut(number) = event else { return false };
+
+    let network = &state.network;
+    let has_fault = network.partition != 0 || !network.failed_links.is_empty();
+    if case.has(Flag::NotAssuming("close")) || (has_fault && case.paces.contains(&Pace::Idle)) {
+        return false;
     }
+
+    let mut queues = network.connections[&number].unread.iter().flatten();
+    queues.all(|unread| unread.front() == Some(&on_connection(CLOSED, number)))
 }
 
 /// Unlike the harness, this keeps only the fewest deviations with which each state was reached.
@@ -66,7 +63,7 @@ fn expected(case: &Case, max: u8) -> Expected {
 
         for (state, before) in std::mem::take(&mut level) {
             let mut steps = state.steps(case);
-            steps.retain(|step| !step.is_withheld && !repeats_a_close(&state, step.event));
+            steps.retain(|step| !step.is_withheld && !only_delays_a_close(case, &state, step.event));
             steps.sort_by_key(place);
 
             let default = steps.iter().position(|step| !step.is_fault && step.next != state);

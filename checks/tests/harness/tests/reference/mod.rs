@@ -361,3 +361,36 @@ fn a_crash_can_interrupt_a_timer_reset_in_a_scope_with_disk_loss() {
     agrees(&case, Reference { slow, quick: slow }).unwrap();
     deviations::agrees(&case, 1).unwrap();
 }
+
+#[test]
+fn a_cut_can_lose_a_close_for_good_unless_nodes_are_assumed_to_notice_cuts() {
+    let row = |advances, ops: &[Op]| Row { advances, chooses: false, closes: false, ops: ops.to_vec() };
+    let send = Op::Send { to: 1, message: 1 };
+
+    // The server publishes 0 on a close.
+    let mut server = vec![row(false, &[]); 2 * CAUSES];
+    server[1] = row(false, &[Op::Publish(0)]);
+
+    // When its timer fires, the client publishes 1, and replaces its connection. An earlier close cancels the timer.
+    let mut client = vec![row(false, &[]); 2 * CAUSES];
+    client[0] = row(false, &[Op::Publish(0), Op::Set(0), send]);
+    client[1] = row(false, &[Op::Cancel(0)]);
+    client[3] = row(true, &[Op::Publish(1), send]);
+
+    for pace in [Pace::Budget, Pace::Idle] {
+        let case = Case {
+            tables: vec![server.clone(), client.clone()],
+            net: Net::Lossy,
+            paces: [pace, Pace::Budget],
+            budgets: Budgets { timers: [1, 0, 0], cuts: 1, ..Budgets::default() },
+            flags: vec![Flag::Reconnects, Flag::Connections, Flag::Client, Flag::Liveness],
+            forbidden: 1,
+        };
+
+        for case in [with(&case, Flag::NotAssuming("close")), case] {
+            let slow = &expected(&case, None);
+            agrees(&case, Reference { slow, quick: slow }).unwrap();
+            deviations::agrees(&case, 1).unwrap();
+        }
+    }
+}

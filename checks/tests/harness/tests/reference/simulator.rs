@@ -301,7 +301,10 @@ impl State {
         for (&number, connection) in &self.network.connections {
             for (to, unread) in connection.unread.iter().enumerate() {
                 let Some(unread) = unread else { continue };
-                if let Some(&message) = unread.front() {
+                // On a cut connection, a node learns of a close only through `Event::Close`.
+                if let Some(&message) = unread.front()
+                    && !(connection.is_cut && message == on_connection(CLOSED, number))
+                {
                     events.push(Event::Deliver(Packet { from: 1 - to, to, message }));
                 }
                 events.push(if connection.is_cut { Event::Close(to, number) } else { Event::Cut(number) });
