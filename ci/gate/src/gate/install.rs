@@ -64,6 +64,9 @@ fn install_from_git(job: &mut Job<'_>) -> Result<()> {
     let url = quote(format!("file://{}", job.root.display().to_string().replace(' ', "%20")))?;
     let commit = job.run("git rev-parse HEAD")?;
     let from_git = |package: &str| Ok(format!("--git {url} --rev {} {package}", commit.trim()));
+
+    // Cargo assumes that the files of a git checkout never change, and would reuse the build of another commit.
+    job.run("cargo clean --workspace --locked --target-dir target/quorate/install")?;
     install_and_try(job, from_git, &scratch.path().join("git"))
 }
 
@@ -160,6 +163,9 @@ mod tests {
             }
         }"#;
 
+    const COMMIT: &str =
+        "git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit -qam test";
+
     /// Creates a job that has a private cargo home and no network access.
     fn job(fixture: &Fixture) -> Job<'_> {
         let mut job = Job::new(&fixture.root, "step");
@@ -180,10 +186,8 @@ mod tests {
         fixture
             .write("library/src/lib.rs", "pub const STATUS: u16 = 200;")
             .write("checks/src/bin/quorate.rs", PROGRAM);
-        let commit =
-            "git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit -qm test";
         job(&fixture)
-            .run(&format!("cargo generate-lockfile && git init -q && git add . && {commit}"))
+            .run(&format!("cargo generate-lockfile && git init -q && git add . && {COMMIT}"))
             .unwrap();
         fixture
     }
@@ -197,10 +201,13 @@ mod tests {
         }
         assert_eq!(fixture.read("target/quorate/gate/step.log").matches("Open http://127.0.0.1:").count(), 2);
         fixture.write("library/src/lib.rs", "pub const STATUS: u16 = 404;");
-        assert_fails(
-            install(&mut job(&fixture), "packages"),
-            "expected status 200 with a body, got \"HTTP/1.1 404",
-        );
+        both.run(COMMIT).unwrap();
+        for source in sources(&mut both).unwrap() {
+            assert_fails(
+                install(&mut job(&fixture), &source),
+                "expected status 200 with a body, got \"HTTP/1.1 404",
+            );
+        }
         fixture.write("server/src/bin/quorated.rs", &SERVER.replace("imok", "busy"));
         assert_fails(install(&mut job(&fixture), "packages"), "expected \"imok\", got \"busy\"");
         fixture.write("server/src/bin/quorated.rs", &SERVER.replace("stored", "lost"));
