@@ -147,8 +147,8 @@ impl<M: Machine> Stream<M> {
         self.is_cut && self.ends().contains(&end) && self.under_way_to(end).is_some()
     }
 
-    /// Whether the connection is intact and a cut would have an effect. `close_matters` says whether it
-    /// counts as an effect to replace a close message with the notice of a cut.
+    /// Whether the connection is intact and a cut would have an effect. If only a close message is in
+    /// flight, `close_matters` decides.
     pub(super) fn may_be_cut(&self, close_matters: bool) -> bool {
         if self.is_cut {
             return false;
