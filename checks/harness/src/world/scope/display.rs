@@ -58,7 +58,7 @@ impl<M: Machine, G> Scope<M, G> {
         let comeback = if self.comeback == RestartPolicy::AtOnce { "" } else { " (restart later)" };
         let within = if self.crash_within { " (also between outputs)" } else { "" };
         let foretold = if self.foretold { " chosen in advance (a bound)" } else { "" };
-        let takes = match self.crash_takes {
+        let takes = match self.crash_loss() {
             CrashLoss::Memory => "",
             CrashLoss::Disk => " with disk loss",
             CrashLoss::Either => " with possible disk loss",

@@ -117,6 +117,15 @@ fn with_atomic_writes_a_premature_ack_is_detected_only_by_a_crash_between_output
 }
 
 #[test]
+fn the_bounds_say_that_the_disk_may_survive_if_crashes_can_occur_between_outputs() {
+    let crash_takes = quorate::world::CrashLoss::Disk;
+    for (crash_within, loss) in [(false, "with disk loss"), (true, "with possible disk loss")] {
+        let scope = Scope { crash_takes, crash_within, ..scope::<false>(Persistence::Atomic) };
+        assert!(scope.to_string().contains(loss), "{scope}");
+    }
+}
+
+#[test]
 fn a_crash_keeps_any_prefix_of_the_unsynced_writes() {
     let model = WorldModel::new(scope::<false>(Persistence::Asynchronous)).claim(claims::<false>);
     let report = search(&model, &Options::default());
