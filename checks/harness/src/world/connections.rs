@@ -146,21 +146,6 @@ impl<M: Machine> Stream<M> {
     pub(super) fn may_close(&self, end: NodeId) -> bool {
         self.is_cut && self.ends().contains(&end) && self.under_way_to(end).is_some()
     }
-
-    /// Whether the connection is intact and a cut would have an effect. If only a close message is in
-    /// flight, `close_matters` decides.
-    pub(super) fn may_be_cut(&self, close_matters: bool) -> bool {
-        if self.is_cut {
-            return false;
-        }
-
-        match (&self.to_server, &self.to_client) {
-            (Some(_), Some(_)) => true,
-            // One end has closed, so the last queued message is its close message.
-            (Some(queue), None) | (None, Some(queue)) => close_matters || queue.len() > 1,
-            (None, None) => false,
-        }
-    }
 }
 
 /// All connections on which at least one end is still reading.
@@ -247,13 +232,8 @@ impl<M: Checkable> Connections<M> {
     }
 
     /// The connections after `connection` is cut; `None` if it cannot be cut.
-    pub(super) fn cut(
-        &self,
-        connection: Connection,
-        streams: Streams<M>,
-        close_matters: bool,
-    ) -> Option<Connections<M>> {
-        if !self.stream(connection)?.may_be_cut(close_matters) {
+    pub(super) fn cut(&self, connection: Connection, streams: Streams<M>) -> Option<Connections<M>> {
+        if self.stream(connection)?.is_cut {
             return None;
         }
 

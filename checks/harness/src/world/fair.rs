@@ -142,15 +142,6 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         false
     }
 
-    /// Whether the search must also cut a connection on which only a close message is in flight.
-    ///
-    /// The notice of the cut replaces that message. They differ if the notice may never come, or if the
-    /// network blocks the message. In the second case, a cut before the close has the same result, unless
-    /// the pending notice would hold back an idle timer.
-    pub(super) fn lost_close_matters(&self, world: &World<M, G>) -> bool {
-        self.is_unfair(Kind("close")) || (world.has_network_fault() && self.scope().has_pace(Pace::Idle))
-    }
-
     /// Whether events of this kind may stay enabled forever without happening.
     fn is_unfair(&self, kind: Kind) -> bool {
         self.unfair.contains(&kind) || (self.scope().network == NetworkKind::Monotone && kind.0 == "deliver")

@@ -207,7 +207,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             && world.left.cuts > 0
         {
             for stream in connections.streams() {
-                if stream.may_be_cut(self.lost_close_matters(world)) {
+                // A cut matters even if only a close message is in flight: unlike that message, the notice
+                // of a cut crosses partitions, has its own fairness, and comes later in the default order.
+                if !stream.is_cut() {
                     events.push(Event::Cut { connection: stream.connection() });
                 }
             }

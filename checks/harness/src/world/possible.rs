@@ -83,9 +83,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             Event::Cut { connection } => {
                 left.cuts = left.cuts.checked_sub(1)?;
-                let close_matters = self.lost_close_matters(world);
-                let connections =
-                    world.connections()?.cut(*connection, self.scope().streams?, close_matters)?;
+                let connections = world.connections()?.cut(*connection, self.scope().streams?)?;
                 spent.connections = Some(share_connections(connections));
             }
             Event::Close { node, connection } => {

@@ -1,6 +1,6 @@
 //! Compares searches with a bound on deviations with the runs of the reference simulator within that bound.
 
-use super::case::{CLOSED, Case, Flag, Pace, connection_of, on_connection};
+use super::case::{Case, Flag, connection_of};
 use super::expected::Expected;
 use super::findings::{Findings, Method};
 use super::simulator::{Event, State, Step};
@@ -28,20 +28,6 @@ fn place(step: &Step) -> [usize; 4] {
     }
 }
 
-/// Whether the event is a cut that only moves a close to a later place in the default order.
-fn only_delays_a_close(case: &Case, state: &State, event: Event) -> bool {
-    let Event::Cut(number) = event else { return false };
-
-    let network = &state.network;
-    let has_fault = network.partition != 0 || !network.failed_links.is_empty();
-    if case.has(Flag::NotAssuming("close")) || (has_fault && case.paces.contains(&Pace::Idle)) {
-        return false;
-    }
-
-    let mut queues = network.connections[&number].unread.iter().flatten();
-    queues.all(|unread| unread.front() == Some(&on_connection(CLOSED, number)))
-}
-
 /// Unlike the harness, this keeps only the fewest deviations with which each state was reached.
 fn expected(case: &Case, max: u8) -> Expected {
     let mut found = Expected::default();
@@ -63,7 +49,7 @@ fn expected(case: &Case, max: u8) -> Expected {
 
         for (state, before) in std::mem::take(&mut level) {
             let mut steps = state.steps(case);
-            steps.retain(|step| !step.is_withheld && !only_delays_a_close(case, &state, step.event));
+            steps.retain(|step| !step.is_withheld);
             steps.sort_by_key(place);
 
             let default = steps.iter().position(|step| !step.is_fault && step.next != state);

@@ -394,3 +394,32 @@ fn a_cut_can_lose_a_close_for_good_unless_nodes_are_assumed_to_notice_cuts() {
         }
     }
 }
+
+#[test]
+fn one_deviation_suffices_for_a_cut_to_delay_a_close_behind_several_messages() {
+    let row = |advances, ops: &[Op]| Row { advances, chooses: false, closes: false, ops: ops.to_vec() };
+    let send = Op::Send { to: 1, message: 1 };
+
+    // The server counts messages, and publishes 0 on a close.
+    let mut server = vec![row(false, &[]); 2 * CAUSES];
+    for parity in [0, CAUSES] {
+        server[parity + 1] = row(false, &[Op::Publish(0)]);
+        server[parity + 2] = row(true, &[]);
+    }
+
+    // When its timer fires, the client sends two messages on a new connection.
+    let mut client = vec![row(false, &[]); 2 * CAUSES];
+    client[0] = row(false, &[Op::Set(0), send]);
+    client[1] = row(false, &[Op::Cancel(0)]);
+    client[3] = row(true, &[send, send]);
+
+    let case = Case {
+        tables: vec![server, client],
+        net: Net::Lossy,
+        paces: [Pace::Budget; 2],
+        budgets: Budgets { timers: [1, 0, 0], cuts: 1, ..Budgets::default() },
+        flags: vec![Flag::Reconnects, Flag::Connections, Flag::Client],
+        forbidden: 1,
+    };
+    deviations::agrees(&case, 1).unwrap();
+}
