@@ -8,10 +8,11 @@ mod expected;
 mod fairness;
 mod findings;
 mod network;
+mod rare;
 mod simulator;
 mod subject;
 
-use case::{Budgets, CAUSES, Case, Flag, Net, Op, Pace, Row, View, cases};
+use case::{Case, Flag, Net, Pace, View, cases};
 use expected::{Expected, expected};
 use findings::{Counterexample, Findings, Method, UNCONFIRMED};
 use proptest::prelude::*;
@@ -286,140 +287,4 @@ fn drawn_machines_agree_with_the_reference_and_obey_the_laws() {
         println!("{wanted}: {count} of {machines} machines");
         assert!(count * 5 >= machines, "fewer than a fifth of the searches are {wanted}");
     }
-}
-
-#[test]
-fn a_first_start_beyond_the_bound_is_not_withheld() {
-    let ops = vec![Op::Publish(0), Op::Send { to: 1, message: 1 }];
-    let table = vec![Row { advances: true, chooses: false, closes: false, ops }; 2 * CAUSES];
-    let case = Case {
-        tables: vec![table],
-        net: Net::Monotone,
-        paces: [Pace::Budget; 2],
-        budgets: Budgets::default(),
-        flags: vec![Flag::Bound, Flag::Liveness, Flag::Choices],
-        forbidden: 1,
-    };
-
-    let slow = &expected(&case, None);
-    agrees(&case, Reference { slow, quick: slow }).unwrap();
-}
-
-#[test]
-fn a_close_that_is_in_flight_at_a_cut_follows_the_messages_of_the_next_connection() {
-    let row = |advances, ops: &[Op]| Row { advances, chooses: false, closes: false, ops: ops.to_vec() };
-    let send = Op::Send { to: 1, message: 1 };
-
-    // After its first message, the server publishes on a close, and sets a timer on a second message.
-    let mut server = vec![row(false, &[]); 2 * CAUSES];
-    server[2] = row(true, &[]);
-    server[CAUSES + 1] = row(false, &[Op::Publish(0)]);
-    server[CAUSES + 2] = row(false, &[Op::Set(0)]);
-
-    // The client sends at its start, and again on a new connection when its timer fires.
-    let mut client = vec![row(false, &[]); 2 * CAUSES];
-    client[0] = row(false, &[Op::Set(0), send]);
-    client[3] = row(true, &[send]);
-
-    for (crashes, cuts) in [(1, 0), (0, 1), (1, 1)] {
-        let case = Case {
-            tables: vec![server.clone(), client.clone()],
-            net: Net::Monotone,
-            paces: [Pace::Budget; 2],
-            budgets: Budgets { timers: [1, 0, 0], crashes, cuts, ..Budgets::default() },
-            flags: vec![Flag::Reconnects, Flag::Connections, Flag::Client],
-            forbidden: 1,
-        };
-        for max in 0..3 {
-            deviations::agrees(&case, max).unwrap();
-        }
-    }
-}
-
-#[test]
-fn a_crash_can_interrupt_a_timer_reset_in_a_scope_with_disk_loss() {
-    let row = |ops: &[Op]| Row { advances: false, chooses: false, closes: false, ops: ops.to_vec() };
-
-    let mut sender = vec![row(&[]); 2 * CAUSES];
-    sender[0] = row(&[Op::Send { to: 1, message: 0 }]);
-
-    // The receiver's timer is armed from its start, so the message changes nothing.
-    let mut receiver = vec![row(&[]); 2 * CAUSES];
-    receiver[0] = row(&[Op::Write(0), Op::Set(0)]);
-    receiver[1] = row(&[Op::Set(0)]);
-
-    let case = Case {
-        tables: vec![sender, receiver],
-        net: Net::Monotone,
-        paces: [Pace::Budget; 2],
-        budgets: Budgets { crashes: 1, ..Budgets::default() },
-        flags: vec![Flag::AfterStart, Flag::BetweenOutputs, Flag::LosesDisk, Flag::AlwaysLosesDisk],
-        forbidden: 1,
-    };
-
-    let slow = &expected(&case, None);
-    agrees(&case, Reference { slow, quick: slow }).unwrap();
-    deviations::agrees(&case, 1).unwrap();
-}
-
-#[test]
-fn a_cut_can_lose_a_close_for_good_unless_nodes_are_assumed_to_notice_cuts() {
-    let row = |advances, ops: &[Op]| Row { advances, chooses: false, closes: false, ops: ops.to_vec() };
-    let send = Op::Send { to: 1, message: 1 };
-
-    // The server publishes 0 on a close.
-    let mut server = vec![row(false, &[]); 2 * CAUSES];
-    server[1] = row(false, &[Op::Publish(0)]);
-
-    // When its timer fires, the client publishes 1, and replaces its connection. An earlier close cancels the timer.
-    let mut client = vec![row(false, &[]); 2 * CAUSES];
-    client[0] = row(false, &[Op::Publish(0), Op::Set(0), send]);
-    client[1] = row(false, &[Op::Cancel(0)]);
-    client[3] = row(true, &[Op::Publish(1), send]);
-
-    for pace in [Pace::Budget, Pace::Idle] {
-        let case = Case {
-            tables: vec![server.clone(), client.clone()],
-            net: Net::Lossy,
-            paces: [pace, Pace::Budget],
-            budgets: Budgets { timers: [1, 0, 0], cuts: 1, ..Budgets::default() },
-            flags: vec![Flag::Reconnects, Flag::Connections, Flag::Client, Flag::Liveness],
-            forbidden: 1,
-        };
-
-        for case in [with(&case, Flag::NotAssuming("close")), case] {
-            let slow = &expected(&case, None);
-            agrees(&case, Reference { slow, quick: slow }).unwrap();
-            deviations::agrees(&case, 1).unwrap();
-        }
-    }
-}
-
-#[test]
-fn one_deviation_suffices_for_a_cut_to_delay_a_close_behind_several_messages() {
-    let row = |advances, ops: &[Op]| Row { advances, chooses: false, closes: false, ops: ops.to_vec() };
-    let send = Op::Send { to: 1, message: 1 };
-
-    // The server counts messages, and publishes 0 on a close.
-    let mut server = vec![row(false, &[]); 2 * CAUSES];
-    for parity in [0, CAUSES] {
-        server[parity + 1] = row(false, &[Op::Publish(0)]);
-        server[parity + 2] = row(true, &[]);
-    }
-
-    // When its timer fires, the client sends two messages on a new connection.
-    let mut client = vec![row(false, &[]); 2 * CAUSES];
-    client[0] = row(false, &[Op::Set(0), send]);
-    client[1] = row(false, &[Op::Cancel(0)]);
-    client[3] = row(true, &[send, send]);
-
-    let case = Case {
-        tables: vec![server, client],
-        net: Net::Lossy,
-        paces: [Pace::Budget; 2],
-        budgets: Budgets { timers: [1, 0, 0], cuts: 1, ..Budgets::default() },
-        flags: vec![Flag::Reconnects, Flag::Connections, Flag::Client],
-        forbidden: 1,
-    };
-    deviations::agrees(&case, 1).unwrap();
 }
