@@ -63,15 +63,6 @@
 //! The remaining modules are for those who build tools on the harness: [`engine`], [`verdict`], [`steps`], [`trace`],
 //! [`explorer`], [`distributed`] and [`escape`].
 //!
-//! # The feature `full`
-//!
-//! The only feature is on by default. With `default-features = false` the crate builds faster, and lacks these parts:
-//!
-//! * The command line: [`cli`], [`test::main`], [`test::main_except`], [`engine::on_ctrl_c`], an adapter's `main` and
-//!   `serve`, and the launcher of distributed checks.
-//! * Trace validation: [`validate`], and the functions that take or return a validator.
-//! * Checks that proptest drives: [`registry::ProptestCheck`], and [`lockstep::choice_driven`] with its helpers.
-//!
 //! # Terms
 //!
 //! * A *claim* is a statement about a model, such as an invariant.
@@ -90,14 +81,10 @@
 //!
 //! To test this crate, run `cargo test --workspace --test harness` in the repository.
 
-// Some private items are used only by the modules behind the feature. The default build finds what is really unused.
-#![cfg_attr(not(feature = "full"), allow(dead_code, unused_imports))]
-
 pub use {quorate_machine as machine, quorate_spec as spec, stateright};
 
 pub mod adapter;
 mod caveats;
-#[cfg(feature = "full")]
 pub mod cli;
 pub mod distributed;
 pub mod engine;
@@ -125,7 +112,6 @@ pub mod test;
 mod threads;
 pub mod trace;
 mod unreduced;
-#[cfg(feature = "full")]
 pub mod validate;
 pub mod verdict;
 pub mod world;

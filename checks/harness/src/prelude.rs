@@ -43,9 +43,7 @@
 pub use crate::adapter::Adapter;
 pub use crate::linear::Sequential;
 pub use crate::refine::{OnWorld, Refinement, Refines, Walk};
-#[cfg(feature = "full")]
-pub use crate::registry::ProptestCheck;
-pub use crate::registry::{LockstepTest, Registry, Sampling, Search};
+pub use crate::registry::{LockstepTest, ProptestCheck, Registry, Sampling, Search};
 pub use crate::trace::Form;
 pub use crate::world::{
     Calls, ExtendedWorld, Ghost, Linearizable, Observation, Role, Scope, Step, World, WorldModel,

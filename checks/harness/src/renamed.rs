@@ -17,13 +17,11 @@ pub(crate) mod foreign {
 
 pub(crate) mod prelude {
     pub use crate::prelude::LockstepTest as Following;
-    #[cfg(feature = "full")]
     pub use crate::prelude::ProptestCheck as Choosing;
 }
 
 pub(crate) mod registry {
     pub use crate::registry::LockstepTest as Following;
-    #[cfg(feature = "full")]
     pub use crate::registry::ProptestCheck as Choosing;
     pub use crate::registry::SelectedRun as Kept;
 }

@@ -20,13 +20,11 @@
 
 mod explore;
 mod regression;
-#[cfg(feature = "full")]
 mod runner;
 mod summary;
 mod timed;
 
 pub use regression::{replay, replay_by_place, replay_by_text};
-#[cfg(feature = "full")]
 pub use runner::{main, main_except};
 pub use timed::timed_runs;
 
@@ -40,7 +38,6 @@ use crate::refine::{OnWorld, Refinement, Refines};
 use crate::registry::{Check, Conclusion, Context, Judgement, Lent, Outcome, PropertyResult, Registry, TEST};
 use crate::stated::titled;
 use crate::trace::{CheckInfo, Form, Trace, ending, live_command, loop_heading, step_changes};
-#[cfg(feature = "full")]
 use crate::validate::{Validation, Validator};
 use crate::verdict::{Run, Verdict};
 use crate::world::WorldModel;
@@ -403,7 +400,6 @@ fn bad_runs<M: Spec>(report: &Report<M>) -> Vec<(Finding, &Run<M>)> {
 ///
 /// # Panics
 /// Unless the run is accepted. The message has the report, and the path of a page that shows the run.
-#[cfg(feature = "full")]
 #[track_caller]
 pub fn validates(validator: &Validator, files: impl IntoIterator<Item: AsRef<Path>>) -> Validation {
     let validation = match validator.validate(files) {

@@ -34,14 +34,12 @@ where
 
     /// Runs [the command line](crate::cli) for this model, with the arguments of this process. Without arguments, it
     /// runs `check`. Return the result from your `main`.
-    #[cfg(feature = "full")]
     pub fn main(self) -> ExitCode {
         crate::cli::main_or(self.registry(), &["check"])
     }
 
     /// Serves the explorer for this model on `127.0.0.1:port` until the process ends, in place of `checker().serve(…)`.
     /// It ignores the arguments of this process, and returns only if it cannot listen.
-    #[cfg(feature = "full")]
     pub fn serve(self, port: u16) -> ExitCode {
         let (registry, port) = (self.registry(), port.to_string());
         let arguments = [registry.program(), "explore", PROTOCOL, "--port", &port];

@@ -19,7 +19,6 @@
 mod evidence;
 mod peers;
 
-#[cfg(feature = "full")]
 pub use crate::registry::launcher::{Cluster, ClusterArgs, Launcher, WorkerArgs};
 pub use evidence::note_evidence;
 pub(crate) use evidence::take_evidence;

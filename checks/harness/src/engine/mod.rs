@@ -41,7 +41,6 @@ mod expand;
 mod frontier;
 mod graph;
 mod inductive;
-#[cfg(feature = "full")]
 mod interrupt;
 mod keep;
 mod label;
@@ -83,7 +82,6 @@ pub(crate) use entry::{search_as, search_symmetric_as, search_with};
 pub(crate) use erased::Watch;
 pub use graph::{Edge, Graph, graph};
 pub use inductive::{Induction, inductive};
-#[cfg(feature = "full")]
 pub use interrupt::on_ctrl_c;
 pub use keep::Packed;
 pub(crate) use liveness::{Steps, assumptions, loop_of};

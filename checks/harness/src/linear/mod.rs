@@ -51,7 +51,6 @@ mod history;
 mod ledger;
 mod linearizability;
 mod part;
-#[cfg(feature = "full")]
 pub(crate) mod recorded;
 mod refute;
 mod rules;

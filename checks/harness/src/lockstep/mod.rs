@@ -19,14 +19,11 @@
 //! quorate::test::check(ProptestCheck::new("tickets", "server", refinement(), Form::serde()));
 //! ```
 
-#[cfg(feature = "full")]
 mod choices;
 mod claims;
 mod model_driven;
 
-#[cfg(feature = "full")]
 pub use choices::{Choices, choice_driven, choice_driven_for, follow};
-#[cfg(feature = "full")]
 pub(crate) use choices::{Failure, Passed, try_choices};
 pub use model_driven::{Lockstep, Reach, model_driven};
 pub(crate) use model_driven::{Walks, walks};

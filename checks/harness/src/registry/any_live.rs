@@ -15,7 +15,6 @@ use crate::trace::{
     Alternative, CheckInfo, Divergence, Form, Recorder, Trace, Verified, is_named_by_value, live_command,
     replay, shorten_labels, verify,
 };
-#[cfg(feature = "full")]
 use crate::validate::Validator;
 use crate::verdict::Run;
 use quorate_spec::{Shape, Spec};
@@ -207,7 +206,6 @@ impl LiveModel for AnyLive {
         falsify(&self.model, claims, steps)
     }
 
-    #[cfg(feature = "full")]
     fn validator(&self) -> Option<Validator> {
         let Identity { protocol, model, scope, .. } = &self.identity;
         let name = format!("{protocol}/{model}/{scope}");

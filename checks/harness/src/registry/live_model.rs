@@ -6,7 +6,6 @@ use super::small_search::{self, Goal, Graph};
 use crate::stated;
 use crate::trace::export::{ExportError, RustModel, to_rust};
 use crate::trace::{Alternative, Divergence, Trace, Verified, shape_name};
-#[cfg(feature = "full")]
 use crate::validate::Validator;
 use quorate_spec::Spec;
 use std::net::SocketAddr;
@@ -131,7 +130,6 @@ pub trait LiveModel: Send + Sync {
     }
 
     /// A validator of recorded runs against this model, if it supports that.
-    #[cfg(feature = "full")]
     fn validator(&self) -> Option<Validator> {
         None
     }

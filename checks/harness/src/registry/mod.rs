@@ -55,7 +55,6 @@ mod falsify;
 mod identity;
 mod induction;
 mod last_run;
-#[cfg(feature = "full")]
 pub(crate) mod launcher;
 mod lent;
 mod live;
@@ -64,7 +63,6 @@ mod lockstep_test;
 mod naming;
 mod nearest;
 mod omitted;
-#[cfg(feature = "full")]
 mod proptest_check;
 mod recorded;
 mod result;
@@ -89,7 +87,6 @@ pub(crate) use lent::{Lent, TEST};
 pub use live::Live;
 pub use live_model::{ClaimInfo, LiveModel, Walk};
 pub use lockstep_test::LockstepTest;
-#[cfg(feature = "full")]
 pub use proptest_check::ProptestCheck;
 pub use recorded::Recorded;
 pub use result::{Conclusion, Expect, Judgement, PropertyResult};
@@ -101,7 +98,6 @@ pub use untraced::Untraced;
 
 use crate::escape::file_name;
 use crate::trace::{CheckInfo, digest};
-#[cfg(feature = "full")]
 use crate::validate::Validator;
 use aliases::Aliases;
 use std::sync::Arc;
@@ -135,9 +131,7 @@ pub struct Registry {
     descriptions: Vec<Description>,
     summaries: Vec<Summary>,
     omitted: Vec<String>,
-    #[cfg(feature = "full")]
     pub(crate) validators: Vec<Validator>,
-    #[cfg(feature = "full")]
     launcher: Option<&'static dyn launcher::Launcher>,
 }
 
@@ -156,9 +150,7 @@ impl Registry {
             descriptions: Vec::new(),
             summaries: Vec::new(),
             omitted: Vec::new(),
-            #[cfg(feature = "full")]
             validators: Vec::new(),
-            #[cfg(feature = "full")]
             launcher: None,
         }
     }
@@ -240,7 +232,6 @@ impl Registry {
     }
 
     /// Offers `validator` as `validate --model NAME`. The model of a check is offered without this.
-    #[cfg(feature = "full")]
     pub fn validator(&mut self, name: &str, validator: Validator) -> &mut Self {
         self.validators.push(validator.named(name));
         self

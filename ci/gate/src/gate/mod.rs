@@ -2,7 +2,6 @@
 //!
 //! All steps of the fast gate share one build, so none may change a profile or the features of a dependency. For the same
 //! reason a program is selected with `--bin` and never with `-p`, which would resolve features for that package alone.
-//! The exception is `lint`, which generates no code, and also checks the harness without its default feature.
 
 mod checks;
 mod commands;
@@ -57,8 +56,7 @@ const FAST: Plan = &[
         &[
             Step::shell(
                 "lint",
-                "cargo clippy --workspace --locked --all-targets --all-features --keep-going --message-format short -- -D warnings \
-                 && cargo clippy -p quorate --locked --no-default-features --message-format short -- -D warnings",
+                "cargo clippy --workspace --locked --all-targets --all-features --keep-going --message-format short -- -D warnings",
             ),
             Step::new("docs", interface::step).aliases(&["interface"]),
             Step::new("claims", mutants::claims::step),
