@@ -65,3 +65,34 @@ pub(super) fn unordered_pairs(recording: &Recording) -> Vec<(usize, usize)> {
     }
     pairs
 }
+
+/// The neighbours among the actions and states, in the recording's order, that nothing orders. There are none only if
+/// the recording allows a single order.
+pub(super) fn unordered_neighbours(recording: &Recording) -> Vec<(EventId, EventId)> {
+    // The rank of the latest observation in the past of each process, and of each send.
+    let mut known = vec![None; recording.processes.len()];
+    let mut sent = BTreeMap::new();
+    let mut previous = None;
+    let mut pairs = Vec::new();
+
+    for (rank, id) in recording.order.iter().enumerate() {
+        let event = recording.event(*id);
+        let latest = &mut known[id.process];
+        for send in recording.sends_received_by(*id) {
+            *latest = Option::max(*latest, sent[&send]);
+        }
+
+        if event.is_observation {
+            if let Some(previous) = previous.replace(rank)
+                && *latest != Some(previous)
+            {
+                pairs.push((recording.order[previous], *id));
+            }
+            *latest = Some(rank);
+        }
+        if !event.sends.is_empty() {
+            sent.insert(*id, *latest);
+        }
+    }
+    pairs
+}

@@ -1,13 +1,13 @@
 //! The lines of a report that say what the validation left unchecked.
 
-use super::causality::unordered_pairs;
+use super::causality::{unordered_neighbours, unordered_pairs};
 use super::outcome::Outcome;
 use super::recording::Recording;
 use crate::plural::plural;
 use crate::stated::not_evaluated;
 use quorate_spec::words::list;
 
-/// A report names this many pairs of unordered files, and counts the rest.
+/// A report names this many pairs of unordered files or events, and counts the rest.
 const NAMED_PAIRS: usize = 3;
 
 pub(super) fn caveats(recording: &Recording, outcome: &Outcome) -> Vec<String> {
@@ -40,14 +40,23 @@ pub(super) fn caveats(recording: &Recording, outcome: &Outcome) -> Vec<String> {
         lines.push(format!("Assumed {total}: {}.", list(kinds)));
     }
 
-    lines.extend(unordered(recording));
+    let files = unordered_pairs(recording);
+    lines.extend(unordered("files", &files, |process| {
+        recording.processes[process].file.display().to_string()
+    }));
+
+    let mut events = unordered_neighbours(recording);
+    events.retain(|(one, other)| {
+        let pair = (one.process.min(other.process), one.process.max(other.process));
+        files.binary_search(&pair).is_err()
+    });
+    lines.extend(unordered("events", &events, |id| {
+        format!("{} ({})", recording.location(id), recording.event(id).summary())
+    }));
     lines
 }
 
-fn unordered(recording: &Recording) -> Option<String> {
-    let pairs = unordered_pairs(recording);
-    let name = |process: usize| recording.processes[process].file.display();
-
+fn unordered<T: Copy>(what: &str, pairs: &[(T, T)], name: impl Fn(T) -> String) -> Option<String> {
     let mut named = Vec::new();
     for (one, other) in pairs.iter().take(NAMED_PAIRS) {
         named.push(format!("{} and {}", name(*one), name(*other)));
@@ -57,5 +66,5 @@ fn unordered(recording: &Recording) -> Option<String> {
     }
 
     let advice = "Steps that overlap go unnoticed unless `send` and `receive` link them.";
-    (!named.is_empty()).then(|| format!("Nothing orders these files: {}. {advice}", named.join("; ")))
+    (!named.is_empty()).then(|| format!("Nothing orders these {what}: {}. {advice}", named.join("; ")))
 }

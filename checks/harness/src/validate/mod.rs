@@ -129,7 +129,7 @@ impl Validator {
 
     /// Ends with [`Verdict::Unknown`] after so many states. The default is a million, plus 100 for each event.
     ///
-    /// With an explicit budget, a rejection tries every order, even of events that appear to be independent.
+    /// With an explicit budget, the search does not give up early, even if the order of events appears not to matter.
     pub fn budget(mut self, states: u64) -> Self {
         self.budget = Some(states);
         self

@@ -27,9 +27,9 @@ pub(super) struct Outcome {
 
 /// The end of the longest run that explains a part of the recording.
 pub(super) struct Stop {
-    /// Whether the budget ran out, so that a longer run may exist.
+    /// Whether the search gave up, so that a longer run may exist.
     pub(super) is_cut: bool,
-    /// Whether other orders were left out, because the events were found to be independent.
+    /// Whether other orders were left out, because the events appeared to be independent.
     pub(super) is_reduced: bool,
     pub(super) explained: usize,
     pub(super) misfit: Misfit,

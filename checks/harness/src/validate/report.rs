@@ -22,7 +22,7 @@ pub enum Verdict {
     Accepted,
     /// None does.
     Rejected(Unexplained),
-    /// The budget ran out.
+    /// The budget ran out, or the events have too many orders for it.
     Unknown,
 }
 
@@ -78,6 +78,7 @@ impl Validation {
         };
         match &stop {
             None => validation.accept(model),
+            Some(stop) if stop.is_reduced => validation.suspect(recording, stop),
             Some(stop) if stop.is_cut => validation.give_up(recording, stop),
             Some(stop) => validation.reject(recording, stop),
         }
@@ -133,13 +134,19 @@ impl Validation {
                 recording.location(*other)
             ));
         }
+    }
 
-        if stop.is_reduced {
-            self.lines.push(format!(
-"Reduction: concurrent events were taken as independent, because {} that swap every pair of them \
-                 agree. Set a budget to try every order.",
-plural(recording.processes.len(), "order")));
-        }
+    fn suspect(&mut self, recording: &Recording, stop: &Stop) {
+        let location = recording.location(stop.misfit.event);
+        self.verdict = Verdict::Unknown;
+        self.lines.push(format!("Unknown: probably no action explains {location}."));
+        self.describe(recording, stop);
+
+        let orders = plural(recording.processes.len(), "order");
+        self.lines.push(format!(
+            "Reduction: the event fails alike in {orders} that swap every pair of concurrent events. \
+             Set a budget to try the other orders."
+        ));
     }
 
     fn describe(&mut self, recording: &Recording, stop: &Stop) {

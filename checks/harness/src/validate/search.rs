@@ -2,8 +2,8 @@
 //!
 //! A *candidate* is a state of the model together with a position in each file. Missing fields, unlogged steps and
 //! concurrent events each give a candidate several successors. The search always extends the candidate that explains
-//! most events, so it accepts a correct run without trying every order. It rejects when no candidate is left, or
-//! when it has long been stuck at an event to which the order of the others makes no difference.
+//! most events, so it accepts a correct run without trying every order. It rejects only when no candidate is
+//! left. If the orders are too many, it gives up early at an event to which they appear to make no difference.
 
 use super::arguments::Arguments;
 use super::independence::Independence;
@@ -148,6 +148,7 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
             if may_reduce
                 && backtracking.gets_stuck(depth, events)
                 && let Some(event) = self.impossible_event(&mut independence)
+                && self.max_positions() > budget
             {
                 return self.stop(End::Reduced(event));
             }
@@ -155,7 +156,12 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
         self.stop(End::Exhausted)
     }
 
-    /// A next event that no candidate has explained, and that does not depend on the order of the others.
+    /// An upper bound on the combinations of positions that the search must try before it can reject.
+    fn max_positions(&self) -> u64 {
+        self.reached.iter().fold(1, |product, reached| product.saturating_mul(*reached as u64 + 1))
+    }
+
+    /// A next event that no candidate has explained, and that appears not to depend on the order of the others.
     fn impossible_event(&self, independence: &mut Independence<'_, M>) -> Option<EventId> {
         let positions = &self.furthest.first()?.positions;
         let mut ready = self.matcher.ready(positions).into_iter();
@@ -245,7 +251,7 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
         steps.push(Shown { event: Some(misfit.event), actions: Vec::new(), state });
 
         let stop = Stop {
-            is_cut: end == End::Cut,
+            is_cut: end != End::Exhausted,
             is_reduced: matches!(end, End::Reduced(_)),
             explained: candidate.explained(),
             misfit,

@@ -56,3 +56,12 @@ fn a_common_cause_does_not_order_two_files() {
         [&[start, LOCK_0, UNLOCK_0], &[start, LOCK_1, UNLOCK_1], &[r#"{"action": "Tick", "send": "go"}"#]];
     assert_named(&accepted(&mutex(), &files), "p1. Steps that overlap");
 }
+
+#[test]
+fn an_early_message_does_not_order_later_events() {
+    let first = [r#"{"action": "Tick", "send": 1}"#, LOCK_0, UNLOCK_0];
+    let validation = accepted(&mutex(), &[&first, &[r#"{"receive": 1}"#, LOCK_1, UNLOCK_1]]);
+    for part in ["Nothing orders these events: ", "p0:3 (Unlock client=0)", "p1:2 (Lock client=1)"] {
+        assert_named(&validation, part);
+    }
+}

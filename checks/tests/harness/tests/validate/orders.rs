@@ -1,4 +1,4 @@
-//! Orders are left out only if they make no difference.
+//! A log is rejected only after every order has been tried.
 
 use super::*;
 use serde_json::json;
@@ -63,7 +63,7 @@ impl Spec for Counters {
 }
 
 #[test]
-fn an_impossible_value_in_ten_linked_files_is_rejected() {
+fn an_impossible_value_in_ten_linked_files_is_named_early_without_a_verdict() {
     let mut texts = vec![String::new(); 10];
     for count in 0..370_usize {
         for (process, text) in texts.iter_mut().enumerate() {
@@ -80,9 +80,12 @@ fn an_impossible_value_in_ten_linked_files_is_rejected() {
     let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
     let validation =
         try_validate(&Validator::new(Counters::default()), &Vec::from_iter(texts.chunks(1))).unwrap();
-    let Verdict::Rejected(event) = &validation.verdict else { panic!("{validation}") };
-    assert!(event.file.ends_with("p4") && event.line == 100, "{validation}");
-    assert_eq!(event.reason, "`state.of.4` is 999 in the event, but 100 in the model");
+    assert_eq!(validation.verdict, Verdict::Unknown);
+    for part in
+        ["probably no action explains", "p4:100.", "`state.of.4` is 999 in the event, but 100 in the model"]
+    {
+        assert!(validation.to_string().contains(part), "{validation}");
+    }
     assert!(validation.states < 37_000 && validation.to_string().contains("Reduction: "), "{validation}");
 }
 
@@ -113,12 +116,72 @@ fn an_event_that_needs_a_rare_order_is_accepted() {
 }
 
 #[test]
-fn an_explicit_budget_tries_every_order() {
-    let validator = Validator::new(Counters::default());
-    for (validator, is_reduced) in [(validator.clone(), true), (validator.budget(10_000), false)] {
-        let validation = beside_two_counters(&validator, r#"{"action": "A", "arg0": 5}"#);
-        assert!(matches!(validation.verdict, Verdict::Rejected(_)), "{validation}");
-        assert_eq!(validation.to_string().contains("Reduction: "), is_reduced);
-        assert_eq!(validation.states < 81 * 81, is_reduced);
+fn an_impossible_event_is_rejected_if_the_budget_covers_every_order() {
+    let validation =
+        beside_two_counters(&Validator::new(Counters::default()), r#"{"action": "A", "arg0": 5}"#);
+    assert!(
+        matches!(validation.verdict, Verdict::Rejected(_)) && validation.states >= 81 * 81,
+        "{validation}"
+    );
+}
+
+/// A semaphore with two permits. The state counts those that are held.
+struct Permits;
+
+#[derive(Clone, PartialEq, Debug)]
+enum Call {
+    Acquire { granted: bool },
+    Release,
+    Other,
+}
+
+impl Model for Permits {
+    type State = u8;
+    type Action = Call;
+
+    fn init_states(&self) -> Vec<u8> {
+        vec![0]
+    }
+
+    fn actions(&self, held: &u8, calls: &mut Vec<Call>) {
+        calls.extend([Call::Acquire { granted: *held < 2 }, Call::Release, Call::Other]);
+    }
+
+    fn next_state(&self, held: &u8, call: Call) -> Option<u8> {
+        match call {
+            Call::Acquire { granted } => Some(held + u8::from(granted)),
+            Call::Release => held.checked_sub(1),
+            Call::Other => Some(*held),
+        }
+    }
+}
+
+impl Spec for Permits {
+    fn kinds(&self) -> Vec<Kind> {
+        vec![Kind("Acquire"), Kind("Release"), Kind("Other")]
+    }
+
+    fn kind(&self, call: &Call) -> Kind {
+        match call {
+            Call::Acquire { .. } => Kind("Acquire"),
+            Call::Release => Kind("Release"),
+            Call::Other => Kind("Other"),
+        }
+    }
+
+    fn claims(&self, _: &mut Claims<Self>) {}
+}
+
+#[test]
+fn a_refusal_that_needs_two_brief_holders_at_once_is_never_rejected() {
+    for (unrelated, verdict) in [(70, Verdict::Accepted), (1_500, Verdict::Unknown)] {
+        let rest = vec![r#"{"action": "Other"}"#; unrelated].join("\n");
+        let holder = [r#"{"action": "Acquire", "granted": true}"#, r#"{"action": "Release"}"#, &rest];
+        // The lines of the second holder come too late for the order that the search tries first.
+        let late = [&[r#"{"action": "Other"}"#; 3][..], &holder].concat();
+        let refused = [r#"{"action": "Acquire", "granted": false}"#, &rest];
+
+        let validation = try_validate(&Validator::new(Permits), &[&holder, &late, &refused]).unwrap();
+        assert_eq!(validation.verdict, verdict, "{validation}");
     }
 }
